@@ -123,6 +123,7 @@ static void on_upkeep(uv_timer_t *timer)
     recovery_poll(agent);
     publisher_poll(agent->publisher);
     outputs_poll(agent);
+    trial_socket_poll(agent);
 }
 
 void agent_feed(struct agent *agent, struct agent_event *event)
@@ -184,6 +185,7 @@ static void on_sweep(struct agent *agent, const struct codec_message *message)
         event.as.sweep.grace_ms = file->spec->run.grace_ms;
         event.as.sweep.time_limit_ms = file->spec->run.time_limit_ms;
         event.as.sweep.checkpoints = file->spec->run.checkpoint != CHECKPOINT_NONE;
+        event.as.sweep.advisory = file->spec->stop_advisory;
         event.as.sweep.resources = file->spec->run.resources;
         event.as.sweep.parallel = file->spec->run.parallel;
     }
@@ -208,6 +210,7 @@ static void to_core(struct agent *agent, const struct codec_message *message)
     if (wire_read(message, &in)) {
         agent_feed(agent, &in.event);
         tracking_go_on(agent->tracking);
+        trial_socket_poll(agent);
     } else {
         log_warn("message.unusable", "type=%s", msg_name(message->type));
     }

@@ -31,10 +31,12 @@
 #include "agent/run_files.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
+#include "agent/trial_advice.h"
 #include "agent/trial_env.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/strbuf.h"
+#include "core/suggest/suggest_value.h"
 #include "project/package/blob.h"
 #include "proto/codec.h"
 
@@ -120,6 +122,8 @@ struct trial {
     struct mirror *mirror;   /* made when its program first asks as an MLflow client */
     struct run_files *files; /* that it logged; NULL: none */
     struct trial_log log;
+    struct taken_params taken; /* by `winnow suggest` */
+    struct trial_advice advice;
 };
 
 /* A connection to WINNOW_SOCKET. */
@@ -128,6 +132,10 @@ struct socket_client {
     struct agent *agent;
     struct list_node node;
     struct taking *taking; /* that it waits for; NULL: none */
+    /* Of a should-stop that waits for the pruner's decision: */
+    uint64_t serial; /* its attempt; 0: it does not wait */
+    uint64_t seq;    /* the last entry before the request */
+    struct mono since;
 };
 
 /* START that could not be carried out; told to the core after the running effects. */
@@ -298,7 +306,7 @@ void oom_look(struct oom_kills *kills);
 void trial_memory_limit(struct trial *trial, struct helper_request *request);
 /* Nothing of it runs any more. */
 enum agent_memory trial_memory_end(struct trial *trial, const struct helper_news *news);
-/* Sets has_objective. NULL allowed. */
+/* Updates has_objective and advice. NULL allowed. */
 void trial_note_points(struct trial *trial, const struct agent_ev_points *points);
 /* Writes its scratch directory and parameters again. */
 void trial_scratch_renew(struct trial *trial);
@@ -371,6 +379,10 @@ void trial_metrics_resume(struct trial *trial);
 void trial_metrics_end(struct trial *trial);
 /* Reports the points of running trials that have waited long enough. */
 void outputs_poll(struct agent *agent);
+/* Reads what the program has printed so far. */
+void outputs_catch_up(struct trial *trial);
+/* Adds a line of winnow's own to the attempt's log. */
+void trial_log_note(struct trial *trial, const char *text);
 /* Closes without reading. */
 void output_fini(struct output *output);
 
@@ -386,6 +398,8 @@ enum err_code trial_socket_open(struct agent *agent, struct err *err) MUST_USE;
 /* Listens again under the same path if somebody removed the socket. */
 enum err_code trial_socket_renew(struct agent *agent, struct err *err) MUST_USE;
 void trial_socket_close(struct agent *agent);
+/* Answers the should-stop requests whose decision has arrived or is overdue. */
+void trial_socket_poll(struct agent *agent);
 /* Answers a client that waited for a taking, and lets it go. */
 void trial_socket_answer(struct socket_client *client, const char *reply);
 

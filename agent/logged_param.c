@@ -13,16 +13,23 @@
 
 void logged_param_check(struct trial *trial, const char *name, const char *value)
 {
-    if (trial == NULL || trial->start.x == NULL) {
+    if (trial == NULL
+        || (trial->start.x == NULL && trial->sweep->spec->space->len > 0)) {
         return;
     }
     const struct space *space = trial->sweep->spec->space;
     int32_t i = space_find(space, name);
-    if (i < 0 || isnan(trial->start.x[i])) {
+    double v = i >= 0 ? trial->start.x[i] : (double)NAN;
+    const struct taken_param *taken = taken_params_find(&trial->taken, name);
+    if (taken != NULL) {
+        space = taken->space;
+        i = 0;
+        v = taken->v;
+    } else if (isnan(v) || (space->open && !space->params[i].in_command)) {
         return;
     }
     AUTO_STRBUF struct strbuf given = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
-    point_print_value(space, (size_t)i, trial->start.x[i], &given);
+    point_print_value(space, (size_t)i, v, &given);
     if (trial->agent->observer != NULL
         || !value_text_same(strbuf_cstr(&given), value)) {
         AUTO_FREE char *tag = mem_printf(LOGGED_PARAM_TAG "%s", name);

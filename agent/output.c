@@ -353,7 +353,8 @@ static bool ran_to_its_end(const struct trial *trial)
 {
     const struct helper_news *end = &trial->end;
     return end->outcome == HELPER_OUTCOME_ENDED && end->exit_code == 0
-           && end->signal == 0 && !end->signalled && !trial->stopping;
+           && end->signal == 0 && !end->signalled && !trial->stopping
+           && !trial_advice_is_pruned(&trial->advice);
 }
 
 void trial_metrics_end(struct trial *trial)
@@ -460,6 +461,25 @@ void output_finish(struct output *output)
     partial_flush(output, true, clock_wall().ms);
     poller_remove(trial->agent->poller, &output->source);
     output_tell(output, before);
+}
+
+void outputs_catch_up(struct trial *trial)
+{
+    for (size_t i = 0; i < ARRAY_LEN(trial->outputs); i++) {
+        struct output *output = &trial->outputs[i];
+        uint64_t before = trial->log.size;
+        if (output->source.fd >= 0) {
+            IGNORE_ERR(output_drain(output, READS_MAX), "the poller sees its end too");
+            output_tell(output, before);
+        }
+    }
+}
+
+void trial_log_note(struct trial *trial, const char *text)
+{
+    uint64_t before = trial->log.size;
+    log_say(trial, text);
+    tell_log(trial, before);
 }
 
 /* A curve that came only now could not be judged before. */

@@ -75,6 +75,7 @@ static void trial_free(struct trial *trial)
     metric_names_destroy(trial->names);
     mirror_destroy(trial->mirror);
     run_files_destroy(trial->files);
+    taken_params_fini(&trial->taken);
     vec_fini(&trial->points.items);
     sweep_file_unref(trial->sweep);
     mem_free(trial->checkpoint_dir);
@@ -187,6 +188,7 @@ static void tell_exited(struct trial *trial,
         .kill_sent = news->kill_sent,
         .signalled = news->signalled || trial->preempted,
         .preempted = trial->preempted,
+        .self_pruned = trial_advice_is_pruned(&trial->advice),
         .wall_ms = news->wall_ms,
         .memory = memory,
         .spoiled = trial->spoiled,
@@ -208,6 +210,9 @@ static void tell_exited(struct trial *trial,
 
 void trial_note_points(struct trial *trial, const struct agent_ev_points *points)
 {
+    if (trial != NULL && trial->sweep->spec->stop_advisory) {
+        trial_advice_points(&trial->advice, trial->sweep->spec->stop_metric, points);
+    }
     for (size_t i = 0; trial != NULL && !trial->has_objective && i < points->len; i++) {
         const char *objective = trial->sweep->spec->objective.metric;
         trial->has_objective =

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trial_socket.c – the socket that `winnow log` and `winnow should-stop` talk to.
+/* trial_socket.c – the socket of `winnow log`, `suggest` and `should-stop`.
  *
  * Owns: the listener, its path, connections of one request each.
  * Knows: the client section of agent/helper/protocol.h.
@@ -25,6 +25,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "core/entry.h"
+#include "core/spec/sweep_spec.h"
 
 #define CLIENTS_MAX 256
 #define SOCKET_NAME "trial.sock"
@@ -133,6 +134,17 @@ static void log_artifact(struct trial *trial, struct request *r, struct strbuf *
         artifacts_log(trial, &waiter, fsx_fd_take(&r->fd), r->field[HELPER_FIELD_NAME]);
 }
 
+static void log_state(struct trial *trial, struct str state, struct strbuf *reply)
+{
+    bool pruned = str_eq_c(state, "pruned");
+    if (pruned || str_eq_c(state, "finished")) {
+        trial->advice.logged = pruned ? END_PRUNED : END_EXITED;
+        strbuf_adds(reply, "ok");
+    } else {
+        reply_error(reply, "unknown state", state);
+    }
+}
+
 static void answer_log(struct trial *trial, struct request *r, struct strbuf *reply)
 {
     struct str kind = r->field[HELPER_FIELD_KIND];
@@ -145,9 +157,84 @@ static void answer_log(struct trial *trial, struct request *r, struct strbuf *re
         log_note(trial, r, NOTE_TAG, reply);
     } else if (str_eq_c(kind, "artifact")) {
         log_artifact(trial, r, reply);
+    } else if (str_eq_c(kind, "state")) {
+        log_state(trial, r->field[HELPER_FIELD_NAME], reply);
     } else {
         reply_error(reply, "cannot log a", kind);
     }
+}
+
+/* In each attempt's log, and to the agent's owner once for each revision. */
+static void warn_of_value(struct trial *trial, const char *warning)
+{
+    trial_log_note(trial, warning);
+    if (!trial->sweep->suggest_warned) {
+        trial->sweep->suggest_warned = true;
+        agent_tell(trial->agent, AGENT_NOTICE_TRIALS, warning);
+    }
+}
+
+static void
+answer_suggest(struct trial *trial, const struct request *r, struct strbuf *reply)
+{
+    AUTO_FREE char *name = mem_printf("%.*s", STR_ARG(r->field[HELPER_FIELD_NAME]));
+    AUTO_FREE char *spec = mem_printf("%.*s", STR_ARG(r->field[HELPER_FIELD_VALUE]));
+    AUTO_FREE char *fixed = mem_printf("%.*s", STR_ARG(r->field[HELPER_FIELD_STEP]));
+    bool as_json = str_eq_c(r->field[HELPER_FIELD_KIND], "json");
+    const struct suggest_trial asker = { .spec = trial->sweep->spec,
+                                         .x = trial->start.x,
+                                         .number = trial->key.trial,
+                                         .samplers = trial->agent->samplers,
+                                         .taken = &trial->taken };
+    const struct suggest_param param = { name, spec, fixed[0] != '\0' ? fixed : NULL };
+    struct suggested_value value;
+    struct err err = { 0 };
+    if (suggest_value(&asker, &param, &value, &err) != ERR_OK) {
+        strbuf_addf(reply, "error: %s", err.msg);
+        return;
+    }
+    trial_speaks(trial);
+    if (value.note != NULL) {
+        struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
+        event.as.note = (struct agent_ev_note){ NOTE_TAKEN, name, value.note };
+        agent_feed(trial->agent, &event);
+    }
+    if (value.warning != NULL) {
+        warn_of_value(trial, value.warning);
+    }
+    strbuf_addf(reply, HELPER_REPLY_VALUE "%s", as_json ? value.json : value.text);
+    suggested_value_fini(&value);
+}
+
+static const char *should_stop_reply(struct trial *trial)
+{
+    bool advised = agent_core_advises_stop(trial->agent->core, trial->serial);
+    trial->told = trial->stopping;
+    trial_advice_answered(&trial->advice, advised);
+    return trial->stopping || advised ? "stop" : "go";
+}
+
+/* Sends the points so far, and waits for the pruner's decision about them. */
+static void
+answer_should_stop(struct trial *trial, struct request *r, struct strbuf *reply)
+{
+    struct agent *agent = trial->agent;
+    struct agent_event flush = { .kind = AGENT_EV_POINTS,
+                                 .serial = trial->serial,
+                                 .as.points.flush = true };
+    if (sweep_spec_stops(trial->sweep->spec)) {
+        trial_speaks(trial);
+        outputs_catch_up(trial);
+        agent_feed(agent, &flush);
+        uint64_t seq = agent_core_reported(agent->core, trial->serial);
+        if (agent_core_awaits_decision(agent->core, trial->serial, seq)) {
+            r->client->serial = trial->serial;
+            r->client->seq = seq;
+            r->client->since = clock_mono();
+            return;
+        }
+    }
+    strbuf_adds(reply, should_stop_reply(trial));
 }
 
 /* Leaves the reply empty when it comes later. */
@@ -160,8 +247,9 @@ static void answer(struct agent *agent, struct request *r, struct strbuf *reply)
     if (trial == NULL) {
         strbuf_adds(reply, "error: this attempt is not running on this agent");
     } else if (str_eq_c(r->field[HELPER_FIELD_VERB], "should-stop")) {
-        trial->told = trial->stopping;
-        strbuf_adds(reply, trial->stopping ? "stop" : "go");
+        answer_should_stop(trial, r, reply);
+    } else if (str_eq_c(r->field[HELPER_FIELD_VERB], "suggest")) {
+        answer_suggest(trial, r, reply);
     } else if (str_eq_c(r->field[HELPER_FIELD_VERB], "log")) {
         answer_log(trial, r, reply);
     } else {
@@ -215,6 +303,29 @@ void trial_socket_answer(struct socket_client *client, const char *reply)
     client_close(client);
 }
 
+void trial_socket_poll(struct agent *agent)
+{
+    struct list_node *next = list_first(&agent->clients);
+    while (next != NULL) {
+        struct socket_client *client = container_of(next, struct socket_client, node);
+        next = list_next(&agent->clients, next);
+        bool waits =
+            client->serial == 0
+            || (agent_core_awaits_decision(agent->core, client->serial, client->seq)
+                && mono_diff_ms(clock_mono(), client->since) < AGENT_ALONE_MS);
+        if (!waits) {
+            struct trial *trial = map_u64_get(&agent->trials, client->serial);
+            trial_socket_answer(client,
+                                trial != NULL ? should_stop_reply(trial) : "stop");
+        }
+    }
+}
+
+static bool client_waits(const struct socket_client *client)
+{
+    return client->taking != NULL || client->serial != 0;
+}
+
 static void on_client(struct poll_source *source)
 {
     struct socket_client *client = container_of(source, struct socket_client, source);
@@ -225,7 +336,7 @@ static void on_client(struct poll_source *source)
         return;
     }
     AUTO_STRBUF struct strbuf reply = STRBUF_INIT(HELPER_REPLY_MAX);
-    if (n <= 0 || client->taking != NULL) { /* it left, or says more than it may */
+    if (n <= 0 || client_waits(client)) { /* it left, or says more than it may */
         client_close(client);
         fsx_fd_cleanup(&r.fd);
         return;
@@ -238,7 +349,7 @@ static void on_client(struct poll_source *source)
         answer(agent, &r, &reply);
     }
     fsx_fd_cleanup(&r.fd);
-    if (client->taking == NULL) {
+    if (!client_waits(client)) {
         trial_socket_answer(client, strbuf_cstr(&reply));
     }
 }

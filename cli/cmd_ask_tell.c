@@ -92,6 +92,8 @@ static enum err_code serve(struct ask_tell *study, struct lines *lines, struct e
         lines->len += (size_t)n;
         if (n > 0) {
             take_lines(study, lines);
+        } else {
+            ask_tell_release_all(study);
         }
         enum err_code code = ask_tell_commit(study, err);
         if (code == ERR_OK) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_inside.c – `winnow log` and `winnow should-stop` when winnow is called by its
- * full path. Inside a trial PATH finds the helper first, which answers both verbs
+/* cmd_inside.c – `winnow log`, `suggest` and `should-stop` when winnow is called by its
+ * full path. Inside a trial PATH finds the helper first, which answers these verbs
  * itself; here the same helper is executed, so that there is one implementation. Knows
  * where the helper lies. Does not know the agent's socket. */
 #include "cli/io/cmd.h"
@@ -35,6 +35,11 @@ static int exec_helper(const char *verb, const struct opts *opts)
 int cmd_log(const struct opts *opts)
 {
     return exec_helper("log", opts);
+}
+
+int cmd_suggest(const struct opts *opts)
+{
+    return exec_helper("suggest", opts);
 }
 
 int cmd_should_stop(const struct opts *opts)

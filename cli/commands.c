@@ -197,10 +197,16 @@ static const struct verb commands[] = {
               "  {\"tell\":0,\"value\":0.93}             {\"ok\":true}\n"
               "  {\"tell\":0,\"values\":{\"a\":1,\"b\":2}}   {\"ok\":true}, with several objectives\n"
               "  {\"tell\":0,\"state\":\"failed\"}         {\"ok\":true}\n"
-              "  {\"best\":true}                       {\"trial\":0,\"value\":0.93}\n\n"
+              "  {\"suggest\":0,\"name\":\"x\",           {\"value\":0.5}, see `winnow suggest`\n"
+              "   \"spec\":{\"float\":[0,1]}}\n"
+              "  {\"release\":0}                       {\"ok\":true}; ask returns it again\n"
+              "  {\"best\":true}                       {\"trial\":0,\"value\":0.93}\n"
+              "  {\"info\":true}                       the sweep's id, objectives and space\n\n"
               "A report also accepts \"values\", to send other objectives and constraints early.\n"
+              "A tell accepts \"tags\", a map of strings, and the \"cause\" of a failure.\n"
               "After \"stop\":true, end the trial with {\"tell\":0,\"state\":\"pruned\"}. An invalid\n"
-              "request returns {\"error\":…}. The command exits at the end of its input.\n\n"
+              "request returns {\"error\":…}. At the end of its input, the command releases all\n"
+              "open trials and exits.\n\n"
               "Without --home, the study is kept in memory. With --home, every change is on\n"
               "disk before its response is printed, and restarting resumes the study. Trials\n"
               "without a result are then returned first, as new attempts.\n",
@@ -655,6 +661,8 @@ static const struct verb commands[] = {
       .example = "  winnow replay last --check\n" },
     { .name = "log", .fn = cmd_log, .raw = true,
       .summary = "Log a metric, param, tag or artifact from inside a trial" },
+    { .name = "suggest", .fn = cmd_suggest, .raw = true,
+      .summary = "Get a parameter's value from inside a trial" },
     { .name = "should-stop", .fn = cmd_should_stop, .raw = true,
       .summary = "Check from inside a trial whether it should stop early" },
     { .name = "rm", .fn = cmd_rm, .args = "RUN …", .args_min = 1, .args_max = OPT_ARGS_MAX,

@@ -40,11 +40,12 @@ struct msg_hello {
     uint32_t pid;
     uint32_t slots, cpus;
     uint64_t memory_bytes;
-    uint64_t gpu_mask;    /* bit i: device index i */
-    uint32_t nodes;       /* machines of its job; 0: 1 */
-    bool sets_experiment; /* it passes a sweep's experiment on to the trials */
-    bool loses_spelling;  /* it predates SWEEP_RULES 4, and passes 1.0 as 1 */
-    const char *home_id;  /* NULL when nothing is held */
+    uint64_t gpu_mask;     /* bit i: device index i */
+    uint32_t nodes;        /* machines of its job; 0: 1 */
+    bool sets_experiment;  /* it passes a sweep's experiment on to the trials */
+    bool loses_spelling;   /* it predates SWEEP_RULES 4, and passes 1.0 as 1 */
+    bool predates_suggest; /* it cannot run open or advisory sweeps */
+    const char *home_id;   /* NULL when nothing is held */
     const struct held_attempt *held;
     size_t held_len;
     /* Not sent; the receiver fills these in. */

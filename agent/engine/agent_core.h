@@ -187,6 +187,7 @@ struct agent_ev_sweep {
     struct resources resources;
     uint32_t parallel; /* attempts at once over all agents; 0: any number */
     bool checkpoints;  /* a trial's attempts have a folder in common */
+    bool advisory;     /* a decision to prune sends no signal */
     bool prepare;      /* its attempts wait until it is prepared */
     const char *error; /* NULL, or why its attempts cannot start here */
 };
@@ -235,6 +236,7 @@ struct agent_ev_exited {
     bool spoiled;    /* its directories were removed under it */
     bool files_lost; /* what it wrote was removed, or there was no time to capture it */
     bool resumable;  /* it has a checkpoint directory */
+    bool self_pruned; /* the program logged that state, or followed advice to stop */
     uint64_t wall_ms; /* that the program ran */
     enum agent_memory memory;
     /* As it is reported: the shell says exit_status (-1 when a signal ended it),
@@ -495,6 +497,13 @@ void agent_core_each_log(const struct agent_core *core,
 uint64_t agent_core_reported(const struct agent_core *core, uint64_t serial);
 /* A coordinator is there and has the attempt's entries up to that one on disk. */
 bool agent_core_has_heard(const struct agent_core *core, uint64_t serial, uint64_t seq);
+/* The pruner of an advisory sweep advises the attempt to stop. */
+bool agent_core_advises_stop(const struct agent_core *core, uint64_t serial);
+/* The attempt runs, and a responsive coordinator has yet to acknowledge its entries up
+ * to `seq`. A decision to prune arrives before that acknowledgement. */
+bool agent_core_awaits_decision(const struct agent_core *core,
+                                uint64_t serial,
+                                uint64_t seq);
 /* The coordinator has answered the hello. */
 bool agent_core_is_ready(const struct agent_core *core);
 

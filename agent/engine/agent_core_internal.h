@@ -150,6 +150,7 @@ struct attempt {
     bool drop_checkpoint;  /* the coordinator does not need the folder here any more */
     enum attempt_stop stop;
     char *stop_cause;
+    char *advice;         /* why the pruner advises it to stop; NULL: it does not */
     unsigned log_actions; /* of rules of `on_log` that matched */
     char *log_line;       /* the line that set off the gravest */
     int64_t grace_ms;
@@ -403,6 +404,8 @@ char *memory_cause(const struct attempt *attempt,
 
 /* ---- core_limits.c: stopping while the coordinator is away ---- */
 
+/* No coordinator acknowledges the attempt's reports. */
+bool attempt_is_alone(const struct agent_core *core, const struct attempt *attempt);
 void limits_fini(struct attempt_limits *limits);
 void on_limits(struct agent_core *core, const struct limits *ev);
 /* Takes in points, and stops the attempt if the coordinator is away and a limit says
@@ -412,6 +415,16 @@ void limits_points(struct agent_core *core,
                    const struct agent_ev_points *ev);
 /* The end is the limits' doing: says so in it. */
 void limits_ended(const struct attempt_limits *limits, struct ending *ending);
+
+/* ---- core_advice.c: pruning without signals ---- */
+
+bool attempt_is_advisory(struct agent_core *core, const struct attempt *attempt);
+/* True if the message gives or withdraws advice, and so must not stop the attempt. */
+bool advice_take(struct agent_core *core,
+                 struct attempt *attempt,
+                 const struct msg_stop *ev);
+/* The cause of an attempt that pruned itself (mem_free). */
+char *advice_end_cause(const struct attempt *attempt) MUST_USE;
 
 /* ---- core_exit_grace.c: exits that the batch system may have caused ---- */
 

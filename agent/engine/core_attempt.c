@@ -103,6 +103,7 @@ void attempt_destroy(struct agent_core *core, struct attempt *attempt)
     thin_fini(&attempt->thin);
     mem_free(attempt->x);
     mem_free(attempt->stop_cause);
+    mem_free(attempt->advice);
     mem_free(attempt->provisional.cause);
     mem_free(attempt->log_line);
     mem_free(attempt);
@@ -328,7 +329,8 @@ void on_stop(struct agent_core *core, const struct msg_stop *ev)
         [STOP_RECALLED] = "recalled before it started",
     };
     struct attempt *attempt = attempt_by_key(core, ev->key);
-    if (attempt == NULL || (unsigned)ev->reason >= STOP_REASON_NR) {
+    if (attempt == NULL || (unsigned)ev->reason >= STOP_REASON_NR
+        || advice_take(core, attempt, ev)) {
         return;
     }
     bool unstarted =
@@ -518,6 +520,9 @@ void on_exited(struct agent_core *core,
     } else if (ended->signal != 0) {
         ended->end = END_FAILED;
         ending.cause = cause_of_signal(ev);
+    } else if (ended->exit_status == 0 && ev->self_pruned) {
+        ended->end = END_PRUNED;
+        ending.cause = advice_end_cause(attempt);
     } else if (ended->exit_status == 0) {
         ended->end = END_EXITED;
     } else {

@@ -60,8 +60,7 @@ void on_limits(struct agent_core *core, const struct limits *ev)
     }
 }
 
-/* Nobody takes in what the attempt reports. */
-static bool is_alone(const struct agent_core *core, const struct attempt *attempt)
+bool attempt_is_alone(const struct agent_core *core, const struct attempt *attempt)
 {
     int64_t alone_at =
         num_add_sat_i64(attempt->silent_since, AGENT_ALONE_MS * NS_PER_MS);
@@ -134,7 +133,8 @@ void limits_points(struct agent_core *core,
 {
     struct attempt_limits *limits = &attempt->limits;
     bool judged = limits->metric != NULL && !limits->outdated
-                  && (limits->stopped || is_alone(core, attempt));
+                  && (limits->stopped || attempt_is_alone(core, attempt))
+                  && !attempt_is_advisory(core, attempt);
     if (judged != limits->judged) {
         report_close(core, attempt); /* a report is judged whole or not at all */
         limits->judged = judged;

@@ -309,7 +309,7 @@ void report_note(struct agent_core *core,
     struct str name = str_from(ev->name);
     struct str value = str_from(ev->value);
     enum entry_kind kind = ev->kind == NOTE_TAG ? ENTRY_TAG : ENTRY_PARAM;
-    if (ev->kind == NOTE_REQUEST) {
+    if (ev->kind == NOTE_REQUEST || ev->kind == NOTE_TAKEN) {
         note_add(&attempt->batch, ev->kind, mem_strdup(ev->name),
                  mem_strdup(ev->value));
     } else {

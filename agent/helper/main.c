@@ -28,7 +28,7 @@ static const char help[] =
     "       winnow-trial --container GRACE_MS NAME PROGRAM ARGS…\n"
     "                                 run a container client and stop the container "
     "with it\n"
-    "       winnow log, winnow should-stop\n"
+    "       winnow log, winnow suggest, winnow should-stop\n"
     "                                 when called through a link named `winnow`\n";
 
 static int fd_parse(const char *text)

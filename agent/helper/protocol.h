@@ -233,7 +233,7 @@ static_assert(sizeof(struct helper_term) == 24, "no padding");
  * not ended shortly before the grace after a TERM is over. */
 #define HELPER_CONTAINER "--container"
 
-/* --- inside a trial: `winnow log …` and `winnow should-stop` ---------------------- */
+/* --- inside a trial: `winnow log`, `suggest` and `should-stop` -------------------- */
 
 /* The agent puts first on the trial's PATH a folder with a link `winnow` to the helper,
  * and these variables into its environment. */
@@ -245,16 +245,21 @@ static_assert(sizeof(struct helper_term) == 24, "no padding");
 /*
  * A request is one SOCK_SEQPACKET message of HELPER_FIELD_NR fields with a NUL between
  * two fields (none after the last). Unused fields are empty. The reply is one message
- * without NUL: `ok` to a log, `stop` or `go` to should-stop, or `error: ` and a
- * sentence, which is shown to the user as it is. One request per connection.
+ * without NUL: `ok` to a log, `stop` or `go` to should-stop, `value: ` and the value to
+ * suggest, or `error: ` and a sentence, which is shown to the user as it is. One
+ * request per connection.
+ *
+ * A suggest has KIND `text` or `json` for the format of the value, the parameter's
+ * range in VALUE, and in STEP a value that the program chose itself, if any. A log of
+ * kind `state` has the state in NAME.
  *
  * An artifact goes as a descriptor (SCM_RIGHTS): the agent may see other files by the
  * same path, and some that the trial must not read. Its answer comes when the agent has
  * the bytes, however long that takes.
  */
 enum helper_field {
-    HELPER_FIELD_VERB,    /* `log` or `should-stop` */
-    HELPER_FIELD_KIND,    /* of log: `metric`, `param`, `tag`, `artifact` */
+    HELPER_FIELD_VERB,    /* `log`, `suggest` or `should-stop` */
+    HELPER_FIELD_KIND,    /* of log: `metric`, `param`, `tag`, `artifact`, `state` */
     HELPER_FIELD_RUN_ID,  /* WINNOW_RUN_ID */
     HELPER_FIELD_ATTEMPT, /* WINNOW_ATTEMPT */
     HELPER_FIELD_NAME,    /* what it is to be called */
@@ -264,7 +269,8 @@ enum helper_field {
 };
 /* Most bytes of a request, and of a reply. */
 #define HELPER_REQUEST_MAX 65536u
-#define HELPER_REPLY_MAX   1024u
+#define HELPER_REPLY_MAX   65536u
+#define HELPER_REPLY_VALUE "value: "
 /* Longest that a client waits for the agent, connecting included; but for artifacts. */
 #define HELPER_REPLY_MS_MAX 5000u
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * verbs.c - `winnow` inside a trial: log, should-stop, and the way to the real one.
+ * verbs.c - `winnow` inside a trial: log, suggest, should-stop, and the way to the real
+ * one.
  *
- * Owns the command line of the two verbs and their one request to the agent. Knows the
+ * Owns the command line of these verbs and their one request to the agent. Knows the
  * request format of protocol.h. Does not know what the agent makes of it. It stands in
  * the helper because starting the whole program for each metric would cost ten times
  * as much.
@@ -13,6 +14,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <math.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -41,7 +43,8 @@ static const char help_log[] =
     "usage: winnow log metric NAME VALUE [--step N]\n"
     "       winnow log param NAME VALUE\n"
     "       winnow log tag NAME VALUE\n"
-    "       winnow log artifact PATH [--as NAME]\n\n"
+    "       winnow log artifact PATH [--as NAME]\n"
+    "       winnow log state pruned|finished\n\n"
     "Logs to the current trial's run. A metric's VALUE is a number, nan or inf. "
     "Without\n"
     "--step, the points of each metric are numbered from 0. A negative VALUE needs no\n"
@@ -50,16 +53,33 @@ static const char help_log[] =
     "may\n"
     "change once the command returns. Its default name is PATH, or the last component\n"
     "of PATH if PATH is absolute or outside the working directory.\n\n"
+    "The state takes effect if the program exits with status 0. `pruned` ends the "
+    "trial\n"
+    "as pruned, with or without a value. `finished` overrides advice to stop.\n\n"
     "Exit status: 0 recorded, 1 rejected, 2 bad usage or not inside a trial.\n";
+
+static const char help_suggest[] =
+    "usage: winnow suggest NAME SPEC [--value V] [-o text|json]\n\n"
+    "Prints the current trial's value of a parameter. SPEC is its range, as in a "
+    "sweep\n"
+    "file: '{float: [1e-5, 1], scale: log}', '{int: [1, 8]}' or '{choice: [a, b]}'.\n\n"
+    "A sweep with `space: open` learns its parameters from these calls. Other sweeps\n"
+    "return only the parameters that they declare. A name has the same value "
+    "throughout\n"
+    "a trial and its retries. Its range may differ between trials, but not its kind,\n"
+    "scale or choices. --value records a value that the program chose itself.\n\n"
+    "Exit status: 0 printed, 1 rejected, 2 bad usage or not inside a trial.\n";
 
 static const char help_should_stop[] =
     "usage: winnow should-stop\n\n"
-    "Checks, from inside a trial, whether the trial should stop early.\n\n"
+    "Checks, from inside a trial, whether the trial should stop early. It waits up\n"
+    "to about 3 seconds for the pruner's decision on the metrics logged so far.\n\n"
     "Exit status: 0 stop, 1 continue, 2 bad usage, not inside a trial, or no "
     "response.\n";
 
 static const char help_all[] =
-    "usage: winnow log metric|param|tag|artifact ...\n"
+    "usage: winnow log metric|param|tag|artifact|state ...\n"
+    "       winnow suggest NAME SPEC\n"
     "       winnow should-stop\n\n"
     "These commands run inside a trial; see `winnow log --help`. All other commands\n"
     "need the full winnow program: set WINNOW_EXE to its path.\n";
@@ -147,18 +167,30 @@ static int log_args_parse(int argc, char **argv, struct log_args *args)
     return 0;
 }
 
+static int log_state_check(const struct log_args *args)
+{
+    bool known = strcmp(args->words[1], "pruned") == 0
+                 || strcmp(args->words[1], "finished") == 0;
+    return args->n == 2 && known && args->step == NULL && args->as == NULL
+               ? 0
+               : usage_error("log state: expected only pruned or finished");
+}
+
 static int log_args_check(const struct log_args *args)
 {
     const char *kind = args->n > 0 ? args->words[0] : "";
     bool is_metric = strcmp(kind, "metric") == 0;
     bool is_artifact = strcmp(kind, "artifact") == 0;
     if (args->n == 0) {
-        return usage_error("log: expected metric, param, tag or artifact");
+        return usage_error("log: expected metric, param, tag, artifact or state");
+    }
+    if (strcmp(kind, "state") == 0) {
+        return log_state_check(args);
     }
     if (!is_metric && !is_artifact && strcmp(kind, "param") != 0
         && strcmp(kind, "tag") != 0) {
-        return usage_error("log: unknown kind '%s', expected metric, param, tag or "
-                           "artifact",
+        return usage_error("log: unknown kind '%s', expected metric, param, tag, "
+                           "artifact or state",
                            kind);
     }
     if (args->n != (is_artifact ? 2 : 3)) {
@@ -413,6 +445,98 @@ static int verb_log(int argc, char **argv)
     return reply_unexpected("log", reply, VERBS_EXIT_REFUSED);
 }
 
+/* One parsed `suggest` command; all borrowed from argv. */
+struct suggest_args {
+    const char *words[2]; /* name, spec */
+    size_t n;
+    const char *value; /* NULL if not given */
+    const char *format;
+    bool wants_help;
+};
+
+/* Where the value of the option in the first `len` bytes of `word` goes; NULL: there is
+ * no such option. */
+static const char **
+suggest_option(struct suggest_args *args, const char *word, size_t len)
+{
+    if (len == strlen("--value") && strncmp(word, "--value", len) == 0) {
+        return &args->value;
+    }
+    bool is_output = (len == strlen("--output") && strncmp(word, "--output", len) == 0)
+                     || strcmp(word, "-o") == 0;
+    return is_output ? &args->format : NULL;
+}
+
+/* Returns 0, or an exit status after printing the error. */
+static int suggest_args_parse(int argc, char **argv, struct suggest_args *args)
+{
+    bool has_options = true;
+    for (int i = 0; i < argc; i++) {
+        const char *word = argv[i];
+        size_t len = strcspn(word, "=");
+        const char **option = suggest_option(args, word, len);
+        if (!has_options || word[0] != '-') {
+            if (args->n == ARRAY_LEN(args->words)) {
+                return usage_error(
+                    "suggest: unexpected argument '%s'; put SPEC in quotes", word);
+            }
+            args->words[args->n++] = word;
+        } else if (strcmp(word, "--") == 0) {
+            has_options = false;
+        } else if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
+            args->wants_help = true;
+        } else if (option == NULL) {
+            return usage_error("suggest: unknown option '%s'", word);
+        } else if (word[len] == '=') {
+            *option = word + len + 1;
+        } else if (i + 1 < argc) {
+            *option = argv[++i];
+        } else {
+            return usage_error("suggest: %s needs a value", word);
+        }
+    }
+    return 0;
+}
+
+static int verb_suggest(int argc, char **argv)
+{
+    struct suggest_args args = { .format = "text" };
+    int status = suggest_args_parse(argc, argv, &args);
+    if (status != 0 || args.wants_help) {
+        return status != 0 ? status : help_print(help_suggest);
+    }
+    if (args.n != ARRAY_LEN(args.words)) {
+        return usage_error(
+            "suggest: expected NAME SPEC, such as: lr '{float: [0, 1]}'");
+    }
+    if (strcmp(args.format, "text") != 0 && strcmp(args.format, "json") != 0) {
+        return usage_error("suggest: unknown format '%s', expected text or json",
+                           args.format);
+    }
+    const char *fields[HELPER_FIELD_NR] = {
+        [HELPER_FIELD_VERB] = "suggest",
+        [HELPER_FIELD_KIND] = args.format,
+        [HELPER_FIELD_NAME] = args.words[0],
+        [HELPER_FIELD_VALUE] = args.words[1],
+        [HELPER_FIELD_STEP] = "",
+    };
+    if (args.value != NULL) { /* an empty field would mean that there is none */
+        fields[HELPER_FIELD_STEP] = args.value[0] != '\0' ? args.value : "\"\"";
+    }
+    char reply[HELPER_REPLY_MAX + 1];
+    size_t prefix = strlen(HELPER_REPLY_VALUE);
+    status = agent_ask(fields, -1, reply);
+    if (status != 0) {
+        return status;
+    }
+    if (strncmp(reply, HELPER_REPLY_VALUE, prefix) != 0) {
+        return reply_unexpected("suggest", reply, VERBS_EXIT_REFUSED);
+    }
+    return dprintf(STDOUT_FILENO, "%s\n", reply + prefix) >= 0
+               ? VERBS_EXIT_OK
+               : usage_error("suggest: cannot print the value: %s", strerror(errno));
+}
+
 static int verb_should_stop(int argc, char **argv)
 {
     if (argc > 0 && (strcmp(argv[0], "--help") == 0 || strcmp(argv[0], "-h") == 0)) {
@@ -423,6 +547,8 @@ static int verb_should_stop(int argc, char **argv)
     }
     const char *fields[HELPER_FIELD_NR] = { "should-stop", "", "", "", "", "", "" };
     char reply[HELPER_REPLY_MAX + 1];
+    /* The decision that it waits for may come with a TERM to the whole trial. */
+    (void)signal(SIGTERM, SIG_IGN);
     int status = agent_ask(fields, -1, reply);
     if (status != 0) {
         return status;
@@ -465,6 +591,9 @@ int verbs_main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "log") == 0) {
         return verb_log(argc - 2, argv + 2);
+    }
+    if (argc > 1 && strcmp(argv[1], "suggest") == 0) {
+        return verb_suggest(argc - 2, argv + 2);
     }
     if (argc > 1 && strcmp(argv[1], "should-stop") == 0) {
         return verb_should_stop(argc - 2, argv + 2);

@@ -35,6 +35,7 @@ struct sweep_file {
     struct metric_rules *rules; /* NULL when `error` is set */
     char *error;
     bool takes_turns;        /* the user was told that its trials do not run at once */
+    bool suggest_warned;     /* the user has seen a warning of `winnow suggest` */
     unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
     struct series_history series;
 };

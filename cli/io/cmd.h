@@ -59,6 +59,7 @@ int cmd_replay(const struct opts *opts);
 int cmd_artifacts(const struct opts *opts);
 int cmd_logs(const struct opts *opts);
 int cmd_log(const struct opts *opts);
+int cmd_suggest(const struct opts *opts);
 int cmd_should_stop(const struct opts *opts);
 int cmd_keygen(const struct opts *opts);
 int cmd_invite(const struct opts *opts);

@@ -6,13 +6,12 @@
  * Answers are made when the engine has decided, not when it is on disk: the caller
  * gathers them, commits once for many and only then gives them away. */
 #include "coordinator/ask_tell/ask_tell.h"
+#include "coordinator/ask_tell/ask_tell_internal.h"
 #include "coordinator/ask_tell/reported_values.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 #include <string.h>
-#include <strings.h>
 #include <time.h>
 
 #include "agent/metrics/metric_line.h"
@@ -42,39 +41,6 @@
 #define LEASE_MS     (INT64_MAX / 4 / NS_PER_MS)
 #define FULL_RETRY_S 1
 
-/* A trial that was handed out and not told. */
-struct open_trial {
-    struct attempt_key key;
-    int64_t start_ms;
-    uint64_t seq;               /* last entry reported */
-    struct metric_names *names; /* of its metrics, with their numbers of points */
-    bool reported;              /* the objective, at least once */
-    uint64_t told; /* bits of the results that were, see reported_values.h */
-    int64_t step;  /* of the latest of these */
-    double value;
-    bool stop;   /* the engine wants it to end … */
-    char *cause; /* … for this reason; owned */
-};
-
-struct ask_tell {
-    warn_fn *warn;
-    struct store *store; /* NULL: in memory */
-    struct engine *engine;
-    struct effects effects;       /* asked for by the request under way */
-    VEC(struct record *) records; /* not on disk yet, owned */
-    uint32_t sweep;
-    const struct sweep_spec *spec;
-    struct map_u64 open; /* trial → struct open_trial */
-    char *status;        /* of the response to the submission */
-    char *sweep_id;
-    /* what the last steps led to: */
-    struct open_trial *assigned;
-    uint32_t revision; /* of the file, whose space … */
-    double *x;         /* … its point is in */
-    enum err_code reply_code;
-    char *reply;
-};
-
 /* ---- the engine ---- */
 
 static void step(struct ask_tell *study, struct event event)
@@ -95,9 +61,11 @@ static void suggest(struct ask_tell *study, const struct fx_suggest *ask)
     suggest_answer_fini(&answer);
 }
 
-static void open_trial_destroy(struct open_trial *trial)
+void open_trial_destroy(struct open_trial *trial)
 {
     metric_names_destroy(trial->names);
+    taken_params_fini(&trial->taken);
+    mem_free(trial->x);
     mem_free(trial->cause);
     mem_free(trial);
 }
@@ -110,9 +78,9 @@ static void take_assign(struct ask_tell *study, const struct msg_assign *assign)
     trial->names = metric_names_create();
     map_u64_set(&study->open, assign->key.trial, trial);
     study->assigned = trial;
-    study->revision = assign->revision;
-    mem_free(study->x);
-    study->x = mem_dup(assign->x, assign->x_len * sizeof *study->x);
+    trial->spec = engine_revision_spec(study->engine, study->sweep, assign->revision);
+    trial->x =
+        assign->x_len > 0 ? mem_dup(assign->x, assign->x_len * sizeof *trial->x) : NULL;
 }
 
 static void take_message(struct ask_tell *study, const struct message *message)
@@ -124,7 +92,7 @@ static void take_message(struct ask_tell *study, const struct message *message)
             map_u64_get(&study->open, message->as.stop.key.trial);
         if (trial != NULL && attempt_key_eq(trial->key, message->as.stop.key)) {
             const char *cause = message->as.stop.cause;
-            trial->stop = true;
+            trial->stop = message->as.stop.reason != STOP_NONE; /* else withdrawn */
             mem_free(trial->cause);
             trial->cause = cause != NULL ? mem_strdup(cause) : NULL;
         }
@@ -168,8 +136,8 @@ static void take_effect(struct ask_tell *study, struct effect *effect)
     UNREACHABLE();
 }
 
-/* One event and all that follows from it; a suggestion adds to the list. */
-static void drive(struct ask_tell *study, struct event event)
+/* A suggestion adds to the list of effects. */
+void ask_tell_drive(struct ask_tell *study, struct event event)
 {
     step(study, event);
     for (size_t i = 0; i < study->effects.list.len; i++) {
@@ -194,9 +162,7 @@ static void answer_trial(struct ask_tell *study, struct strbuf *answers)
 {
     const struct attempt_key *key = &study->assigned->key;
     strbuf_addf(answers, "{\"trial\":%" PRIu32 ",\"params\":", key->trial);
-    const struct sweep_spec *spec =
-        engine_revision_spec(study->engine, study->sweep, study->revision);
-    space_print_json(spec->space, study->x, answers);
+    space_print_json(study->assigned->spec->space, study->assigned->x, answers);
     if (key->attempt > 1) {
         strbuf_addf(answers, ",\"attempt\":%" PRIu32, key->attempt);
     }
@@ -252,10 +218,11 @@ static void resume_if_broken(struct ask_tell *study)
     struct sweep_summary summary;
     engine_summary(study->engine, study->sweep, &summary);
     if (summary.state == SWEEP_PAUSED && !summary.paused_by_user) {
-        drive(study, (struct event){ .kind = EV_STEER,
-                                     .as.steer = { .verb = STEER_RESUME,
-                                                   .sweep = study->sweep_id,
-                                                   .cause = "asked for a trial" } });
+        ask_tell_drive(study,
+                       (struct event){ .kind = EV_STEER,
+                                       .as.steer = { .verb = STEER_RESUME,
+                                                     .sweep = study->sweep_id,
+                                                     .cause = "asked for a trial" } });
     }
 }
 
@@ -263,194 +230,13 @@ static void on_ask(struct ask_tell *study, struct strbuf *answers)
 {
     resume_if_broken(study);
     study->assigned = NULL;
-    drive(study, (struct event){ .kind = EV_WANT, .as.want = 1 });
+    ask_tell_drive(study, (struct event){ .kind = EV_WANT, .as.want = 1 });
     if (study->assigned != NULL) {
         answer_trial(study, answers);
         return;
     }
-    drive(study, (struct event){ .kind = EV_WANT, .as.want = 0 });
+    ask_tell_drive(study, (struct event){ .kind = EV_WANT, .as.want = 0 });
     answer_none(study, answers);
-}
-
-/* ---- report and tell ---- */
-
-/* One report of the trial to the engine: a point, unless it is NULL, and the end,
- * unless that is END_NONE. */
-static void send_report(struct ask_tell *study,
-                        struct open_trial *trial,
-                        const struct agent_point *point,
-                        struct rec_ended ended,
-                        const char *cause)
-{
-    const uint32_t name = 0;
-    int64_t now_ms = clock_wall().ms;
-    struct report report = { .key = trial->key,
-                             .first_seq = trial->seq + 1,
-                             .has_started = trial->seq == 0,
-                             .started = { .time_ms = trial->start_ms },
-                             .has_ended = ended.end != END_NONE,
-                             .ended = ended,
-                             .cause = cause };
-    report.ended.start_ms = trial->start_ms;
-    report.ended.end_ms = now_ms;
-    if (point != NULL) {
-        report.points = (struct rec_points){ .len = 1,
-                                             .names = &point->name,
-                                             .names_len = 1,
-                                             .name = &name,
-                                             .step = &point->step,
-                                             .time_ms = &now_ms,
-                                             .value = &point->value };
-    }
-    trial->seq += (report.has_started ? 1u : 0u) + report.points.len
-                  + (report.has_ended ? 1u : 0u);
-    drive(study, (struct event){ .kind = EV_REPORT, .as.report = report });
-}
-
-static bool is_given(const json_t *request, const char *key)
-{
-    const json_t *value = json_object_get(request, key);
-    return value != NULL && !json_is_null(value);
-}
-
-/* Sends one value of a report. `step` NULL: the next of that metric. */
-static enum err_code report_value(struct ask_tell *study,
-                                  struct open_trial *trial,
-                                  struct agent_point given,
-                                  const int64_t *step,
-                                  struct err *err)
-{
-    struct agent_point point = { 0 };
-    if (!metric_names_point(trial->names, str_from(given.name), step, &point)) {
-        return err_set(err, ERR_TOOBIG, "a trial has at most %d metrics",
-                       METRIC_NAMES_LOGGED_MAX);
-    }
-    ASSERT(point.name != NULL);
-    point.value = given.value;
-    trial->told |= reported_bits(study->spec, point.name);
-    if (strcmp(point.name, study->spec->objective.metric) == 0) {
-        trial->reported = true;
-        trial->step = point.step;
-        trial->value = point.value;
-    }
-    send_report(study, trial, &point, (struct rec_ended){ .end = END_NONE }, NULL);
-    return ERR_OK;
-}
-
-static enum err_code on_report(struct ask_tell *study,
-                               struct open_trial *trial,
-                               const json_t *request,
-                               struct strbuf *answers,
-                               struct err *err)
-{
-    struct reported_metrics report;
-    enum err_code code = reported_metrics_read(study->spec, request, &report, err);
-    for (size_t i = 0; code == ERR_OK && i < report.len; i++) {
-        code = report_value(study, trial, report.points[i],
-                            report.has_step ? &report.step : NULL, err);
-    }
-    if (code == ERR_OK) {
-        strbuf_addf(answers, "{\"trial\":%" PRIu32 ",\"stop\":%s}\n", trial->key.trial,
-                    trial->stop ? "true" : "false");
-    }
-    return code;
-}
-
-/* States of an end, also in the words of Optuna's and MLflow's clients. */
-static enum attempt_end end_named(const char *state)
-{
-    static const struct {
-        const char *name;
-        enum attempt_end end;
-    } names[] = { { "finished", END_EXITED },
-                  { "complete", END_EXITED },
-                  { "failed", END_FAILED },
-                  { "fail", END_FAILED },
-                  { "pruned", END_PRUNED } };
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        if (strcasecmp(state, names[i].name) == 0) {
-            return names[i].end;
-        }
-    }
-    return END_NONE;
-}
-
-/* Which end a tell means. Without a state a value is a finished trial's, unless the
- * client was told to stop: then it is where the trial was when it was given up. */
-static enum err_code tell_end(const struct open_trial *trial,
-                              const json_t *request,
-                              bool has_value,
-                              struct rec_ended *ended,
-                              struct err *err)
-{
-    const char *state = !has_value ? "" : trial->stop ? "pruned" : "finished";
-    if (json_opt_str(request, "state", "", &state, err) != ERR_OK) {
-        return err->code;
-    }
-    ended->end = end_named(state);
-    if (ended->end == END_NONE && state[0] != '\0') {
-        return err_set(err, ERR_INVALID,
-                       "state: expected \"finished\", \"failed\" or \"pruned\", got "
-                       "\"%s\"",
-                       state);
-    }
-    if (ended->end == END_FAILED && has_value) {
-        return err_set(err, ERR_INVALID,
-                       "a failed trial has no value: send {\"tell\":%" PRIu32
-                       ",\"state\":\"failed\"}, or the value without a state",
-                       trial->key.trial);
-    }
-    if (ended->end == END_NONE
-        || (ended->end == END_EXITED && !has_value && !trial->reported)) {
-        return err_set(err, ERR_INVALID,
-                       "tell requires a value, or \"state\": \"failed\" or \"pruned\"");
-    }
-    ended->exit_status = ended->end == END_FAILED ? 1 : 0;
-    return ERR_OK;
-}
-
-/* The told value is the trial's last word: a step behind none that was reported. */
-static enum err_code on_tell(struct ask_tell *study,
-                             struct open_trial *trial,
-                             const json_t *request,
-                             struct strbuf *answers,
-                             struct err *err)
-{
-    struct agent_point point = { .name = study->spec->objective.metric,
-                                 .step = trial->reported ? trial->step : 0 };
-    struct rec_ended ended = { .end = END_NONE };
-    bool has_value = json_object_get(request, "value") != NULL;
-    if (has_value && reported_value(request, &point.value, err) != ERR_OK) {
-        return err->code;
-    }
-    struct reported_values more;
-    if (reported_values_read(study->spec, request, &more, err) != ERR_OK) {
-        return err->code;
-    }
-    has_value = has_value || more.has_first;
-    point.value = more.has_first ? more.first : point.value;
-    /* Beside a state a value that is not a number says nothing more. */
-    has_value = has_value && !(isnan(point.value) && is_given(request, "state"));
-    if (tell_end(trial, request, has_value, &ended, err) != ERR_OK
-        || (ended.end == END_EXITED
-            && reported_check_complete(study->spec, trial->told | more.told, err)
-                   != ERR_OK)) {
-        return err->code;
-    }
-    for (size_t i = 0; i < more.len; i++) {
-        more.points[i].step = point.step;
-        send_report(study, trial, &more.points[i],
-                    (struct rec_ended){ .end = END_NONE }, NULL);
-    }
-    bool said = trial->reported && point.value == trial->value;
-    send_report(study, trial, has_value && !said ? &point : NULL, ended,
-                ended.end == END_FAILED   ? "told to have failed"
-                : ended.end == END_PRUNED ? trial->cause
-                                          : NULL);
-    map_u64_del(&study->open, trial->key.trial);
-    open_trial_destroy(trial);
-    strbuf_adds(answers, "{\"ok\":true}\n");
-    return ERR_OK;
 }
 
 /* ---- requests ---- */
@@ -517,7 +303,11 @@ on_best(const struct ask_tell *study, struct strbuf *answers, struct err *err)
     char value[NUM_TEXT_SIZE];
     engine_summary(study->engine, study->sweep, &summary);
     if (!summary.has_best) {
-        return err_set(err, ERR_STATE, "no trial has a value yet");
+        bool infeasible =
+            study->spec->constraints_len > 0 && summary.counts[TRIAL_FINISHED] > 0;
+        return err_set(err, ERR_STATE, "%s",
+                       infeasible ? "no trial meets the constraints"
+                                  : "no trial has a value yet");
     }
     num_format_f64(summary.best_value, value);
     const char *quote = isfinite(summary.best_value) ? "" : "\"";
@@ -528,7 +318,49 @@ on_best(const struct ask_tell *study, struct strbuf *answers, struct err *err)
     return ERR_OK;
 }
 
-/* Requests that are no trial's: {"ask":true}, {"best":true}. */
+/* Appends the metrics of the results from `first` to before `end` as a JSON list. */
+static void print_metrics(const struct sweep_spec *spec,
+                          size_t first,
+                          size_t end,
+                          struct strbuf *out)
+{
+    strbuf_addc(out, '[');
+    for (size_t i = first; i < end; i++) {
+        strbuf_adds(out, i > first ? "," : "");
+        json_emit_str(str_from(results_at(spec, i)->metric), out);
+    }
+    strbuf_addc(out, ']');
+}
+
+static void on_info(const struct ask_tell *study, struct strbuf *answers)
+{
+    const struct sweep_spec *spec = engine_spec(study->engine, study->sweep);
+    struct sweep_summary summary;
+    uint32_t closest = 0;
+    engine_summary(study->engine, study->sweep, &summary);
+    strbuf_addf(answers, "{\"id\":\"%s\",\"name\":", study->sweep_id);
+    json_emit_str(str_from(spec->name), answers);
+    strbuf_addf(answers,
+                ",\"open\":%s,\"objectives\":", spec->space->open ? "true" : "false");
+    print_metrics(spec, 0, objectives_len(spec), answers);
+    strbuf_adds(answers, ",\"constraints\":");
+    print_metrics(spec, objectives_len(spec), results_len(spec), answers);
+    strbuf_adds(answers, ",\"space\":{");
+    for (size_t i = 0; i < spec->space->len; i++) {
+        strbuf_adds(answers, i > 0 ? "," : "");
+        json_emit_str(str_from(spec->space->params[i].name), answers);
+        strbuf_addc(answers, ':');
+        taken_print_spec(spec->space, i, answers);
+    }
+    strbuf_addc(answers, '}');
+    if (!summary.has_best
+        && engine_pareto(study->engine, study->sweep, &closest, 1) > 0) {
+        strbuf_addf(answers, ",\"closest\":%" PRIu32, closest);
+    }
+    strbuf_adds(answers, "}\n");
+}
+
+/* Requests that are no trial's: {"ask":true}, {"best":true}, {"info":true}. */
 static enum err_code handle_plain(struct ask_tell *study,
                                   const json_t *request,
                                   const char *verb,
@@ -545,96 +377,56 @@ static enum err_code handle_plain(struct ask_tell *study,
     if (strcmp(verb, "best") == 0) {
         return on_best(study, answers, err);
     }
-    on_ask(study, answers);
+    if (strcmp(verb, "info") == 0) {
+        on_info(study, answers);
+    } else {
+        on_ask(study, answers);
+    }
     return ERR_OK;
 }
+
+struct request_kind {
+    const char *keys[8];        /* the first names the request; ended by NULL */
+    trial_request_fn *on_trial; /* NULL: it is not about one trial */
+};
+
+static const struct request_kind request_kinds[] = {
+    { { "ask" }, NULL },
+    { { "best" }, NULL },
+    { { "info" }, NULL },
+    { { "report", "value", "values", "step", "metric" }, ask_tell_on_report },
+    { { "tell", "value", "values", "state", "tags", "cause" }, ask_tell_on_tell },
+    { { "suggest", "name", "spec", "value" }, ask_tell_on_suggest },
+    { { "release" }, ask_tell_on_release },
+};
 
 static enum err_code handle(struct ask_tell *study,
                             const json_t *request,
                             struct strbuf *answers,
                             struct err *err)
 {
-    static const char *const report_keys[] = { "report", "value",  "values",
-                                               "step",   "metric", NULL };
-    static const char *const tell_keys[] = { "tell", "value", "values", "state", NULL };
-    bool ask = json_object_get(request, "ask") != NULL;
-    bool best = json_object_get(request, "best") != NULL;
-    bool report = json_object_get(request, "report") != NULL;
-    bool tell = json_object_get(request, "tell") != NULL;
-    if ((ask ? 1 : 0) + (best ? 1 : 0) + (report ? 1 : 0) + (tell ? 1 : 0) != 1) {
+    const struct request_kind *kind = NULL;
+    size_t found = 0;
+    for (size_t i = 0; i < ARRAY_LEN(request_kinds); i++) {
+        if (json_object_get(request, request_kinds[i].keys[0]) != NULL) {
+            kind = &request_kinds[i];
+            found++;
+        }
+    }
+    if (found != 1) {
         return err_set(err, ERR_INVALID,
                        "expected an object with one of \"ask\", \"report\", \"tell\", "
-                       "\"best\"");
+                       "\"best\", \"suggest\", \"release\", \"info\"");
     }
-    if (ask || best) {
-        return handle_plain(study, request, ask ? "ask" : "best", answers, err);
-    }
-    enum err_code code = check_members(request, report ? report_keys : tell_keys, err);
-    if (code != ERR_OK) {
-        return code;
+    if (kind->on_trial == NULL) {
+        return handle_plain(study, request, kind->keys[0], answers, err);
     }
     struct open_trial *trial = NULL;
-    code = find_open(study, request, report ? "report" : "tell", &trial, err);
-    if (code != ERR_OK) {
-        return code;
+    enum err_code code = check_members(request, kind->keys, err);
+    if (code == ERR_OK) {
+        code = find_open(study, request, kind->keys[0], &trial, err);
     }
-    ASSERT(trial != NULL);
-    return report ? on_report(study, trial, request, answers, err)
-                  : on_tell(study, trial, request, answers, err);
-}
-
-/* Length of a number at `at` that JSON has no sign for: NaN, -nan, Infinity, inf;
- * 0: there is none. */
-static size_t odd_number_len(struct str line, size_t at, double *value_out)
-{
-    bool has_sign = line.ptr[at] == '-';
-    size_t end = at + (has_sign ? 1 : 0);
-    while (end < line.len && isalpha((unsigned char)line.ptr[end])) {
-        end++;
-    }
-    struct str word = str_sub(line, at, end - at);
-    bool is_nan = has_sign && end - at == 4 && strncasecmp(word.ptr + 1, "nan", 3) == 0;
-    *value_out = (double)NAN;
-    bool odd =
-        is_nan
-        || (num_parse_f64_ext(word, value_out) == ERR_OK && !isfinite(*value_out));
-    return odd ? word.len : 0;
-}
-
-/* Python and others write such numbers into what they call JSON. As texts they are
- * JSON, and read_value takes them. */
-static void quote_odd_numbers(struct str line, struct strbuf *out)
-{
-    char text[NUM_TEXT_SIZE];
-    double value = 0;
-    bool in_text = false;
-    for (size_t at = 0; at < line.len;) {
-        size_t odd = in_text ? 0 : odd_number_len(line, at, &value);
-        if (odd > 0) {
-            num_format_f64(value, text);
-            strbuf_addf(out, "\"%s\"", text);
-            at += odd;
-            continue;
-        }
-        size_t len = in_text && line.ptr[at] == '\\' && at + 1 < line.len ? 2 : 1;
-        in_text = in_text != (line.ptr[at] == '"');
-        strbuf_add(out, line.ptr + at, len);
-        at += len;
-    }
-}
-
-static enum err_code
-parse_request(const char *line, size_t len, json_t **out, struct err *err)
-{
-    enum err_code code = json_parse(line, len, out, err);
-    if (code != ERR_OK) {
-        AUTO_STRBUF struct strbuf quoted = STRBUF_INIT(SIZE_MAX / 2);
-        quote_odd_numbers((struct str){ line, len }, &quoted);
-        if (json_parse(strbuf_cstr(&quoted), quoted.len, out, NULL) == ERR_OK) {
-            code = ERR_OK;
-        }
-    }
-    return code;
+    return code == ERR_OK ? kind->on_trial(study, trial, request, answers, err) : code;
 }
 
 void ask_tell_request(struct ask_tell *study,
@@ -644,7 +436,7 @@ void ask_tell_request(struct ask_tell *study,
 {
     AUTO_JSON json_t *request = NULL;
     struct err err = { 0 };
-    enum err_code code = parse_request(line, len, &request, &err);
+    enum err_code code = ask_tell_parse(line, len, &request, &err);
     if (code == ERR_OK && !json_is_object(request)) {
         code = err_set(&err, ERR_INVALID, "expected a JSON object");
     }
@@ -721,7 +513,7 @@ static void say_hello(struct ask_tell *study)
                                .boot = (uint64_t)clock_wall().ms,
                                .slots = 1,
                                .only_sweep = study->sweep };
-    drive(study, (struct event){ .kind = EV_HELLO, .as.hello = hello });
+    ask_tell_drive(study, (struct event){ .kind = EV_HELLO, .as.hello = hello });
 }
 
 static enum err_code
@@ -731,8 +523,8 @@ open_study(struct ask_tell *study, const struct ev_submit *submit, struct err *e
                            .token = SUBMIT_TOKEN,
                            .as.submit = *submit };
     event.as.submit.command_optional = true;
-    drive(study, (struct event){ .kind = EV_START });
-    drive(study, event);
+    ask_tell_drive(study, (struct event){ .kind = EV_START });
+    ask_tell_drive(study, event);
     if (study->reply_code != ERR_OK) {
         return err_set(err, study->reply_code, "%s", study->reply);
     }
@@ -793,6 +585,5 @@ void ask_tell_close(struct ask_tell *study)
     mem_free(study->sweep_id);
     mem_free(study->status);
     mem_free(study->reply);
-    mem_free(study->x);
     mem_free(study);
 }

@@ -38,6 +38,9 @@ void ask_tell_request(struct ask_tell *study,
                       size_t len,
                       struct strbuf *answers);
 
+/* The client has disconnected: requeues its open trials without counting a retry. */
+void ask_tell_release_all(struct ask_tell *study);
+
 /* Brings everything answered so far to disk; waits while the disk is full. Nothing to
  * do without a home. Other errors are fatal: answers not yet given must not be given.
  */

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "core/entry.h"
+#include "core/suggest/taken_text.h"
 #include "core/tracking/endpoint.h"
 #include "proto/wire/parts.h"
 
@@ -157,6 +158,22 @@ file_read(const Winnow__Note *from, struct rec_note *out, struct err *err)
     return ERR_OK;
 }
 
+static enum err_code
+taken_read(const Winnow__Note *from, struct rec_note *out, struct err *err)
+{
+    struct space *space = NULL;
+    double v = 0.0;
+    if (from->name == NULL || from->value == NULL) {
+        return err_set(err, ERR_INVALID, "a taken parameter has no name or no value");
+    }
+    enum err_code code = taken_parse(from->name, from->value, &space, &v, err);
+    space_destroy(space);
+    *out = (struct rec_note){ .kind = NOTE_TAKEN,
+                              .name = from->name,
+                              .value = from->value };
+    return code;
+}
+
 static struct rec_note
 text_read(struct wire_memory *memory, const Winnow__Note *from, enum note_kind kind)
 {
@@ -180,6 +197,8 @@ static enum err_code note_read(struct wire_memory *memory,
         return file_read(from, out, err);
     case NOTE_REQUEST:
         return request_read(from, out, err);
+    case NOTE_TAKEN:
+        return taken_read(from, out, err);
     default: /* a number from outside */
         return err_set(err, ERR_INVALID, "note of unknown kind %u", from->kind);
     }

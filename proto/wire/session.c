@@ -84,6 +84,7 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     WIRE_FLAG(&body, may_take_name, hello->may_take_name);
     WIRE_FLAG(&body, sets_experiment, hello->sets_experiment);
     WIRE_FLAG(&body, keeps_spelling, !hello->loses_spelling);
+    WIRE_FLAG(&body, suggests, !hello->predates_suggest);
     WIRE_PUT(&body, boot, hello->boot);
     WIRE_PUT(&body, time_ms, hello->time_ms);
     WIRE_PUT(&body, slots, hello->slots);
@@ -182,6 +183,7 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .nodes = from->nodes,
                                .sets_experiment = from->sets_experiment != 0,
                                .loses_spelling = from->keeps_spelling == 0,
+                               .predates_suggest = from->suggests == 0,
                                .home_id = from->home_id,
                                .held = memory->held.ptr,
                                .held_len = memory->held.len };

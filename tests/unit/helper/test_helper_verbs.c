@@ -230,9 +230,10 @@ static void bad_usage_gives_one_error(void **state)
         const char *args[8];
         const char *error;
     } rows[] = {
-        { { "log" }, "log: expected metric, param, tag or artifact" },
+        { { "log" }, "log: expected metric, param, tag, artifact or state" },
         { { "log", "metrics", "a", "1" },
-          "log: unknown kind 'metrics', expected metric, param, tag or artifact" },
+          "log: unknown kind 'metrics', expected metric, param, tag, artifact or "
+          "state" },
         { { "log", "metric", "a" }, "log metric: expected NAME VALUE" },
         { { "log", "metric", "", "1" }, "log metric: the name is empty" },
         { { "log", "metric", "a", "1", "2" }, "log: unexpected argument '2'" },
