@@ -219,6 +219,17 @@ static void add_trial_state(const json_t *event, struct strbuf *out)
     add_cause(event, out);
 }
 
+static void add_stop_request(const json_t *event, struct strbuf *out)
+{
+    const char *reason = json_text(event, "stop_reason");
+    if (reason[0] == '\0') {
+        strbuf_adds(out, "advice to stop withdrawn");
+        return;
+    }
+    strbuf_addf(out, "stop requested, %s", reason);
+    add_cause(event, out);
+}
+
 /* One event behind its time. */
 static void add_event(const json_t *event, const json_t *now, struct strbuf *out)
 {
@@ -249,8 +260,7 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
         strbuf_addf(out, "edited, revision %lld", json_int(event, "revision"));
         add_cause(event, out);
     } else if (text_is(event, "kind", "STOP_REQUESTED")) {
-        strbuf_addf(out, "stop requested, %s", json_text(event, "stop_reason"));
-        add_cause(event, out);
+        add_stop_request(event, out);
     } else if (text_is(event, "kind", "REQUEUED")) {
         strbuf_adds(out, "presumed lost, queued again");
         add_cause(event, out);

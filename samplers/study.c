@@ -69,6 +69,10 @@ read_sections(struct spec_item root, enum study_goal goal, struct sweep_spec *sp
     read_results(&map, goal, spec);
     struct spec_item space = spec_need(&map, "space", "");
     spec->space = spec_read_space(space, &map);
+    if (spec->space != NULL && spec->space->open) {
+        spec_fail(space,
+                  "the library does not support open spaces; list the parameters");
+    }
     spec_read_search(spec_key(&map, "search"), &sampler_registry_all, spec);
     spec_read_enqueue(spec_key(&map, "enqueue"), spec);
     spec_read_guess(space, spec);

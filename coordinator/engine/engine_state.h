@@ -61,6 +61,14 @@ struct objective_seen {
     int64_t last_step, min_step, max_step;
 };
 
+/* The pruner's advice to an attempt with `stop.advisory`; see advice.h. */
+struct advice {
+    bool given;    /* at any time, even if it was withdrawn since */
+    bool stop;     /* it stands now … */
+    bool at_rung;  /* … and was given at a rung */
+    size_t points; /* not recorded: length of the curve when it was last evaluated */
+};
+
 /* An attempt that was assigned and has not ended. */
 struct attempt {
     struct trial *trial;
@@ -77,7 +85,8 @@ struct attempt {
     uint64_t seq;          /* entries up to here are recorded */
     uint64_t log_bytes;    /* log bytes up to here are recorded */
     uint64_t gpu_mask;
-    int64_t stop_step;           /* at which a rule stopped it */
+    int64_t stop_step; /* at which a rule stopped it */
+    struct advice advice;
     struct objective_seen seen;  /* of the objective … */
     struct objective_seen *more; /* … and of what else the sweep gathers; owned */
     struct list_node agent_node;

@@ -12,14 +12,18 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
-static char *warn_of_missing(const char *metric, const json_t *metrics)
+static char *warn_of_missing(const struct sweep_spec *spec, const json_t *metrics)
 {
+    const char *metric = spec->stop_metric;
     size_t len = json_array_size(metrics);
     const char **AUTO_FREE names = mem_alloc_array(len, sizeof *names);
     for (size_t i = 0; i < len; i++) {
         names[i] = json_text(json_array_get(metrics, i), "key");
     }
     const char *alike = str_nearest(str_from(metric), names, len);
+    if (alike == NULL && spec->stop_advisory) {
+        return NULL; /* the program need not ask for advice */
+    }
     AUTO_FREE char *remedy = alike != NULL ? mem_printf("did you mean '%s'?", alike)
                                            : mem_strdup("print it at every step");
     return mem_printf(
@@ -49,7 +53,7 @@ char *stop_warning(const struct sweep_spec *spec, const json_t *metrics)
             spec->stop_metric);
     }
     /* A missing objective has its own error. */
-    return is_objective ? NULL : warn_of_missing(spec->stop_metric, metrics);
+    return is_objective ? NULL : warn_of_missing(spec, metrics);
 }
 
 /* NULL if the text does not parse on its own. */

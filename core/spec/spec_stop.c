@@ -104,6 +104,7 @@ static void read_rule(struct stop_reader *s, struct spec_item item)
     if (s->rules.len == 0) { /* of the whole section: see read_metric */
         spec_key(&map, "metric");
         spec_key(&map, "goal");
+        spec_key(&map, "advisory");
     }
     read_options(&map, &rule);
     list_children(s, &map, &rule);
@@ -139,6 +140,11 @@ void spec_read_stop(struct spec_item item,
     vec_fini(&s.nodes);
     spec->stop = (struct stop_rules){ .rules = s.rules.ptr, .len = s.rules.len };
     read_metric(item, spec);
+    struct spec_item advisory = spec_get(item, "advisory");
+    advisory.in = "stop";
+    spec_bool(advisory, &spec->stop_advisory);
+    /* Without a pruner it means nothing, and is not printed. */
+    spec->stop_advisory = spec->stop_advisory && sweep_spec_stops(spec);
 }
 
 void spec_check_promotion(struct spec_item item, const struct sweep_spec *spec)
@@ -151,7 +157,10 @@ void spec_check_promotion(struct spec_item item, const struct sweep_spec *spec)
     if (rule == NULL) {
         return;
     }
-    if (spec->run.checkpoint == CHECKPOINT_NONE) {
+    if (spec->stop_advisory) {
+        spec_fail(item, "'mode: promote' must stop trials at each rung, which "
+                        "'advisory: true' prevents; remove one of the two");
+    } else if (spec->run.checkpoint == CHECKPOINT_NONE) {
         spec_fail(
             item,
             "'mode: promote' resumes pruned trials from their checkpoints; add 'run: "
@@ -214,6 +223,7 @@ void spec_print_stop(const struct sweep_spec *spec, struct strbuf *out)
     open_brace(&spec->stop.rules[0], out);
     strbuf_addf(out, ", metric: %s, goal: %s", spec->stop_metric,
                 goal_name(spec->stop_goal));
+    strbuf_adds(out, spec->stop_advisory ? ", advisory: true" : "");
     put_rules(&spec->stop, out);
     strbuf_addc(out, '\n');
 }

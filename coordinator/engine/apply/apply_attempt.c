@@ -13,6 +13,7 @@
 #include "coordinator/engine/schedule/engine_suggest.h"
 #include "coordinator/engine/schedule/placement.h"
 #include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/advice.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_stop.h"
 #include "coordinator/engine/trials/repeats.h"
@@ -354,12 +355,7 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
         apply_started(attempt, &record->as.started);
         return ERR_OK;
     case REC_STOP_REQUESTED:
-        attempt->stop = record->as.stop_requested.reason;
-        attempt->stop_step = record->as.stop_requested.verdict.step;
-        attempt->trial->has_forecast = record->as.stop_requested.verdict.has_forecast;
-        attempt->trial->forecast = record->as.stop_requested.verdict.forecast;
-        attempt->stop_rung =
-            stopped_at_rung(attempt->trial->sweep, &record->as.stop_requested.verdict);
+        attempt_apply_stop(attempt, &record->as.stop_requested);
         return ERR_OK;
     case REC_REQUEUED:
         return apply_requeued(attempt, err);

@@ -21,8 +21,10 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
+#include "coordinator/engine/trials/advice.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_stop.h"
+#include "core/entry.h"
 
 #define NOTHING "nothing"
 
@@ -305,6 +307,7 @@ static void ask(struct replay_stop *stop,
     bool judged = rung ? record->as.rung.by_agent : record->as.stop_requested.judged;
     stop->key = record->key;
     trial_verdict(trial, at, judged, &stop->verdict);
+    stop->verdict.stop = verdict_requests_stop(trial->live, &stop->verdict);
     stop->next = 0;
     stop->waiting = stop->verdict.reached_len > 0 || stop->verdict.stop;
     if (!stop->waiting) {
@@ -316,6 +319,32 @@ static void ask(struct replay_stop *stop,
     }
     if (stop->waiting) {
         compare(stop, engine, record);
+    }
+}
+
+static bool is_withdrawal(const struct record *record)
+{
+    return record->kind == REC_STOP_REQUESTED
+           && record->as.stop_requested.reason == STOP_NONE;
+}
+
+/* If the verdict that withdrew the advice passed rungs, it was derived for their
+ * records, and would be another one now. */
+static void check_withdrawal(struct replay_stop *stop,
+                             const struct trial *trial,
+                             const struct record *record)
+{
+    int64_t step = record->as.stop_requested.verdict.step;
+    bool derived = attempt_key_eq(stop->key, record->key) && stop->verdict.step == step
+                   && stop->verdict.reached_len > 0 && !stop->verdict.stop;
+    size_t at = 0;
+    if (derived || !find_step(trial, step, &at)) { /* an edit may drop the curve */
+        return;
+    }
+    struct prune_verdict verdict;
+    trial_verdict(trial, at, false, &verdict);
+    if (!verdict_withdraws_advice(trial->live, &verdict)) {
+        tell(stop, record, "advice withdrawn", "nothing, the advice stands");
     }
 }
 
@@ -398,8 +427,8 @@ static void check_nobody_left(const struct replay_stop *stop,
     }
 }
 
-/* Of a program, which only a stop ends so; a study over ask-tell may end its trials so
- * by itself. */
+/* A program ends pruned only after a stop or advice, or if it reports that state; a
+ * study over ask-tell may end its trials so by itself. */
 static void check_pruned(const struct replay_stop *stop,
                          const struct attempt *attempt,
                          const struct record *record)
@@ -407,7 +436,11 @@ static void check_pruned(const struct replay_stop *stop,
     struct record missing = { .kind = REC_STOP_REQUESTED, .key = record->key };
     const struct rec_ended *ended = &record->as.ended;
     bool program = ended->max_rss_bytes != 0;
-    if (ended->state == TRIAL_PRUNED && attempt->stop != STOP_PRUNED && program
+    bool has_reason =
+        attempt->stop == STOP_PRUNED || attempt->advice.given
+        || (record->cause != NULL
+            && str_starts(str_from(record->cause), STR_LIT(CAUSE_SELF_PRUNED)));
+    if (ended->state == TRIAL_PRUNED && !has_reason && program
         && stop->stop_missed != record->key.trial + 1) {
         tell(stop, &missing, NOTHING, "a stop, because the trial was pruned");
     }
@@ -454,6 +487,9 @@ void replay_stop_record(struct replay_stop *stop,
         } else {
             ask(stop, engine, trial, record);
         }
+    } else if (is_withdrawal(record)) {
+        feed(stop, trial, record);
+        check_withdrawal(stop, trial, record);
     } else if (record->kind == REC_ENDED) {
         feed(stop, trial, record);
         check_pruned(stop, live, record);

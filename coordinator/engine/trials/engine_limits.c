@@ -6,12 +6,13 @@
  *
  * Limits go with the assignment and with each welcome. They are pushed when they have
  * changed, of a sweep at most once in LIMITS_GAP_MS: each report at a rung may change
- * them for all attempts. */
+ * them for all attempts. With `stop.advisory` there are none. */
 #include "coordinator/engine/trials/engine_limits.h"
 
 #include <string.h>
 
 #include "base/mem.h"
+#include "coordinator/engine/trials/advice.h"
 #include "coordinator/engine/trials/engine_stop.h"
 
 #define LIMITS_GAP_MS 1000
@@ -61,7 +62,8 @@ static void tell(struct attempt *attempt,
 {
     struct limit limits[LIMITS_MAX];
     bool stops = sweep_spec_stops(attempt->trial->sweep->spec);
-    if (attempt->stop != STOP_NONE || (!stops && attempt->limits_sent == 0)) {
+    if (attempt->stop != STOP_NONE || attempt_is_advisory(attempt)
+        || (!stops && attempt->limits_sent == 0)) {
         return;
     }
     size_t len = trial_limits(attempt->trial, memo, limits, LIMITS_MAX);
@@ -76,6 +78,7 @@ void engine_send_limits(struct attempt *attempt, struct effects *effects)
 {
     if (attempt->agent->peer != 0) {
         tell(attempt, true, NULL, effects);
+        engine_resend_advice(attempt, effects);
     }
 }
 

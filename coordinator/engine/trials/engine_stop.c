@@ -9,7 +9,7 @@
  * A report may bring several steps; the rule is asked for each in turn, with the curve
  * as it was then. Only steps behind all earlier ones count: what comes late is kept in
  * the curve but decides nothing. Where a program's steps begin anew the curve goes on,
- * and rungs and stops are told in its steps. */
+ * and rungs and stops are told in its steps. See advice.h for `stop.advisory`. */
 #include "coordinator/engine/trials/engine_stop.h"
 
 #include <math.h>
@@ -20,6 +20,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/schedule/engine_suggest.h"
+#include "coordinator/engine/trials/advice.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/repeats.h"
 
@@ -393,7 +394,8 @@ static void send_stop(struct engine *engine,
 {
     struct record record = stop_record(attempt);
     /* What a rule knew of the trial. */
-    record.seq = stop.reason == STOP_PRUNED ? attempt->seq : 0;
+    bool by_pruner = stop.reason == STOP_PRUNED || stop.reason == STOP_NONE;
+    record.seq = by_pruner ? attempt->seq : 0;
     record.cause = cause;
     record.as.stop_requested = stop;
     engine_emit(engine, effects, &record);
@@ -505,6 +507,32 @@ static void stop_by(struct engine *engine,
     engine_stop_pruned(engine, attempt, &stop, strbuf_cstr(&why), effects);
 }
 
+/* Evaluates the trial as if its curve ended at index `at`. */
+static void judge_step(struct engine *engine,
+                       struct attempt *attempt,
+                       size_t at,
+                       bool judged,
+                       struct effects *effects)
+{
+    const struct trial *trial = attempt->trial;
+    struct prune_verdict verdict;
+    trial_verdict(trial, at, judged, &verdict);
+    emit_rungs(engine, attempt, &verdict, judged, effects);
+    if (verdict_requests_stop(attempt, &verdict)) {
+        stop_by(engine, attempt, &verdict, judged, effects);
+    } else if (verdict_withdraws_advice(attempt, &verdict)) {
+        struct rec_stop_requested withdrawal = {
+            .reason = STOP_NONE,
+            .verdict = { .rule = verdict.rule,
+                         .rung = -1,
+                         .step = verdict.step,
+                         .value = loss_of(trial->sweep->spec, trial->curve->losses[at]),
+                         .threshold = (double)NAN }
+        };
+        send_stop(engine, attempt, withdrawal, NULL, effects);
+    }
+}
+
 void engine_judge(struct engine *engine,
                   struct attempt *attempt,
                   int64_t behind,
@@ -512,23 +540,24 @@ void engine_judge(struct engine *engine,
                   struct effects *effects)
 {
     const struct trial *trial = attempt->trial;
-    struct prune_verdict verdict;
-    if (!has_curve(trial)
-        || trial->curve_old) { /* old: this attempt has said nothing */
+    if (!has_curve(trial) && attempt->advice.stop) { /* an edit removed its pruner */
+        send_stop(engine, attempt, (struct rec_stop_requested){ .reason = STOP_NONE },
+                  NULL, effects);
+    }
+    /* curve_old: this attempt has reported nothing */
+    if (!has_curve(trial) || trial->curve_old || trial->curve == NULL) {
         return;
     }
-    for (size_t at = 0; trial->curve != NULL && at < trial->curve->len; at++) {
-        if (attempt->stop != STOP_NONE) {
-            return;
-        }
-        if (trial->curve->steps[at] <= behind
-            || trial->curve->steps[at] < trial->curve_from) {
-            continue;
-        }
-        trial_verdict(trial, at, judged, &verdict);
-        emit_rungs(engine, attempt, &verdict, judged, effects);
-        if (verdict.stop) {
-            stop_by(engine, attempt, &verdict, judged, effects);
+    size_t len = trial->curve->len;
+    /* A program that asks after each point also gets advice if its steps, such as
+     * shuffled folds, arrive out of order. */
+    bool late_counts = attempt_is_advisory(attempt) && len > attempt->advice.points;
+    attempt->advice.points = len;
+    for (size_t at = 0; at < len && attempt->stop == STOP_NONE; at++) {
+        int64_t step = trial->curve->steps[at];
+        if ((step > behind || (late_counts && at == len - 1))
+            && step >= trial->curve_from) {
+            judge_step(engine, attempt, at, judged, effects);
         }
     }
 }

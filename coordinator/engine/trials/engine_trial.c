@@ -511,7 +511,7 @@ static void end_attempt(struct engine *engine,
     struct rec_result results[RESULTS_MAX];
     judge_end(engine, attempt, &ended, &why);
     bool no_retry = judge_log(&ended);
-    ended.stop_undone = attempt->stop == STOP_PRUNED
+    ended.stop_undone = (attempt->stop == STOP_PRUNED || attempt->advice.stop)
                         && (ended.state == TRIAL_QUEUED || ended.state == TRIAL_FAILED);
     if (why.len == 0 && cause != NULL) {
         strbuf_adds(&why, cause);

@@ -22,7 +22,8 @@
 struct tale {
     uint32_t total;
     uint32_t open;   /* queued or running */
-    uint32_t failed; /* by themselves */
+    uint32_t failed; /* by themselves … */
+    uint32_t pruned; /* … of which so many pruned themselves, and have no result */
     uint32_t cancelled;
     struct run_summary runs; /* that finished */
 };
@@ -36,6 +37,8 @@ static struct tale tell(const struct trial *trial)
         const struct trial *run = trial->runs->more.ptr[i];
         tale.open += trial_state_is_final(run->state) ? 0 : 1;
         tale.failed += run->state == TRIAL_FAILED && run->at_fault ? 1 : 0;
+        tale.failed += run->state == TRIAL_PRUNED ? 1 : 0;
+        tale.pruned += run->state == TRIAL_PRUNED ? 1 : 0;
         tale.cancelled += run->state == TRIAL_CANCELLED ? 1 : 0;
         if (run->state == TRIAL_FINISHED) {
             values[len++] = run->value;
@@ -168,9 +171,10 @@ static void conclude(struct engine *engine,
     struct rec_trial_state *to = &record.as.trial_state;
     struct rec_result results[RESULTS_MAX];
     bool had_ended = trial->state == TRIAL_FINISHED;
+    const char *failed = tale->pruned > 0 ? "failed or pruned themselves" : "failed";
     if (!had_ended && tale->failed > tale->runs.len) {
         to->state = TRIAL_FAILED;
-        strbuf_addf(&why, "%u of %u runs failed", tale->failed, tale->total);
+        strbuf_addf(&why, "%u of %u runs %s", tale->failed, tale->total, failed);
     } else if (!had_ended && cut_short) {
         to->state = TRIAL_CANCELLED;
         strbuf_addf(&why, "ended after %u of %u runs", tale->runs.len,
@@ -184,8 +188,8 @@ static void conclude(struct engine *engine,
         to->results_len = tell_results(trial, results);
         print_why(trial, tale->total, &tale->runs, &why);
         if (tale->failed > 0) {
-            strbuf_addf(&why, "%s%u of %u runs failed", why.len > 0 ? "; " : "",
-                        tale->failed, tale->total);
+            strbuf_addf(&why, "%s%u of %u runs %s", why.len > 0 ? "; " : "",
+                        tale->failed, tale->total, failed);
         }
     }
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;

@@ -359,6 +359,123 @@ static void a_new_attempt_begins_its_curve_anew(void **state)
     rig_fini(&rig);
 }
 
+/* ---- advice ---- */
+
+/* The last step sent one Stop with this reason. */
+static void expect_stop(struct rig *rig, enum stop_reason reason)
+{
+    assert_int_equal(stops(rig), 1);
+    assert_int_equal(rig_message(rig, TO_AGENT_STOP, 0)->as.stop.reason, reason);
+    assert_int_equal(rig_count(rig, TO_AGENT_LIMITS), 0);
+    rig_clear(rig);
+}
+
+static void advice_follows_the_newest_point(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    const struct held_attempt held = { .key = key(0, 1), .started = true, .boot = 1 };
+    begin(&rig, "{pruner: threshold, lower: 0.5, advisory: true}", 1);
+    point(&rig, key(0, 1), 1, 0.1);
+    expect_stop(&rig, STOP_PRUNED);
+    point(&rig, key(0, 1), 2, 0.2);
+    assert_int_equal(stops(&rig), 0);
+    rig_restart_stored(&rig);
+    rig_hello_held(&rig, 1, "a", 1, 1, &held, 1);
+    expect_stop(&rig, STOP_PRUNED);
+    point(&rig, key(0, 1), 3, 0.6);
+    expect_stop(&rig, STOP_NONE);
+    rig_restart_stored(&rig);
+    rig_hello_held(&rig, 1, "a", 1, 1, &held, 1);
+    expect_stop(&rig, STOP_NONE);
+    point(&rig, key(0, 1), 4, 0.3);
+    expect_stop(&rig, STOP_PRUNED);
+    ended(&rig, key(0, 1), END_EXITED);
+    const struct trial *trial = engine_trial(rig.engine, key(0, 1));
+    assert_int_equal(trial->state, TRIAL_FINISHED);
+    assert_true(trial->value == 0.3);
+    rig_fini(&rig);
+}
+
+static void ignored_advice_keeps_later_rungs(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, "{pruner: asha, min: 1, eta: 3, advisory: true}", 3);
+    points(&rig, key(0, 1), "acc", 1, (const double[]){ 0.5, 0.5, 0.5 }, 3);
+    point(&rig, key(1, 1), 1, 0.1);
+    expect_stop(&rig, STOP_PRUNED);
+    point(&rig, key(1, 1), 2, 0.9); /* between rungs the advice stands */
+    assert_int_equal(stops(&rig), 0);
+    point(&rig, key(1, 1), 3, 0.9);
+    expect_stop(&rig, STOP_NONE);
+    points(&rig, key(2, 1), "acc", 1, (const double[]){ 0.7, 0.7, 0.7 }, 3);
+    expect_stop(&rig, STOP_PRUNED);
+    assert_non_null(strstr(last_record(&rig, REC_STOP_REQUESTED)->cause,
+                           "acc 0.7 at step 3 is worse than 0.9"));
+    rig_fini(&rig);
+}
+
+static void a_retry_is_advised_again(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, "{pruner: asha, min: 1, eta: 3, advisory: true}", 2);
+    point(&rig, key(0, 1), 1, 0.5);
+    point(&rig, key(1, 1), 1, 0.1);
+    expect_stop(&rig, STOP_PRUNED);
+    ended(&rig, key(1, 1), END_PREEMPTED);
+    rig_advance(&rig, 5000);
+    point(&rig, key(1, 2), 1, 0.1);
+    expect_stop(&rig, STOP_PRUNED);
+    rig_fini(&rig);
+}
+
+static void an_advised_trial_can_be_cancelled(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, "{pruner: threshold, lower: 0.5, advisory: true}", 1);
+    point(&rig, key(0, 1), 1, 0.1);
+    expect_stop(&rig, STOP_PRUNED);
+    rig_step(&rig, (struct event){ .kind = EV_STEER,
+                                   .as.steer = { .verb = STEER_STOP,
+                                                 .sweep = "s",
+                                                 .cause = "by user" } });
+    expect_stop(&rig, STOP_CANCELLED);
+    rig_fini(&rig);
+}
+
+static void shuffled_folds_get_advice(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, "{pruner: wilcoxon, advisory: true}", 2);
+    points(&rig, key(0, 1), "acc", 0, (const double[]){ 0.9, 0.9, 0.9, 0.9, 0.9 }, 5);
+    ended(&rig, key(0, 1), END_EXITED);
+    for (int64_t fold = 4; fold > 0; fold--) { /* p is 1/16 with four folds */
+        assert_int_equal(stops(&rig), 0);
+        point(&rig, key(1, 1), fold, 0.1 * (double)fold);
+    }
+    expect_stop(&rig, STOP_PRUNED);
+    rig_fini(&rig);
+}
+
+static void a_program_prunes_itself_without_a_pruner(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, "{pruner: none}", 2);
+    ended(&rig, key(0, 1), END_PRUNED);
+    point(&rig, key(1, 1), 3, 0.5);
+    ended(&rig, key(1, 1), END_PRUNED);
+    const struct history *history = engine_known(rig.engine, 1, 1).history;
+    assert_int_equal(rig_summary(&rig, "s").state, SWEEP_RUNNING);
+    assert_true(history->state[0] == TRIAL_PRUNED && isnan(history->loss[0]));
+    assert_true(history->state[1] == TRIAL_PRUNED && history->loss[1] == -0.5);
+    rig_fini(&rig);
+}
+
 /* ---- the file ---- */
 
 static void rules_print_as_they_are_read(void **state)
@@ -371,6 +488,8 @@ static void rules_print_as_they_are_read(void **state)
         "{pruner: asha, min: 3, max: 81, eta: 4, early: 0, bootstrap: 0, mode: stop, "
         "metric: "
         "acc, goal: max}",
+        "{pruner: patience, patience: 2, min_delta: 0, metric: acc, goal: max, "
+        "advisory: true}",
         "{pruner: none}",
     };
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
@@ -399,6 +518,9 @@ static void wrong_rules_are_refused(void **state)
         { "{pruner: any, of: [asha]}", "a pruner must be a map" },
         { "{pruner: any, of: [{pruner: asha, metric: x}]}", "unknown" },
         { "{pruner: threshold, lower: 2, upper: 1}", "'lower' must not be above" },
+        { "{pruner: asha, advisory: 2}", "'stop.advisory' must be true or false" },
+        { "{pruner: asha, mode: promote, advisory: true}",
+          "'advisory: true' prevents" },
         { "{pruner: asha, goal: best}", "unknown stop.goal" },
     };
     struct rig rig;
@@ -593,6 +715,12 @@ int main(void)
         TEST(late_and_repeated_steps_decide_nothing),
         TEST(steps_that_begin_anew_go_on),
         TEST(a_new_attempt_begins_its_curve_anew),
+        TEST(advice_follows_the_newest_point),
+        TEST(ignored_advice_keeps_later_rungs),
+        TEST(a_retry_is_advised_again),
+        TEST(an_advised_trial_can_be_cancelled),
+        TEST(shuffled_folds_get_advice),
+        TEST(a_program_prunes_itself_without_a_pruner),
         TEST(rules_print_as_they_are_read),
         TEST(wrong_rules_are_refused),
         TEST(limits_go_with_assignments_and_are_pushed_now_and_then),

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/rng.h"
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/replay/replay_check.h"
 #include "pruners/registry.h"
@@ -421,6 +422,54 @@ static void what_an_agent_did_not_report_is_believed(void **state)
     assert_int_equal(stopped_alone(0.7, 0.6), 1); /* it cannot be the best */
 }
 
+/* Trials that ignore advice, with seeded values and some steps out of order. */
+static void ignored_advice_agrees(void **state)
+{
+    UNUSED(state);
+    static const char *const stops[] = {
+        "{pruner: asha, eta: 2, advisory: true}",
+        "{pruner: median, startup_trials: 1, interval: 2, advisory: true}",
+        "{pruner: auto, explore: 0, advisory: true}",
+        "{pruner: any, of: [{pruner: hyperband, max: 9}, {pruner: threshold, lower: "
+        "0.3}], "
+        "advisory: true}",
+    };
+    static const int64_t steps[] = { 1, 2, 4, 3, 5, 8, 6, 9 };
+    for (size_t i = 0; i < 2 * ARRAY_LEN(stops); i++) {
+        struct story story;
+        struct rng rng = rng_stream(i, 0, STR_LIT(""), RNG_SUGGEST);
+        begin(&story, stops[i / 2]);
+        story.beside = i % 2 == 1;
+        for (uint32_t trial = 0; trial < 9; trial++) {
+            for (size_t k = 0; k < ARRAY_LEN(steps); k++) {
+                point(&story.rig, trial, steps[k], rng_uniform(&rng) - 0.1 * trial);
+            }
+            end(&story.rig, trial, END_EXITED);
+        }
+        assert_true(rig_records(&story.rig, REC_STOP_REQUESTED) > 0);
+        if (check(&story) > 0) {
+            fail_msg("%s: stored %s, derived %s", stops[i / 2],
+                     story.told.ptr[0].stored, story.told.ptr[0].derived);
+        }
+        finish(&story);
+    }
+}
+
+static void a_wrong_withdrawal_is_a_difference(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    begin(&story, "{pruner: threshold, lower: 0.5, advisory: true}");
+    report(&story.rig, 0, (const int64_t[]){ 1, 2, 3 },
+           (const double[]){ 0.1, 0.2, 0.9 }, 3);
+    assert_int_equal(check(&story), 0);
+    nth(&story, REC_STOP_REQUESTED, 1)->as.stop_requested.verdict.step = 2;
+    assert_int_equal(check(&story), 1);
+    expect_told(&story, 0, replay_subject_name(REPLAY_STOP), 0, "advice withdrawn",
+                "nothing, the advice stands");
+    finish(&story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -432,6 +481,8 @@ int main(void)
         TEST(a_removed_rung_is_missed),
         TEST(an_added_stop_is_told),
         TEST(what_an_agent_did_not_report_is_believed),
+        TEST(ignored_advice_agrees),
+        TEST(a_wrong_withdrawal_is_a_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
