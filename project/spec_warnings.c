@@ -115,7 +115,7 @@ static void warn_of_unused_params(const struct spec_file *file,
                                   warn_fn *warn)
 {
     if (spec->command == NULL || spec->config != NULL || spec->wandb != NULL
-        || space_size(spec->space) == 1
+        || spec->space->open || space_size(spec->space) == 1
         || mentions_param_variables(str_from_n(file->text, file->text_len))) {
         return;
     }

@@ -26,6 +26,7 @@
 struct agent;
 struct agent_index;
 struct sweep;
+struct taken;
 struct trial;
 
 /* One version of a sweep's file; all are kept, numbered from 1. Once made only
@@ -36,8 +37,8 @@ struct revision {
     char *sent;    /* text for agents, where it differs; NULL: the same */
     char *project; /* hash of the project's package; NULL: none */
     struct sweep_spec *spec;
-    /* The newest revision in whose space points have the same layout: trials created
-     * under this one are given out with that one's file. */
+    /* The newest revision whose space extends the layout of this one's points: trials
+     * created under this one are given out with that one's file. */
     const struct revision *runs_as;
     uint32_t program; /* the revision since which command and project are the same */
     /* Of its results (core/spec/results.h): which of those that trials are asked for it
@@ -74,6 +75,7 @@ struct attempt {
     struct trial *trial;
     struct agent *agent;
     const struct revision *revision; /* whose file it was given out with */
+    const double *x;                 /* its point there; owned by the trial */
     uint32_t number;
     uint64_t boot; /* of the agent process it was given to */
     bool started;
@@ -196,6 +198,7 @@ struct trial {
     double
         *more; /* what else the sweep gathers, NaN: not known; owned, NULL: nothing */
     struct joined *joined;       /* NULL unless attempts of it had checkpoints */
+    struct taken *taken;         /* see apply_taken.h; NULL: nothing */
     struct attempt *live;        /* NULL: none */
     struct curve *curve;         /* of stop.metric; NULL: none needed or reported */
     bool curve_old;              /* the newest attempt has not reported yet */
@@ -261,6 +264,13 @@ struct user {
                       limit earns no credit */
 };
 
+/* Warnings that an open sweep gives once, see engine_open.c. */
+enum open_warning {
+    OPEN_NO_PARAMS,
+    OPEN_NOT_LEARNED,
+    OPEN_NOT_WIDENED,
+};
+
 struct sweep {
     uint32_t key;
     struct user *user; /* the submitter */
@@ -306,6 +316,9 @@ struct sweep {
     struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
     struct map_str names;     /* metric names reported so far, bounded */
+    struct map_str asked;     /* parameters as trials asked for them → struct space */
+    bool has_learned;         /* its open space has grown … */
+    uint32_t widenings;       /* … in so many revisions without a new name */
     int64_t elapsed_ms;       /* time running, up to running_since */
     int64_t running_since_ms; /* wall clock; 0: not running */
     struct {
@@ -322,6 +335,7 @@ struct sweep {
     uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
     bool idle_gpus_warned;  /* its trials leave a job's GPUs idle */
     bool spelling_warned;   /* an outdated agent has respelled a value */
+    unsigned open_warned;   /* bits 1 << enum open_warning */
     bool rest_notified;     /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* active_sweeps.c: while it is active, in

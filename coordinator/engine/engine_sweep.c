@@ -31,6 +31,7 @@
 #include "coordinator/engine/engine_project.h"
 #include "coordinator/engine/schedule/active_sweeps.h"
 #include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/engine_open.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_stop.h"
 #include "coordinator/engine/trials/repeats.h"
@@ -507,14 +508,10 @@ static bool submit_finished(struct engine *engine,
     return shown || code != ERR_NOTFOUND;
 }
 
-/* `rules`: as in struct sweep_spec_input. */
-static enum err_code parse_submitted(const struct engine *engine,
-                                     const struct ev_submit *submit,
-                                     const uint32_t *rules,
-                                     struct sweep_spec **spec_out,
-                                     struct err *err)
+static struct sweep_spec_input submitted_input(const struct engine *engine,
+                                               const struct ev_submit *submit)
 {
-    struct sweep_spec_input input = {
+    return (struct sweep_spec_input){
         .text = submit->text,
         .text_len = submit->text_len,
         .source = submit->source,
@@ -524,8 +521,18 @@ static enum err_code parse_submitted(const struct engine *engine,
         .samplers = engine->samplers,
         .pruners = engine->pruners,
         .command_optional = submit->command_optional,
-        .rules = rules,
     };
+}
+
+/* `rules`: as in struct sweep_spec_input. */
+static enum err_code parse_submitted(const struct engine *engine,
+                                     const struct ev_submit *submit,
+                                     const uint32_t *rules,
+                                     struct sweep_spec **spec_out,
+                                     struct err *err)
+{
+    struct sweep_spec_input input = submitted_input(engine, submit);
+    input.rules = rules;
     return sweep_spec_parse(&input, spec_out, err);
 }
 
@@ -547,6 +554,9 @@ static bool submit_to_existing(struct engine *engine,
         && parse_submitted(engine, submit, &same->rules, &as_stored, NULL) == ERR_OK) {
         spec = as_stored;
     }
+    AUTO_SWEEP_SPEC struct sweep_spec *grown =
+        sweep_keep_learned(same, spec, submitted_input(engine, submit));
+    spec = grown != NULL ? grown : spec;
     if (!sweep_state_is_final(same->state)) {
         submit_again(engine, same, spec, event, effects);
         return true;

@@ -41,16 +41,22 @@ bool space_same_spelling(const struct param *a, const struct param *b)
     return same;
 }
 
-bool space_same_layout(const struct space *a, const struct space *b)
+bool space_extends_layout(const struct space *a, const struct space *b)
 {
-    if (a->len != b->len) {
+    if (a->open != b->open || a->len > b->len) {
         return false;
+    }
+    for (size_t i = a->len; i < b->len; i++) {
+        if (!space_is_on_request(b, i)) {
+            return false;
+        }
     }
     for (size_t i = 0; i < a->len; i++) {
         const struct param *of_a = &a->params[i];
         const struct param *of_b = &b->params[i];
         if (of_a->kind != of_b->kind || strcmp(of_a->name, of_b->name) != 0
-            || !same_items(of_a, of_b) || !space_same_spelling(of_a, of_b)) {
+            || of_a->in_command != of_b->in_command || !same_items(of_a, of_b)
+            || !space_same_spelling(of_a, of_b)) {
             return false;
         }
     }
@@ -103,10 +109,10 @@ map_choice(const struct param *param, struct value value, double *internal_out)
     return false;
 }
 
-/* The internal value of `value` for parameter i; false when it is not a legal one.
- * space_encode decides the same and says why not, at the price of printing numbers. */
-static bool
-map_value(const struct space *to, size_t i, struct value value, double *internal_out)
+bool space_map_value(const struct space *to,
+                     size_t i,
+                     struct value value,
+                     double *internal_out)
 {
     const struct param *param = &to->params[i];
     double v = 0.0;
@@ -144,8 +150,8 @@ bool space_map_point(const struct space *from,
         }
         int32_t at = find_near(to, i, from->params[i].name);
         if (at < 0
-            || !map_value(to, (size_t)at, space_value(from, i, x_from[i]),
-                          &x_to_out[at])) {
+            || !space_map_value(to, (size_t)at, space_value(from, i, x_from[i]),
+                                &x_to_out[at])) {
             return false;
         }
     }

@@ -15,15 +15,23 @@
 
 /* True when points of both spaces are the same arrays: the same parameters in the same
  * order, each of the same kind and with the same items in the same order and spelling.
- * Bounds, scales, steps and conditions may differ. */
+ * Bounds, scales, steps and conditions may differ. If both are open, b may have further
+ * parameters at its end that a point can lack. */
 MUST_USE
-bool space_same_layout(const struct space *a, const struct space *b);
+bool space_extends_layout(const struct space *a, const struct space *b);
 
 /* True when the spaces differ at most in the spelling of their values. */
 bool space_same_points(const struct space *a, const struct space *b);
 
 /* False if equal values of the two parameters may be printed differently. */
 bool space_same_spelling(const struct param *a, const struct param *b);
+
+/* The internal value of `value` for parameter i; false when it is not a legal one.
+ * space_encode decides the same and says why not, at the price of printing numbers. */
+bool space_map_value(const struct space *to,
+                     size_t i,
+                     struct value value,
+                     double *internal_out) MUST_USE;
 
 /* True when every active value of the point x_from (from->len doubles) is a legal value
  * of the parameter of the same name in `to`. Then x_to_out (to->len doubles) holds the

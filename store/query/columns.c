@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* columns.c – reads the trials of a sweep into arrays. A trial's parameters come from
- * its creation event, in the space of the revision that was current then. */
+ * its creation event, in the space of the revision that was current then. If that space
+ * was open, they come from the table of params, which has what the trial asked for. */
 #include "store/query/columns.h"
 
 #include <math.h>
@@ -263,33 +264,6 @@ static void clear_points(const struct columns *out, size_t from)
     }
 }
 
-static void read_points(struct store_reader *reader,
-                        uint64_t sweep_run,
-                        const mappings *revisions,
-                        struct columns *out)
-{
-    clear_points(out, 0);
-    struct stmt *sweep = stmt_of(&reader->db, SQL_COLUMNS_SWEEP, sweep_run);
-    if (!stmt_next(sweep)) {
-        return;
-    }
-    int64_t key = col_i64(sweep, 0);
-    int64_t created_ms = col_i64(sweep, 1);
-    stmt_end(sweep);
-    int64_t first = event_first_since(&reader->db, created_ms);
-    struct stmt *row = stmt_use(&reader->db, SQL_COLUMNS_POINTS);
-    bind_i64(row, first);
-    bind_i64(row, key);
-    size_t revision = 0;
-    while (stmt_next(row)) {
-        if (col_i64(row, COL_KIND) != REC_TRIAL_CREATED) {
-            revision += revision + 1 < revisions->len ? 1 : 0;
-        } else if (revision < revisions->len) {
-            take_point(row, &revisions->ptr[revision], out);
-        }
-    }
-}
-
 /* ---- points one by one ---- */
 
 /* All points of a sweep take as long as those of so many in a hundred of its trials. */
@@ -322,7 +296,7 @@ static struct told *told_of(struct store_reader *reader, const struct space *spa
 
 static void told_destroy(struct told *told, size_t len)
 {
-    for (size_t i = 0; i < len; i++) {
+    for (size_t i = 0; told != NULL && i < len; i++) {
         for (size_t k = 0; told[i].items[k] != NULL; k++) {
             mem_free(told[i].items[k]);
         }
@@ -357,6 +331,9 @@ static void read_point(struct store_reader *reader,
                        size_t row)
 {
     const struct space *space = out->space;
+    if (row == out->rows) {
+        return;
+    }
     struct stmt *param = stmt_of(&reader->db, SQL_POINT_OF, out->runs[row]);
     for (size_t i = 0; i < space->len; i++) {
         out->x[row * space->len + i] = (double)NAN;
@@ -372,6 +349,39 @@ static void read_point(struct store_reader *reader,
                 &told[i], &space->params[i], col_i64(param, 1), col_text(param, 2));
         }
     }
+}
+
+static void read_points(struct store_reader *reader,
+                        uint64_t sweep_run,
+                        const mappings *revisions,
+                        struct columns *out)
+{
+    clear_points(out, 0);
+    struct stmt *sweep = stmt_of(&reader->db, SQL_COLUMNS_SWEEP, sweep_run);
+    if (!stmt_next(sweep)) {
+        return;
+    }
+    int64_t key = col_i64(sweep, 0);
+    int64_t created_ms = col_i64(sweep, 1);
+    stmt_end(sweep);
+    int64_t first = event_first_since(&reader->db, created_ms);
+    struct stmt *row = stmt_use(&reader->db, SQL_COLUMNS_POINTS);
+    bind_i64(row, first);
+    bind_i64(row, key);
+    struct told *told = NULL;
+    size_t revision = 0;
+    while (stmt_next(row)) {
+        const struct mapping *then = &revisions->ptr[revision];
+        if (col_i64(row, COL_KIND) != REC_TRIAL_CREATED) {
+            revision += revision + 1 < revisions->len ? 1 : 0;
+        } else if (then->space == NULL || !then->space->open) {
+            take_point(row, then, out);
+        } else {
+            told = told != NULL ? told : told_of(reader, out->space);
+            read_point(reader, told, out, columns_row(out, col_u32(row, COL_TRIAL)));
+        }
+    }
+    told_destroy(told, out->space->len);
 }
 
 /* The wanted trials of a long sweep that was never edited: of all others only number,
@@ -455,6 +465,8 @@ struct columns columns_read_runs(struct store_reader *reader, uint64_t sweep_run
 static void
 follow_runs(struct store_reader *reader, struct stmt *changed, struct columns *columns)
 {
+    const struct space *space = columns->space;
+    struct told *told = space->open ? told_of(reader, space) : NULL;
     while (stmt_next(changed)) {
         struct stmt *row = stmt_of(&reader->db, SQL_COLUMNS_RUN, col_u64(changed, 0));
         if (!stmt_next(row)) { /* an event of the sweep itself */
@@ -469,7 +481,11 @@ follow_runs(struct store_reader *reader, struct stmt *changed, struct columns *c
         }
         take_run(row, columns, at);
         stmt_end(row);
+        if (told != NULL) {
+            read_point(reader, told, columns, at);
+        }
     }
+    told_destroy(told, space->len);
 }
 
 bool columns_follow(struct store_reader *reader,
@@ -486,15 +502,16 @@ bool columns_follow(struct store_reader *reader,
     follow_runs(reader, changed, columns);
     struct mapping same = { .space = columns->space };
     map_to(&same, columns->space);
-    clear_points(columns, before);
+    bool open = columns->space->open;
+    clear_points(columns, open ? columns->rows : before);
     struct stmt *row = stmt_use(&reader->db, SQL_COLUMNS_POINTS);
     bind_i64(row, event + 1);
     bind_i64(row, key);
     while (stmt_next(row)) {
-        if (col_i64(row, COL_KIND) == REC_TRIAL_CREATED) {
-            take_point(row, &same, columns);
-        } else {
+        if (col_i64(row, COL_KIND) != REC_TRIAL_CREATED) {
             edited = true;
+        } else if (!open) {
+            take_point(row, &same, columns);
         }
     }
     mem_free(same.to);

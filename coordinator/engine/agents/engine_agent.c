@@ -353,7 +353,9 @@ static void lose_old_boots(struct engine *engine,
         }
     }
     for (size_t i = old.len; i > 0; i--) {
-        engine_lose(engine, old.ptr[i - 1], old.ptr[i - 1]->started,
+        /* An ask-and-tell client is restarted by its user, which costs no retry. */
+        engine_lose(engine, old.ptr[i - 1],
+                    old.ptr[i - 1]->started && hello->only_sweep == 0,
                     "its agent was restarted", effects);
     }
 }

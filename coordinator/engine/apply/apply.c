@@ -36,6 +36,7 @@
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/schedule/active_sweeps.h"
 #include "coordinator/engine/schedule/engine_suggest.h"
@@ -407,6 +408,7 @@ apply_sweep_created(struct engine *engine, const struct record *record, struct e
     sweep->due_node.tie = sweep->ends_node.tie = sweep->key;
     sweep->gives_node.tie = sweep->asks_node.tie = sweep->short_node.tie = sweep->key;
     map_str_init(&sweep->names);
+    map_str_init(&sweep->asked);
     map_u64_set(&engine->sweeps, sweep->key, sweep);
     sweep_activate(engine, sweep);
     if (sweep->key >= engine->next_sweep) {
@@ -736,6 +738,7 @@ static void trial_destroy(struct trial *trial)
     attempt_free(trial->live);
     mem_free(trial->more);
     joined_destroy(trial->joined);
+    taken_destroy(trial->taken);
     trial_drop_curve(trial);
     mem_free(trial);
 }
@@ -748,6 +751,7 @@ void sweep_destroy(struct sweep *sweep)
     heap_fini(&sweep->holds);
     vec_destroy_all(&sweep->trials, trial_destroy);
     map_str_fini(&sweep->names);
+    sweep_free_asked(sweep);
     knowledge_destroy(sweep->known);
     knowledge_destroy(sweep->lent);
     stopping_fini(&sweep->stopping);

@@ -10,6 +10,7 @@
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/schedule/engine_suggest.h"
 #include "coordinator/engine/schedule/placement.h"
 #include "coordinator/engine/schedule/sched.h"
@@ -133,6 +134,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     attempt->trial = trial;
     attempt->agent = agent;
     attempt->revision = trial->sweep->revisions.ptr[assigned->revision - 1];
+    attempt->x = trial_keep_point(trial, attempt->revision->spec->space);
     attempt->number = record->key.attempt;
     attempt->boot = assigned->boot;
     attempt->gpu_mask = assigned->gpu_mask;
@@ -375,8 +377,9 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
     case REC_RUNG:
         trial_reached_rung(attempt->trial, &record->as.rung);
         return ERR_OK;
-    case REC_NOTES:
     case REC_TAKEN:
+        return apply_taken(attempt->trial, &record->as.taken, err);
+    case REC_NOTES:
         return ERR_OK;
     case REC_LATE_END:
     case REC_SESSION:

@@ -6,7 +6,8 @@
  * (engine_edit.c) or what becomes of trials that are outside.
  *
  * A trial's point is never rewritten: it stays in the layout of the revision it was
- * created under. Attempts are given out with the newest revision of that layout. */
+ * created under. Attempts are given out with the newest revision of that layout,
+ * to which an open space may have appended parameters. */
 #include "coordinator/engine/apply/apply_edit.h"
 
 #include <string.h>
@@ -250,7 +251,7 @@ void sweep_add_revision(struct sweep *sweep,
     sweep->trials_total = sweep_spec_trials(spec);
     for (size_t i = 0; i < sweep->revisions.len; i++) {
         struct revision *older = sweep->revisions.ptr[i];
-        if (space_same_layout(older->spec->space, spec->space)) {
+        if (space_extends_layout(older->spec->space, spec->space)) {
             older->runs_as = revision;
         }
     }
@@ -320,13 +321,18 @@ static enum err_code apply_edited(const struct engine *engine,
         return err_set(err, ERR_CORRUPT, "revision %u of sweep '%s' lists too little",
                        edited->revision, sweep->spec->name);
     }
-    unprepared_forget(sweep);
     const struct sweep_spec *before = sweep->spec;
     sweep_add_revision(sweep, edited->text, edited->mlproject, edited->project, spec);
     sweep->cursor = edited->cursor;
     sweep->enqueued_used = edited->enqueued_used;
     sweep->exhausted = false;
     mark_outside(sweep);
+    if (edited->learned) { /* patience and excluded agents stay as they are */
+        sweep->has_learned = true;
+        sweep->widenings += spec->space->len == before->space->len;
+        return ERR_OK;
+    }
+    unprepared_forget(sweep);
     if (spec->constraints_len + before->constraints_len > 0) {
         sweep_rank_again(sweep);
     }

@@ -24,6 +24,7 @@
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/active_sweeps.h"
 #include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/engine_open.h"
 #include "coordinator/engine/trials/repeats.h"
 #include "coordinator/engine/trials/retention.h"
 #include "core/spec/guess.h"
@@ -467,6 +468,14 @@ static enum err_code edit_prepare(struct engine *engine,
     code = sweep_spec_parse(&input, &edit->spec, err);
     if (code != ERR_OK) {
         return code;
+    }
+    /* Text that was made from the stored file has the learned space, or drops it on
+     * purpose. */
+    struct sweep_spec *kept =
+        ev->revision == 0 ? sweep_keep_learned(edit->sweep, edit->spec, input) : NULL;
+    if (kept != NULL) {
+        sweep_spec_destroy(edit->spec);
+        edit->spec = kept;
     }
     find_differences(edit);
     edit->differing = sweep_spec_diff(edit->was, edit->spec, &edit->keys);

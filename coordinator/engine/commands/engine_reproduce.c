@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "core/spec/spec_reproduce.h"
+#include "core/suggest/open_space.h"
 
 /* NULL with the error set when it has not run. */
 static const struct trial *
@@ -26,6 +28,35 @@ find(const struct sweep *sweep, uint32_t number, struct err *err)
     return trial;
 }
 
+/* The file that the trial ran with and its point there. An open space is extended by
+ * what the trial has taken, because the new sweep would draw other values. */
+static enum err_code print_trial(const struct trial *trial,
+                                 const struct revision *file,
+                                 char **text_out,
+                                 struct strbuf *point,
+                                 struct err *err)
+{
+    if (!file->spec->space->open) {
+        sweep_spec_print_point(trial->revision->spec->space, trial->x, point);
+        *text_out = mem_strdup(file->text);
+        return ERR_OK;
+    }
+    AUTO_SPACE_DRAFT struct space_draft draft;
+    size_t len = 0;
+    const struct taken_value *taken = trial_taken(trial, &len);
+    space_draft_init(&draft, file->spec);
+    for (size_t i = 0; i < len; i++) {
+        enum err_code code = space_draft_add(&draft, &taken[i].asked->params[0], err);
+        if (code != ERR_OK) {
+            return code;
+        }
+    }
+    AUTO_FREE double *x = mem_alloc_array(draft.space.len, sizeof *x);
+    trial_next_point(trial, &draft.space, x);
+    sweep_spec_print_point(&draft.space, x, point);
+    return space_draft_print(&draft, text_out, err);
+}
+
 void engine_on_reproduce(struct engine *engine,
                          const struct sweep *sweep,
                          const struct event *event,
@@ -42,13 +73,16 @@ void engine_on_reproduce(struct engine *engine,
     AUTO_FREE char *text = NULL;
     const struct revision *file = sweep->revisions.ptr[trial->ran_as - 1];
     struct run_id run = run_id_of_trial(&sweep->run_id, trial->number);
-    sweep_spec_print_point(trial->revision->spec->space, trial->x, &point);
-    struct spec_reproduce again = { .text = file->text,
+    AUTO_FREE char *original = NULL;
+    enum err_code code = print_trial(trial, file, &original, &point, &err);
+    struct spec_reproduce again = { .text = original,
                                     .name = sweep->spec->name,
                                     .number = trial->number,
                                     .run_id = run.hex,
                                     .point = strbuf_cstr(&point) };
-    enum err_code code = spec_reproduce_text(&again, &text, &err);
+    if (code == ERR_OK) {
+        code = spec_reproduce_text(&again, &text, &err);
+    }
     if (code != ERR_OK) {
         engine_reply(effects, event->token, code, mem_strdup(err.msg));
         return;

@@ -19,10 +19,10 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/trials/repeats.h"
 #include "core/spec/expr.h"
-#include "core/spec/space_map.h"
 
 #define WORDS_MAX       3u
 #define RETRIABLE       ((1u << TRIAL_FAILED) | (1u << TRIAL_CANCELLED))
@@ -143,7 +143,7 @@ static bool filter_passes(const struct filter *filter, const struct trial *trial
         return true;
     }
     const struct space *own = trial->sweep->spec->space;
-    if (!space_map_point(trial->revision->spec->space, own, trial->x, filter->x)) {
+    if (!trial_used_point(trial, own, filter->x)) {
         return false; /* a point that the sweep's file has no place for any more */
     }
     for (size_t i = filter->own_len; i < filter->space.len; i++) {

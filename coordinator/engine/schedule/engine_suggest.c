@@ -18,6 +18,7 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/active_sweeps.h"
 #include "coordinator/engine/schedule/sched.h"
@@ -41,6 +42,15 @@ point_in(const struct knowledge *known, const struct trial *trial, double *x_out
     return space_map_point(trial->revision->spec->space, space, trial->x, x_out);
 }
 
+/* The same for the point that its results belong to. */
+static bool
+used_point_in(const struct knowledge *known, const struct trial *trial, double *x_out)
+{
+    return trial->revision->spec->space->open
+               ? trial_used_point(trial, known->revision->spec->space, x_out)
+               : point_in(known, trial, x_out);
+}
+
 bool sweep_point_of(const void *ctx, uint32_t number, double *x_out)
 {
     const struct sweep *sweep = ctx;
@@ -60,7 +70,7 @@ bool sweep_point_of(const void *ctx, uint32_t number, double *x_out)
             return false; /* it would set a bar that no allowed trial can reach */
         }
     }
-    return point_in(sweep->known, trial, x_out);
+    return used_point_in(sweep->known, trial, x_out);
 }
 
 /* A row whose point is none of the space says nothing but that its trial ended. */
@@ -116,7 +126,7 @@ static void learn(struct knowledge *known,
         trial_results(trial, results);
         put_more(spec, results, x + history->dims);
     }
-    if (!point_in(known, trial, x)) {
+    if (!used_point_in(known, trial, x)) {
         forget(&row, x, history->width);
     }
     history_add(history, row, x);
@@ -340,7 +350,8 @@ void engine_ask_sampler(struct engine *engine,
 
 /* ---- the answer ---- */
 
-/* Prints the active parameters; *params_out and *texts hold them until freed. */
+/* Prints the active parameters, except those that the trial has yet to ask for; *params
+ * and *texts hold them until freed. */
 static size_t print_params(const struct space *space,
                            const double *x,
                            struct rec_param *params,
@@ -349,7 +360,7 @@ static size_t print_params(const struct space *space,
     size_t len = 0;
     for (size_t i = 0; i < space->len; i++) {
         struct value value = space_value(space, i, x[i]);
-        if (value.kind == VALUE_NONE) {
+        if (value.kind == VALUE_NONE || space_is_on_request(space, i)) {
             continue;
         }
         params[len++] =

@@ -189,7 +189,7 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
                                .as.assign = { .key = attempt_key_of(attempt),
                                               .run_id = run_id_of_trial(&sweep->run_id,
                                                                         trial->number),
-                                              .x = trial->x,
+                                              .x = attempt->x,
                                               .x_len = revision->spec->space->len,
                                               .gpu_mask = attempt->gpu_mask,
                                               .prefetch = attempt->prefetch,

@@ -23,6 +23,7 @@
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/engine_open.h"
 #include "coordinator/engine/trials/engine_posted.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_stop.h"
@@ -504,6 +505,7 @@ static void end_attempt(struct engine *engine,
     struct sweep *sweep = trial->sweep;
     AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
     attempt->steps_counted = ended.steps_counted;
+    engine_learn_space(engine, attempt, &ended, &why, effects);
     judge_gap(attempt, &ended, &why);
     double value = 0;
     const char *missing =
@@ -633,6 +635,11 @@ static void take_fresh(struct engine *engine,
         if (!fresh.ended || trial->joined != NULL) {
             keep_started(engine, trial, report, seq, effects);
         }
+    }
+    if (report->notes.len > fresh.note_from) { /* first, since pruners use them */
+        struct rec_notes notes = { report->notes.notes + fresh.note_from,
+                                   report->notes.len - fresh.note_from };
+        engine_take_params(engine, attempt, notes, effects);
     }
     if (report->points.len > fresh.point_from) {
         int64_t behind = trial_last_step(trial);

@@ -160,14 +160,14 @@ static void layout_is_names_kinds_and_items(void **state)
     struct sweep_spec *a = spec_rig_space(FIRST, "");
     for (size_t t = 0; t < ARRAY_LEN(table); t++) {
         struct sweep_spec *b = spec_rig_space(table[t].space, "");
-        assert_int_equal(space_same_layout(a->space, b->space), table[t].same);
-        assert_int_equal(space_same_layout(b->space, a->space), table[t].same);
+        assert_int_equal(space_extends_layout(a->space, b->space), table[t].same);
+        assert_int_equal(space_extends_layout(b->space, a->space), table[t].same);
         sweep_spec_destroy(b);
     }
     sweep_spec_destroy(a);
     a = spec_rig_space("  k: [1, 2, 3]\n", "");
     struct sweep_spec *b = spec_rig_space("  k: [1.0, 2, 3]\n", "");
-    assert_false(space_same_layout(a->space, b->space)); /* programs see 1.0 */
+    assert_false(space_extends_layout(a->space, b->space)); /* programs see 1.0 */
     sweep_spec_destroy(a);
     sweep_spec_destroy(b);
 }

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* engine_open.c – decides when an open space gets its next revision.
+ *
+ * The space grows when an attempt ends, by everything that its trial has taken. So a
+ * trial costs at most one revision however many names it brings, and samplers lose
+ * nothing, because they learn only from trials that have ended. */
+#include "coordinator/engine/trials/engine_open.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/apply/apply_taken.h"
+#include "core/spec/space_map.h"
+#include "core/suggest/open_space.h"
+#include "core/suggest/taken_text.h"
+
+/* Trials widen ranges in at most so many revisions. A bound that follows the trial's
+ * number would otherwise use up all of them. */
+#define WIDENINGS_MAX 100u
+/* Revisions that remain for the user's edits. */
+#define REVISIONS_RESERVED 100u
+
+/* ---- taken parameters ---- */
+
+/* Spells a choice as the sweep's space does, where views look it up. */
+static enum value_kind print_taken(const struct space *known,
+                                   const struct space *asked,
+                                   double v,
+                                   struct strbuf *out)
+{
+    struct value value = space_value(asked, 0, v);
+    int32_t i = space_find(known, asked->params[0].name);
+    double index = 0.0;
+    if (i >= 0 && known->params[i].kind == PARAM_CHOICE
+        && space_map_value(known, (size_t)i, value, &index)) {
+        value = space_value(known, (size_t)i, index);
+    }
+    value_print(value, out);
+    strbuf_addc(out, '\0');
+    return value.kind;
+}
+
+void engine_take_params(struct engine *engine,
+                        const struct attempt *attempt,
+                        struct rec_notes notes,
+                        struct effects *effects)
+{
+    if (!attempt->revision->spec->space->open) {
+        return;
+    }
+    const struct space *known = attempt->trial->sweep->spec->space;
+    AUTO_FREE struct rec_note *kept = mem_alloc_array(notes.len, sizeof *kept);
+    AUTO_FREE struct rec_param *params = mem_alloc_array(notes.len, sizeof *params);
+    AUTO_STRBUF struct strbuf texts = STRBUF_INIT(SIZE_MAX / 2);
+    size_t len = 0;
+    for (size_t i = 0; i < notes.len; i++) {
+        const struct rec_note *note = &notes.notes[i];
+        struct space *asked = NULL;
+        double v = 0.0;
+        if (note->kind == NOTE_TAKEN
+            && taken_parse(note->name, note->value, &asked, &v, NULL) == ERR_OK) {
+            kept[len] = *note;
+            params[len].name = note->name;
+            params[len++].kind = print_taken(known, asked, v, &texts);
+            space_destroy(asked);
+        }
+    }
+    const char *text = strbuf_cstr(&texts);
+    for (size_t i = 0; i < len; i++) {
+        params[i].text = text;
+        text += strlen(text) + 1;
+    }
+    struct record record = { .kind = REC_TAKEN,
+                             .key = attempt_key_of(attempt),
+                             .run_key = attempt->trial->run_key,
+                             .as.taken = {
+                                 .notes = kept, .params = params, .len = len } };
+    if (len > 0) {
+        engine_emit(engine, effects, &record);
+    }
+}
+
+/* ---- revisions ---- */
+
+static enum err_code add_revision(struct engine *engine,
+                                  struct sweep *sweep,
+                                  const char *text,
+                                  const char *keys,
+                                  struct effects *effects,
+                                  struct err *err)
+{
+    const struct revision *newest = sweep_newest(sweep);
+    if (newest->number >= REVISIONS_MAX - REVISIONS_RESERVED) {
+        return err_set(err, ERR_TOOBIG,
+                       "cannot add %s: the space stops growing after %u revisions; use "
+                       "the same parameter names in all trials",
+                       keys, REVISIONS_MAX - REVISIONS_RESERVED);
+    }
+    AUTO_SWEEP_SPEC struct sweep_spec *checked = NULL;
+    struct sweep_spec_input input =
+        engine_spec_input(engine, sweep->spec->name, text, newest->mlproject);
+    input.command_optional = true;
+    input.rules = &sweep->rules;
+    enum err_code code = sweep_spec_parse(&input, &checked, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct record record = {
+        .kind = REC_SWEEP_EDITED,
+        .key = { .sweep = sweep->key },
+        .run_key = sweep->run_key,
+        .cause = keys,
+        .as.sweep_edited = { .revision = newest->number + 1,
+                             .text = text,
+                             .mlproject = newest->mlproject,
+                             .cursor = sweep->cursor,
+                             .enqueued_used = sweep->enqueued_used,
+                             .project = newest->project,
+                             .learned = true },
+    };
+    engine_emit(engine, effects, &record);
+    return ERR_OK;
+}
+
+enum err_code engine_extend_space(struct engine *engine,
+                                  struct sweep *sweep,
+                                  const json_t *params,
+                                  struct effects *effects,
+                                  struct err *err)
+{
+    AUTO_FREE char *text = NULL;
+    enum err_code code = open_space_extend(sweep->spec, params, &text, err);
+    return code == ERR_OK && text != NULL
+               ? add_revision(engine, sweep, text, "space", effects, err)
+               : code;
+}
+
+/* ---- the end of an attempt ---- */
+
+static void warn_once(struct sweep *sweep,
+                      enum open_warning kind,
+                      const char *text,
+                      struct effects *effects)
+{
+    if ((sweep->open_warned & 1u << kind) == 0) {
+        sweep->open_warned |= 1u << kind;
+        engine_warn(effects, mem_printf("sweep '%s': %s", sweep->spec->name, text));
+    }
+}
+
+/* A program that reads WINNOW_PARAMS instead of asking would be searched blindly. */
+static void warn_of_no_params(const struct attempt *attempt, struct effects *effects)
+{
+    const struct sweep_spec *spec = attempt->revision->spec;
+    for (size_t i = 0; i < spec->space->len; i++) {
+        if (spec->space->params[i].in_command) {
+            return;
+        }
+    }
+    if (spec->command != NULL) {
+        AUTO_FREE char *text = mem_printf(
+            "trial %u has no parameters: in an open space, a trial has only those that "
+            "it gets from winnow suggest or that the command names",
+            run_of_number(attempt->trial->number).trial);
+        warn_once(attempt->trial->sweep, OPEN_NO_PARAMS, text, effects);
+    }
+}
+
+/* A trial that contradicts the space adds nothing to it. */
+static enum err_code draft_taken(struct space_draft *draft,
+                                 const struct trial *trial,
+                                 struct err *left_out,
+                                 struct err *conflict)
+{
+    size_t len = 0;
+    const struct taken_value *taken = trial_taken(trial, &len);
+    for (size_t i = 0; i < len; i++) {
+        struct err err = { 0 };
+        enum err_code code = space_draft_add(draft, &taken[i].asked->params[0], &err);
+        if (code == ERR_INVALID) {
+            *conflict = err;
+            return code;
+        }
+        *left_out = code != ERR_OK ? err : *left_out;
+    }
+    return ERR_OK;
+}
+
+static enum err_code grow(struct engine *engine,
+                          const struct trial *trial,
+                          struct effects *effects,
+                          struct err *conflict)
+{
+    struct sweep *sweep = trial->sweep;
+    AUTO_SPACE_DRAFT struct space_draft draft;
+    AUTO_FREE char *text = NULL;
+    struct err left_out = { 0 };
+    space_draft_init(&draft, sweep->spec);
+    draft.widens = sweep->widenings < WIDENINGS_MAX;
+    enum err_code code = draft_taken(&draft, trial, &left_out, conflict);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (draft.changed.len > 0
+        && space_draft_print(&draft, &text, &left_out) == ERR_OK) {
+        IGNORE_ERR(add_revision(engine, sweep, text, strbuf_cstr(&draft.changed),
+                                effects, &left_out),
+                   "the warning below reports it");
+    }
+    if (left_out.code != ERR_OK) {
+        AUTO_FREE char *warning =
+            mem_printf("some parameters are only drawn at random: %s", left_out.msg);
+        warn_once(sweep, OPEN_NOT_LEARNED, warning, effects);
+    }
+    if (draft.widens && sweep->widenings >= WIDENINGS_MAX) {
+        warn_once(sweep, OPEN_NOT_WIDENED,
+                  "its ranges have been widened too often and now stay as they are; "
+                  "values beyond them are only drawn at random. Use fixed bounds",
+                  effects);
+    }
+    return ERR_OK;
+}
+
+void engine_learn_space(struct engine *engine,
+                        const struct attempt *attempt,
+                        struct rec_ended *ended,
+                        struct strbuf *cause,
+                        struct effects *effects)
+{
+    const struct trial *trial = attempt->trial;
+    struct err conflict = { 0 };
+    size_t taken = 0;
+    if (!attempt->revision->spec->space->open) {
+        return;
+    }
+    (void)trial_taken(trial, &taken);
+    if (taken == 0 && ended->end == END_EXITED) {
+        warn_of_no_params(attempt, effects);
+    }
+    if (taken > 0 && open_space_grows(trial->sweep->spec)
+        && grow(engine, trial, effects, &conflict) != ERR_OK
+        && (ended->end == END_EXITED || ended->end == END_PRUNED)) {
+        ended->end = END_FAILED;
+        strbuf_adds(cause, conflict.msg);
+    }
+}
+
+/* ---- the original file again ---- */
+
+struct sweep_spec *sweep_keep_learned(const struct sweep *sweep,
+                                      const struct sweep_spec *given,
+                                      struct sweep_spec_input input)
+{
+    AUTO_FREE char *text =
+        sweep->has_learned ? open_space_keep(given, sweep->spec->space) : NULL;
+    struct sweep_spec *kept = NULL;
+    if (text == NULL) {
+        return NULL;
+    }
+    input.text = text;
+    input.text_len = strlen(text);
+    input.rules = &sweep->rules;
+    return sweep_spec_parse(&input, &kept, NULL) == ERR_OK ? kept : NULL;
+}
