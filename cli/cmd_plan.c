@@ -12,6 +12,7 @@
 #include "cli/io/where_options.h"
 #include "cli/plan_simulate.h"
 #include "cli/sweep_option.h"
+#include "core/suggest/open_space.h"
 #include "project/plan/preview.h"
 #include "project/plan/rungs.h"
 #include "project/spec_file.h"
@@ -89,6 +90,10 @@ static void add_size_line(const struct sweep_spec *spec,
                           struct point_count points,
                           struct strbuf *out)
 {
+    if (open_space_grows(spec)) {
+        strbuf_adds(out, "# space: open, it grows as trials ask for parameters\n");
+        return;
+    }
     strbuf_addf(out, "# space: %zu parameter%s, ", spec->space->len,
                 spec->space->len == 1 ? "" : "s");
     if (points.len == 0 && !points.exact) {

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
@@ -18,8 +19,11 @@
 #include "core/record.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
+#include "core/suggest/open_space.h"
 #include "project/package/blob.h"
 #include "project/project_send.h"
+#include "pruners/registry.h"
+#include "samplers/registry.h"
 
 #define FILES_SHOWN_MAX 20
 
@@ -50,6 +54,32 @@ static void reproduction_fini(struct reproduction *repro)
     }
 }
 
+/* NULL if the text does not parse on its own. */
+static struct sweep_spec *spec_of(const json_t *revision)
+{
+    const char *text = json_text(revision, "text");
+    const struct sweep_spec_input input = { .text = text,
+                                            .text_len = strlen(text),
+                                            .source = "sweep.yaml",
+                                            .samplers = &sampler_registry_all,
+                                            .pruners = &pruner_registry_all };
+    struct sweep_spec *spec = NULL;
+    return sweep_spec_parse(&input, &spec, NULL) == ERR_OK ? spec : NULL;
+}
+
+/* An open space gets a trial's new parameters only after the trial has run. */
+static void add_learned_space(json_t *revision, const json_t *revisions)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *then = spec_of(revision);
+    AUTO_SWEEP_SPEC struct sweep_spec *now =
+        spec_of(json_array_get(revisions, json_array_size(revisions) - 1));
+    AUTO_FREE char *text =
+        then != NULL && now != NULL ? open_space_keep(then, now->space) : NULL;
+    if (text != NULL) {
+        json_put_str(revision, "text", text);
+    }
+}
+
 static enum err_code find(struct reproduction *repro, const char *ref, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -73,6 +103,7 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
         return err->code;
     }
     repro->revision = trial_revision(revisions, repro->trial);
+    add_learned_space(repro->revision, revisions);
     return ERR_OK;
 }
 

@@ -13,6 +13,7 @@
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
+#include "core/suggest/open_space.h"
 #include "project/package/pack.h"
 #include "project/plan/rungs.h"
 #include "samplers/cells.h"
@@ -242,12 +243,13 @@ preview_json(const struct sweep_spec *spec, json_t *samples, const json_t *proje
     json_put_str(plan, "name", spec->name);
     json_put_str(plan, "sampler", spec->sampler->name);
     json_put_i64(plan, "parameters", (int64_t)spec->space->len);
-    add_count(plan, "space_size", space_size(spec->space));
+    bool grows = open_space_grows(spec);
+    add_count(plan, "space_size", grows ? 0 : space_size(spec->space));
     if (spec->space->forbids_len > 0) {
         json_put_f64(plan, "allowed_share",
                      fresh_allowed_share(spec->space, spec->seed));
     }
-    add_count(plan, "points", points.exact ? points.len : 0);
+    add_count(plan, "points", points.exact && !grows ? points.len : 0);
     add_count(plan, "trials", preview_count_trials(spec, points));
     add_count(plan, "time_ms", (uint64_t)spec->budget.time_ms);
     add_count(plan, "parallel", spec->run.parallel);

@@ -143,7 +143,15 @@ static enum err_code put_argv(const struct try_source *run,
     const struct command_setting setting = { .seed = seed_of_run(run->spec->seed, 0) };
     const struct space *space = run->spec->space;
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
-    if (point_from_json(space, json_object_get(trial, "params"), x, err) != ERR_OK
+    const json_t *params = json_object_get(trial, "params");
+    AUTO_JSON json_t *passed = json_object();
+    for (size_t i = 0; i < space->len; i++) {
+        json_t *value = json_object_get(params, space->params[i].name);
+        if (value != NULL && !space_is_on_request(space, i)) {
+            json_put(passed, space->params[i].name, json_incref(value));
+        }
+    }
+    if (point_from_json(space, passed, x, err) != ERR_OK
         || command_expand(run->spec->command, space, x, &setting, &argv, err)
                != ERR_OK) {
         return err->code;

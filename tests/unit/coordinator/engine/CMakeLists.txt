@@ -4,6 +4,7 @@ add_unit_test(engine_drain test_engine_drain.c explain_rig.c ../../../lib/engine
   LIBS engine)
 add_unit_test(engine_notify test_engine_notify.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_edit test_engine_edit.c ../../../lib/engine_rig.c LIBS engine)
+add_unit_test(engine_open test_engine_open.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_patience test_engine_patience.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_project test_engine_project.c ../../../lib/engine_rig.c LIBS engine pruners)
 add_unit_test(engine_found test_engine_found.c ../../../lib/engine_rig.c LIBS engine)

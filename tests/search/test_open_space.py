@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sweeps with `space: open`: what they learn, show and keep across restarts and edits."""
+
+import json
+
+from lab import equal, main, wait_for
+
+# Each attempt appends what it got to `seen`, which is the truth that views are held against.
+PROGRAM = """
+kind=$(winnow suggest kind '{choice: [line, square]}')
+if [ $kind = line ]; then name=slope; v=$(winnow suggest slope '{int: [1, 50]}')
+else name=side; v=$(winnow suggest side '{int: [2, 20], step: 2}'); fi
+echo "$WINNOW_TRIAL $kind $name $v" >> seen
+%s
+echo loss=$v
+"""
+
+
+def write(lab, more="budget: {trials: 8}", then="", space="open", args=""):
+    lab.write("train.sh", PROGRAM % then)
+    return lab.write("s.yaml", f"""sweep: 1
+name: s
+project: {{package: false}}
+command: sh train.sh {args}
+objective: {{metric: loss}}
+space: {space}
+{more}
+""")
+
+
+def run(lab, file, *options):
+    return lab.winnow("run", file, "--slots", "2", "--http", "none", *options)
+
+
+def seen(lab):
+    """The parameters of each trial; all its attempts must agree."""
+    found = {}
+    for line in lab.lines("seen"):
+        number, kind, name, value = line.split()
+        params = {"kind": kind, name: int(value)}
+        equal(found.setdefault(int(number), params), params, f"attempts of trial {number}")
+    return found
+
+
+def check_trials(lab, count):
+    trials = lab.json("trials", "s")
+    equal([t["state"] for t in trials], ["finished"] * count)
+    equal({t["number"]: t["params"] for t in trials}, seen(lab))
+    return trials
+
+
+def views_show_what_was_asked_for(lab):
+    file = write(lab, "budget: {trials: 14}")
+    assert "# space: open" in lab.winnow("plan", file).out
+    equal(run(lab, file).err.count("warning"), 0)
+    trials = check_trials(lab, 14)
+    best = min(trials, key=lambda t: t["value"])
+    equal(lab.json("best", "s")["params"], best["params"])
+    lines = [t for t in trials if t["params"]["kind"] == "line"]
+    assert 0 < len(lines) < 14, trials
+    _, url = lab.tracking()
+    columns = get(f"{url}/api/v1/sweeps/s/columns")
+    print(columns)
+
+
+def get(url):
+    import urllib.request
+    with urllib.request.urlopen(url) as response:
+        return json.load(response)
+
+
+def larger_budgets_keep_the_space(lab):
+    file = write(lab, "budget: {trials: 3}")
+    run(lab, file)
+    run(lab, file)
+    check_trials(lab, 3)
+    run(lab, write(lab, "budget: {trials: 5}"))
+    for change in (["--set", "budget.trials=6"], [write(lab, "budget: {trials: 7}")]):
+        equal(lab.json("edit", "s", *change)["changed"], "budget.trials")
+    run(lab, file)
+    check_trials(lab, 7)
+    equal(len(lab.json("ls")), 1)
+
+
+def killed_coordinator_resumes_with_the_same_values(lab):
+    hold = 'while [ $WINNOW_TRIAL -ge 3 ] && [ ! -e go ]; do sleep 0.05; done'
+    file = write(lab, then=hold)
+    first = lab.start("run", file, "--slots", "2", "--http", "none")
+    wait_for("two held trials", lambda: len(lab.lines("seen")) == 5)
+    first.kill()
+    lab.write("go", "")
+    run(lab, file)
+    check_trials(lab, 8)
+
+
+def retry_runs_the_edited_command(lab):
+    file = write(lab, "budget: {trials: 3, count: all}",
+                 then='[ $WINNOW_TRIAL != 0 ] || [ "$1" = fixed ] || exit 1')
+    run(lab, file)
+    equal([t["state"] for t in lab.json("trials", "s")], ["failed", "finished", "finished"])
+    file = write(lab, "budget: {trials: 3, count: all}", args="fixed",
+                 then='[ $WINNOW_TRIAL != 0 ] || [ "$1" = fixed ] || exit 1')
+    lab.winnow("edit", "s", file)
+    lab.winnow("retry", "s")
+    run(lab, file)
+    check_trials(lab, 3)
+
+
+def repeats_enqueue_and_reproduce(lab):
+    file = write(lab, "budget: {trials: 3}\nrepeats: 2")
+    run(lab, file)
+    lab.winnow("enqueue", "s", "kind=square")
+    run(lab, file)
+    equal(check_trials(lab, 4)[3]["params"]["kind"], "square")
+    equal(len(lab.lines("seen")), 8)
+    lab.winnow("reproduce", "s/0")
+    equal(lab.lines("seen")[-1].split()[1:], next(
+        line for line in lab.lines("seen") if line.startswith("0 ")).split()[1:])
+
+
+def listed_parameters(lab):
+    file = write(lab, "open: true\nsearch: {sampler: grid}", args="{size}",
+                 space="{size: {int: [1, 2]}, kind: [line, square]}")
+    run(lab, file)
+    trials = lab.json("trials", "s")
+    equal(sorted((t["params"].pop("size"), t["params"]["kind"]) for t in trials),
+          [(1, "line"), (1, "square"), (2, "line"), (2, "square")])
+    equal({t["number"]: t["params"] for t in trials}, seen(lab))
+
+
+def without_parameters(lab):
+    file = write(lab, "budget: {trials: 2}")
+    assert "loss" in lab.winnow("plan", file, "--try").out
+    lab.write("train.sh", "echo loss=1")
+    equal(run(lab, file).err.count("has no parameters"), 1)
+    equal([t.get("params", {}) for t in lab.json("trials", "s")], [{}, {}])
+    for command in ("best", "show", "explain"):
+        lab.winnow(command, "s")
+
+
+def refusals(lab):
+    lab.write("c.yaml", "a: 1\n")
+    for more, says in (("search: {sampler: grid}", "needs its parameters in advance"),
+                       ("search: {duplicates: avoid}", "'duplicates: avoid' cannot"),
+                       ("wandb: true", "cannot be combined with 'wandb'"),
+                       ("open: false", "contradicts")):
+        assert says in lab.winnow("plan", write(lab, f"budget: {{trials: 2}}\n{more}"),
+                                  status=2).err
+
+
+main(views_show_what_was_asked_for, larger_budgets_keep_the_space,
+     killed_coordinator_resumes_with_the_same_values, retry_runs_the_edited_command,
+     repeats_enqueue_and_reproduce, listed_parameters, without_parameters, refusals)
