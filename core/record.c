@@ -146,6 +146,18 @@ static void pack_agent(struct packer *packer, struct rec_agent *agent)
     pack_text(packer, &agent->node);
 }
 
+static void pack_trial(struct packer *packer, struct rec_trial_created *created)
+{
+    PACK_COLUMN(packer, created->x, created->x_len);
+    pack_params(packer, &created->params, created->params_len);
+}
+
+static void pack_prior(struct packer *packer, struct rec_prior *prior)
+{
+    PACK_COLUMN(packer, prior->x, prior->x_len);
+    pack_results(packer, &prior->results, prior->results_len);
+}
+
 static void pack_taken(struct packer *packer, struct rec_taken *taken)
 {
     pack_notes(packer, &taken->notes, taken->len);
@@ -170,16 +182,13 @@ static void pack_record(struct packer *packer, struct record *record)
         pack_agent(packer, &record->as.agent);
         return;
     case REC_TRIAL_CREATED:
-        PACK_COLUMN(packer, record->as.trial_created.x, record->as.trial_created.x_len);
-        pack_params(packer, &record->as.trial_created.params,
-                    record->as.trial_created.params_len);
+        pack_trial(packer, &record->as.trial_created);
         return;
     case REC_TAKEN:
         pack_taken(packer, &record->as.taken);
         return;
     case REC_PRIOR:
-        PACK_COLUMN(packer, record->as.prior.x, record->as.prior.x_len);
-        pack_results(packer, &record->as.prior.results, record->as.prior.results_len);
+        pack_prior(packer, &record->as.prior);
         return;
     case REC_TRIAL_STATE:
         pack_results(packer, &record->as.trial_state.results,

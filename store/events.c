@@ -264,21 +264,30 @@ static void put_trial(const struct rec_trial_created *created,
     blob_put_f64s(blob, created->x, created->x_len);
 }
 
+/* Records of a sweep's file and project. */
+static void
+put_file(const struct record *record, struct event_row *row, struct strbuf *blob)
+{
+    if (record->kind == REC_SWEEP_CREATED) {
+        put_sweep(&record->as.sweep_created, row, blob);
+    } else if (record->kind == REC_SWEEP_EDITED) {
+        put_edited(&record->as.sweep_edited, row, blob);
+    } else {
+        put_late_project(&record->as.project, row, blob);
+    }
+}
+
 static void
 put_body(const struct record *record, struct event_row *row, struct strbuf *blob)
 {
     switch (record->kind) {
-    case REC_SWEEP_CREATED:
-        put_sweep(&record->as.sweep_created, row, blob);
-        return;
     case REC_SWEEP_STATE:
         put_sweep_state(&record->as.sweep_state, row);
         return;
+    case REC_SWEEP_CREATED:
     case REC_SWEEP_EDITED:
-        put_edited(&record->as.sweep_edited, row, blob);
-        return;
     case REC_PROJECT:
-        put_late_project(&record->as.project, row, blob);
+        put_file(record, row, blob);
         return;
     case REC_AGENT:
         put_agent(&record->as.agent, row, blob);
@@ -653,6 +662,20 @@ static void get_trial_state(struct stmt *row,
     }
 }
 
+static void get_file(struct stmt *row,
+                     struct blob_reader *in,
+                     struct event_scratch *scratch,
+                     struct record *out)
+{
+    if (out->kind == REC_SWEEP_CREATED) {
+        get_sweep(row, in, scratch, &out->as.sweep_created);
+    } else if (out->kind == REC_SWEEP_EDITED) {
+        get_edited(row, in, scratch, &out->as.sweep_edited);
+    } else {
+        get_late_project(row, in, scratch, &out->as.project);
+    }
+}
+
 /* False when the kind is none that is stored. */
 static bool get_body(struct stmt *row,
                      struct blob_reader *in,
@@ -661,17 +684,13 @@ static bool get_body(struct stmt *row,
 {
     uint32_t state = col_u32(row, COL_STATE);
     switch (out->kind) {
-    case REC_SWEEP_CREATED:
-        get_sweep(row, in, scratch, &out->as.sweep_created);
-        return true;
     case REC_SWEEP_STATE:
         get_sweep_state(row, out);
         return state < SWEEP_STATE_NR && out->as.sweep_state.end < SWEEP_END_NR;
+    case REC_SWEEP_CREATED:
     case REC_SWEEP_EDITED:
-        get_edited(row, in, scratch, &out->as.sweep_edited);
-        return true;
     case REC_PROJECT:
-        get_late_project(row, in, scratch, &out->as.project);
+        get_file(row, in, scratch, out);
         return true;
     case REC_AGENT:
         get_agent(row, in, &out->as.agent);
