@@ -8,7 +8,7 @@
 
 #include "coordinator/engine/trials/engine_promote.h"
 
-bool attempt_is_advisory(const struct attempt *attempt)
+bool attempt_gets_advice(const struct attempt *attempt)
 {
     return attempt->revision->spec->stop_advisory;
 }
@@ -34,7 +34,7 @@ void attempt_apply_stop(struct attempt *attempt, const struct rec_stop_requested
     trial->has_forecast = stop->verdict.has_forecast;
     trial->forecast = stop->verdict.forecast;
     attempt->advice.stop = false;
-    if (by_pruner && attempt_is_advisory(attempt)) {
+    if (by_pruner && attempt_gets_advice(attempt)) {
         attempt->advice.given = true;
         attempt->advice.stop = stop->reason == STOP_PRUNED;
         attempt->advice.at_rung = stop->verdict.rung >= 0;

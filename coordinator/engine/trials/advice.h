@@ -12,7 +12,7 @@
 
 /* The file that the attempt was assigned with decides, because its agent has that one.
  */
-bool attempt_is_advisory(const struct attempt *attempt);
+bool attempt_gets_advice(const struct attempt *attempt);
 
 /* Whether a verdict on a running attempt must be recorded as a stop, or as advice. */
 bool verdict_requests_stop(const struct attempt *attempt,

@@ -62,7 +62,7 @@ static void tell(struct attempt *attempt,
 {
     struct limit limits[LIMITS_MAX];
     bool stops = sweep_spec_stops(attempt->trial->sweep->spec);
-    if (attempt->stop != STOP_NONE || attempt_is_advisory(attempt)
+    if (attempt->stop != STOP_NONE || attempt_gets_advice(attempt)
         || (!stops && attempt->limits_sent == 0)) {
         return;
     }

@@ -551,7 +551,7 @@ void engine_judge(struct engine *engine,
     size_t len = trial->curve->len;
     /* A program that asks after each point also gets advice if its steps, such as
      * shuffled folds, arrive out of order. */
-    bool late_counts = attempt_is_advisory(attempt) && len > attempt->advice.points;
+    bool late_counts = attempt_gets_advice(attempt) && len > attempt->advice.points;
     attempt->advice.points = len;
     for (size_t at = 0; at < len && attempt->stop == STOP_NONE; at++) {
         int64_t step = trial->curve->steps[at];
