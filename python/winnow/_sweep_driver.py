@@ -104,8 +104,9 @@ def _is_orphan(pid: str, home: str) -> bool:
     return False
 
 
-def _wait_for_orphans(home: str) -> None:
+def wait_for_orphans(home: str) -> None:
     """The child of a killed driver keeps the home locked while it stops its trials."""
+    home = os.path.realpath(home)
     orphans = [pid for pid in os.listdir("/proc") if pid.isdigit() and _is_orphan(pid, home)]
     if orphans:
         print(f"winnow: waiting for the previous run (process {orphans[0]}) to stop its trials",
@@ -146,7 +147,7 @@ class SweepDriver:
 
     def __enter__(self) -> SweepDriver:
         executable = program()
-        _wait_for_orphans(self.home)
+        wait_for_orphans(self.home)
         self._pipe, writer = os.pipe()
         self._env["WINNOW_DRIVER"] = f"{writer}:{os.fstat(writer).st_ino}:{os.getpid()}:{self.home}"
         try:

@@ -55,6 +55,7 @@ PARTS = {
     "lightning": sweep_part("lightning", f"{LIGHTNING} rich tensorboard"),
     "hydra": sweep_part("hydra", HYDRA),
     "hydra-sweeper": sweep_part("hydra-sweeper", HYDRA),
+    "hydra-plugin": Part("hydra-core", "hydra_plugin.check_all"),
     "trainer": sweep_part("trainer", TRAINER),
     "yaml": sweep_part("yaml", "scikit-learn pyyaml"),
     "wandb": sweep_part("wandb", "scikit-learn wandb"),

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reads the search space from `hydra.sweeper.params` and the command line's overrides."""
+from __future__ import annotations
+
+import dataclasses
+import logging
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from hydra.core.override_parser.overrides_parser import OverridesParser
+from hydra.core.override_parser.types import Transformer
+
+from winnow._names import escape_name
+
+from . import _values
+from ._settings import Settings, SettingsError
+
+log = logging.getLogger("winnow")
+
+
+@dataclasses.dataclass
+class Space:
+    parameters: dict[str, dict[str, Any]]  # as in a sweep file
+    template: list[Any]  # for _values.job_overrides
+    groups: list[str]  # the parameters that select an option of a config group
+
+
+def _param_overrides(params: dict[str, Any], prefix: str = "") -> Iterator[str]:
+    for key, value in params.items():
+        if isinstance(value, dict) and value:
+            yield from _param_overrides(value, f"{prefix}{key}.")
+            continue
+        if isinstance(value, list):
+            log.warning(f"hydra.sweeper.params.{prefix}{key} is a YAML list, which Hydra passes "
+                        "as one fixed value; write choice(…) to search its items")
+        yield f"{prefix}{key}={_values.value_text(value)}"
+
+
+def _search_space_override(key: str, entry: Any) -> str:
+    """Converts an entry of the Optuna sweeper's older format."""
+    try:
+        if entry["type"] == "categorical":
+            return f"{key}=choice({','.join(map(_values.value_text, entry['choices']))})"
+        kind = {"int": "int", "float": "float"}[entry["type"]]
+        bounds = f"{entry['low']},{entry['high']}"
+    except (KeyError, TypeError):
+        raise SettingsError(f"hydra.sweeper.search_space.{key} needs the type int or float with "
+                            "low and high, or the type categorical with choices") from None
+    if entry.get("log"):
+        return f"{key}=tag(log,{kind}(interval({bounds})))"
+    if entry.get("step") is not None:
+        return f"{key}={kind}(range({bounds},{entry['step']}))"
+    return f"{key}={kind}(interval({bounds}))"
+
+
+def _parameter(override: Any, grid: bool) -> dict[str, Any]:
+    sweep = override.value()
+    is_log = "log" in getattr(sweep, "tags", ())
+    if override.is_interval_sweep():
+        return _values.interval(sweep.start, sweep.end, is_log, grid)
+    if is_log:
+        log.warning(f"{override.input_line}: the tag 'log' applies only to interval()")
+    if override.is_range_sweep():
+        # The Optuna sweeper includes the end, unless it has to enumerate the range.
+        return _values.steps(sweep.start, sweep.stop, sweep.step, not (grid or sweep.shuffle))
+    # Not shuffled, so that the same command gives the same sweep.
+    items = sweep.list if hasattr(sweep, "list") else override.sweep_iterator()
+    return _values.choices((item, Transformer.str(item)) for item in items)
+
+
+def _target(override: Any) -> str:
+    return str(override.get_key_element()).lstrip("+~")
+
+
+def _effective(overrides: list[Any]) -> list[Any]:
+    """A later override replaces one with the same key, and any sweep of that key."""
+    kept: dict[str, Any] = {}
+    for override in overrides:
+        key = override.get_key_element()
+        kept = {other: earlier for other, earlier in kept.items() if other == key
+                or not (earlier.is_sweep_override() and _target(earlier) == _target(override))}
+        kept[key] = override
+    return list(kept.values())
+
+
+def _unique_name(key: str, taken: set[str]) -> str:
+    """Each parameter needs an environment variable of its own, and `a.b` has that of `a_b`."""
+    name = escape_name(key.replace("@", "-at-"))
+    while (variable := re.sub("[^A-Z0-9]", "_", name.upper())) in taken:
+        name += "_"
+    taken.add(variable)
+    return name
+
+
+def read_space(loader: Any, settings: Settings, arguments: list[str], grid: bool) -> Space:
+    lines = [_search_space_override(*entry) for entry in (settings.search_space or {}).items()]
+    lines += [*_param_overrides(settings.params or {}), *arguments]
+    space = Space({}, [], [])
+    variables: set[str] = set()
+    for override in _effective(OverridesParser.create(loader).parse_overrides(lines)):
+        if not override.is_sweep_override():
+            space.template.append(override.input_line)
+            continue
+        name = _unique_name(_target(override), variables)
+        try:
+            if override.is_hydra_override():
+                raise SettingsError("it is a setting of Hydra itself")
+            space.parameters[name] = _parameter(override, grid)
+        except SettingsError as error:
+            raise SettingsError(f"cannot search '{override.input_line}': {error}") from None
+        space.template.append([override.get_key_element(), name])
+        if override.is_choice_sweep() and loader.get_group_options(override.key_or_group):
+            space.groups.append(name)
+    if not space.parameters:
+        raise SettingsError("there is nothing to search: pass a sweep such as 'lr=interval(0, 1)', "
+                            "or set hydra.sweeper.params")
+    return space
+
+
+def hydra_params(space: Space, params: dict[str, Any]) -> dict[str, Any]:
+    """A trial's parameters by their keys in overrides, with the values that the job got."""
+    swept = [entry for entry in space.template if not isinstance(entry, str)]
+    overrides = OverridesParser.create().parse_overrides(_values.job_overrides(swept, params))
+    return {override.get_key_element(): override.value() for override in overrides}
