@@ -83,9 +83,8 @@ def earlier_state(home: str, name: str, settings: Settings, file: dict[str, Any]
     edits = [f"--set={key}={json.dumps(file[key], ensure_ascii=False)}" if key in file
              else f"--unset={key}"
              for key in EDITABLE_KEYS if key in file or f"\n{key}:" in sweep["text"]]
-    if edits:
-        sweep = query_home(home, "edit", sweep["id"], *edits)
-    if sweep["state"] == "finished":
+    edited = query_home(home, "edit", sweep["id"], *edits) if edits else sweep
+    if edited["state"] == "finished":
         log.warning(f"the sweep {label} has already finished; raise hydra.sweeper.n_trials to "
                     "continue it, or pass hydra.sweeper.new=true to run it again")
     return state

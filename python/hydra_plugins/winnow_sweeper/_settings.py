@@ -14,7 +14,7 @@ class SettingsError(ValueError):
 
 @dataclass
 class Settings:
-    params: Optional[dict[str, Any]] = field(default_factory=dict)
+    params: Optional[dict[str, Any]] = field(default_factory=lambda: {})
     direction: Any = "minimize"
     n_trials: Optional[int] = None
     n_jobs: Optional[int] = None
@@ -22,7 +22,7 @@ class Settings:
     sampler: Any = "???"
     study_name: Optional[str] = None
     max_failure_rate: Optional[float] = None
-    search_space: Optional[dict[str, Any]] = None
+    search_space: Optional[dict[str, Any]] = field(default_factory=lambda: {})
     storage: Any = None
     custom_search_space: Optional[str] = None
 

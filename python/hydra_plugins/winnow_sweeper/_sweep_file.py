@@ -154,11 +154,12 @@ def sweep_file(settings: Settings, parameters: dict[str, Any], search: dict[str,
     directions = goals(settings)
     objectives = [{"metric": metric, "goal": goal}
                   for metric, goal in zip(objective_names(len(directions)), directions)]
+    is_single = len(objectives) == 1
     file = merged({
         "sweep": 1,
         # Like a multirun, trials use the files and the interpreter where they are.
         "project": {"path": directory, "package": False, "env": "system"},
-        **({"objective": objectives[0]} if len(objectives) == 1 else {"objectives": objectives}),
+        "objective" if is_single else "objectives": objectives[0] if is_single else objectives,
         "space": parameters,
         "run": _given({"parallel": _parallel(settings)}),
         **_given({"pools": settings.pool}),
