@@ -198,8 +198,11 @@ read_details(const json_t *request, struct tell_details *out, struct err *err)
                  ((struct rec_note){ .kind = NOTE_TAG, .name = name, .value = text }));
     }
     if (cause != NULL && cause[0] != '\0') {
-        struct str head = str_head(str_from(cause), CAUSE_BYTES_MAX / CHAR_BYTES_MAX);
-        out->cause = mem_strndup(head.ptr, head.len);
+        size_t len = strnlen(cause, CAUSE_BYTES_MAX - 1);
+        while (((unsigned char)cause[len] & 0xC0U) == 0x80U) { /* inside a character */
+            len--;
+        }
+        out->cause = mem_strndup(cause, len);
         for (char *at = out->cause; *at != '\0'; at++) {
             if (iscntrl((unsigned char)*at)) {
                 *at = ' ';
