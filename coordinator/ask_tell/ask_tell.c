@@ -303,11 +303,9 @@ on_best(const struct ask_tell *study, struct strbuf *answers, struct err *err)
     char value[NUM_TEXT_SIZE];
     engine_summary(study->engine, study->sweep, &summary);
     if (!summary.has_best) {
-        bool infeasible =
-            study->spec->constraints_len > 0 && summary.counts[TRIAL_FINISHED] > 0;
         return err_set(err, ERR_STATE, "%s",
-                       infeasible ? "no trial meets the constraints"
-                                  : "no trial has a value yet");
+                       summary.infeasible ? "no trial meets the constraints"
+                                          : "no trial has a value yet");
     }
     num_format_f64(summary.best_value, value);
     const char *quote = isfinite(summary.best_value) ? "" : "\"";
@@ -336,7 +334,6 @@ static void on_info(const struct ask_tell *study, struct strbuf *answers)
 {
     const struct sweep_spec *spec = engine_spec(study->engine, study->sweep);
     struct sweep_summary summary;
-    uint32_t closest = 0;
     engine_summary(study->engine, study->sweep, &summary);
     strbuf_addf(answers, "{\"id\":\"%s\",\"name\":", study->sweep_id);
     json_emit_str(str_from(spec->name), answers);
@@ -353,9 +350,8 @@ static void on_info(const struct ask_tell *study, struct strbuf *answers)
         taken_print_spec(spec->space, i, answers);
     }
     strbuf_addc(answers, '}');
-    if (!summary.has_best
-        && engine_pareto(study->engine, study->sweep, &closest, 1) > 0) {
-        strbuf_addf(answers, ",\"closest\":%" PRIu32, closest);
+    if (summary.infeasible) {
+        strbuf_addf(answers, ",\"closest\":%" PRIu32, summary.best_trial);
     }
     strbuf_adds(answers, "}\n");
 }

@@ -604,6 +604,10 @@ void engine_summary(const struct engine *engine,
     /* What waits at an agent for a slot does not run yet. */
     summary_out->counts[TRIAL_RUNNING] -= sweep->live - sweep->occupying;
     summary_out->counts[TRIAL_QUEUED] += sweep->live - sweep->occupying;
+    summary_out->infeasible = sweep->best != NULL && !summary_out->has_best;
+    if (summary_out->infeasible) {
+        summary_out->best_trial = sweep->best->number;
+    }
     if (summary_out->has_best) {
         summary_out->best_value = sweep->best->value;
         summary_out->best_trial = sweep->best->number;

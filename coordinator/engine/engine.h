@@ -79,9 +79,10 @@ struct sweep_summary {
     uint64_t trials_total; /* 0: bounded by time only */
     bool has_best;
     double best_value;
-    uint32_t best_trial;
-    int64_t elapsed_ms; /* time a coordinator ran it */
-    bool registers;     /* it has ended, but its model is still on its way */
+    uint32_t best_trial; /* without has_best: the one closest to the constraints */
+    bool infeasible;     /* there are results, but none meets the constraints */
+    int64_t elapsed_ms;  /* time a coordinator ran it */
+    bool registers;      /* it has ended, but its model is still on its way */
 };
 
 /* ERR_NOTFOUND when there is no such sweep. ref as in ev_steer.sweep. */

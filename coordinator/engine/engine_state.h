@@ -385,11 +385,12 @@ struct agent {
     uint32_t unprepared;           /* sweeps that have it in sweep.unprepared */
     struct list_node watched_node; /* in engine.watched */
     /* not recorded: */
-    uint64_t peer;        /* its connection; 0: none */
-    struct mono probe_at; /* while quarantined: time of the next probe */
-    bool expected;        /* lease is running */
-    bool leaving;         /* it is shutting down: gets nothing more */
-    bool loses_spelling;  /* see struct msg_hello */
+    uint64_t peer;         /* its connection; 0: none */
+    struct mono probe_at;  /* while quarantined: time of the next probe */
+    bool expected;         /* lease is running */
+    bool leaving;          /* it is shutting down: gets nothing more */
+    bool loses_spelling;   /* see struct msg_hello */
+    bool predates_suggest; /* likewise */
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */

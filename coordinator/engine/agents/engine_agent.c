@@ -483,6 +483,7 @@ static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
 {
     agent->pid = hello->pid;
     agent->loses_spelling = hello->loses_spelling;
+    agent->predates_suggest = hello->predates_suggest;
     agent->slots = hello->slots;
     agent->cpus = hello->cpus;
     agent->memory_bytes = hello->memory_bytes;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* outdated.c – agents that predate SWEEP_RULES 4 pass 1.0 as 1, and parse steps and
  * series by older rules. They still get such trials, because a cluster must keep
- * working while it is upgraded. */
+ * working while it is upgraded. Open and advisory sweeps they cannot run at all. */
 #include "coordinator/engine/agents/outdated.h"
 
 #include "base/limits.h"
 #include "base/mem.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/schedule/placement.h"
 #include "core/spec/spec_sections.h"
 
 #define QUOTE_BYTES_MAX 40
@@ -85,5 +86,37 @@ void outdated_check(struct engine *engine,
         AUTO_FREE char *warning = mem_printf("the agent on %s is outdated and %s; %s",
                                              agent->host, strbuf_cstr(&value), remedy);
         warn_of_agent(engine, trial->sweep, warning, effects);
+    }
+}
+
+static bool needs_suggest(const struct sweep *sweep)
+{
+    const struct sweep_spec *spec = sweep->spec;
+    return spec->command != NULL && (spec->space->open || spec->stop_advisory);
+}
+
+bool outdated_cannot_run(const struct agent *agent, const struct sweep *sweep)
+{
+    return agent->predates_suggest && needs_suggest(sweep);
+}
+
+const struct agent *outdated_find(const struct engine *engine,
+                                  const struct sweep *sweep)
+{
+    return needs_suggest(sweep) ? engine_agent_without_suggest(engine) : NULL;
+}
+
+void outdated_warn_unused(struct engine *engine,
+                          struct sweep *sweep,
+                          struct effects *effects)
+{
+    const struct agent *agent =
+        sweep->spelling_warned ? NULL : outdated_find(engine, sweep);
+    if (agent != NULL) {
+        AUTO_FREE char *warning = mem_printf(
+            "the agent on %s is outdated and gets no trials of open or advisory "
+            "sweeps; upgrade it",
+            agent->host);
+        warn_of_agent(engine, sweep, warning, effects);
     }
 }

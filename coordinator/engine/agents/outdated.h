@@ -15,4 +15,15 @@ void outdated_check(struct engine *engine,
                     struct strbuf *cause,
                     struct effects *effects);
 
+/* The sweep needs features that the agent lacks, so the agent gets none of its trials.
+ */
+bool outdated_cannot_run(const struct agent *agent, const struct sweep *sweep);
+/* A connected agent for which that is true, or NULL. */
+const struct agent *outdated_find(const struct engine *engine,
+                                  const struct sweep *sweep);
+/* Warns once per sweep if there is such an agent. */
+void outdated_warn_unused(struct engine *engine,
+                          struct sweep *sweep,
+                          struct effects *effects);
+
 #endif

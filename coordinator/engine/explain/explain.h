@@ -40,6 +40,7 @@
     X(KEPT, "kept")               /* room is kept for a trial that needs much */       \
     X(EXCLUDED, "excluded")       /* who could was excluded by a rule of on_log */     \
     X(UNPREPARED, "unprepared")   /* who could has not its project or environment */   \
+    X(OUTDATED, "outdated")       /* an agent is too old for the sweep */              \
     X(OTHER_SWEEP, "other_sweep") /* the next free slot goes to another sweep */       \
     X(SUSPECT, "suspect")         /* queued again, its attempt may still come back */  \
     X(CHECKPOINT, "checkpoint")   /* waits for the agent that has its checkpoint */    \

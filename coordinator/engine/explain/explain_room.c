@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/agents/exclusion.h"
+#include "coordinator/engine/agents/outdated.h"
 #include "coordinator/engine/agents/quarantine.h"
 #include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/schedule/active_sweeps.h"
@@ -489,7 +490,8 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
     while (map_u64_next(&ask->engine->peers, &pos, NULL, &item)) {
         const struct agent *agent = item;
         if (agent_could(agent, need) && agent_rests(ask->engine, agent, ask->sweep)
-            && agent_lacks(ask->engine, agent, ask->sweep) == NULL) {
+            && agent_lacks(ask->engine, agent, ask->sweep) == NULL
+            && !outdated_cannot_run(agent, ask->sweep)) {
             first = first == NULL ? agent : first;
             n++;
         }
@@ -514,6 +516,17 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
                 left_ms > 0 ? left : "");
     because(ask, EXPLAIN_ASIDE, strbuf_take(&text),
             mem_strdup("wait for an attempt to succeed there, or restart that agent"));
+}
+
+static void tell_outdated(const struct asking *ask)
+{
+    const struct agent *agent = outdated_find(ask->engine, ask->sweep);
+    if (agent != NULL) {
+        because(
+            ask, EXPLAIN_OUTDATED,
+            mem_printf("agent '%s' is too old for open or advisory sweeps", agent->id),
+            mem_strdup("upgrade winnow on that machine and restart the agent"));
+    }
 }
 
 /* Room that is kept: for this sweep, or at its cost (see placement.c). */
@@ -605,6 +618,7 @@ bool why_agents_full(const struct asking *ask)
         tell_full(ask, need, (struct taken){ agents, slots, used });
     }
     tell_aside(ask, need);
+    tell_outdated(ask);
     tell_drained(ask, need);
     tell_kept(ask, need);
     tell_unprepared(ask);

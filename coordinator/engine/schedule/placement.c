@@ -230,7 +230,8 @@ struct agent_index {
 static bool agent_is_special(const struct agent *agent)
 {
     return agent->only_sweep == 0
-           && (agent->quarantined || agent->keeps_for != NULL || agent->unprepared > 0);
+           && (agent->quarantined || agent->keeps_for != NULL || agent->unprepared > 0
+               || agent->predates_suggest);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */
@@ -431,6 +432,18 @@ uint64_t engine_slots(const struct engine *engine)
 bool engine_has_on_demand(const struct engine *engine, const struct sweep *sweep)
 {
     return map_u64_has(&engine->index->on_demand, sweep->key);
+}
+
+const struct agent *engine_agent_without_suggest(const struct engine *engine)
+{
+    LIST_FOREACH (node, &engine->index->special) {
+        const struct agent *agent =
+            container_of(node, struct agent, entry.special_node);
+        if (agent->predates_suggest) {
+            return agent;
+        }
+    }
+    return NULL;
 }
 
 /* The best agent seen so far. */

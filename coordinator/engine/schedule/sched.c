@@ -644,6 +644,7 @@ create_enqueued(struct engine *engine, struct sweep *sweep, struct effects *effe
 static void
 ask_sampler(struct engine *engine, struct sweep *sweep, struct effects *effects)
 {
+    outdated_warn_unused(engine, sweep, effects);
     if (sweep->suggesting || sweep->exhausted || sweep_enqueued_left(sweep) > 0) {
         return;
     }

@@ -225,6 +225,44 @@ static void test_outdated_agent_with_a_pruner_is_tagged(void **state)
     rig_fini(&rig);
 }
 
+static void test_outdated_agent_gets_no_open_or_advisory_trials(void **state)
+{
+    UNUSED(state);
+    static const char *const endings[] = { "open: true\n",
+                                           "stop: {pruner: median, advisory: true}\n",
+                                           "" };
+    for (size_t i = 0; i < ARRAY_LEN(endings); i++) {
+        AUTO_FREE char *text = mem_printf(
+            "sweep: 1\nname: e\ncommand: 'true {x}'\nobjective: {metric: acc}\n"
+            "space: {x: [a, b]}\nbudget: {trials: 2}\nenqueue: [{x: a}]\n%s",
+            endings[i]);
+        bool ordinary = endings[i][0] == '\0';
+        struct event hello = { .kind = EV_HELLO,
+                               .peer = 1,
+                               .as.hello = { .agent_id = "old",
+                                             .host = "h",
+                                             .boot = 1,
+                                             .slots = 1,
+                                             .cpus = 1,
+                                             .predates_suggest = true } };
+        struct rig rig;
+        rig_init_with(&rig, &pruner_registry_all);
+        rig_submit(&rig, text);
+        assert_int_equal(rig.reply_code, ERR_OK);
+        rig_step(&rig, hello);
+        assert_int_equal(rig_records(&rig, REC_ASSIGNED), ordinary);
+        assert_int_equal(rig_records(&rig, REC_PROJECT), !ordinary);
+        if (!ordinary) {
+            hello.peer = 2;
+            hello.as.hello.agent_id = "new";
+            hello.as.hello.predates_suggest = false;
+            rig_step(&rig, hello);
+            assert_int_equal(rig_records(&rig, REC_ASSIGNED), 1);
+        }
+        rig_fini(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +271,7 @@ int main(void)
         TEST(test_late_package),
         TEST(test_tags),
         TEST(test_outdated_agent_is_tagged_once),
+        TEST(test_outdated_agent_gets_no_open_or_advisory_trials),
         TEST(test_outdated_agent_with_a_pruner_is_tagged)
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
