@@ -13,15 +13,18 @@
 
 The `winnow` executable suggests the parameters. Pass `home=` to store the results on disk.
 """
-from winnow._inside import params, report, should_stop
+from winnow._inside import (params, report, should_stop, suggest, suggest_categorical,
+                            suggest_float, suggest_int)
 from winnow._optimize import maximize, minimize
 from winnow._program import ProgramNotFound, WinnowError
 from winnow._results import best, curves, runs, sweeps, trials
 from winnow._space import integers, log, uniform
-from winnow._study import Study, StudyEnded, StudyWaiting, Trial, TrialPruned
+from winnow._study import Study, StudyEnded, StudyWaiting
+from winnow._trial import Trial, TrialPruned
 
 __all__ = [
     "ProgramNotFound", "Study", "StudyEnded", "StudyWaiting", "Trial", "TrialPruned",
     "WinnowError", "best", "curves", "integers", "log", "maximize", "minimize", "params",
-    "report", "runs", "should_stop", "sweeps", "trials", "uniform",
+    "report", "runs", "should_stop", "suggest", "suggest_categorical", "suggest_float",
+    "suggest_int", "sweeps", "trials", "uniform",
 ]

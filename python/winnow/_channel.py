@@ -3,9 +3,11 @@
 
 The process that starts a study owns the subprocess. Processes that are forked, unpickle the
 study or open the same home connect to the owner through a socket that is private to the user.
+A home has one subprocess at a time, so the studies of one process in that home take turns.
 """
 from __future__ import annotations
 
+import atexit
 import contextlib
 import hashlib
 import json
@@ -15,14 +17,20 @@ import subprocess
 import tempfile
 import threading
 import time
-from typing import IO, Any
+import weakref
 
+from winnow._definition import ANOTHER_STUDY, Definition
+from winnow._ledger import Client, Ledger, Message
 from winnow._program import WinnowError, error_from, home_options, program
-
-Response = dict[str, Any]
 
 # How long to wait for the socket of a process that opened the home concurrently.
 CONNECT_TIMEOUT_S = 5.0
+# How long to wait until the connection of a process that just exited is closed.
+DISCONNECT_TIMEOUT_S = 0.5
+
+
+class Suspended(Exception):
+    """Another study of this process has taken over the home; open the channel again."""
 
 
 def _socket_directory() -> str:
@@ -46,81 +54,133 @@ def socket_path(home: str | None) -> str:
 class _Lines:
     """Serialises requests; each gets a one-line response."""
 
-    def __init__(self, to: IO[str], back: IO[str]) -> None:
+    def __init__(self, connection: socket.socket) -> None:
+        connection.settimeout(None)  # the program may have set a default
+        _sockets.add(connection)
+        self._socket = connection
         self._lock = threading.Lock()
-        self._to = to
-        self._back = back
+        self._received = bytearray()
+        self._unanswered = 0
 
-    def request(self, line: str) -> str:
-        with self._lock:
-            self._to.write(line + "\n")
-            self._to.flush()
-            return self._back.readline()
+    def read(self) -> Message | None:
+        """The next line, or None at the end of the input."""
+        searched = 0
+        while (end := self._received.find(b"\n", searched)) < 0:
+            searched = len(self._received)
+            chunk = self._socket.recv(65536)
+            if not chunk:
+                return None
+            self._received += chunk
+        line = self._received[:end]
+        del self._received[:end + 1]
+        message: Message = json.loads(line)
+        return message
 
+    def write(self, message: Message) -> None:
+        self._socket.sendall(json.dumps(message).encode() + b"\n", socket.MSG_NOSIGNAL)
 
-class Remote:
-    """A connection to a study that another process owns."""
-
-    def __init__(self, path: str, spec: str) -> None:
-        self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        try:
-            self._socket.connect(path)
-        except OSError:
-            self._socket.close()
-            raise
-        self._lines = _Lines(self._socket.makefile("w", encoding="utf-8"),
-                             self._socket.makefile("r", encoding="utf-8"))
-        response = self.request({"spec": spec})
-        if "error" in response:
-            self.close()
-            raise WinnowError(response["error"])
-
-    def request(self, request: dict[str, Any]) -> Response:
-        with contextlib.suppress(OSError):
-            line = self._lines.request(json.dumps(request))
-            if line:
-                response: Response = json.loads(line)
-                return response
-        raise WinnowError("the process that owns this study has exited: open the study again")
+    def request(self, request: Message) -> Message | None:
+        """Returns None if the other side has exited."""
+        with self._lock, contextlib.suppress(ConnectionError):
+            self.write(request)
+            self._unanswered += 1
+            while (response := self.read()) is not None:
+                self._unanswered -= 1
+                if self._unanswered == 0:  # earlier responses belong to interrupted requests
+                    return response
+        return None
 
     def close(self) -> None:
-        # Both files of the connection hold it open, too.
         with contextlib.suppress(OSError):
             self._socket.shutdown(socket.SHUT_RDWR)
         self._socket.close()
 
 
+class Remote:
+    """A connection to a study that another process owns."""
+
+    def __init__(self, path: str, definition: Definition, new: bool) -> None:
+        self.last_best: Message | None = None
+        connection = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        self._lines = _Lines(connection)
+        try:
+            connection.connect(path)
+            response = self._lines.request({"join": definition.digest})
+            if response is None:
+                raise ConnectionResetError("the owner has just exited")
+            if "error" in response:
+                raise WinnowError(response["error"])
+            if new:
+                raise WinnowError("new=True is not possible while another process has this study "
+                                  "open: close it there, or omit new=True to join it")
+        except BaseException:
+            self._lines.close()
+            raise
+
+    def request(self, request: Message) -> Message:
+        response = self._lines.request(request)
+        if response is None:
+            raise WinnowError("the process that owns this study has exited: open the study again")
+        return response
+
+    def close(self) -> None:
+        with contextlib.suppress(WinnowError):
+            self.last_best = self.request({"best": True})
+        self._lines.close()
+
+
+class Local(Client):
+    """The channel of a study that this process owns."""
+
+    def __init__(self, owner: Owner) -> None:
+        self._owner = owner
+        self.last_best: Message | None = None
+        owner.locals.add(self)
+
+    def request(self, request: Message) -> Message:
+        return self._owner.request(request, self)
+
+    def close(self) -> None:
+        with contextlib.suppress(Suspended, WinnowError):
+            self.last_best = self.request({"best": True})
+        self.connected = False
+        self._owner.locals.discard(self)
+        if not self._owner.locals:
+            self._owner.close()
+
+
 class Owner:
     """Runs `winnow ask-tell` and serves other processes on a socket."""
 
-    def __init__(self, file: str, home: str | None, new: bool, path: str, spec: str) -> None:
-        self._spec = spec
+    def __init__(self, definition: Definition, home: str | None, new: bool, path: str) -> None:
+        self.definition = definition
+        self.locals: weakref.WeakSet[Local] = weakref.WeakSet()
         self._path = path
-        self._told: dict[int, dict[str, Any]] = {}
-        self._asked: dict[int, dict[str, Any]] = {}
-        self._errors = tempfile.TemporaryFile("w+", encoding="utf-8")
-        words = [program(), "ask-tell", file, *home_options(home), *(["--new"] if new else [])]
-        # A separate session, so that Ctrl-C fails the trial before the study closes.
-        self._program = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                         stderr=self._errors, text=True, encoding="utf-8",
-                                         start_new_session=True)
-        assert self._program.stdin is not None and self._program.stdout is not None
-        self._lines = _Lines(self._program.stdin, self._program.stdout)
+        self._lock = threading.RLock()
+        self._ended = False
         self._clients: set[threading.Thread] = set()
-        try:
-            # An empty request returns once the study is open.
-            self._raw("{}")
+        with contextlib.ExitStack() as on_error:
+            with definition.file() as file:
+                self._start([program(), "ask-tell", file, *home_options(home),
+                             *(["--new"] if new else [])])
+                on_error.callback(self._end_program)
+                self._ledger = Ledger(self._forward({"info": True}))
             self._listen()
-        except BaseException:
-            self._end()
-            raise
+            on_error.pop_all()
 
-    def _raw(self, line: str) -> str:
-        try:
-            response = self._lines.request(line)
-        except BrokenPipeError:
-            response = ""
-        if not response:
+    def _start(self, words: list[str]) -> None:
+        self._errors = tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace")
+        ours, theirs = socket.socketpair()
+        theirs.settimeout(None)
+        self._lines = _Lines(ours)
+        with theirs:
+            # A separate session, so that Ctrl-C in a terminal leaves the study usable.
+            self._program = subprocess.Popen(words, stdin=theirs.fileno(), stdout=theirs.fileno(),
+                                             stderr=self._errors, start_new_session=True)
+
+    def _forward(self, request: Message) -> Message:
+        response = self._lines.request(request)
+        if response is None:
             self._program.wait()
             self._errors.seek(0)
             raise error_from(self._errors.read())
@@ -128,6 +188,8 @@ class Owner:
 
     def _listen(self) -> None:
         self._server = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        self._server.settimeout(None)
+        _sockets.add(self._server)
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self._path)
         self._server.bind(self._path)
@@ -140,70 +202,153 @@ class Owner:
                 connection, _ = self._server.accept()
             except OSError:
                 return
-            client = threading.Thread(target=self._serve, args=(connection,), daemon=True)
-            self._clients.add(client)
-            client.start()
+            thread = threading.Thread(target=self._serve, args=(_Lines(connection),), daemon=True)
+            with self._lock:
+                thread.start()
+                self._clients.add(thread)
 
-    def _serve(self, connection: socket.socket) -> None:
-        with contextlib.suppress(OSError, WinnowError), connection, \
-                connection.makefile("rw", encoding="utf-8") as lines:
-            for line in lines:
-                lines.write(json.dumps(self._respond(json.loads(line))) + "\n")
-                lines.flush()
-        self._clients.discard(threading.current_thread())
+    def _serve(self, lines: _Lines) -> None:
+        client = Client()
+        try:
+            with contextlib.suppress(OSError, Suspended, WinnowError):
+                while (request := lines.read()) is not None:
+                    lines.write(self.request(request, client))
+        finally:
+            lines.close()
+            with self._lock:
+                client.connected = False
+                self._clients.discard(threading.current_thread())
 
-    def _respond(self, request: dict[str, Any]) -> Response:
-        if "spec" in request:
-            if request["spec"] == self._spec:
-                return {"ok": True}
-            return {"error": "another process is running a different study in this home"}
-        return self.request(request)
+    def request(self, request: Message, client: Client) -> Message:
+        """Handles a request of `winnow ask-tell`, {"trials": true} for the ended trials, or
+        {"join": digest}, which checks that another process means the same study."""
+        with self._lock:
+            if "trials" in request:
+                return {"trials": list(self._ledger.ended.values())}
+            if self._ended:
+                raise Suspended
+            if "join" in request:
+                return {"ok": True} if request["join"] == self.definition.digest else {
+                    "error": "another process is running a different study in this home: close "
+                             "it there, or use another home"}
+            if "ask" in request:
+                return self._ask(client, request.get("thread", 0))
+            response = self._forward(request)
+            if "error" not in response:
+                self._ledger.record(request, response)
+            return response
 
-    def request(self, request: dict[str, Any]) -> Response:
-        """Handles a request of `winnow ask-tell`, or {"trials": true} for ended trials."""
-        if "trials" in request:
-            return {"trials": list(self._told.values())}
-        response: Response = json.loads(self._raw(json.dumps(request)))
-        if "params" in response:
-            self._asked[response["trial"]] = response["params"]
-        if "best" in request and response.get("trial") in self._told:
-            response["params"] = self._told[response["trial"]]["params"]
-        if "tell" in request and "ok" in response:
-            number = request["tell"]
-            self._told[number] = {"number": number, "params": self._asked.pop(number, {}),
-                                  "value": request.get("value"),
-                                  "values": request.get("values"),
-                                  "state": request.get("state", "finished")}
+    def _ask(self, client: Client, thread: int) -> Message:
+        response = self._forward({"ask": True})
+        # Not before it is necessary: a process may exit and leave tell() to another one.
+        if "wait" in response and (orphans := self._ledger.orphans()):
+            for number in orphans:
+                self.request({"release": number}, client)
+            response = self._forward({"ask": True})
+        if "trial" in response:
+            self._ledger.start(response, client, thread)
+        elif "wait" in response:
+            response["own"] = self._ledger.held_only_by(client, thread)
         return response
+
+    def _join_clients(self, timeout: float | None) -> bool:
+        """Returns whether all other processes have disconnected."""
+        with self._lock:
+            threads = list(self._clients)
+        deadline = time.monotonic() + (timeout or 0)
+        for thread in threads:
+            thread.join(None if timeout is None else max(0, deadline - time.monotonic()))
+        return not self._clients
+
+    def give_way(self, definition: Definition, new: bool) -> None:
+        """Frees the home for another study, unless that would lose running trials."""
+        if not self._join_clients(DISCONNECT_TIMEOUT_S):
+            raise WinnowError("other processes are using a different study in this home: close "
+                              "it there, or use another home")
+        with self._lock:
+            if self._ledger.in_use() and not definition.replaces(self.definition, new):
+                raise WinnowError("a different study has running trials in this home: tell() "
+                                  f"them or close() that study, and {ANOTHER_STUDY}")
+            for local in self.locals:
+                with contextlib.suppress(WinnowError):
+                    local.last_best = self._forward({"best": True})
+            self._end()
+
+    def end_if_unused(self) -> None:
+        if not self.locals and not self._clients:
+            self._end()
 
     def close(self) -> None:
         """Waits for the other processes, whose trials would otherwise be lost."""
-        for client in list(self._clients):
-            client.join()
-        self._server.close()
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(self._path)
-        self._end()
+        try:
+            self._join_clients(None)
+        finally:
+            self._end()
 
     def _end(self) -> None:
-        for end in (self._program.stdin, self._program.stdout):
-            if end is not None:
-                with contextlib.suppress(OSError):
-                    end.close()
+        with self._lock:
+            if self._ended:
+                return
+            self._ended = True
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(self._path)
+            with contextlib.suppress(OSError):
+                self._server.shutdown(socket.SHUT_RDWR)  # wakes the thread in accept()
+            self._server.close()
+            self._end_program()
+            _owners.pop(self._path, None)
+
+    def _end_program(self) -> None:
+        self._lines.close()
         self._program.wait()
         self._errors.close()
 
 
-def open_channel(file: str, home: str | None, new: bool, path: str,
-                 spec: str) -> Owner | Remote:
+_owners: dict[str, Owner] = {}
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+_opening = threading.RLock()
+
+
+def opening() -> threading.RLock:
+    """The lock that a thread holds while it opens a study."""
+    return _opening
+
+
+def open_channel(definition: Definition, home: str | None, new: bool, path: str) -> Local | Remote:
     """Connects to the process that owns the home's study, or becomes its owner."""
+    for unused in list(_owners.values()):
+        unused.end_if_unused()
+    if (owner := _owners.get(path)) is not None:
+        if owner.definition.digest == definition.digest and not new:
+            return Local(owner)
+        owner.give_way(definition, new)
     end = time.monotonic() + CONNECT_TIMEOUT_S
     while True:
         with contextlib.suppress(OSError):
-            return Remote(path, spec)
+            return Remote(path, definition, new)
         try:
-            return Owner(file, home, new, path, spec)
+            _owners[path] = Owner(definition, home, new, path)
+            return Local(_owners[path])
         except WinnowError as error:
             if "is locked by process" not in str(error) or time.monotonic() > end:
                 raise
         time.sleep(0.05)
+
+
+@atexit.register
+def _close_all() -> None:
+    for owner in list(_owners.values()):
+        owner.close()
+
+
+def _after_fork() -> None:
+    """A child that kept the parent's sockets open would hide the parent's exit."""
+    global _opening
+    _opening = threading.RLock()
+    _owners.clear()
+    for connection in list(_sockets):
+        connection.close()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -6,9 +6,16 @@ import json
 import os
 import subprocess
 import sys
+from collections.abc import Iterable, Mapping
 from typing import Any
 
-from winnow._program import error_from, program
+from winnow._choices import Choices
+from winnow._definition import json_value
+from winnow._names import escape_name
+from winnow._program import WinnowError, error_from, program
+from winnow._ranges import float_range, int_range
+
+_UNSET: Any = object()
 
 
 def params() -> dict[str, Any]:
@@ -42,6 +49,49 @@ def should_stop() -> bool:
     done = subprocess.run([_program(), "should-stop"], stdout=subprocess.DEVNULL,
                           stderr=sys.stderr, check=False)
     return done.returncode == 0
+
+
+def suggest(name: str, spec: Mapping[str, Any], value: Any = _UNSET, *,
+            default: Any = _UNSET) -> Any:
+    """Returns the trial's value for a parameter that is written as in a sweep file, such as
+    {"float": [0, 1]}. `value` records a value that the program chose itself. Outside a trial,
+    the result is `value` or `default`."""
+    if "WINNOW_SOCKET" not in os.environ:
+        if value is _UNSET and default is _UNSET:
+            raise WinnowError(f"cannot suggest '{name}' outside a trial: start the program with "
+                              "`winnow run` and `space: open`, or pass default=")
+        return default if value is _UNSET else value
+    words = ["suggest", name, _json(dict(spec)), "-o", "json"]
+    words += [] if value is _UNSET else [f"--value={_json(value)}"]
+    done = subprocess.run([_program(), *words], capture_output=True, encoding="utf-8", check=False)
+    if done.returncode != 0:
+        raise error_from(done.stderr)
+    return json.loads(done.stdout)
+
+
+def suggest_float(name: str, low: float, high: float, *, step: float | None = None,
+                  log: bool = False, default: float = _UNSET) -> float:
+    """Like Trial.suggest_float. Outside a trial, returns `default`."""
+    return float(suggest(escape_name(name), float_range(name, low, high, step, log),
+                         default=default))
+
+
+def suggest_int(name: str, low: int, high: int, step: int = 1, log: bool = False, *,
+                default: int = _UNSET) -> int:
+    """Like Trial.suggest_int. Outside a trial, returns `default`."""
+    return int(suggest(escape_name(name), int_range(name, low, high, step, log), default=default))
+
+
+def suggest_categorical(name: str, choices: Iterable[Any], *, default: Any = _UNSET) -> Any:
+    """Like Trial.suggest_categorical. Outside a trial, returns `default`."""
+    known = Choices(name, choices)
+    value = suggest(escape_name(name), {"choice": known.encoded}, default=default)
+    # A sweep file that declares the parameter has lists where Python has tuples.
+    return value if value is default else Choices(name, known.objects, lists=True).decode(value)
+
+
+def _json(value: Any) -> str:
+    return json.dumps(value, ensure_ascii=False, default=json_value)
 
 
 def _program() -> str:

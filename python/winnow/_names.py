@@ -102,7 +102,7 @@ def _describe(value: Any, depth: int = 0) -> str:
         return f"partial({', '.join([*each([value.func, *value.args]), *keywords])})"
     if inspect.isclass(value) or inspect.isroutine(value) or inspect.ismodule(value):
         return str(getattr(value, "__name__", type(value).__name__))
-    if type(value).__repr__ is object.__repr__:
+    if inspect.getattr_static(type(value), "__repr__") is object.__repr__:
         return type(value).__name__
     return repr(value) if isinstance(value, str) else " ".join(
         _ADDRESS.sub("", repr(value)).split())

@@ -2,163 +2,258 @@
 """The optimization loop: minimize, maximize and Study.optimize."""
 from __future__ import annotations
 
+import contextlib
+import dataclasses
+import gc
 import math
-import multiprocessing
-import threading
+import os
 import time
 import warnings
-from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
+from winnow._definition import ANOTHER_STUDY
+from winnow._fingerprint import TAG, Fingerprint
+from winnow._interrupts import uninterrupted
+from winnow._program import WinnowError
 from winnow._progress import Progress
 from winnow._space import Space
-from winnow._study import (Catch, Objective, Study, StudyEnded, StudyWaiting, Trial,
-                           TrialPruned)
+from winnow._study import Study, StudyEnded, StudyWaiting
+from winnow._trial import Catch, Objective, Pruning, Trial
+from winnow._workers import POLL_S, CallingThread, Outcome, Processes, Task, Threads, Workers
 
-Callbacks = Sequence[Callable[[Study, Trial], object]]
-
-# Polling interval while other workers run the last trials.
+# Polling interval while other processes run the last trials.
 WAIT_S = 0.01
+# Failed trials do not count towards a budget, so a broken function needs a limit of its own.
+FAILURES_IN_A_ROW_MAX = 50
+TRIALS_DEFAULT = 100
+
+
+@dataclasses.dataclass
+class Options:
+    n_trials: int | None = None  # of this call, failed ones included
+    budget: int | None = None  # of the study, for the progress display
+    timeout: float | None = None
+    jobs: int = 1
+    processes: bool = False
+    catch: Iterable[type[BaseException]] | type[BaseException] = ()
+    callbacks: Sequence[Callable[[Study, Trial], object]] = ()
+    progress: bool | None = None
+    collect_garbage: bool = False
+    check_function: bool = True
+    resumes: bool = False  # minimize and maximize resume without being asked to
+
+
+class _FunctionCheck:
+    """Compares the function with the one that produced the study's first result."""
+
+    def __init__(self, study: Study, function: Objective) -> None:
+        self._study = study
+        self._function = function
+        self.fingerprint = self._take()
+        self.stored = None
+        if study._home is not None:
+            for run in study._stored_runs(f"--filter=tags.`{TAG}` LIKE '%'", "--limit=1"):
+                self.stored = run["tags"][TAG]
+
+    def _take(self) -> Fingerprint:
+        space = self._study._space
+        return Fingerprint(self._function, {space.name(key): space.choices[key].objects
+                                            for key in space.params if key in space.choices})
+
+    def verify(self, strict: bool) -> None:
+        if self.stored is None:
+            return
+        other, changes = self.fingerprint.compare(self.stored)
+        name = self.fingerprint.name
+        study = f"the study '{self._study._info['name']}' in '{self._study._home}'"
+        remedy = f"{ANOTHER_STUDY}. If the results are comparable, pass check_function=False"
+        if other is not None:
+            message = f"{study} has results of the function '{other}', not '{name}': {remedy}"
+            if strict:
+                raise WinnowError(message)
+            warnings.warn(message, stacklevel=4)
+        elif changes:
+            warnings.warn(f"{study} has results of an earlier version of '{name}', which still "
+                          f"count (changed: {', '.join(changes[:5])}): {remedy}",
+                          stacklevel=5 if strict else 4)
+
+    def tags(self) -> dict[str, str]:
+        """For a trial with a result. Failures leave the user free to fix the function."""
+        if self.stored is not None or self._study._home is None:
+            return {}
+        self.stored = self.fingerprint.tag(self._take())
+        return {TAG: self.stored}
 
 
 class _Run:
-    """One call of optimize, shared by its threads."""
+    """One call of optimize. It asks and tells, and its workers call the function."""
 
-    def __init__(self, study: Study, function: Objective, trials: int | None,
-                 timeout: float | None, catch: Catch, callbacks: Callbacks,
-                 progress: Progress) -> None:
+    def __init__(self, study: Study, workers: Workers, options: Options,
+                 check: _FunctionCheck) -> None:
         self._study = study
-        self._function = function
-        self._left = trials
-        self._deadline = math.inf if timeout is None else time.monotonic() + timeout
-        self._catch = catch
-        self._callbacks = callbacks
-        self._progress = progress
-        self._lock = threading.Lock()
+        self._workers = workers
+        self._options = options
+        self._check = check
+        self._progress = Progress(options.budget or options.n_trials, options.progress)
+        self._deadline = time.monotonic() + (
+            math.inf if options.timeout is None else options.timeout)
+        self._running: dict[int, Trial] = {}
+        self._error: BaseException | None = None
+        self._failures = 0  # in a row
+        self._last_cause: str | None = None
+        self._gave_up = False
+        self.started = 0
 
-    def _take(self) -> Trial | None:
-        """Returns the next trial, or None when the run is over."""
-        with self._lock:
-            if self._left == 0:
-                return None
-            self._left = None if self._left is None else self._left - 1
-        while time.monotonic() < self._deadline and not self._study._stopped:
+    def _wants_trial(self) -> bool:
+        limit = self._options.n_trials
+        return (len(self._running) < self._options.jobs and (limit is None or self.started < limit)
+                and self._error is None and not self._gave_up and not self._study._stopped
+                and time.monotonic() < self._deadline)
+
+    def _start_trials(self) -> bool:
+        """Returns whether a worker stays idle until a running trial ends."""
+        while self._wants_trial():
             try:
-                return self._study.ask()
-            except StudyWaiting:
-                time.sleep(WAIT_S)
+                with uninterrupted():
+                    trial = self._study.ask()
+                    self._running[trial.number] = trial
+                    self._workers.start(trial)
             except StudyEnded:
-                return None
-        return None
+                break
+            except StudyWaiting as waiting:
+                if waiting.own and not self._running:
+                    raise StudyWaiting("the remaining trials were returned by ask() and are still "
+                                       "running: call tell() for them first") from None
+                return True
+            self.started += 1
+        return False
 
-    def _evaluate(self, trial: Trial) -> None:
-        """Calls the function and records the outcome, even if it raises."""
-        trial._raises = True
+    def _record(self, trial: Trial, outcome: Outcome) -> None:
+        if outcome.state is None:
+            raise outcome.error or KeyboardInterrupt
+        failed = outcome.state == "failed"
+        tags = {**outcome.tags, **({} if failed else self._check.tags())}
+        with uninterrupted():
+            self._study._end(trial, outcome.state, outcome.results, outcome.cause, tags)
+            del self._running[trial.number]
+        self._error = self._error or outcome.error
+        self._failures = self._failures + 1 if failed else 0
+        if self._failures >= FAILURES_IN_A_ROW_MAX and self._options.n_trials is None:
+            self._gave_up, self._last_cause = True, outcome.cause
+        if outcome.warn:
+            warnings.warn(f"trial {trial.number} failed: {outcome.cause}",
+                          stacklevel=6 if self._options.resumes else 5)
+        if self._options.collect_garbage:
+            gc.collect()
+        if not failed or self._options.budget is None:
+            self._progress.update(self._study)
+        for callback in self._options.callbacks if outcome.error is None else ():
+            callback(self._study, trial)
+
+    def _give_up(self) -> None:
+        message = (f"the search stopped after {FAILURES_IN_A_ROW_MAX} failed trials in a row, the "
+                   f"last one: {self._last_cause}")
         try:
-            value = self._function(trial)
-        except TrialPruned:
-            self._study.tell(trial, state="pruned")
-        except BaseException as error:
-            self._study.tell(trial, state="failed")
-            if not isinstance(error, self._catch):
-                self._study._stopped = True  # also stops the other threads
-                raise
-        else:
-            self._tell(trial, value)
+            self._study._best()
+        except WinnowError:
+            raise WinnowError(message) from None
+        warnings.warn(message, stacklevel=6 if self._options.resumes else 5)
 
-    def _tell(self, trial: Trial, value: Any) -> None:
-        if isinstance(value, Mapping):
-            self._study.tell(trial, value)
-            return
+    def run(self) -> None:
         try:
-            number = float(value)
-        except (TypeError, ValueError):
-            number = math.nan
-        if math.isnan(number):
-            warnings.warn(f"trial {trial.number} failed: the function returned {value!r}, "
-                          "expected a number", stacklevel=2)
-        self._study.tell(trial, number)
-
-    def work(self) -> None:
-        while (trial := self._take()) is not None:
-            self._evaluate(trial)
-            with self._lock:
-                self._progress.update(self._study)
-            for callback in self._callbacks:
-                callback(self._study, trial)
-
-
-def _in_processes(run: _Run, jobs: int) -> None:
-    """Forks, so that the function need not be picklable."""
-    context = multiprocessing.get_context("fork")
-    workers = [context.Process(target=run.work) for _ in range(jobs)]
-    for worker in workers:
-        worker.start()
-    for worker in workers:
-        worker.join()
-    failed = [worker.exitcode for worker in workers if worker.exitcode != 0]
-    if failed:
-        raise RuntimeError(f"{len(failed)} of {jobs} processes failed, the first with exit "
-                           f"status {failed[0]}")
+            while (waiting := self._start_trials()) or self._running:
+                done = self._workers.collect(WAIT_S if waiting else POLL_S)
+                if done is not None:
+                    self._record(*done)
+        finally:
+            with uninterrupted():
+                self._workers.close()
+                for trial in self._running.values():
+                    with contextlib.suppress(WinnowError):  # do not hide the first error
+                        self._study._release(trial)
+        self._progress.finish(self._study)
+        if self._error is not None:
+            raise self._error
+        if self._gave_up:
+            self._give_up()
 
 
-def _in_threads(run: _Run, jobs: int) -> None:
-    if jobs == 1:
-        run.work()
-        return
-    with ThreadPoolExecutor(jobs) as pool:
-        for done in [pool.submit(run.work) for _ in range(jobs)]:
-            done.result()
+def _workers(task: Task, options: Options) -> Workers:
+    if options.processes:
+        return Processes(task)
+    if options.jobs > 1:
+        return Threads(task)
+    return CallingThread(task)
 
 
-def run(study: Study, function: Objective, *, n_trials: int | None, timeout: float | None,
-        jobs: int, processes: bool, catch: Catch, callbacks: Callbacks,
-        progress: bool | None, total: int | None = None) -> None:
+def optimize(study: Study, function: Objective, options: Options) -> None:
     """Runs trials until the study ends, or n_trials or the timeout is reached."""
-    if jobs < 1:
-        raise ValueError("jobs must be at least 1")
+    if not callable(function):
+        raise TypeError(f"the function is {function!r}, expected a callable that takes a trial")
+    if options.jobs == -1:
+        options.jobs = len(os.sched_getaffinity(0))
+    if options.jobs < 1:
+        raise ValueError("jobs must be at least 1, or -1 for one per CPU")
+    check = _FunctionCheck(study, function)
+    if options.check_function:
+        check.verify(strict=options.resumes)
+    catch = (options.catch,) if isinstance(options.catch, type) else tuple(options.catch)
+    task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words))
     study._stopped = False
-    shown = Progress(n_trials if total is None else total, progress)
-    one = _Run(study, function, n_trials, timeout, tuple(catch), callbacks, shown)
-    (_in_processes if processes else _in_threads)(one, jobs)
-    shown.finish(study)
+    run = _Run(study, _workers(task, options), options, check)
+    run.run()
+    if options.resumes and options.check_function and check.stored is None and run.started == 0:
+        study._best()
+        warnings.warn(f"'{check.fingerprint.name}' was not called: the result comes from earlier "
+                      f"trials in '{study._home}', whose function is unknown. If it was another "
+                      f"one, {ANOTHER_STUDY}; otherwise pass check_function=False", stacklevel=4)
 
 
-def _search(goal: str, function: Objective, space: Space, trials: int, options: dict[str, Any],
-            jobs: int, processes: bool, timeout: float | None, catch: Catch,
-            progress: bool | None) -> Trial:
+def _search(function: Objective, space: Space | None, trials: int | None, options: Options,
+            arguments: dict[str, Any]) -> Trial:
     """Makes `trials` the study's budget, so that it is shared by all processes and by calls with
     the same home."""
-    if trials < 1:
+    if trials is not None and trials < 1:
         raise ValueError("trials must be at least 1")
-    chosen: dict[str, Any] = {"goal": goal, "budget": {"trials": trials}, **options}
-    with Study(space, **chosen) as study:
-        run(study, function, n_trials=None, timeout=timeout, jobs=jobs, processes=processes,
-            catch=catch, callbacks=(), progress=progress, total=trials)
+    budget = arguments.get("budget", {"trials": TRIALS_DEFAULT})
+    if isinstance(budget, Mapping):
+        budget = dict(budget) if trials is None else {**budget, "trials": trials}
+        options.budget = budget.get("trials")
+    options.resumes = True
+    with Study(space, **{**arguments, "budget": budget}) as study:
+        optimize(study, function, options)
         return study.best_trial
 
 
-def minimize(function: Objective, space: Space, trials: int = 100, *, jobs: int = 1,
-             processes: bool = False, timeout: float | None = None, catch: Catch = (),
-             progress: bool | None = None, **options: Any) -> Trial:
-    """Minimizes function(trial) over the space and returns the best trial.
+def minimize(function: Objective, space: Space | None = None, trials: int | None = None, *,
+             jobs: int = 1, processes: bool = False, timeout: float | None = None,
+             catch: Catch = (), progress: bool | None = None, check_function: bool = True,
+             **options: Any) -> Trial:
+    """Minimizes function(trial) in `trials` trials (default: 100) and returns the best one.
 
+    Without a space, the function defines its parameters with trial.suggest_float() and the like.
     `jobs` trials run concurrently, in threads or, with `processes=True`, in forked processes. No
     trial starts after `timeout` seconds. If the function returns None or NaN, or raises one of the
     exceptions in `catch`, the trial fails and the search continues. Other exceptions end it.
 
     Other keyword arguments are passed to Study. With home="lab", results are stored, and calling
-    again resumes until there are `trials` in total. Sections of a sweep file are accepted too,
-    such as search={"sampler": "tpe", "seed": 7} or stop={"pruner": "asha"}.
+    again resumes until there are `trials` in total; `check_function` verifies that the function is
+    the same. Sections of a sweep file are accepted too, such as
+    search={"sampler": "tpe", "seed": 7} or stop={"pruner": "asha"}.
     """
-    return _search("min", function, space, trials, options, jobs, processes, timeout, catch,
-                   progress)
+    return _search(function, space, trials,
+                   Options(timeout=timeout, jobs=jobs, processes=processes, catch=catch,
+                           progress=progress, check_function=check_function),
+                   {"goal": "min", **options})
 
 
-def maximize(function: Objective, space: Space, trials: int = 100, *, jobs: int = 1,
-             processes: bool = False, timeout: float | None = None, catch: Catch = (),
-             progress: bool | None = None, **options: Any) -> Trial:
+def maximize(function: Objective, space: Space | None = None, trials: int | None = None, *,
+             jobs: int = 1, processes: bool = False, timeout: float | None = None,
+             catch: Catch = (), progress: bool | None = None, check_function: bool = True,
+             **options: Any) -> Trial:
     """Like minimize, but returns the trial with the highest value."""
-    return _search("max", function, space, trials, options, jobs, processes, timeout, catch,
-                   progress)
+    return _search(function, space, trials,
+                   Options(timeout=timeout, jobs=jobs, processes=processes, catch=catch,
+                           progress=progress, check_function=check_function),
+                   {"goal": "max", **options})

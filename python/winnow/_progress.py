@@ -8,10 +8,9 @@ import sys
 import time
 from typing import TYPE_CHECKING, Any
 
-from winnow._program import WinnowError
-
 if TYPE_CHECKING:
-    from winnow._study import Study, Trial
+    from winnow._study import Study
+    from winnow._trial import Trial
 
 EVERY_S = 0.2
 
@@ -26,10 +25,8 @@ def _notebook() -> Any:
 
 
 def _best(study: Study) -> Trial | None:
-    try:
-        return study.best_trial
-    except WinnowError:
-        return None
+    # best_trial would read all trials to explain why there is none.
+    return None if "error" in study._send({"best": True}) else study.best_trial
 
 
 class Progress:

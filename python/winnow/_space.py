@@ -2,17 +2,30 @@
 """Converts Python search spaces to the `space` section of a sweep file."""
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import ast
+import contextlib
+import math
+import re
+import warnings
+from collections.abc import Mapping
 from typing import Any
+
+from winnow._choices import Choices, is_choice_list
+from winnow._names import builtin_value, encode_choice, escape_name, unescape_name
 
 Param = dict[str, Any]
 # Values are Param, Sequence or range; a union type would reject dicts that mix them.
 Space = Mapping[str, Any]
 
+# The parts of a condition that may be Python: strings, tuples and words.
+_TOKEN = re.compile(r"""'[^']*'|"[^"]*"|\([^()]*,[^()]*\)|-inf\b|\w[\w./-]*""")
+_WORDS = {"None": "null", "True": "true", "False": "false", "inf": "'Infinity'",
+          "-inf": "'-Infinity'"}
+
 
 def log(low: float, high: float, *, when: str | None = None, guess: float | None = None) -> Param:
     """A log-uniform parameter with positive bounds. It is an integer if both bounds are."""
-    return _numeric(low, high, None, when, "log", guess)
+    return _numeric(builtin_value(low), builtin_value(high), None, when, "log", guess)
 
 
 def uniform(low: float, high: float, *, step: float | None = None,
@@ -35,22 +48,109 @@ def _numeric(low: float, high: float, step: float | None, when: str | None,
     return {key: value for key, value in param.items() if value is not None}
 
 
-def _param(name: str, value: Param | Sequence[Any] | range) -> Any:
+def _tuple_label(token: str) -> str | None:
+    with contextlib.suppress(SyntaxError, TypeError, ValueError):
+        if token.startswith("("):
+            return str(encode_choice(ast.literal_eval(token)))
+    return None
+
+
+def _listed(value: Any) -> list[Any]:
+    return list(value) if isinstance(value, (list, tuple)) else [value]
+
+
+def _as_param(name: str, value: Any) -> Param:
     if isinstance(value, Mapping):
         return dict(value)
     if isinstance(value, range):
         if len(value) == 0:
             raise ValueError(f"the range of '{name}' is empty")
-        ends = sorted((value[0], value[-1]))
-        return integers(ends[0], ends[1], step=abs(value.step)) if len(value) > 1 else [value[0]]
-    if isinstance(value, str) or not isinstance(value, Sequence):
+        if len(value) > 1:
+            ends = sorted((value[0], value[-1]))
+            return integers(ends[0], ends[1], step=abs(value.step))
+    if not is_choice_list(value):
         raise TypeError(f"'{name}' is {value!r}, expected a list of choices, a range, or "
                         "winnow.uniform(), winnow.integers() or winnow.log()")
-    return list(value)
+    if isinstance(value, tuple) and len(value) == 2 and all(
+            type(builtin_value(end)) in (int, float) for end in value):
+        warnings.warn(f"'{name}' has the two choices {value[0]} and {value[1]}; for a range, "
+                      "use winnow.uniform(), winnow.integers() or winnow.log(), and for choices "
+                      "a list", stacklevel=5)
+    return {"choice": value}
 
 
-def space_of(space: Space) -> dict[str, Any]:
-    """Returns the `space` section. Lists become choices, and ranges become integers."""
-    if not space:
-        raise ValueError("the space has no parameter")
-    return {str(name): _param(str(name), value) for name, value in space.items()}
+def _check_bounds(name: str, param: Param) -> None:
+    for bound in _listed(param.get("float", param.get("int"))):
+        if isinstance(bound, float) and not math.isfinite(bound):
+            raise ValueError(f"the bounds of '{name}' must be finite, but one is {bound}")
+
+
+class SearchSpace:
+    """The parameters that a study declares: `params` is the `space` section of its sweep file.
+    Keys are the names in that file. `choices` also learns from the calls of suggest_categorical."""
+
+    def __init__(self, space: Space, forbid: Any = ()) -> None:
+        self.params: dict[str, Param] = {}
+        self.choices: dict[str, Choices] = {}
+        self.names: dict[str, str] = {}
+        for name, value in space.items():
+            key = self.key(str(name))
+            self.params[key] = _as_param(str(name), value)
+            _check_bounds(str(name), self.params[key])
+        conditions = [param.get("when") for param in self.params.values()] + _listed(forbid)
+        compared = {_tuple_label(token) for condition in conditions if isinstance(condition, str)
+                    for token in _TOKEN.findall(condition)} - {None}
+        for key, param in self.params.items():
+            if is_choice_list(param.get("choice")):
+                self._encode_choices(key, param, compared)
+        for param in self.params.values():
+            if "when" in param:
+                param["when"] = self._condition(param["when"])
+
+    def _encode_choices(self, key: str, param: Param, compared: set[str | None]) -> None:
+        objects = list(param["choice"])
+        # Conditions can compare labels, but not lists.
+        lists = not compared or compared.isdisjoint(map(encode_choice, objects))
+        self.choices[key] = choices = Choices(self.names[key], objects, lists)
+        param["choice"] = choices.encoded
+        if "guess" in param:
+            param["guess"] = choices.encode(param["guess"])
+
+    def _condition(self, condition: Any) -> Any:
+        """Translates Python's None, True, False, inf and tuples."""
+        def translate(match: re.Match[str]) -> str:
+            token = match[0]
+            if token in self.names.values():
+                return escape_name(token)
+            label = _tuple_label(token)
+            if any((label or token) in choices for choices in self.choices.values()):
+                return token if label is None else repr(label)
+            return _WORDS.get(token, token)
+
+        return _TOKEN.sub(translate, condition) if isinstance(condition, str) else condition
+
+    def _encode(self, point: Any) -> Any:
+        if not isinstance(point, Mapping):
+            return point
+        return {key: self.choices[key].encode(value) if key in self.choices else value
+                for key, value in zip(map(escape_name, point), point.values())}
+
+    def encode_sections(self, sections: Mapping[str, Any]) -> dict[str, Any]:
+        """Translates the choices in the other sections of the sweep file."""
+        encoded = dict(sections)
+        for name, translate in (("forbid", self._condition), ("enqueue", self._encode)):
+            if name in encoded:
+                encoded[name] = [translate(item) for item in _listed(encoded[name])]
+        return encoded
+
+    def key(self, name: str) -> str:
+        """The name of a parameter in the sweep file."""
+        key = escape_name(name)
+        self.names[key] = name
+        return key
+
+    def name(self, key: str) -> str:
+        return self.names.get(key) or unescape_name(key)
+
+    def decode(self, key: str, value: Any) -> Any:
+        return self.choices[key].decode(value) if key in self.choices else value

@@ -1,30 +1,31 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Study and Trial: the ask-and-tell interface."""
+"""Study: the ask-and-tell interface."""
 from __future__ import annotations
 
-import atexit
 import contextlib
-import hashlib
-import json
-import math
+import operator
 import os
-import random
-import tempfile
+import re
+import threading
+import warnings
 import weakref
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from winnow._channel import open_channel, socket_path
-from winnow._program import WinnowError
-from winnow._results import best as stored_best
-from winnow._results import trials as stored_trials
-from winnow._space import Space, space_of
+from winnow._channel import Local, Remote, Suspended, open_channel, opening, socket_path
+from winnow._choices import resolve
+from winnow._definition import ANOTHER_STUDY, Goal, changed_keys, from_file, from_space
+from winnow._interrupts import uninterrupted
+from winnow._ledger import Message
+from winnow._program import WinnowError, ask, home_options, run
+from winnow._ranges import allows
+from winnow._space import SearchSpace, Space
+from winnow._trial import Catch, Objective, Trial
+from winnow._trial_tags import attr_tags, choice_tag, read_attrs, read_choice
+from winnow._values import NoResult, read_results, state_named
 
-GOALS = {"min": "min", "max": "max", "minimize": "min", "maximize": "max"}
-
-
-class TrialPruned(Exception):
-    """Raised in an objective function to end the trial as pruned."""
+CAUSE_CHARS_MAX = 200
+_UNPRINTABLE = re.compile("[\0-\x1f\ud800-\udfff]")
 
 
 class StudyEnded(WinnowError):
@@ -34,151 +35,136 @@ class StudyEnded(WinnowError):
 class StudyWaiting(WinnowError):
     """No trial is available until tell() is called for a running one."""
 
-
-class Trial(Mapping[str, Any]):
-    """A trial, which maps parameter names to values: trial["lr"]. Inactive ones are absent."""
-
-    def __init__(self, study: Study | None, number: int, params: dict[str, Any],
-                 value: float | None = None, state: str = "running",
-                 results: Mapping[str, float] | None = None) -> None:
-        self.number = number
-        self.params = params
-        self.value = value  # of the first objective
-        self.results = dict(results or {})  # by objective name, if there are several
-        self.state = state
-        self._study = study
-        self._stop = False
-        self._raises = False
-
-    def __getitem__(self, name: str) -> Any:
-        return self.params[name]
-
-    def __iter__(self) -> Iterator[str]:
-        return iter(self.params)
-
-    def __len__(self) -> int:
-        return len(self.params)
-
-    def __repr__(self) -> str:
-        value = "" if self.value is None else f", value={self.value:.6g}"
-        return f"Trial({self.number}, {self.params}{value}, {self.state})"
-
-    def report(self, value: float, step: int) -> None:
-        """Reports an intermediate value of the objective.
-
-        Under minimize, maximize or optimize, raises TrialPruned if the pruner stops the trial.
-        With ask and tell, check should_prune() instead.
-        """
-        if self._study is None:
-            raise WinnowError(f"trial {self.number} has ended")
-        response = self._study._request({"report": self.number, "step": step,
-                                        "value": float(value)})
-        self._stop = self._stop or bool(response["stop"])
-        if self._stop and self._raises:
-            raise TrialPruned(f"trial {self.number} was pruned at step {step}")
-
-    def should_prune(self) -> bool:
-        """Returns whether the pruner has decided to stop this trial."""
-        return self._stop
-
-    def _suggested(self, name: str) -> Any:
-        if name not in self.params:
-            raise WinnowError(f"'{name}' is not in the space of this study, or not active in trial "
-                              f"{self.number}: declare every parameter when you create the study")
-        return self.params[name]
-
-    # For objective functions written for Optuna. The bounds and choices passed here are ignored;
-    # those of the study's space apply.
-
-    def suggest_float(self, name: str, low: float, high: float, **_: Any) -> float:
-        return float(self._suggested(name))
-
-    def suggest_int(self, name: str, low: int, high: int, **_: Any) -> int:
-        return int(self._suggested(name))
-
-    def suggest_categorical(self, name: str, choices: Any) -> Any:
-        return self._suggested(name)
-
-
-Objective = Callable[[Trial], Any]
-Catch = tuple[type[BaseException], ...]
-
-
-def _sweep_text(space: Space, name: str, goal: str | Mapping[str, str],
-                sections: Mapping[str, Any]) -> str:
-    goals = goal if isinstance(goal, Mapping) else {"value": goal}
-    for one in goals.values():
-        if one not in GOALS:
-            raise ValueError(f"goal is {one!r}, expected 'min' or 'max'")
-    objectives = [{"metric": metric, "goal": GOALS[one]} for metric, one in goals.items()]
-    wanted: dict[str, Any] = {"objectives": objectives}
-    if len(goals) == 1:
-        wanted = {"objective": objectives[0]}
-    sweep = {"sweep": 1, "name": name, **wanted, "space": space_of(space)}
-    return json.dumps({**sweep, **sections}, ensure_ascii=False)
+    own = False  # the calling thread asked for all running trials
 
 
 class Study:
     """A search whose trials run in your own processes.
 
-    `study` is the path of a sweep file, or a search space as a dict. With `home`, every change is
-    on disk before the call returns, and opening the study again resumes it. Several processes
-    may open the same home. A study is thread-safe, survives a fork, and can be pickled.
+    `study` is the path of a sweep file, or a search space as a dict. Without it, the trials define
+    their parameters by calling suggest_float() and the like. With `home`, every change is on disk
+    before the call returns, and opening the study again resumes it. Several processes may open
+    the same home. A study is thread-safe, survives a fork, and can be pickled.
     """
 
-    def __init__(self, study: str | os.PathLike[str] | Space, *,
+    def __init__(self, study: str | os.PathLike[str] | Space | None = None, *,
                  home: str | os.PathLike[str] | None = None, name: str = "study",
-                 goal: str | Mapping[str, str] = "min", new: bool = False,
-                 **sections: Any) -> None:
-        self._first = next(iter(goal)) if isinstance(goal, Mapping) else None
-        if isinstance(study, Mapping):
-            if home is None:  # cannot be resumed, so use a new seed each time
-                chosen = {"seed": random.randrange(2 ** 31), **sections.get("search", {})}
-                sections = {**sections, "search": chosen}
-            self._file, self._text = None, _sweep_text(study, name, goal, sections)
-        else:
+                 goal: Goal = "min", new: bool = False, **sections: Any) -> None:
+        if isinstance(study, (str, os.PathLike)):
             if sections:
                 raise TypeError(f"{', '.join(sections)}: set this in the sweep file")
-            self._file = os.fspath(study)
-            with open(self._file, encoding="utf-8", errors="surrogateescape") as file:
-                self._text = file.read()
-        self._home = None if home is None else os.fspath(home)
-        self._new = new
-        self._stopped = False
+            self._space = SearchSpace({})
+            self._definition = from_file(os.fspath(study))
+        else:
+            if study is not None and not isinstance(study, Mapping):
+                raise TypeError(f"the search space is {study!r}, expected a dict, the path of a "
+                                "sweep file, or None")
+            if study is not None and not study:
+                raise ValueError("the space has no parameter; omit it if the function calls "
+                                 "trial.suggest_float() and the like")
+            self._space = SearchSpace(study or {}, sections.get("forbid", ()))
+            self._definition = from_space(self._space, name, goal, sections, home is not None)
+        self._home = None if home is None else os.path.abspath(home)
         self._path = socket_path(self._home)
-        self._open()
+        self._stopped = False
+        self._closed: str | None = None  # the reason
+        self._warned: set[str] = set()
+        # By trial number: objects that the store cannot hold, and rows that were read from it.
+        self._objects: dict[int, tuple[dict[str, Any], dict[str, Any]]] = {}
+        self._rows: dict[int, Message] = {}
+        with opening():
+            self._open(new)
 
-    def _open(self) -> None:
-        spec = hashlib.sha256(self._text.encode("utf-8", "surrogateescape")).hexdigest()
-        with contextlib.ExitStack() as stack:
-            file = self._file
-            if file is None or not os.path.exists(file):
-                written = stack.enter_context(tempfile.NamedTemporaryFile(
-                    "w", suffix=".yaml", encoding="utf-8", errors="surrogateescape"))
-                written.write(self._text)
-                written.flush()
-                file = written.name
-            self._channel = open_channel(file, self._home, self._new, self._path, spec)
-        self._pid = os.getpid()
+    # ---- opening and closing ----
+
+    def _open(self, new: bool) -> None:
+        changed: list[str] = []
+        try:
+            self._info = self._connect(new)
+        except WinnowError as error:
+            changed = changed_keys(error)
+            if not changed or self._definition.name is None:
+                raise
+        if changed:
+            self._edit(changed)
+            self._info = self._connect(False)
+        for other in list(_opened):
+            if (other._path, other._info["name"]) == (self._path, self._info["name"]) and (
+                    other._info["id"] != self._info["id"] or other._definition != self._definition):
+                other._close("a later Study() or minimize() has replaced this study: use that one")
         _opened.add(self)
+        if any(key.startswith("space") for key in changed):
+            self._warn_of_trials_outside()
 
-    def _request(self, request: dict[str, Any]) -> dict[str, Any]:
-        if os.getpid() != self._pid:  # forked: the program is the parent's
-            self._new = False
-            self._open()
-        response = self._channel.request(request)
+    def _connect(self, new: bool) -> Message:
+        self._channel: Local | Remote = open_channel(self._definition, self._home, new, self._path)
+        self._pid = os.getpid()
+        with uninterrupted():
+            return self._channel.request({"info": True})
+
+    def _reconnect(self) -> None:
+        if self._connect(False)["id"] != self._info["id"]:
+            self._close("this study no longer exists: it was replaced, or it had no home and "
+                        "its process has closed it")
+            raise WinnowError(self._closed)
+
+    def _edit(self, changed: list[str]) -> None:
+        """Applies changed arguments, such as a wider range, to the unfinished stored study."""
+        name = str(self._definition.name)
+        removed = [self._space.name(key.removeprefix("space.")) for key in changed
+                   if key.startswith("space.")
+                   and key.removeprefix("space.") not in self._space.params]
+        if "open" in changed or (removed and self._space.params):
+            difference = "another kind of search space" if "open" in changed else (
+                f"the parameters {', '.join(removed)}")
+            raise WinnowError(f"'{self._home}' has a different study named '{name}', with "
+                              f"{difference}: {ANOTHER_STUDY}")
+        with self._definition.file() as file:
+            run(["edit", name, file, *home_options(self._home)])
+
+    def _warn_of_trials_outside(self) -> None:
+        def inside(params: Mapping[str, Any]) -> bool:
+            return all(allows(param, params[key]) if key in params else "when" in param
+                       for key, param in self._space.params.items())
+
+        outside = sum(row["state"] == "finished" and not inside(row["params"])
+                      for row in self._all_rows())
+        if outside:
+            warnings.warn(f"the search space has changed, and {outside} earlier trials are "
+                          "outside it or lack a parameter. The best trial may be one of them; "
+                          "pass new=True to start from scratch", stacklevel=4)
+
+    def _request(self, request: Message) -> Message:
+        response = self._send(request)
         if "error" in response:
             raise WinnowError(response["error"])
         return response
 
+    def _send(self, request: Message) -> Message:
+        while self._closed is None:
+            channel = self._channel
+            if self._pid == os.getpid():  # otherwise forked: the channel is the parent's
+                with uninterrupted(), contextlib.suppress(Suspended):
+                    return channel.request(request)
+            with opening():
+                if self._channel is channel and self._closed is None:
+                    self._reconnect()
+        if "best" in request and self._channel.last_best is not None:
+            return self._channel.last_best
+        if "trials" in request and isinstance(self._channel, Local):
+            return self._channel.request(request)
+        raise WinnowError(self._closed)
+
     def __getstate__(self) -> dict[str, Any]:
-        state = dict(self.__dict__, _new=False)
+        state = dict(self.__dict__, _objects={}, _closed=None)
         del state["_channel"]
         return state
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         self.__dict__.update(state)
-        self._open()
+        with opening():
+            self._reconnect()
+        _opened.add(self)
 
     def __enter__(self) -> Study:
         return self
@@ -187,87 +173,210 @@ class Study:
         self.close()
 
     def close(self) -> None:
-        """Closes the study. The process that started it waits for the others to close it."""
-        if self in _opened and self._pid == os.getpid():
+        """Closes the study; its results stay readable. The process that started the study waits
+        for the others to close it."""
+        self._close("the study is closed")
+
+    def _close(self, reason: str) -> None:
+        if self._closed is None:
+            self._closed = reason
             _opened.discard(self)
-            self._channel.close()
+            if self._pid == os.getpid():
+                self._channel.close()
+
+    # ---- running trials ----
 
     def ask(self) -> Trial:
         """Returns the next trial.
 
         Raises StudyEnded if there are no more, or StudyWaiting if a running trial must end first.
         """
-        response = self._request({"ask": True})
+        response = self._request({"ask": True, "thread": threading.get_ident()})
         if "done" in response:
             raise StudyEnded(f"the study has ended: {response['done']}")
         if "wait" in response:
-            raise StudyWaiting("all remaining trials are running: call tell() for one first")
-        return Trial(self, response["trial"], response["params"])
+            waiting = StudyWaiting("all remaining trials are running: call tell() for one first")
+            waiting.own = response["own"]
+            raise waiting
+        number, stored = response["trial"], response["params"]
+        if self._info["open"]:  # the point also has parameters that this trial may never use
+            stored = {key: self._request({"suggest": number, "name": key,
+                                          "spec": self._info["space"][key]})["value"]
+                      for key in self._space.params if key in stored}
+        return self._running_trial(number, stored)
 
-    def tell(self, trial: Trial | int, value: float | Mapping[str, float] | None = None,
+    def _running_trial(self, number: int, stored: Mapping[str, Any]) -> Trial:
+        trial = Trial(self, number, {self._space.name(key): self._space.decode(key, value)
+                                     for key, value in stored.items()})
+        trial._stored = dict(stored)
+        return trial
+
+    def tell(self, trial: Trial | int,
+             value: float | Sequence[float] | Mapping[str, float] | None = None,
              state: str | None = None) -> None:
-        """Ends a trial with its value, or with a dict of values by objective name. If the value is
-        None or NaN, the trial fails. `state` may be "pruned" or "failed"."""
-        number = trial.number if isinstance(trial, Trial) else trial
-        request: dict[str, Any] = {"tell": number}
-        if isinstance(value, Mapping):
-            self._request({**request, "values": {name: float(one) for name, one in value.items()}})
-            if isinstance(trial, Trial):
-                trial.results, trial.state, trial._study = dict(value), "finished", None
-            return
-        if state is None and (value is None or math.isnan(value)):
-            state = "failed"
-        if state is not None and str(state).lower() != "finished":
-            request["state"] = str(state).lower()
-        if value is not None and request.get("state") != "failed":
-            request["value"] = float(value)
-        self._request(request)
-        if isinstance(trial, Trial):
-            trial.value, trial.state = request.get("value"), request.get("state", "finished")
-            trial._study = None
+        """Ends a trial with its value. With several objectives, that is a tuple in their order or
+        a dict by name. If a value is None or NaN, the trial fails. `state` may be "pruned" or
+        "failed"."""
+        state = None if state is None else state_named(state)
+        results: dict[str, float] = {}
+        cause = None
+        if state != "failed" and (value is not None or state is None):
+            try:
+                results = self._read_results(value, complete=state != "pruned")
+            except NoResult as error:
+                if state != "pruned":
+                    state, cause = "failed", f"the result is {error}"
+        if not isinstance(trial, Trial):
+            trial = Trial(self, operator.index(trial), {})
+        self._end(trial, state, results, cause, self._choice_tags(trial))
+
+    def _read_results(self, value: Any, complete: bool = True) -> dict[str, float]:
+        return read_results(value, self._info["objectives"], self._info["constraints"], complete)
+
+    def _choice_tags(self, trial: Trial) -> dict[str, str]:
+        tags: dict[str, str] = {}
+        for key, stored in trial._stored.items():
+            if key in self._space.choices and key not in self._space.params:
+                tags.update(choice_tag(key, self._space.decode(key, stored), stored))
+        return tags
+
+    def _end(self, trial: Trial, state: str | None, results: Mapping[str, float],
+             cause: str | None, tags: Mapping[str, str]) -> None:
+        attrs, rejected = attr_tags(trial.user_attrs)
+        fields = {"state": state, "values": results, "tags": {**attrs, **tags},
+                  "cause": cause and _UNPRINTABLE.sub(" ", cause[:CAUSE_CHARS_MAX])}
+        row = self._request({"tell": trial.number,
+                             **{key: value for key, value in fields.items() if value}})["row"]
+        self._objects[trial.number] = (dict(trial.params), dict(trial.user_attrs))
+        trial.state, trial.value, trial.results = row["state"], row["value"], dict(results)
+        trial._study = None
+        for key in rejected:
+            if self._home is not None and self._first_warning(f"user_attrs {key}"):
+                warnings.warn(f"the user attribute {key!r} is not stored in the home, because it "
+                              "is not JSON or is too large", stacklevel=3)
+
+    def _release(self, trial: Trial) -> None:
+        """Hands back an interrupted trial, so that it runs again."""
+        if trial._study is not None:
+            trial.state, trial._study = "queued", None
+            self._request({"release": trial.number})
+
+    def _first_warning(self, subject: str) -> bool:
+        first = subject not in self._warned
+        self._warned.add(subject)
+        return first
 
     def optimize(self, func: Objective, n_trials: int | None = None,
                  timeout: float | None = None, n_jobs: int = 1, catch: Catch = (),
-                 callbacks: Sequence[Callable[[Study, Trial], object]] = (),
-                 show_progress_bar: bool | None = None) -> None:
+                 callbacks: Sequence[Callable[[Study, Trial], object]] | None = (),
+                 show_progress_bar: bool | None = None, *, gc_after_trial: bool = False,
+                 check_function: bool = True) -> None:
         """Calls func(trial) until `n_trials` have ended, `timeout` seconds have passed, or the
-        study's budget is exhausted."""
-        from winnow._optimize import run
-        run(self, func, n_trials=n_trials, timeout=timeout, jobs=n_jobs, processes=False,
-            catch=catch, callbacks=callbacks, progress=show_progress_bar)
+        study's budget is exhausted. Warns if the stored results come from another function."""
+        from winnow._optimize import Options, optimize
+        optimize(self, func, Options(
+            n_trials=n_trials, timeout=timeout, jobs=n_jobs, catch=catch, callbacks=callbacks or (),
+            progress=show_progress_bar, collect_garbage=gc_after_trial,
+            check_function=check_function))
 
     def stop(self) -> None:
         """Makes the running optimize() start no more trials. Call it from a callback."""
         self._stopped = True
 
+    # ---- results ----
+
+    def _stored_runs(self, *options: str) -> list[Message]:
+        runs: list[Message] = ask("runs", f"--parent={self._info['id']}", *options,
+                                  *home_options(self._home))
+        return runs
+
+    def _all_rows(self) -> list[Message]:
+        rows: list[Message] = self._request({"trials": True})["trials"] if self._home is None else (
+            ask("trials", self._info["id"], *home_options(self._home)))
+        return sorted(rows, key=lambda row: int(row["number"]))
+
+    def _choice(self, row: Message, key: str) -> Any:
+        value = row["params"][key]
+        if key in self._space.choices and value in self._space.choices[key]:
+            return self._space.decode(key, value)
+        reference = read_choice(row["tags"], key)
+        try:
+            return value if reference is None else resolve(reference)
+        except LookupError:
+            if self._first_warning(f"choice {key}"):
+                warnings.warn(f"'{self._space.name(key)}' is the label {value!r} instead of the "
+                              "object, which the function has not suggested in this process; "
+                              "suggest names, and look the objects up in a dict", stacklevel=2)
+            return value
+
+    def _ended_trial(self, row: Message) -> Trial:
+        objects, attrs = self._objects.get(row["number"], ({}, {}))
+        params = {name: objects[name] if name in objects else self._choice(row, key)
+                  for key, name in zip(row["params"], map(self._space.name, row["params"]))}
+        value = None if row.get("value") is None else float(row["value"])
+        results = {} if value is None else {self._info["objectives"][0]: value}
+        results.update((name, float(one)) for name, one in (row.get("values") or {}).items())
+        trial = Trial(None, row["number"], params, value, row["state"], results)
+        trial.user_attrs = {**read_attrs(row["tags"]), **attrs}
+        return trial
+
     @property
     def trials(self) -> list[Trial]:
-        """All trials that have ended, including those of earlier runs."""
+        """All trials that have ended, including those of earlier runs. With a home, also the
+        running and the interrupted ones."""
+        rows = self._all_rows()
         if self._home is not None:
-            rows = stored_trials("last", self._home, frame=False)
-        else:
-            rows = self._request({"trials": True})["trials"]
-        for row in rows:
-            if self._first is not None and row.get("value") is not None:  # stored by itself
-                row["values"] = {self._first: row["value"], **(row.get("values") or {})}
-        return [Trial(None, row["number"], row["params"], row.get("value"), row["state"],
-                      row.get("values"))
-                for row in sorted(rows, key=lambda row: int(row["number"]))]
+            tags = {one["run_id"]: one.get("tags", {}) for one in self._stored_runs()}
+            rows = [{**row, "tags": tags.get(row["run_id"], {})} for row in rows]
+        return [self._ended_trial(row) for row in rows]
+
+    def _best(self) -> Message:
+        response = self._send({"best": True})
+        if "error" in response:
+            raise WinnowError(self._why_no_best())
+        return response
+
+    def _why_no_best(self) -> str:
+        rows = self._all_rows()
+        finished = [row for row in rows if row["state"] == "finished"]
+        if finished:
+            message = f"no trial meets the constraints, although {len(finished)} finished"
+            closest = None if self._closed else self._request({"info": True}).get("closest")
+            for row in finished:
+                if row["number"] == closest:
+                    trial = self._ended_trial({"tags": {}, **row})
+                    message += (f"; the closest is trial {closest}, with the results "
+                                f"{trial.results} for {trial.params}")
+            return message
+        failed = [row for row in rows if row["state"] == "failed"]
+        pruned = sum(row["state"] == "pruned" for row in rows)
+        counts = [f"{pruned} pruned"] if pruned else []
+        if failed:
+            cause = failed[-1].get("cause")
+            counts.append(f"{len(failed)} failed" + (f", the last one: {cause}" if cause else ""))
+        return "no trial has a value yet" + (f" ({', '.join(counts)})" if counts else "")
 
     @property
     def best_trial(self) -> Trial:
-        """The finished trial with the best value."""
-        best = self._request({"best": True})
-        if "params" not in best:  # of an earlier run
-            best["params"] = stored_best("last", self._home)["params"]
-        return Trial(None, best["trial"], best["params"], float(best["value"]), "finished")
+        """The finished trial with the best value, among those that meet the constraints."""
+        best = self._best()
+        number = best["trial"]
+        if best["row"] is None and number not in self._rows:  # of an earlier run
+            self._rows[number] = ask("show", f"{self._info['id']}/{number}",
+                                     *home_options(self._home))
+        return self._ended_trial({**(best["row"] or self._rows[number]), "value": best["value"]})
 
     @property
     def front(self) -> list[Trial]:
         """The Pareto front of a study with several objectives."""
-        numbers = self._request({"best": True}).get("front", [])
+        numbers = self._best().get("front", [])
         known = {trial.number: trial for trial in self.trials}
         return [known[number] for number in numbers if number in known]
+
+    @property
+    def best_trials(self) -> list[Trial]:
+        """The Pareto front, or the best trial if there is one objective."""
+        return self.front if len(self._info["objectives"]) > 1 else [self.best_trial]
 
     @property
     def best_params(self) -> dict[str, Any]:
@@ -275,15 +384,7 @@ class Study:
 
     @property
     def best_value(self) -> float:
-        value = self.best_trial.value
-        assert value is not None
-        return value
+        return float(self._best()["value"])
 
 
 _opened: weakref.WeakSet[Study] = weakref.WeakSet()
-
-
-@atexit.register
-def _close_all() -> None:
-    for study in list(_opened):
-        study.close()

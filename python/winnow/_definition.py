@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The sweep file of a study, and winnow's messages about it in Python's terms."""
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import hashlib
+import json
+import os
+import random
+import re
+import tempfile
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, Union
+
+from winnow._choices import is_choice_list
+from winnow._names import builtin_value
+from winnow._program import WinnowError
+from winnow._space import SearchSpace
+
+Goal = Union[str, Mapping[str, str], Sequence[str]]
+
+GOALS = {"min": "min", "max": "max", "minimize": "min", "maximize": "max"}
+ANOTHER_STUDY = "pass name= to keep several studies in one home, or new=True to start from scratch"
+
+_DIFFERS = re.compile(r"is unfinished and its file differs in (.*?)(;|$)")
+
+
+@dataclasses.dataclass(frozen=True)
+class Definition:
+    """A sweep file of the user's (`path`), or one that was generated from Python's arguments."""
+
+    text: str
+    path: str | None = None
+    name: str | None = None
+    parameters: frozenset[str] = frozenset()
+
+    @property
+    def digest(self) -> str:
+        return hashlib.sha256(self.text.encode("utf-8", "surrogateescape")).hexdigest()
+
+    def replaces(self, other: Definition, new: bool) -> bool:
+        """Returns whether this is a later version of the same study, as in a rerun cell."""
+        return (self.path, self.name) == (other.path, other.name) and (
+            new or other.parameters <= self.parameters)
+
+    @contextlib.contextmanager
+    def file(self) -> Iterator[str]:
+        """Provides the path of a file with the text. Errors do not mention a temporary file."""
+        if self.path is not None and os.path.exists(self.path):
+            yield self.path
+            return
+        with tempfile.NamedTemporaryFile("w", suffix=".yaml", encoding="utf-8", newline="",
+                                         errors="surrogateescape") as file:
+            file.write(self.text)
+            file.flush()
+            try:
+                yield file.name
+            except WinnowError as error:
+                raise type(error)(_in_python(str(error), file.name)) from None
+
+
+def _in_python(message: str, path: str) -> str:
+    message = re.sub(rf"\S*{re.escape(os.path.basename(path))}(:\d+)*:? ?", "", message)
+    message = re.sub(r"(submit the file( as another sweep)?|start a new sweep) with --new",
+                     "pass new=True to start from scratch", message)
+    return message.replace("unknown key", "unknown argument or key")
+
+
+def changed_keys(error: WinnowError) -> list[str]:
+    """The keys that differ, if the error is that an unfinished study has another file."""
+    match = _DIFFERS.search(str(error))
+    return match[1].split(", ") if match else []
+
+
+def from_file(path: str) -> Definition:
+    with open(path, encoding="utf-8", errors="surrogateescape", newline="") as file:
+        return Definition(file.read(), path=os.path.abspath(path))
+
+
+def _objectives(goal: Goal) -> dict[str, Any]:
+    if isinstance(goal, (list, tuple)):
+        goal = {f"value{index}": one for index, one in enumerate(goal)}
+    goals: Mapping[str, Any] = goal if isinstance(goal, Mapping) else {"value": goal}
+    for one in goals.values():
+        if not isinstance(one, str) or one not in GOALS:
+            raise ValueError(f"goal is {one!r}, expected 'min' or 'max'")
+    objectives = [{"metric": metric, "goal": GOALS[one]} for metric, one in goals.items()]
+    return {"objective": objectives[0]} if len(goals) == 1 else {"objectives": objectives}
+
+
+def json_value(value: Any) -> Any:
+    """The `default` of json.dumps for NumPy's values and paths."""
+    if isinstance(value, os.PathLike):
+        return os.fspath(value)
+    if builtin_value(value) is not value:
+        return builtin_value(value)
+    if hasattr(value, "tolist") and is_choice_list(value):
+        return value.tolist()
+    raise TypeError(f"{value!r} cannot be stored; use numbers, strings, lists and dicts")
+
+
+def from_space(space: SearchSpace, name: str, goal: Goal, sections: Mapping[str, Any],
+               resumable: bool) -> Definition:
+    """A space without parameters is open: it learns them from the trials."""
+    for key in ("direction", "directions", "study_name", "storage", "n_trials", "n_jobs"):
+        if key in sections:
+            raise WinnowError(f"unknown argument '{key}': winnow has goal=, name= and home=, and "
+                              "minimize() also has trials= and jobs=")
+    sweep = {"sweep": 1, "name": name, **_objectives(goal), "space": space.params or "open",
+             **space.encode_sections(sections)}
+    search = sweep.get("search", {})
+    if not resumable and isinstance(search, Mapping):  # sample other points each time
+        sweep["search"] = {"seed": random.SystemRandom().randrange(2 ** 31), **search}
+    return Definition(json.dumps(sweep, ensure_ascii=False, default=json_value), name=name,
+                      parameters=frozenset(space.params))
