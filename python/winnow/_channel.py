@@ -267,8 +267,9 @@ class Owner:
                               "it there, or use another home")
         with self._lock:
             if self._ledger.in_use() and not definition.replaces(self.definition, new):
-                raise WinnowError("a different study has running trials in this home: tell() "
-                                  f"them or close() that study, and {ANOTHER_STUDY}")
+                raise WinnowError("cannot open another sweep while a different study has running "
+                                  "trials in this home: tell() them or close() that study, and "
+                                  + ANOTHER_STUDY)
             for local in self.locals:
                 with contextlib.suppress(WinnowError):
                     local.last_best = self._forward({"best": True})
