@@ -8,6 +8,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "project/points/import.h"
@@ -71,15 +72,17 @@ static enum err_code points_of_file(const struct where *where,
                                     json_t **points_out,
                                     struct err *err)
 {
-    const char *path = opts->values[OPT_FILE];
+    AUTO_FREE char *path = optuna_display_path(opts->values[OPT_FILE]);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     AUTO_FREE char *id = NULL;
     AUTO_POINTS_FOR struct points_for points = { .spec = NULL };
     AUTO_JSON json_t *list = json_array();
     enum err_code code = stored_sweep_read(where, opts->args[0], &spec, &id, err);
     if (code == ERR_OK) {
-        code = points_for_read_file(spec, path, &points, err);
+        const struct study_choice study = { opts->values[OPT_STUDY], output_say };
+        code = points_for_load(spec, opts->values[OPT_FILE], study, &points, err);
     }
+    code = code == ERR_OK ? points_for_find_columns(&points, err) : code;
     for (size_t i = 0; code == ERR_OK && i < points.file.table.lines.len; i++) {
         json_t *point = NULL;
         if (points.repeats[i] != NULL) {
@@ -234,7 +237,7 @@ static enum err_code check_import_args(const struct opts *opts, struct err *err)
                      || opt_given(opts, OPT_DRY_RUN);
     return opts->args_len == 0 ? err_set(
                err, ERR_USAGE,
-               "import: expected SWEEP [FILE] or --mlflow, see winnow import --help")
+               "import: expected SWEEP [FILE], an Optuna storage or --mlflow, see winnow import --help")
            : of_mlflow ? err_set(
                  err, ERR_USAGE,
                  "import: --experiment, --artifacts and --dry-run require --mlflow")
@@ -246,6 +249,7 @@ static void source_fini(struct import_source *source)
     mem_free(source->sweep);
     mem_free(source->file);
     mem_free(source->metric);
+    mem_free(source->study);
 }
 
 static enum err_code
@@ -263,6 +267,7 @@ read_source(const struct opts *opts, struct import_source *source, struct err *e
         .file = opts->args_len > 1 ? mem_strdup(opts->args[1]) : NULL,
         .related = opt_given(opts, OPT_RELATED),
         .metric = mem_strdup(opts->values[OPT_METRIC]),
+        .study = mem_strdup(opts->values[OPT_STUDY]),
         .has_goal = goal != NULL,
         .goal = goal != NULL && strcmp(goal, "max") == 0 ? GOAL_MAX : GOAL_MIN,
     };
@@ -278,11 +283,12 @@ static enum err_code explain_missing_sweep(const struct import_source *source,
 {
     const struct err cause = *err;
     bool is_sweep = source->sweep != NULL;
+    AUTO_FREE char *name = is_sweep ? mem_strdup(source->sweep) : optuna_display_path(source->file);
     return err_set(
         err, cause.code,
         "%s; to import before the first trial, add 'import: {%s: %s%s}' to the "
         "sweep file and start it with winnow run",
-        cause.msg, is_sweep ? "sweep" : "file", is_sweep ? source->sweep : source->file,
+        cause.msg, is_sweep ? "sweep" : "file", name,
         source->related ? ", related: true" : "");
 }
 
@@ -331,7 +337,21 @@ static int import_points(const struct opts *opts)
     return done ? print_imported(total, format) : output_fail(&err);
 }
 
+/* One argument without --from is otherwise a sweep whose file was forgotten. */
+static bool names_only_a_file(const struct opts *opts)
+{
+    if (opts->args_len != 1 || opt_given(opts, OPT_FROM)) {
+        return false;
+    }
+    const char *arg = opts->args[0];
+    return strcmp(arg, "-") == 0 || strpbrk(arg, "/.") != NULL
+           || opt_given(opts, OPT_STUDY) || (fsx_exists(arg) && !fsx_is_dir(arg));
+}
+
 int cmd_import(const struct opts *opts)
 {
-    return opt_given(opts, OPT_MLFLOW) ? cmd_import_mlflow(opts) : import_points(opts);
+    if (opt_given(opts, OPT_MLFLOW)) {
+        return cmd_import_mlflow(opts);
+    }
+    return names_only_a_file(opts) ? cmd_import_study(opts) : import_points(opts);
 }

@@ -328,7 +328,7 @@ static const struct verb commands[] = {
                  "  winnow edit svm --set 'space.C={float: [1e-4, 1e4], scale: log}' --dry-run\n"
                  "  winnow edit svm sweep.yaml\n" },
     { .name = "enqueue", .fn = cmd_enqueue, .args = "SWEEP [NAME=VALUE …]",
-      .args_min = 1, .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY, OPT_FILE),
+      .args_min = 1, .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY, OPT_FILE, OPT_STUDY),
       .summary = "Add trials with parameters that you choose",
       .text = "Give a value for every active parameter, or read many points with --file: JSON\n"
               "lines of parameters, or a table as for `winnow import`. If one point is invalid,\n"
@@ -338,12 +338,12 @@ static const struct verb commands[] = {
               REF_TEXT,
       .example = "  winnow enqueue last lr=0.1 kernel=rbf\n"
                  "  winnow enqueue last --file points.jsonl\n" },
-    { .name = "import", .fn = cmd_import, .args = "[SWEEP [FILE]]", .args_max = 2,
-      .options = OPTS(QUERY, OPT_FROM, OPT_RELATED, OPT_METRIC, OPT_GOAL,
+    { .name = "import", .fn = cmd_import, .args = "[SWEEP] [FILE]", .args_max = 2,
+      .options = OPTS(QUERY, OPT_FROM, OPT_RELATED, OPT_METRIC, OPT_GOAL, OPT_STUDY,
                       OPT_MLFLOW, OPT_EXPERIMENT, OPT_ARTIFACTS,
                       OPT_DRY_RUN, OPT_QUIET),
       .says = { { OPT_ARTIFACTS, "with --mlflow: the directory that contains MLflow's artifacts", "DIR" } },
-      .summary = "Import earlier results into a sweep, or copy an MLflow store",
+      .summary = "Import earlier results into a sweep, or copy an Optuna or MLflow store",
       .text = "Results come from another sweep with the same objective (--from) or from FILE (-\n"
               "is stdin). FILE has JSON lines like {\"params\": {…}, \"value\": 0.9}, or is a table\n"
               "with one column per parameter (NAME or params.NAME) and a result column. That\n"
@@ -360,6 +360,10 @@ static const struct verb commands[] = {
               "again as trials, and their old values are ignored. The old space may differ.\n\n"
               "To import before the first trial, name the source in the sweep file:\n"
               "  import: {sweep: OLD}      or      import: {file: old.csv, related: true}\n\n"
+              "FILE can also be an Optuna storage: an SQLite database, a journal file or a\n"
+              "database URL. It is only read, by the Python in PATH (or WINNOW_PYTHON), which\n"
+              "needs Optuna. Without SWEEP, the study is copied into the home with its curves\n"
+              "and attributes, for `winnow best`, `importance`, `plot` and the web page.\n\n"
               "--mlflow copies an MLflow store instead: experiments, runs with their ids,\n"
               "metric histories, artifacts, the model registry and prompts. STORE is a database\n"
               "(mlflow.db), an mlruns directory or the URL of a tracking server. For\n"
@@ -372,6 +376,8 @@ static const struct verb commands[] = {
                  "  winnow import wide --from narrow\n"
                  "  winnow import cifar100 --from cifar10 --related\n"
                  "  winnow import last cv.csv --related --metric mean_test_score --goal max\n"
+                 "  winnow import last optuna.db --study resnet\n"
+                 "  winnow import optuna.db\n"
                  "  winnow import --mlflow mlflow.db --home lab\n" },
     { .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY, OPT_INTERNAL, LIST_OPTIONS),
       .says = { { OPT_QUIET, LIST_QUIET } },

@@ -6,8 +6,8 @@ set_source_files_properties(target.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_link_libraries(mlflow PUBLIC core base base_sys store)
 
 # Imports into a home, and exports from one.
-add_module(mlflow_transfer import export)
-target_link_libraries(mlflow_transfer PUBLIC mlflow client)
+add_module(mlflow_transfer import export optuna)
+target_link_libraries(mlflow_transfer PUBLIC mlflow client points)
 
 # Looks up and adds models in a home's registry.
 add_module(mlflow_registry registry)

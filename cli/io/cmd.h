@@ -18,6 +18,7 @@ int cmd_ask_tell(const struct opts *opts);
 int cmd_enqueue(const struct opts *opts);
 int cmd_import(const struct opts *opts);
 int cmd_import_mlflow(const struct opts *opts);
+int cmd_import_study(const struct opts *opts);
 int cmd_pause(const struct opts *opts);
 int cmd_resume(const struct opts *opts);
 int cmd_retry(const struct opts *opts);

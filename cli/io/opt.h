@@ -125,6 +125,7 @@
       "results are from another task: rerun its best points, ignore values")           \
     X(GOAL, "goal", 0, "GOAL",                                                         \
       "min or max: the direction of the objective in a related file")                  \
+    X(STUDY, "study", 0, "NAME", "the study, if an Optuna storage has several")        \
     X(MLFLOW, "mlflow", 0, "STORE",                                                    \
       "import an mlruns directory, MLflow database or tracking server")                \
     X(EXPERIMENT, "experiment", 0, "NAME",                                             \

@@ -295,7 +295,7 @@ static enum err_code open_both(struct import *import, struct err *err)
         source.artifacts != NULL && !fsx_is_dir(source.artifacts) ? err_set(
             err, ERR_NOTFOUND, "--artifacts: no directory '%s'", source.artifacts)
                                                                   : ERR_OK;
-    if (code == ERR_OK) {
+    if (code == ERR_OK && import->source == NULL) {
         code = mlflow_source_open(&source, &import->source, err);
     }
     return code == ERR_OK ? tracker_open(&tracker, &import->tracker, err) : code;
@@ -306,6 +306,7 @@ enum err_code mlflow_import(const struct mlflow_import_config *config,
                             struct err *err)
 {
     struct import import = { .config = config,
+                             .source = config->opened,
                              .home = config->home,
                              .dry_run = config->dry_run,
                              .tagged_highest = json_object(),

@@ -17,6 +17,7 @@
 #include "core/spec/spec_set.h"
 #include "project/follow_up/changes.h"
 #include "project/follow_up/comments.h"
+#include "project/points/optuna_study.h"
 #include "project/spec_file.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -404,13 +405,18 @@ static void print_old_imports(const struct follow_up *next, struct strbuf *out)
         if (source->related) {
             continue;
         }
+        const char *directory = has_moved(next) ? json_text(next->sweep, "directory") : NULL;
         AUTO_FREE char *file =
-            source->file != NULL ? moved_path(next, source->file) : NULL;
+            source->file != NULL ? optuna_resolve_path(directory, source->file) : NULL;
         strbuf_adds(out, file != NULL ? ", {file: " : ", {sweep: ");
         json_emit_str(str_from(file != NULL ? file : source->sweep), out);
         if (source->metric != NULL) {
             strbuf_adds(out, ", metric: ");
             json_emit_str(str_from(source->metric), out);
+        }
+        if (source->study != NULL) {
+            strbuf_adds(out, ", study: ");
+            json_emit_str(str_from(source->study), out);
         }
         strbuf_addc(out, '}');
     }

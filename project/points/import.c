@@ -8,10 +8,10 @@
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "base/sys/fsx.h"
 #include "core/spec/results.h"
 #include "project/points/import_related.h"
 #include "project/points/import_rows.h"
+#include "project/points/import_study.h"
 
 /* ---- results to learn from ---- */
 
@@ -179,6 +179,8 @@ static enum err_code add_results(const struct points_for *points,
 struct reading {
     struct sweep_spec *other; /* of a sweep */
     char *path;               /* of a file */
+    char *shown;              /* the file's name in messages */
+    struct study_ranking ranking; /* of a related Optuna study */
     struct sweep_spec view;   /* the target's spec with the source's objectives; borrows
                                  all that it points to */
     struct points_for points;
@@ -189,6 +191,8 @@ static void reading_fini(struct reading *reading)
     points_for_fini(&reading->points);
     sweep_spec_destroy(reading->other);
     mem_free(reading->path);
+    mem_free(reading->shown);
+    study_ranking_fini(&reading->ranking);
 }
 
 static enum err_code read_sweep(const struct import_target *target,
@@ -222,16 +226,31 @@ static enum err_code read_sweep(const struct import_target *target,
                                  err);
 }
 
+/* A study has its own objectives, as a sweep does. */
+static enum err_code map_study(const struct import_target *target,
+                               const struct import_source *source,
+                               struct reading *reading,
+                               json_t *report,
+                               struct err *err)
+{
+    struct points_file *file = &reading->points.file;
+    reading->view = *target->spec;
+    enum err_code code = source->related
+                             ? import_study_ranking(file->study, source, &reading->ranking, &reading->view, err)
+                             : ERR_OK;
+    return code == ERR_OK ? import_study_results(&reading->view, source, file, report, err) : code;
+}
+
 static enum err_code read_file(const struct import_target *target,
                                const struct import_source *source,
                                struct reading *reading,
+                               json_t *report,
                                struct err *err)
 {
     struct sweep_spec *view = &reading->view;
     struct points_for *points = &reading->points;
-    reading->path = target->directory != NULL
-                        ? fsx_path_join(target->directory, source->file)
-                        : mem_strdup(source->file);
+    reading->path = optuna_resolve_path(target->directory, source->file);
+    reading->shown = optuna_display_path(source->file);
     if (source->metric != NULL) {
         view->objective.metric = source->metric;
     }
@@ -240,17 +259,23 @@ static enum err_code read_file(const struct import_target *target,
         view->more_len = 0;
         view->constraints_len = 0;
     }
-    enum err_code code = points_for_read_file(view, reading->path, points, err);
+    const struct study_choice study = { source->study, target->where->warn };
+    enum err_code code = points_for_load(view, reading->path, study, points, err);
+    points->path = reading->shown;
+    if (code == ERR_OK && points->file.study != NULL
+        && map_study(target, source, reading, report, err) != ERR_OK) {
+        return err_wrap(err, "%s", reading->shown);
+    }
+    code = code == ERR_OK ? points_for_find_columns(points, err) : code;
     if (code != ERR_OK) {
         return code;
     }
-    points->path = source->file;
     points->columns.metric_named = source->metric != NULL;
     if (json_array_size(points->file.table.rows) == 0) {
-        return err_set(err, ERR_INVALID, "%s: the file has no rows", source->file);
+        return err_set(err, ERR_INVALID, "%s: the file has no rows", reading->shown);
     }
     code = point_columns_check_values(&points->columns, err);
-    return code == ERR_OK ? ERR_OK : err_wrap(err, "%s", source->file);
+    return code == ERR_OK ? ERR_OK : err_wrap(err, "%s", reading->shown);
 }
 
 static void note_numbered_values(const struct point_columns *columns, json_t *report)
@@ -270,7 +295,7 @@ enum err_code import_read(const struct import_target *target,
     CLEANUP(reading_fini) struct reading reading = { .view = *target->spec };
     enum err_code code = source->sweep != NULL
                              ? read_sweep(target, source, &reading, err)
-                             : read_file(target, source, &reading, err);
+                             : read_file(target, source, &reading, report, err);
     if (code == ERR_OK) {
         code = points_for_find_origins(&reading.points, target->where, target->id, err);
     }
@@ -278,7 +303,7 @@ enum err_code import_read(const struct import_target *target,
         return code;
     }
     note_numbered_values(&reading.points.columns, report);
-    const char *task = source->sweep != NULL ? reading.other->name : source->file;
+    const char *task = source->sweep != NULL ? reading.other->name : reading.shown;
     return source->related ? import_related(&reading.points, task, items, report, err)
                            : add_results(&reading.points, items, report, err);
 }
@@ -293,9 +318,8 @@ enum err_code import_read_all(const struct import_target *target,
         AUTO_JSON json_t *report = json_object();
         AUTO_STRBUF struct strbuf line = STRBUF_INIT(JSON_BYTES_MAX);
         size_t before = json_array_size(items);
-        strbuf_addf(&line, "import of %s '%s'",
-                    source->sweep != NULL ? "sweep" : "file",
-                    source->sweep != NULL ? source->sweep : source->file);
+        AUTO_FREE char *name = source->sweep != NULL ? mem_strdup(source->sweep) : optuna_display_path(source->file);
+        strbuf_addf(&line, "import of %s '%s'", source->sweep != NULL ? "sweep" : "file", name);
         enum err_code code = import_read(target, source, items, report, err);
         import_report_add(report, "imported",
                           (long long)(json_array_size(items) - before));

@@ -11,6 +11,7 @@
 
 #include "base/compiler.h"
 #include "base/limits.h"
+#include "base/loose_json.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/printable.h"
@@ -141,6 +142,26 @@ static bool is_meant(struct value item, struct str text, enum decimal decimal)
                : is_written(item, text);
 }
 
+/* A list or tuple as Python prints it; NULL: the text is neither. New reference. */
+static json_t *parse_sequence(struct str text)
+{
+    AUTO_STRBUF struct strbuf strict = STRBUF_INIT(JSON_BYTES_MAX);
+    json_t *list = NULL;
+    if (text.len == 0 || (text.ptr[0] != '[' && text.ptr[0] != '(')) {
+        return NULL;
+    }
+    loose_json_add(text, &strict);
+    return json_parse(strbuf_cstr(&strict), strict.len, &list, NULL) == ERR_OK ? list : NULL;
+}
+
+/* A tuple becomes a list when it is stored as JSON, as in Optuna's storages. */
+static bool is_same_sequence(struct value item, struct str text)
+{
+    AUTO_JSON json_t *given = value_has_str(item) ? parse_sequence(text) : NULL;
+    AUTO_JSON json_t *own = given != NULL ? parse_sequence(str_from(item.as.str)) : NULL;
+    return own != NULL && json_equal(own, given) != 0;
+}
+
 /* A line of tab-separated values has blanks where the text has line breaks or tabs;
  * some programs write the quotes of a text into the cell, and people write Adam for
  * adam. */
@@ -169,7 +190,7 @@ static enum err_code find_choice(const struct param *param,
             struct value item = param->items[k];
             if (pass == 0   ? is_written(item, text)
                 : pass == 1 ? is_meant(item, text, decimal)
-                            : is_changed(item, text)) {
+                            : is_changed(item, text) || is_same_sequence(item, text)) {
                 *found_out = k;
                 found++;
             }

@@ -73,20 +73,58 @@ enum err_code points_file_parse(struct str text,
     return ERR_OK;
 }
 
+/* Takes the study. */
+static struct points_file file_of_study(json_t *study)
+{
+    struct points_file file = { .table.rows = json_array(),
+                                .is_json = true,
+                                .is_sweep = true,
+                                .unit = "trial",
+                                .study = study };
+    const json_t *trials = json_object_get(study, "trials");
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        const json_t *trial = json_array_get(trials, i);
+        json_t *row = json_object_with("state", json_text(trial, "state"));
+        int64_t step = 0;
+        json_copy_member(trial, "params", row, "params");
+        json_put(row, "metrics", json_object());
+        if (optuna_trial_last_step(trial, &step)) {
+            json_put_i64(row, "step", step);
+        }
+        json_push(file.table.rows, row);
+        vec_push(&file.table.lines, (size_t)json_int(trial, "number"));
+    }
+    return file;
+}
+
 enum err_code points_file_read(const char *path,
+                               struct study_choice study,
                                const struct map_str *known,
                                struct points_file *out,
                                struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(2 * FILE_BYTES_MAX);
-    enum err_code code = read_text(path, &text, err);
-    if (code != ERR_OK) {
-        return code;
+    AUTO_FREE char *shown = optuna_display_path(path);
+    AUTO_FREE char *file = optuna_resolve_path(NULL, path);
+    json_t *found = NULL;
+    enum err_code code = optuna_read_database(path, study, &found, err);
+    if (code == ERR_OK && found == NULL) {
+        code = read_text(file, &text, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        code = optuna_read_text(strbuf_str(&text), study, &found, err);
     }
-    code = points_file_parse((struct str){ strbuf_cstr(&text), text.len }, known, out,
-                             err);
+    if (found != NULL) {
+        *out = file_of_study(found);
+    } else if (code == ERR_OK && study.name != NULL) {
+        code = err_set(err, ERR_INVALID,
+                       "a study is named, but the file is not an Optuna storage");
+    } else if (code == ERR_OK) {
+        code = points_file_parse((struct str){ strbuf_cstr(&text), text.len }, known, out, err);
+    }
     if (code != ERR_OK) {
-        err_wrap(err, "%s", path);
+        err_wrap(err, "%s", shown);
     }
     return code;
 }
@@ -94,4 +132,5 @@ enum err_code points_file_read(const char *path,
 void points_file_fini(struct points_file *file)
 {
     csv_table_fini(&file->table);
+    json_decref(mem_take(&file->study));
 }

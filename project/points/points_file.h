@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* points_file.h – reads a CSV or JSON file of points or results. */
+/* points_file.h – reads points or results from CSV, JSON or an Optuna storage. */
 #ifndef PROJECT_POINTS_POINTS_FILE_H
 #define PROJECT_POINTS_POINTS_FILE_H
 
@@ -7,22 +7,25 @@
 #include "base/json.h"
 #include "base/map.h"
 #include "core/table/csv.h"
+#include "project/points/optuna_study.h"
 
 struct points_file {
     struct csv_table table; /* rows of JSON have values, those of a table only texts */
     bool is_json;
-    bool is_sweep;    /* the rows are trials of a sweep, of which `state` says it all */
+    bool is_sweep;    /* the rows are trials of a sweep or study: only `state` is a state */
     const char *unit; /* what table.lines counts: "line", "item" of a list, "trial" */
+    json_t *study;    /* whose trials the rows are, without their results; or NULL */
 };
 
-/* Reads JSON (json_rows.h) or a table, whichever the file holds; "-" is standard input.
+/* Reads JSON (json_rows.h), a table or a study (optuna_study.h), whichever the file holds; "-" is standard input.
  * `known` are the names by which a table's header is found (csv.h). Cells of a table
  * that hold the text of a dict are objects, as in JSON. */
 enum err_code points_file_read(const char *path,
+                               struct study_choice study,
                                const struct map_str *known,
                                struct points_file *out,
                                struct err *err) MUST_USE;
-/* The same of UTF-8 text, behind which is a zero. */
+/* Reads JSON or a table from NUL-terminated UTF-8 text. */
 enum err_code points_file_parse(struct str text,
                                 const struct map_str *known,
                                 struct points_file *out,

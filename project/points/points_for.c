@@ -155,22 +155,25 @@ enum err_code stored_sweep_read(const struct where *where,
     return code;
 }
 
-enum err_code points_for_read_file(const struct sweep_spec *spec,
-                                   const char *path,
-                                   struct points_for *points,
-                                   struct err *err)
+enum err_code points_for_load(const struct sweep_spec *spec,
+                              const char *path,
+                              struct study_choice study,
+                              struct points_for *points,
+                              struct err *err)
 {
     struct map_str known = { 0 };
     points->spec = spec;
     points->path = path;
     point_columns_known(spec, &known);
-    enum err_code code = points_file_read(path, &known, &points->file, err);
+    enum err_code code = points_file_read(path, study, &known, &points->file, err);
     map_str_fini(&known);
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (point_columns_find(spec, &points->file, &points->columns, err) != ERR_OK) {
-        return err_wrap(err, "%s", path);
+    return code;
+}
+
+enum err_code points_for_find_columns(struct points_for *points, struct err *err)
+{
+    if (point_columns_find(points->spec, &points->file, &points->columns, err) != ERR_OK) {
+        return err_wrap(err, "%s", points->path);
     }
     find_repeats(points);
     return ERR_OK;

@@ -23,12 +23,16 @@ enum err_code stored_sweep_read(const struct where *where,
                                 char **id_out,
                                 struct err *err);
 
-/* Both need a zeroed *points, which must be released also after an error. */
+/* Reads a file in two steps, between which its rows and the spec may be changed. As for
+ * a sweep, *points must be zeroed before, and released also after an error. */
 MUST_USE
-enum err_code points_for_read_file(const struct sweep_spec *spec,
-                                   const char *path,
-                                   struct points_for *points,
-                                   struct err *err);
+enum err_code points_for_load(const struct sweep_spec *spec,
+                              const char *path,
+                              struct study_choice study,
+                              struct points_for *points,
+                              struct err *err);
+MUST_USE
+enum err_code points_for_find_columns(struct points_for *points, struct err *err);
 MUST_USE
 enum err_code points_for_read_sweep(const struct sweep_spec *spec,
                                     const struct where *where,

@@ -154,6 +154,8 @@ CONTROLLING = [
     Effect("import --mlflow mlruns --home other [--dry-run]", "!child1",
            then="runs --home other"),
     ReadIn("import [--quiet]", "cli/mlflow/cmd_import_mlflow.c", SLOW),
+    TestedIn("import [--study]", "search/test_import_optuna.py:several_studies"),
+    TestedIn("enqueue [--study]", "search/test_import_optuna.py:several_studies"),
     TestedIn("import [--experiment]", "integration/t7400_import.py:chosen"),
     TestedIn("import [--artifacts]", "mlflow/test_left_out.py:artifacts"),
     Effect("retry g [--state cancelled]", "no trial to retry"),
