@@ -27,7 +27,7 @@ check_options(const struct opts *opts, const struct where *where, struct err *er
                : ERR_OK;
 }
 
-static void print_summary(const json_t *summary, bool dry_run, struct strbuf *out)
+static void print_summary(const json_t *summary, const struct where *where, bool dry_run, struct strbuf *out)
 {
     const json_t *notes = json_object_get(summary, "notes");
     const char *id = json_text(summary, "id");
@@ -41,7 +41,9 @@ static void print_summary(const json_t *summary, bool dry_run, struct strbuf *ou
     if (dry_run) {
         output_say("nothing was written, because of --dry-run");
     } else {
-        output_say("next: winnow best %.8s, or trials, importance, plot or report", id);
+        AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        where_add_options(where, &options);
+        output_say("next: winnow best %.8s%s, or trials, importance, plot or report", id, strbuf_cstr(&options));
     }
 }
 
@@ -64,7 +66,7 @@ int cmd_import_study(const struct opts *opts)
         return output_fail(&err);
     }
     if (format == OUTPUT_TABLE) {
-        print_summary(summary, config.dry_run, &out);
+        print_summary(summary, &where, config.dry_run, &out);
     } else {
         output_object(summary, format, &out);
     }

@@ -14,6 +14,7 @@
 #include "core/tracking/objective_tags.h"
 #include "mlflow/source_internal.h"
 #include "project/points/optuna_study.h"
+#include "store/track/nesting.h"
 
 /* Points in one write, well below the size of a request. */
 #define POINTS_AT_ONCE 10000u
@@ -29,7 +30,7 @@ struct study_source {
 
 static struct study_source *self_of(struct mlflow_source *source)
 {
-    return CONTAINER_OF(source, struct study_source, base);
+    return container_of(source, struct study_source, base);
 }
 
 static bool has_state(const json_t *trial, const char *state)
@@ -218,7 +219,7 @@ static json_t *trial_run(struct study_source *self, const json_t *trial)
     json_copy_member(trial, "start_time", info, "start_time");
     json_copy_member(trial, "end_time", info, "end_time");
 
-    json_t *tags = json_object_with("mlflow.parentRunId", json_text(self->study, "id"));
+    json_t *tags = json_object_with(PARENT_TAG, json_text(self->study, "id"));
     json_copy_member(trial, "number", tags, "optuna.number");
     json_put_optional(tags, "optuna.state", pruned ? "PRUNED" : NULL);
     json_copy_member(trial, "error", tags, "error");

@@ -51,6 +51,11 @@ static void add_result(const struct points_for *points,
         import_row_skip(points, at, "outside", why.msg, report);
         return;
     }
+    if (points->spec->space->open && json_object_size(params) == 0) {
+        json_decref(params);
+        import_row_skip(points, at, "outside", "it has no parameter of this sweep", report);
+        return;
+    }
     json_t *item = json_object();
     json_put(item, "params", params);
     json_put_f64(item, "value", result->value);
@@ -301,6 +306,11 @@ enum err_code import_read(const struct import_target *target,
     }
     if (code != ERR_OK) {
         return code;
+    }
+    if (reading.view.space->len == 0) {
+        return err_set(err, ERR_INVALID,
+                       "sweep '%s' has no parameters yet, and the source defines none: list "
+                       "them under 'space', with 'open: true'", reading.view.name);
     }
     note_numbered_values(&reading.points.columns, report);
     const char *task = source->sweep != NULL ? reading.other->name : reading.shown;
