@@ -235,9 +235,10 @@ static enum err_code check_import_args(const struct opts *opts, struct err *err)
 {
     bool of_mlflow = opt_given(opts, OPT_EXPERIMENT) || opt_given(opts, OPT_ARTIFACTS)
                      || opt_given(opts, OPT_DRY_RUN);
-    return opts->args_len == 0 ? err_set(
-               err, ERR_USAGE,
-               "import: expected SWEEP [FILE], an Optuna storage or --mlflow, see winnow import --help")
+    return opts->args_len == 0
+               ? err_set(err, ERR_USAGE,
+                         "import: expected SWEEP [FILE], an Optuna storage or "
+                         "--mlflow, see winnow import --help")
            : of_mlflow ? err_set(
                  err, ERR_USAGE,
                  "import: --experiment, --artifacts and --dry-run require --mlflow")
@@ -283,7 +284,8 @@ static enum err_code explain_missing_sweep(const struct import_source *source,
 {
     const struct err cause = *err;
     bool is_sweep = source->sweep != NULL;
-    AUTO_FREE char *name = is_sweep ? mem_strdup(source->sweep) : optuna_display_path(source->file);
+    AUTO_FREE char *name =
+        is_sweep ? mem_strdup(source->sweep) : optuna_display_path(source->file);
     return err_set(
         err, cause.code,
         "%s; to import before the first trial, add 'import: {%s: %s%s}' to the "

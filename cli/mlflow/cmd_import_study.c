@@ -20,14 +20,17 @@ check_options(const struct opts *opts, const struct where *where, struct err *er
         return err_set(err, ERR_USAGE,
                        "import: --experiment and --artifacts require --mlflow");
     }
-    return where->connect != NULL
-               ? err_set(err, ERR_USAGE,
-                         "import: a study cannot be copied over --connect or "
-                         "WINNOW_CONNECT: run this on the coordinator's machine with --home")
-               : ERR_OK;
+    return where->connect != NULL ? err_set(
+               err, ERR_USAGE,
+               "import: a study cannot be copied over --connect or "
+               "WINNOW_CONNECT: run this on the coordinator's machine with --home")
+                                  : ERR_OK;
 }
 
-static void print_summary(const json_t *summary, const struct where *where, bool dry_run, struct strbuf *out)
+static void print_summary(const json_t *summary,
+                          const struct where *where,
+                          bool dry_run,
+                          struct strbuf *out)
 {
     const json_t *notes = json_object_get(summary, "notes");
     const char *id = json_text(summary, "id");
@@ -35,15 +38,18 @@ static void print_summary(const json_t *summary, const struct where *where, bool
         output_say("%s", json_string_value(json_array_get(notes, i)));
     }
     output_clean(json_text(summary, "name"), out);
-    strbuf_addf(out, ": %lld new runs, %lld updated, %lld unchanged (the study and its trials)\n",
-                json_int(summary, "runs_new"), json_int(summary, "runs_updated"),
-                json_int(summary, "runs_unchanged"));
+    strbuf_addf(
+        out,
+        ": %lld new runs, %lld updated, %lld unchanged (the study and its trials)\n",
+        json_int(summary, "runs_new"), json_int(summary, "runs_updated"),
+        json_int(summary, "runs_unchanged"));
     if (dry_run) {
         output_say("nothing was written, because of --dry-run");
     } else {
         AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
         where_add_options(where, &options);
-        output_say("next: winnow best %.8s%s, or trials, importance, plot or report", id, strbuf_cstr(&options));
+        output_say("next: winnow best %.8s%s, or trials, importance, plot or report",
+                   id, strbuf_cstr(&options));
     }
 }
 
@@ -57,7 +63,8 @@ int cmd_import_study(const struct opts *opts)
     where_resolve(opts, &where);
     const struct mlflow_import_config config = { .home = where.home,
                                                  .source = opts->args[0],
-                                                 .dry_run = opt_given(opts, OPT_DRY_RUN),
+                                                 .dry_run =
+                                                     opt_given(opts, OPT_DRY_RUN),
                                                  .quiet = opt_given(opts, OPT_QUIET),
                                                  .warn = output_say };
     if (check_options(opts, &where, &err) != ERR_OK

@@ -14,7 +14,7 @@ struct mlflow_source;
 struct mlflow_import_config {
     const char *home;
     const char *source,
-        *artifacts; /* `place` and `artifacts` of struct mlflow_config */
+        *artifacts;               /* `place` and `artifacts` of struct mlflow_config */
     struct mlflow_source *opened; /* instead of `source`; the import closes it */
     const char *const *experiments; /* names; none: all, and the registry too */
     size_t experiments_len;

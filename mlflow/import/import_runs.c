@@ -260,7 +260,9 @@ static enum err_code bring_files(struct page *page, struct err *err)
             vec_push(&holders, holder);
         }
     }
-    enum err_code code = holders.len > 0 ? import_files(page->import, holders.ptr, holders.len, err) : ERR_OK;
+    enum err_code code = holders.len > 0
+                             ? import_files(page->import, holders.ptr, holders.len, err)
+                             : ERR_OK;
     vec_fini(&holders);
     return code;
 }

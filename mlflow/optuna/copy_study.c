@@ -28,8 +28,8 @@ static void note_trials(const json_t *study, json_t *summary)
     }
     json_put_i64(summary, "unfinished", (int64_t)unfinished);
     if (unfinished > 0) {
-        import_report_note(summary, "skipped %zu running or waiting trial%s", unfinished,
-                           unfinished == 1 ? "" : "s");
+        import_report_note(summary, "skipped %zu running or waiting trial%s",
+                           unfinished, unfinished == 1 ? "" : "s");
     }
     if (infeasible > 0) {
         import_report_note(summary,
@@ -38,8 +38,9 @@ static void note_trials(const json_t *study, json_t *summary)
                            infeasible, infeasible == 1 ? " violates" : "s violate");
     }
     if (renumbered) {
-        import_report_note(summary, "the runs are numbered by start time; Optuna's "
-                                    "numbers are in their names and the tag optuna.number");
+        import_report_note(summary,
+                           "the runs are numbered by start time; Optuna's "
+                           "numbers are in their names and the tag optuna.number");
     }
 }
 
@@ -51,7 +52,8 @@ static void note_objectives(const json_t *study, json_t *summary)
         import_report_note(summary,
                            "the runs are ranked by the first objective only; for "
                            "objective %zu, pass --metric '%s' --goal %s",
-                           i + 1, key, json_text(json_array_get(objectives, i), "goal"));
+                           i + 1, key,
+                           json_text(json_array_get(objectives, i), "goal"));
     }
 }
 
@@ -68,10 +70,11 @@ enum err_code copy_study(const struct mlflow_import_config *config,
         return code;
     }
     if (file.study == NULL) {
-        return err_set(err, ERR_USAGE,
-                       "'%s' is not an Optuna storage: a table of results needs a sweep, "
-                       "as in winnow import SWEEP FILE",
-                       config->source);
+        return err_set(
+            err, ERR_USAGE,
+            "'%s' is not an Optuna storage: a table of results needs a sweep, "
+            "as in winnow import SWEEP FILE",
+            config->source);
     }
     struct mlflow_import_config of_study = *config;
     of_study.opened = study_runs_open(file.study);

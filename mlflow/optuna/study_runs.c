@@ -116,7 +116,8 @@ static json_t *trial_histories(const json_t *study, const json_t *trial)
 {
     json_t *histories = json_object();
     const json_t *names = json_object_get(study, "constraints");
-    const char *prefix = optuna_trial_is_infeasible(trial) ? STUDY_INFEASIBLE_PREFIX : "";
+    const char *prefix =
+        optuna_trial_is_infeasible(trial) ? STUDY_INFEASIBLE_PREFIX : "";
     for (size_t i = 0; i < json_array_size(json_object_get(study, "objectives")); i++) {
         AUTO_FREE char *name = study_objective_key(study, i);
         AUTO_FREE char *key = mem_printf("%s%s", prefix, name);
@@ -162,7 +163,8 @@ static void push_pairs(json_t *pairs, const char *prefix, json_t *fields)
     json_object_foreach(fields, name, cell)
     {
         AUTO_FREE char *key = mem_printf("%s%s", prefix, name);
-        AUTO_FREE char *text = json_is_string(cell) ? mem_strdup(json_string_value(cell))
+        AUTO_FREE char *text = json_is_string(cell)
+                                   ? mem_strdup(json_string_value(cell))
                                : json_is_null(cell) ? mem_strdup("None")
                                                     : json_dump_line(cell);
         key[str_head(str_from(key), METRIC_NAME_CHARS_MAX).len] = '\0';
@@ -212,7 +214,8 @@ static json_t *parent_run(const json_t *study)
 
 static json_t *trial_run(struct study_source *self, const json_t *trial)
 {
-    AUTO_FREE char *name = mem_printf("trial-%lld", (long long)json_int(trial, "number"));
+    AUTO_FREE char *name =
+        mem_printf("trial-%lld", (long long)json_int(trial, "number"));
     bool pruned = has_state(trial, "pruned");
     json_t *info = json_object_with("run_name", name);
     json_put_str(info, "status", has_state(trial, "failed") ? "FAILED" : "FINISHED");
@@ -303,8 +306,9 @@ static enum err_code study_points(struct mlflow_source *source,
 }
 
 /* A study has nothing besides its runs. */
-static enum err_code
-study_survey(struct mlflow_source *source, struct mlflow_survey *survey, struct err *err)
+static enum err_code study_survey(struct mlflow_source *source,
+                                  struct mlflow_survey *survey,
+                                  struct err *err)
 {
     UNUSED(source);
     UNUSED(survey);

@@ -405,7 +405,8 @@ static void print_old_imports(const struct follow_up *next, struct strbuf *out)
         if (source->related) {
             continue;
         }
-        const char *directory = has_moved(next) ? json_text(next->sweep, "directory") : NULL;
+        const char *directory =
+            has_moved(next) ? json_text(next->sweep, "directory") : NULL;
         AUTO_FREE char *file =
             source->file != NULL ? optuna_resolve_path(directory, source->file) : NULL;
         strbuf_adds(out, file != NULL ? ", {file: " : ", {sweep: ");

@@ -488,15 +488,17 @@ enum err_code curves_file_read(const char *path,
     AUTO_POINTS_FILE struct points_file file = { .is_json = false };
     struct map_str known = { 0 };
     add_known(spec, &known);
-    enum err_code code = points_file_read(path, (struct study_choice){ NULL, NULL }, &known, &file, err);
+    enum err_code code =
+        points_file_read(path, (struct study_choice){ NULL, NULL }, &known, &file, err);
     map_str_fini(&known);
     if (code != ERR_OK) {
         return code;
     }
     if (file.study != NULL) {
-        return err_set(err, ERR_UNSUPPORTED,
-                       "pruners cannot be simulated on an Optuna storage: copy the study "
-                       "with winnow import, and save its curves with winnow export --points");
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "pruners cannot be simulated on an Optuna storage: copy the study "
+            "with winnow import, and save its curves with winnow export --points");
     }
     code = read_file(&file, spec, out, err);
     if (code == ERR_OK) {

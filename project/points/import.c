@@ -9,9 +9,12 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "core/spec/results.h"
+#include "core/suggest/open_space.h"
 #include "project/points/import_related.h"
 #include "project/points/import_rows.h"
 #include "project/points/import_study.h"
+#include "pruners/registry.h"
+#include "samplers/registry.h"
 
 /* ---- results to learn from ---- */
 
@@ -53,7 +56,8 @@ static void add_result(const struct points_for *points,
     }
     if (points->spec->space->open && json_object_size(params) == 0) {
         json_decref(params);
-        import_row_skip(points, at, "outside", "it has no parameter of this sweep", report);
+        import_row_skip(points, at, "outside", "it has no parameter of this sweep",
+                        report);
         return;
     }
     json_t *item = json_object();
@@ -178,16 +182,57 @@ static enum err_code add_results(const struct points_for *points,
     return ERR_OK;
 }
 
+/* ---- open spaces ---- */
+
+/* The study's parameters that an open sweep can add; NULL: none. Known parameters keep
+ * their ranges. New reference. */
+static json_t *new_params(const struct sweep_spec *spec, const json_t *study)
+{
+    AUTO_JSON json_t *params = json_object();
+    const char *name = NULL;
+    json_t *param = NULL;
+    json_object_foreach(json_object_get(study, "space"), name, param)
+    {
+        if (open_space_grows(spec) && space_find(spec->space, name) < 0) {
+            json_put(params, name, json_incref(param));
+        }
+    }
+    return json_object_size(params) > 0 ? mem_take(&params) : NULL;
+}
+
+/* The spec as it will be once the engine has added the new parameters. */
+static enum err_code extend_spec(const struct sweep_spec *spec,
+                                 const json_t *params,
+                                 struct sweep_spec **out,
+                                 struct err *err)
+{
+    AUTO_FREE char *text = NULL;
+    enum err_code code = open_space_extend(spec, params, &text, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const struct sweep_spec_input input = { .text = text,
+                                            .text_len = strlen(text),
+                                            .source = spec->name,
+                                            .samplers = &sampler_registry_all,
+                                            .pruners = &pruner_registry_all,
+                                            .command_optional = true,
+                                            .rules = &spec->rules };
+    return sweep_spec_parse(&input, out, err);
+}
+
 /* ---- sources ---- */
 
 /* A source while it is read. */
 struct reading {
-    struct sweep_spec *other; /* of a sweep */
-    char *path;               /* of a file */
-    char *shown;              /* the file's name in messages */
+    struct sweep_spec *other;     /* of a sweep */
+    char *path;                   /* of a file */
+    char *shown;                  /* the file's name in messages */
     struct study_ranking ranking; /* of a related Optuna study */
-    struct sweep_spec view;   /* the target's spec with the source's objectives; borrows
-                                 all that it points to */
+    struct sweep_spec view; /* the target's spec with the source's objectives; borrows
+                               all that it points to */
+    json_t *new_params;     /* that a study adds to an open space; or NULL */
+    struct sweep_spec *extended; /* the target's spec with them */
     struct points_for points;
 };
 
@@ -198,6 +243,8 @@ static void reading_fini(struct reading *reading)
     mem_free(reading->path);
     mem_free(reading->shown);
     study_ranking_fini(&reading->ranking);
+    json_decref(reading->new_params);
+    sweep_spec_destroy(reading->extended);
 }
 
 static enum err_code read_sweep(const struct import_target *target,
@@ -240,10 +287,24 @@ static enum err_code map_study(const struct import_target *target,
 {
     struct points_file *file = &reading->points.file;
     reading->view = *target->spec;
-    enum err_code code = source->related
-                             ? import_study_ranking(file->study, source, &reading->ranking, &reading->view, err)
-                             : ERR_OK;
-    return code == ERR_OK ? import_study_results(&reading->view, source, file, report, err) : code;
+    reading->new_params = new_params(target->spec, file->study);
+    if (reading->new_params != NULL) {
+        size_t len = json_object_size(reading->new_params);
+        if (extend_spec(target->spec, reading->new_params, &reading->extended, err)
+            != ERR_OK) {
+            return ERR_INVALID;
+        }
+        reading->view.space = reading->extended->space;
+        import_report_note(report, "the study adds %zu parameter%s to the open space",
+                           len, len == 1 ? "" : "s");
+    }
+    enum err_code code =
+        source->related ? import_study_ranking(file->study, source, &reading->ranking,
+                                               &reading->view, err)
+                        : ERR_OK;
+    return code == ERR_OK
+               ? import_study_results(&reading->view, source, file, report, err)
+               : code;
 }
 
 static enum err_code read_file(const struct import_target *target,
@@ -308,14 +369,21 @@ enum err_code import_read(const struct import_target *target,
         return code;
     }
     if (reading.view.space->len == 0) {
-        return err_set(err, ERR_INVALID,
-                       "sweep '%s' has no parameters yet, and the source defines none: list "
-                       "them under 'space', with 'open: true'", reading.view.name);
+        return err_set(
+            err, ERR_INVALID,
+            "sweep '%s' has no parameters yet, and the source defines none: list "
+            "them under 'space', with 'open: true'",
+            reading.view.name);
     }
     note_numbered_values(&reading.points.columns, report);
     const char *task = source->sweep != NULL ? reading.other->name : reading.shown;
-    return source->related ? import_related(&reading.points, task, items, report, err)
+    size_t first = json_array_size(items);
+    code = source->related ? import_related(&reading.points, task, items, report, err)
                            : add_results(&reading.points, items, report, err);
+    if (reading.new_params != NULL && json_array_size(items) > first) {
+        json_put(json_array_get(items, first), "space", mem_take(&reading.new_params));
+    }
+    return code;
 }
 
 enum err_code import_read_all(const struct import_target *target,
@@ -323,14 +391,19 @@ enum err_code import_read_all(const struct import_target *target,
                               json_t *lines,
                               struct err *err)
 {
+    struct import_target current = *target;
+    AUTO_SWEEP_SPEC struct sweep_spec *extended = NULL;
     for (size_t i = 0; i < target->spec->imports_len; i++) {
         const struct import_source *source = &target->spec->imports[i];
         AUTO_JSON json_t *report = json_object();
         AUTO_STRBUF struct strbuf line = STRBUF_INIT(JSON_BYTES_MAX);
         size_t before = json_array_size(items);
-        AUTO_FREE char *name = source->sweep != NULL ? mem_strdup(source->sweep) : optuna_display_path(source->file);
-        strbuf_addf(&line, "import of %s '%s'", source->sweep != NULL ? "sweep" : "file", name);
-        enum err_code code = import_read(target, source, items, report, err);
+        AUTO_FREE char *name = source->sweep != NULL
+                                   ? mem_strdup(source->sweep)
+                                   : optuna_display_path(source->file);
+        strbuf_addf(&line, "import of %s '%s'",
+                    source->sweep != NULL ? "sweep" : "file", name);
+        enum err_code code = import_read(&current, source, items, report, err);
         import_report_add(report, "imported",
                           (long long)(json_array_size(items) - before));
         /* In a chain of follow-up sweeps the ranges may have left the oldest behind. */
@@ -344,6 +417,15 @@ enum err_code import_read_all(const struct import_target *target,
         import_report_print(report, &line);
         json_push(lines, json_utf8(strbuf_cstr(&line)));
         import_report_details(report, lines);
+        /* Later sources are read with the parameters that this one adds. */
+        const json_t *added = json_object_get(json_array_get(items, before), "space");
+        if (added != NULL) {
+            AUTO_SWEEP_SPEC struct sweep_spec *previous = mem_take(&extended);
+            if (extend_spec(current.spec, added, &extended, err) != ERR_OK) {
+                return ERR_INVALID;
+            }
+            current.spec = extended;
+        }
     }
     return ERR_OK;
 }

@@ -17,7 +17,8 @@ struct import_target {
 };
 
 /* Appends what STEER_IMPORT takes (coordinator/engine/event.h) to the array `items`,
- * and counts the rows that are left out in `report` (import_rows.h). */
+ * and counts the rows that are left out in `report` (import_rows.h). The first new
+ * item may have "space", the parameters that the source adds to an open space. */
 MUST_USE
 enum err_code import_read(const struct import_target *target,
                           const struct import_source *source,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import_study.c – finds each of a sweep's metrics in an Optuna study.
  *
- * An objective is matched with the study's objectives by name, or else by position. Other
- * metrics are found by name, also among constraints and user attributes. */
+ * An objective is matched with the study's objectives by name, or else by position.
+ * Other metrics are found by name, also among constraints and user attributes. */
 #include "project/points/import_study.h"
 
 #include <math.h>
@@ -160,13 +160,15 @@ static enum err_code check_direction(const json_t *study,
         return ERR_OK;
     }
     return err_set(err, ERR_INVALID,
-                   "the directions differ: the study %s '%s', but the sweep %s '%s'; correct its goal, or "
+                   "the directions differ: the study %s '%s', but the sweep %s '%s'; "
+                   "correct its goal, or "
                    "use --related ('related: true')",
                    goal_verb(goal), field.name, goal_verb(objective->goal),
                    objective->metric);
 }
 
-static void note_match(const json_t *study, const char *metric, struct field field, json_t *report)
+static void
+note_match(const json_t *study, const char *metric, struct field field, json_t *report)
 {
     if (field.kind == FIELD_NONE) {
         import_report_note(report,
@@ -178,10 +180,13 @@ static void note_match(const json_t *study, const char *metric, struct field fie
                            field.kind == FIELD_ATTRIBUTE ? "user attribute " : "",
                            field.name, metric);
     }
-    if (field.kind == FIELD_OBJECTIVE && find_field(study, metric).kind == FIELD_ATTRIBUTE) {
-        import_report_note(report,
-                           "warning: the study also has a user attribute '%s', which is "
-                           "ignored unless --metric ('metric') names it", metric);
+    if (field.kind == FIELD_OBJECTIVE
+        && find_field(study, metric).kind == FIELD_ATTRIBUTE) {
+        import_report_note(
+            report,
+            "warning: the study also has a user attribute '%s', which is "
+            "ignored unless --metric ('metric') names it",
+            metric);
     }
 }
 
@@ -239,7 +244,8 @@ enum err_code import_study_results(const struct sweep_spec *spec,
     const json_t *study = file->study;
     struct field fields[RESULTS_MAX] = { { .kind = FIELD_NONE } };
     for (size_t i = 0; i < list_len(study, "notes"); i++) {
-        import_report_note(report, "%s", json_string_value(list_item(study, "notes", i)));
+        import_report_note(report, "%s",
+                           json_string_value(list_item(study, "notes", i)));
     }
     for (size_t i = 0; i < objectives_len(spec); i++) {
         const struct objective *objective = results_at(spec, i);
@@ -254,7 +260,8 @@ enum err_code import_study_results(const struct sweep_spec *spec,
     for (size_t i = objectives_len(spec); i < results_len(spec); i++) {
         const char *metric = results_at(spec, i)->metric;
         size_t objective = find_objective(spec, metric);
-        fields[i] = objective != SIZE_MAX ? fields[objective] : find_field(study, metric);
+        fields[i] =
+            objective != SIZE_MAX ? fields[objective] : find_field(study, metric);
         if (objective == SIZE_MAX) {
             note_match(study, metric, fields[i], report);
         }
@@ -290,10 +297,11 @@ enum err_code import_study_ranking(const json_t *study,
     size_t objectives = source->has_goal ? 1 : list_len(study, "objectives");
     size_t constraints = list_len(study, "constraints");
     if (objectives > OBJECTIVES_MAX || constraints > CONSTRAINTS_MAX) {
-        return err_set(err, ERR_TOOBIG,
-                       "the study has %zu objectives and %zu constraints; at most %u and "
-                       "%u can be ranked",
-                       objectives, constraints, OBJECTIVES_MAX, CONSTRAINTS_MAX);
+        return err_set(
+            err, ERR_TOOBIG,
+            "the study has %zu objectives and %zu constraints; at most %u and "
+            "%u can be ranked",
+            objectives, constraints, OBJECTIVES_MAX, CONSTRAINTS_MAX);
     }
     view->objective = ranked_by(
         ranking, source->metric != NULL ? source->metric : objective_name(study, 0),
@@ -305,7 +313,8 @@ enum err_code import_study_ranking(const json_t *study,
     for (size_t i = 0; i < constraints; i++) {
         const char *name = json_string_value(list_item(study, "constraints", i));
         ranking->constraints[i] =
-            (struct constraint){ .of = ranked_by(ranking, name, GOAL_MIN), .limits = -1 };
+            (struct constraint){ .of = ranked_by(ranking, name, GOAL_MIN),
+                                 .limits = -1 };
     }
     view->more = ranking->more;
     view->more_len = objectives - 1;

@@ -28,7 +28,7 @@
 
 /* The working directory is left out of the path: it may have an optuna.py. */
 #define BOOTSTRAP                                                                      \
-    "import sys; sys.path[:] = filter(None, sys.path); "           \
+    "import sys; sys.path[:] = filter(None, sys.path); "                               \
     "from winnow._optuna_import import main; main(*sys.argv[1:])"
 
 struct storage {
@@ -51,8 +51,9 @@ static bool has_dialect(const char *path, const char *dialect)
 
 static bool is_url(const char *path)
 {
-    static const char *const dialects[] = { "sqlite",  "postgresql", "postgres", "mysql",
-                                            "mariadb", "mssql",      "oracle" };
+    static const char *const dialects[] = { "sqlite", "postgresql", "postgres",
+                                            "mysql",  "mariadb",    "mssql",
+                                            "oracle" };
     for (size_t i = 0; i < ARRAY_LEN(dialects); i++) {
         if (has_dialect(path, dialects[i])) {
             return true;
@@ -142,8 +143,8 @@ static enum err_code check_study(const json_t *study, struct err *err)
     const char *name = json_str(study, STUDY_KEY);
     if (name == NULL || json_array_size(json_object_get(study, "objectives")) == 0
         || !has_only(study, "objectives", is_objective)
-        || !has_only(study, "constraints", is_name) || !has_only(study, "notes", is_name)
-        || !has_only(study, "trials", is_trial)) {
+        || !has_only(study, "constraints", is_name)
+        || !has_only(study, "notes", is_name) || !has_only(study, "trials", is_trial)) {
         return err_set(err, ERR_INVALID,
                        "the JSON of the Optuna study is malformed: import its storage");
     }
@@ -229,7 +230,8 @@ static enum err_code ask_optuna(const struct storage *storage,
             return ERR_OK;
         }
         if (code == ERR_TIMEOUT || code == ERR_TOOBIG) {
-            return err_set(err, code, "cannot read the %s: %s", storage->noun, cause.msg);
+            return err_set(err, code, "cannot read the %s: %s", storage->noun,
+                           cause.msg);
         }
         if (i == 0) {
             err_set(err, ERR_UNSUPPORTED,
@@ -256,15 +258,18 @@ static enum err_code read_storage(const struct storage *storage,
         return err_set(err, ERR_INVALID, "%s", json_str(response, "error"));
     }
     const json_t *names = json_object_get(response, "studies");
-    code = names != NULL ? explain_choice(names, choice, err) : check_study(response, err);
+    code =
+        names != NULL ? explain_choice(names, choice, err) : check_study(response, err);
     if (code == ERR_OK) {
         *out = mem_take(&response);
     }
     return code;
 }
 
-enum err_code
-optuna_read_database(const char *path, struct study_choice choice, json_t **out, struct err *err)
+enum err_code optuna_read_database(const char *path,
+                                   struct study_choice choice,
+                                   json_t **out,
+                                   struct err *err)
 {
     AUTO_FREE char *file = file_of(path);
     const struct storage sqlite = { "sqlite", "SQLite database", str_from(file) };
@@ -279,16 +284,19 @@ static bool contains(struct str text, const char *part)
     return str_find(text, str_from(part)) < text.len;
 }
 
-enum err_code
-optuna_read_text(struct str text, struct study_choice choice, json_t **out, struct err *err)
+enum err_code optuna_read_text(struct str text,
+                               struct study_choice choice,
+                               json_t **out,
+                               struct err *err)
 {
     struct str trimmed = str_trim(text);
     struct str line = str_sub(trimmed, 0, str_chr(trimmed, '\n'));
     const struct storage journal = { "journal", "journal", text };
     AUTO_JSON json_t *study = NULL;
     if (str_starts(text, STR_LIT(SQLITE_MAGIC))) {
-        return err_set(err, ERR_INVALID,
-                       "an SQLite database cannot be read from a pipe: specify its path");
+        return err_set(
+            err, ERR_INVALID,
+            "an SQLite database cannot be read from a pipe: specify its path");
     }
     if (!str_starts(line, STR_LIT("{"))) {
         return ERR_OK;
@@ -305,7 +313,8 @@ optuna_read_text(struct str text, struct study_choice choice, json_t **out, stru
     const char *name = json_text(study, STUDY_KEY);
     enum err_code code = check_study(study, err);
     if (code == ERR_OK && choice.name != NULL && strcmp(choice.name, name) != 0) {
-        code = err_set(err, ERR_INVALID, "no study '%s': the file has '%s'", choice.name, name);
+        code = err_set(err, ERR_INVALID, "no study '%s': the file has '%s'",
+                       choice.name, name);
     }
     if (code == ERR_OK) {
         *out = mem_take(&study);
@@ -318,8 +327,9 @@ optuna_read_text(struct str text, struct study_choice choice, json_t **out, stru
 static const json_t *last_point(const json_t *trial)
 {
     const json_t *curve = json_object_get(trial, "curve");
-    return json_array_size(curve) > 0 ? json_array_get(curve, json_array_size(curve) - 1)
-                                      : NULL;
+    return json_array_size(curve) > 0
+               ? json_array_get(curve, json_array_size(curve) - 1)
+               : NULL;
 }
 
 double optuna_trial_value(const json_t *study, const json_t *trial, size_t objective)

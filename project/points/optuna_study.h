@@ -35,14 +35,18 @@ char *optuna_display_path(const char *path) MUST_USE;
  * server is unchanged. Owned. */
 char *optuna_resolve_path(const char *directory, const char *path) MUST_USE;
 
-/* Both leave *out unchanged if the source is of another kind. The first recognises URLs and SQLite files, the second
- * journals and the JSON above. */
+/* Both leave *out unchanged if the source is of another kind. The first recognises URLs
+ * and SQLite files, the second journals and the JSON above. */
 MUST_USE
-enum err_code
-optuna_read_database(const char *path, struct study_choice choice, json_t **out, struct err *err);
+enum err_code optuna_read_database(const char *path,
+                                   struct study_choice choice,
+                                   json_t **out,
+                                   struct err *err);
 MUST_USE
-enum err_code
-optuna_read_text(struct str text, struct study_choice choice, json_t **out, struct err *err);
+enum err_code optuna_read_text(struct str text,
+                               struct study_choice choice,
+                               json_t **out,
+                               struct err *err);
 
 /* The trial's result for an objective; NaN: it has none. A pruned trial's result is its
  * last intermediate value. */

@@ -151,14 +151,16 @@ static json_t *parse_sequence(struct str text)
         return NULL;
     }
     loose_json_add(text, &strict);
-    return json_parse(strbuf_cstr(&strict), strict.len, &list, NULL) == ERR_OK ? list : NULL;
+    return json_parse(strbuf_cstr(&strict), strict.len, &list, NULL) == ERR_OK ? list
+                                                                               : NULL;
 }
 
 /* A tuple becomes a list when it is stored as JSON, as in Optuna's storages. */
 static bool is_same_sequence(struct value item, struct str text)
 {
     AUTO_JSON json_t *given = value_has_str(item) ? parse_sequence(text) : NULL;
-    AUTO_JSON json_t *own = given != NULL ? parse_sequence(str_from(item.as.str)) : NULL;
+    AUTO_JSON json_t *own =
+        given != NULL ? parse_sequence(str_from(item.as.str)) : NULL;
     return own != NULL && json_equal(own, given) != 0;
 }
 

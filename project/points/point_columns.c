@@ -562,7 +562,8 @@ enum err_code point_columns_point(const struct point_columns *columns,
             continue;
         }
         const json_t *cell = NULL;
-        if (space_is_on_request(space, i) && point_columns_fit(columns, row, i, &(double){ 0 }) == FIT_MISSING) {
+        if (space_is_on_request(space, i)
+            && point_columns_fit(columns, row, i, &(double){ 0 }) == FIT_MISSING) {
             continue;
         }
         if (!find_param_cell(columns, row, i, &cell)) {

@@ -121,7 +121,8 @@ enum err_code points_file_read(const char *path,
         code = err_set(err, ERR_INVALID,
                        "a study is named, but the file is not an Optuna storage");
     } else if (code == ERR_OK) {
-        code = points_file_parse((struct str){ strbuf_cstr(&text), text.len }, known, out, err);
+        code = points_file_parse((struct str){ strbuf_cstr(&text), text.len }, known,
+                                 out, err);
     }
     if (code != ERR_OK) {
         err_wrap(err, "%s", shown);

@@ -12,14 +12,16 @@
 struct points_file {
     struct csv_table table; /* rows of JSON have values, those of a table only texts */
     bool is_json;
-    bool is_sweep;    /* the rows are trials of a sweep or study: only `state` is a state */
+    bool
+        is_sweep; /* the rows are trials of a sweep or study: only `state` is a state */
     const char *unit; /* what table.lines counts: "line", "item" of a list, "trial" */
     json_t *study;    /* whose trials the rows are, without their results; or NULL */
 };
 
-/* Reads JSON (json_rows.h), a table or a study (optuna_study.h), whichever the file holds; "-" is standard input.
- * `known` are the names by which a table's header is found (csv.h). Cells of a table
- * that hold the text of a dict are objects, as in JSON. */
+/* Reads JSON (json_rows.h), a table or a study (optuna_study.h), whichever the file
+ * holds; "-" is standard input. `known` are the names by which a table's header is
+ * found (csv.h). Cells of a table that hold the text of a dict are objects, as in JSON.
+ */
 enum err_code points_file_read(const char *path,
                                struct study_choice study,
                                const struct map_str *known,

@@ -172,7 +172,8 @@ enum err_code points_for_load(const struct sweep_spec *spec,
 
 enum err_code points_for_find_columns(struct points_for *points, struct err *err)
 {
-    if (point_columns_find(points->spec, &points->file, &points->columns, err) != ERR_OK) {
+    if (point_columns_find(points->spec, &points->file, &points->columns, err)
+        != ERR_OK) {
         return err_wrap(err, "%s", points->path);
     }
     find_repeats(points);

@@ -82,6 +82,30 @@ def states_and_choices(lab):
     has_exactly(lab, "lists", RESULTS)
 
 
+def open_spaces(lab):
+    wider = {**SPACE, "x": {"low": -1.0, "high": 0.5}}
+    row = dict(params={"x": -0.5, "batch size": 3}, values=[0.25], space=wider)
+    file = study_file(lab, TRIALS + [row])
+    expected = RESULTS + [{"params": {"x": -0.5, "_-batch-20size": 3}, "value": 0.25}]
+    expected[1] = {**expected[1], "params": {"x": 0.2, "model": "net", "layers": "[8, 4]"}}
+    text = ("sweep: 1\nname: %s\nspace: open\nbudget: {trials: 9}\n" + MAXIMIZE + "\n%s\n")
+    first = lab.write("first.yaml", text % ("first", "import: [{file: study.json}, {file: t.csv}]"))
+    lab.write("t.csv", "x,model,acc\n0.9,,7\n")
+    for _ in "created", "resumed":
+        responses, _ = ask_tell(lab, first, [{"ask": True}])
+        assert "trial" in responses[0], responses
+    has_exactly(lab, "first", expected + [{"params": {"x": 0.9}, "value": 7}])
+    ask_tell(lab, lab.write("later.yaml", text % ("later", "")), [])
+    lab.fails("import", "later", "t.csv", says="has no parameters yet")
+    assert "adds 5 parameters" in lab.winnow("import", "later", file).err
+    lab.fails("import", "later", file, says="5 repeated")
+    has_exactly(lab, "later", expected)
+    related = text % ("related", "import: {file: study.json, related: true}")
+    responses, _ = ask_tell(lab, lab.write("related.yaml", related), [
+        {"ask": True}, {"suggest": 0, "name": "x", "spec": {"float": [0, 1]}}])
+    equal(responses[1], {"value": 0.2}, "the best point")
+
+
 def directions(lab):
     file = study_file(lab, of_x([1], [3], [2]))
     create(lab, "s", objective="objective: {metric: loss}")
@@ -214,5 +238,5 @@ def without_optuna(lab):
     lab.fails("import", "a.db", says=["pip install optuna", "cannot run"])
 
 
-main(states_and_choices, directions, several_objectives, constraints, as_logged_runs,
+main(states_and_choices, open_spaces, directions, several_objectives, constraints, as_logged_runs,
      several_studies, journals, without_optuna)

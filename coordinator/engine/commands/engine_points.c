@@ -22,6 +22,7 @@
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/engine_suggest.h"
 #include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/trials/engine_open.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
 #include "core/spec/space_map.h"
@@ -350,6 +351,23 @@ static void reply_imported(const struct sweep *sweep,
     engine_reply(effects, token, ERR_OK, strbuf_take(&text));
 }
 
+/* An item's "space" has parameters for an open space, {NAME: as in a sweep file}. */
+static enum err_code add_imported_params(struct engine *engine,
+                                         struct sweep *sweep,
+                                         const json_t *list,
+                                         struct effects *effects,
+                                         struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < json_array_size(list) && code == ERR_OK; i++) {
+        const json_t *params = json_object_get(json_array_get(list, i), "space");
+        if (json_is_object(params)) {
+            code = engine_extend_space(engine, sweep, params, effects, err);
+        }
+    }
+    return code;
+}
+
 static void import_all(struct engine *engine,
                        struct sweep *sweep,
                        const json_t *list,
@@ -402,6 +420,10 @@ static enum err_code on_import(struct engine *engine,
         return err_set(err, ERR_STATE, "sampler '%s' does not learn from results",
                        sampler);
     }
+    enum err_code code = add_imported_params(engine, sweep, list, effects, err);
+    if (code != ERR_OK) {
+        return code;
+    }
     struct imported imported = { .taken = 0 };
     import_all(engine, sweep, list, &imported, effects);
     reply_imported(sweep, event->token, &imported, effects);
@@ -435,6 +457,9 @@ void engine_start_sweep(struct engine *engine,
     struct imported imported = { .taken = 0 };
     engine_queue_guess(engine, sweep, effects);
     if (imports != NULL) {
+        struct err err = { 0 };
+        IGNORE_ERR(add_imported_params(engine, sweep, imports, effects, &err),
+                   "the client has added them to the same file");
         import_all(engine, sweep, imports, &imported, effects);
     }
 }
