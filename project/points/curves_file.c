@@ -498,7 +498,8 @@ enum err_code curves_file_read(const char *path,
         return err_set(
             err, ERR_UNSUPPORTED,
             "pruners cannot be simulated on an Optuna storage: copy the study "
-            "with winnow import, and save its curves with winnow export --points");
+            "with winnow import, and save its curves with winnow export --descendants "
+            "--points");
     }
     code = read_file(&file, spec, out, err);
     if (code == ERR_OK) {

@@ -416,6 +416,12 @@ enum err_code import_read_all(const struct import_target *target,
         strbuf_adds(&line, ": ");
         import_report_print(report, &line);
         json_push(lines, json_utf8(strbuf_cstr(&line)));
+        if (source->file != NULL && optuna_path_has_password(source->file)) {
+            import_report_note(
+                report,
+                "warning: the URL's password is stored with the sweep file and sent to "
+                "agents: pass it in the environment instead, such as PGPASSWORD");
+        }
         import_report_details(report, lines);
         /* Later sources are read with the parameters that this one adds. */
         const json_t *added = json_object_get(json_array_get(items, before), "space");

@@ -86,6 +86,17 @@ char *optuna_display_path(const char *path)
     return mem_printf("%.*s%.*s", scheme_len, path, (int)strcspn(host, "?"), host);
 }
 
+bool optuna_path_has_password(const char *path)
+{
+    if (!is_url(path) || has_dialect(path, "sqlite")) {
+        return false;
+    }
+    const char *user = strstr(path, "://") + strlen("://");
+    const char *at = strrchr(user, '@');
+    return (at != NULL && memchr(user, ':', (size_t)(at - user)) != NULL)
+           || strstr(user, "password=") != NULL;
+}
+
 char *optuna_resolve_path(const char *directory, const char *path)
 {
     AUTO_FREE char *file = file_of(path);

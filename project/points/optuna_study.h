@@ -31,6 +31,7 @@ struct study_choice {
 
 /* The path for messages: a URL without its password and query. Owned. */
 char *optuna_display_path(const char *path) MUST_USE;
+bool optuna_path_has_password(const char *path);
 /* Joins `directory`, which may be NULL, and the file that the path names. The URL of a
  * server is unchanged. Owned. */
 char *optuna_resolve_path(const char *directory, const char *path) MUST_USE;

@@ -54,8 +54,8 @@ def fill(optuna, storage):
 
 def create_sweep(lab, name, text):
     file = lab.write(f"{name}.yaml", f"sweep: 1\nname: {name}\nbudget: {{trials: 50}}\n{text}\n")
-    subprocess.run([WINNOW, "ask-tell", file], input="", text=True, check=True, cwd=lab.folder,
-                   env={**lab.env, **ENV}, capture_output=True)
+    subprocess.run([WINNOW, "ask-tell", file, "--home", lab.home], input=b"", check=True,
+                   cwd=lab.folder, env={**lab.env, **ENV}, capture_output=True)
 
 
 def check_runs(lab, study, path):
