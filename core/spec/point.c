@@ -110,6 +110,12 @@ unknown_parameter(const struct space *space, const char *name, struct err *err)
         vec_push(&names, space->params[i].name);
     }
     const char *nearest = str_nearest(str_from(name), names.ptr, names.len);
+    if (nearest == NULL && space->open) {
+        return err_set(err, ERR_INVALID,
+                       "no parameter '%s' yet; wait until a trial that asks for it has "
+                       "ended, or list it in 'space' and add 'open: true'",
+                       name);
+    }
     return nearest != NULL ? err_set(
                err, ERR_INVALID, "no parameter '%s', did you mean '%s'?", name, nearest)
                            : err_set(err, ERR_INVALID, "no parameter '%s'", name);

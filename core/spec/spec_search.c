@@ -206,6 +206,12 @@ static void read_point(struct spec_item item, const struct space *space, double 
         vec_push(&names, space->params[i].name);
         x[i] = (double)NAN;
     }
+    if (space->len == 0 && item.node->kind == YAML_MAP && item.node->len > 0) {
+        spec_fail(item,
+                  "'enqueue' can set only listed parameters: list them in 'space' "
+                  "and add 'open: true'");
+        return;
+    }
     if (!spec_known_keys(item, names.ptr, names.len)) {
         return;
     }

@@ -520,6 +520,12 @@ static enum err_code draft(struct follow_up *next, struct strbuf *out, struct er
     if (code != ERR_OK) {
         return code;
     }
+    if (next->spec->space->open) {
+        return err_set(err, ERR_UNSUPPORTED,
+                       "sweep '%s' has an open space, whose ranges are set by its "
+                       "program; change them there, and run the file with --new",
+                       json_text(next->sweep, "name"));
+    }
     next->name = name != NULL ? mem_strdup(name)
                               : next_name(look, json_text(next->sweep, "name"));
     return choose_path(next, err) == ERR_OK ? print_file(next, out, err) : err->code;

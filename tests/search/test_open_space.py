@@ -2,6 +2,7 @@
 """Sweeps with `space: open`: what they learn, show and keep across restarts and edits."""
 
 import json
+import urllib.request
 
 from lab import equal, main, wait_for
 
@@ -58,15 +59,28 @@ def views_show_what_was_asked_for(lab):
     equal(lab.json("best", "s")["params"], best["params"])
     lines = [t for t in trials if t["params"]["kind"] == "line"]
     assert 0 < len(lines) < 14, trials
-    _, url = lab.tracking()
-    columns = get(f"{url}/api/v1/sweeps/s/columns")
-    print(columns)
+    lab.fails("init", "--from", "s", says="has an open space")
 
 
-def get(url):
-    import urllib.request
-    with urllib.request.urlopen(url) as response:
-        return json.load(response)
+def columns_follow_a_remote_agent(lab):
+    """Plots and analyses read these columns, which the coordinator caches."""
+    coordinator, url = lab.tracking()
+    endpoint = coordinator.wait_out(r"ready: (tcp://[0-9.:]+)").group(1)
+    lab.agent(endpoint, "one", "--slots", "2")
+
+    def columns():
+        with urllib.request.urlopen(f"{url}/api/winnow/v1/sweeps/s/columns") as response:
+            found = json.load(response)
+        return {number: {name: x[row] for name, x in zip(found["params"], found["x"])
+                         if x[row] is not None}
+                for row, number in enumerate(found["number"])}
+
+    lab.winnow("submit", write(lab))
+    for count in (8, 11):
+        lab.winnow("edit", "s", write(lab, f"budget: {{trials: {count}}}"))
+        wait_for("the end", lambda: lab.state("s") == "finished")
+        check_trials(lab, count)
+        equal(columns(), seen(lab))
 
 
 def larger_budgets_keep_the_space(lab):
@@ -139,15 +153,16 @@ def without_parameters(lab):
 
 
 def refusals(lab):
-    lab.write("c.yaml", "a: 1\n")
     for more, says in (("search: {sampler: grid}", "needs its parameters in advance"),
                        ("search: {duplicates: avoid}", "'duplicates: avoid' cannot"),
                        ("wandb: true", "cannot be combined with 'wandb'"),
+                       ("enqueue: [{a: 1}]", "only listed parameters"),
                        ("open: false", "contradicts")):
         assert says in lab.winnow("plan", write(lab, f"budget: {{trials: 2}}\n{more}"),
                                   status=2).err
 
 
-main(views_show_what_was_asked_for, larger_budgets_keep_the_space,
+main(views_show_what_was_asked_for, columns_follow_a_remote_agent,
+     larger_budgets_keep_the_space,
      killed_coordinator_resumes_with_the_same_values, retry_runs_the_edited_command,
      repeats_enqueue_and_reproduce, listed_parameters, without_parameters, refusals)

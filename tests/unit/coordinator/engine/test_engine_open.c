@@ -243,13 +243,12 @@ static void test_growth_does_not_renew_patience(void **state)
     begin(&rig, 1,
           HEAD
           "command: train\nspace: open\nconstraints: loss < 5\nbudget: {patience: 2}\n"
-          "run: {parallel: 1}\n");
+          "run: {resources: {gpus: 1}}\n");
     run_trial(&rig, 0, "a", "{\"spec\":{\"int\":[0,9]},\"value\":3}");
     run_trial(&rig, 1, "b", "{\"spec\":{\"int\":[0,9]},\"value\":3}");
     run_trial(&rig, 2, "c", "{\"spec\":{\"int\":[0,9]},\"value\":3}");
     assert_int_equal(rig_records(&rig, REC_SWEEP_EDITED), 3);
-    bool recalled = rig_count(&rig, TO_AGENT_STOP) > 0;
-    assert_true(recalled || rig_summary(&rig, "last").state == SWEEP_FINISHED);
+    assert_int_equal(rig_summary(&rig, "last").state, SWEEP_FINISHED);
     finish(&rig);
 }
 
