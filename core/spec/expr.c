@@ -8,6 +8,7 @@
 #include "core/spec/expr.h"
 
 #include "base/assert.h"
+#include "base/mem.h"
 #include "core/spec/expr_internal.h"
 
 #include <float.h>
@@ -258,6 +259,54 @@ int32_t expr_first_outside(const struct expr *expr, const bool *set)
 const char *expr_text(const struct expr *expr)
 {
     return expr->text;
+}
+
+static void add_op(struct expr *expr, enum opcode op, size_t arg)
+{
+    vec_push(&expr->program, ((struct instr){ .op = op, .arg = (uint32_t)arg }));
+}
+
+static void
+add_comparison(struct expr *expr, uint32_t param, enum opcode op, struct value literal)
+{
+    add_op(expr, OP_PARAM, param);
+    add_op(expr, OP_LITERAL, expr->literals.len);
+    add_op(expr, op, 0);
+    vec_push(&expr->literals, literal);
+}
+
+static void
+add_range(struct expr *expr, const struct space *space, const struct expr_range *range)
+{
+    if (space->params[range->param].kind != PARAM_CHOICE) {
+        add_comparison(expr, range->param, OP_GE, of_number(range->low, 0.0).value);
+        add_comparison(expr, range->param, OP_LE, of_number(range->high, 0.0).value);
+        add_op(expr, OP_AND, 0);
+        return;
+    }
+    struct value item = load_param(space, range->param, range->low).value;
+    if (item.kind == VALUE_STR) {
+        item.as.str = mem_strdup(item.as.str);
+    }
+    add_comparison(expr, range->param, OP_EQ, item);
+}
+
+struct expr *
+expr_of_ranges(const struct space *space, const struct expr_range *ranges, size_t len)
+{
+    struct expr *expr = mem_alloc(sizeof *expr);
+    for (size_t i = 0; i < len;) {
+        size_t first = i;
+        add_range(expr, space, &ranges[i++]);
+        for (; i < len && ranges[i].param == ranges[first].param; i++) {
+            add_range(expr, space, &ranges[i]);
+            add_op(expr, OP_OR, 0);
+        }
+        if (first > 0) {
+            add_op(expr, OP_AND, 0);
+        }
+    }
+    return expr;
 }
 
 void expr_destroy(struct expr *expr)

@@ -35,6 +35,17 @@ enum err_code expr_parse(struct str text,
                          size_t *at_out,
                          struct err *err);
 
+/* Internal values of a parameter, bounds included; of a choice, one index. */
+struct expr_range {
+    uint32_t param;
+    double low, high;
+};
+
+/* True where each parameter lies in one of its ranges, which must be adjacent in the
+ * list; len > 0. It has no text. */
+struct expr *
+expr_of_ranges(const struct space *space, const struct expr_range *ranges, size_t len);
+
 /* NULL allowed. */
 void expr_destroy(struct expr *expr);
 

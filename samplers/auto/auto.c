@@ -11,9 +11,11 @@
  * bench/README.md for measurements. */
 #include "samplers/auto/counts.h"
 #include "samplers/auto/explore.h"
+#include "samplers/auto/families.h"
 #include "samplers/auto/near_guess.h"
 #include "samplers/auto/origin.h"
 #include "samplers/ensemble/ensemble.h"
+#include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
 
 #include "base/mem.h"
@@ -233,10 +235,10 @@ static struct auto_origin choose_newest(const struct suggest_request *request)
     return origin;
 }
 
-static enum err_code auto_suggest(const struct suggest_request *request,
-                                  double *x_out,
-                                  uint64_t *cursor_out,
-                                  struct err *err)
+static enum err_code closed_suggest(const struct suggest_request *request,
+                                    double *x_out,
+                                    uint64_t *cursor_out,
+                                    struct err *err)
 {
     struct auto_origin origin = choose_newest(request);
     enum err_code code = ERR_OK;
@@ -265,6 +267,41 @@ static enum err_code auto_suggest(const struct suggest_request *request,
     }
     *cursor_out = auto_origin_pack(origin);
     return ERR_OK;
+}
+
+/* Families that do not lead get one trial in three, and later one in two. */
+static bool is_for_families(const struct suggest_request *request,
+                            struct trial_counts known)
+{
+    uint32_t trial = request->trial;
+    return known.ended >= START && request->history_len < MANY
+           && request->history->width == request->history->dims
+           && (trial < LONG ? trial % 3 == 0 : trial % 4 >= 2);
+}
+
+/* For an open space with its inferred conditions. */
+static enum err_code open_suggest(const struct suggest_request *request,
+                                  double *x_out,
+                                  uint64_t *cursor_out,
+                                  struct err *err)
+{
+    struct trial_counts known = known_of(request);
+    if (!is_for_families(request, known) || !families_suggest(request, x_out)) {
+        return closed_suggest(request, x_out, cursor_out, err);
+    }
+    *cursor_out = auto_origin_pack((struct auto_origin){
+        .trial = request->trial, .maker = AUTO_FAMILY, .known = at_most(known.ended) });
+    return ERR_OK;
+}
+
+static enum err_code auto_suggest(const struct suggest_request *request,
+                                  double *x_out,
+                                  uint64_t *cursor_out,
+                                  struct err *err)
+{
+    return request->space->open
+               ? inferred_suggest(open_suggest, request, x_out, cursor_out, err)
+               : closed_suggest(request, x_out, cursor_out, err);
 }
 
 static void auto_explain(const struct space *space, uint64_t cursor, struct strbuf *out)

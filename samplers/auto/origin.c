@@ -60,6 +60,7 @@ void auto_origin_print(struct auto_origin origin, size_t params, struct strbuf *
         [AUTO_ENSEMBLE] = "ensemble of Gaussian processes",
         [AUTO_EXPLORE] = "far from other trials, because the search has converged",
         [AUTO_GUESS] = "near the guess: the first trials start from it",
+        [AUTO_FAMILY] = "a model of this family alone, which has had few trials",
     };
     strbuf_adds(out, makers[origin.maker]);
     if (origin.maker == AUTO_TPE || origin.maker == AUTO_GP

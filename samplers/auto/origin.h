@@ -17,6 +17,7 @@ enum auto_maker {
     AUTO_ENSEMBLE = 4,
     AUTO_EXPLORE = 5, /* far from other trials */
     AUTO_GUESS = 6,   /* AUTO_START, moved near the user's guesses */
+    AUTO_FAMILY = 7,  /* a search within one model family of an open space */
     AUTO_MAKER_NR
 };
 

@@ -11,6 +11,7 @@
 #include "samplers/cma/state.h"
 #include "samplers/cma/tpe_fill.h"
 #include "samplers/fresh.h"
+#include "samplers/open/inferred.h"
 #include "samplers/relate.h"
 #include "samplers/samplers.h"
 #include "samplers/walk.h"
@@ -169,6 +170,9 @@ static enum err_code cma_suggest(const struct suggest_request *request,
                                  uint64_t *cursor_out,
                                  struct err *err)
 {
+    if (request->space->open) {
+        return inferred_suggest(cma_suggest, request, x_out, cursor_out, err);
+    }
     double values[OPTION_NR];
     option_presets(options, OPTION_NR, values);
     if (request->options != NULL) {

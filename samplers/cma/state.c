@@ -493,14 +493,29 @@ static void state_destroy(void *cma)
     mem_free(c);
 }
 
+/* The inferred conditions of an open space change as trials end. */
+static bool has_same_coords(const struct coords *coords, const struct space *space)
+{
+    size_t k = 0;
+    for (size_t i = 0; i < space->len; i++) {
+        bool included = k < coords->dims && coords->axes[k].param == i;
+        if (included != coords_include(space, i)) {
+            return false;
+        }
+        k += included ? 1 : 0;
+    }
+    return true;
+}
+
 static bool is_of(const struct cma_state *cma,
                   const struct space *space,
                   const struct cma_settings *settings)
 {
     const struct cma_settings *own = &cma->settings;
-    return cma->space == space && own->seed == settings->seed
-           && own->population == settings->population && own->sigma == settings->sigma
-           && own->first == settings->first && own->restarts == settings->restarts;
+    return cma->space == space && has_same_coords(&cma->coords, space)
+           && own->seed == settings->seed && own->population == settings->population
+           && own->sigma == settings->sigma && own->first == settings->first
+           && own->restarts == settings->restarts;
 }
 
 struct cma_state *cma_state_for(const struct suggest_request *request,

@@ -9,20 +9,7 @@
 #include "core/spec/space.h"
 #include "samplers/cma/coords.h"
 #include "samplers/samplers.h"
-
-/* A choice of numbers keeps only its item. */
-static void tie(struct param *param, double v)
-{
-    if (param->kind == PARAM_CHOICE) {
-        param->items += (size_t)v;
-        param->items_len = 1;
-        param->low = 0;
-        param->high = 0;
-    } else {
-        param->low = v;
-        param->high = v;
-    }
-}
+#include "samplers/tie.h"
 
 enum err_code tpe_fill(const struct suggest_request *request,
                        uint64_t round,
@@ -46,7 +33,7 @@ enum err_code tpe_fill(const struct suggest_request *request,
     ask.batch = NULL;
     for (size_t i = 0; i < space->len; i++) {
         if (coords_include(space, i)) {
-            tie(&params[i], x[i]);
+            param_tie(&params[i], x[i]);
         }
     }
     uint64_t cursor = 0;

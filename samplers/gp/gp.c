@@ -15,6 +15,7 @@
 #include "samplers/gp/search.h"
 #include "samplers/gp/stopped.h"
 #include "samplers/gp/training_set.h"
+#include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
 
 enum gp_option {
@@ -302,6 +303,9 @@ static enum err_code gp_suggest(const struct suggest_request *request,
                                 uint64_t *cursor_out,
                                 struct err *err)
 {
+    if (request->space->open) {
+        return inferred_suggest(gp_suggest, request, x_out, cursor_out, err);
+    }
     return suggest(request, false, x_out, cursor_out, err);
 }
 

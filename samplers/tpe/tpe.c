@@ -17,6 +17,7 @@
 #include "core/spec/logscale.h"
 #include "core/spec/space.h"
 #include "samplers/fresh.h"
+#include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
 #include "samplers/tpe/model.h"
 #include "samplers/tpe/split_cache.h"
@@ -209,6 +210,9 @@ static enum err_code tpe_suggest(const struct suggest_request *request,
                                  uint64_t *cursor_out,
                                  struct err *err)
 {
+    if (request->space->open) {
+        return inferred_suggest(tpe_suggest, request, x_out, cursor_out, err);
+    }
     double values[OPTION_NR];
     option_presets(options, OPTION_NR, values);
     if (request->options != NULL) {
