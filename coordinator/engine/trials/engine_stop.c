@@ -396,7 +396,10 @@ static void send_stop(struct engine *engine,
     /* What a rule knew of the trial. */
     bool by_pruner = stop.reason == STOP_PRUNED || stop.reason == STOP_NONE;
     record.seq = by_pruner ? attempt->seq : 0;
-    record.cause = cause;
+    AUTO_FREE char *advice = stop.reason == STOP_PRUNED && attempt_gets_advice(attempt)
+                                 ? mem_printf("%s; as advice only", cause)
+                                 : NULL;
+    record.cause = advice != NULL ? advice : cause;
     record.as.stop_requested = stop;
     engine_emit(engine, effects, &record);
     if (attempt->agent->peer == 0) {
