@@ -11,11 +11,13 @@
 
 #include "base/json_reader.h"
 #include "base/limits.h"
+#include "base/loose_json.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/command.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 
 #define STUDY_BYTES_MAX ((size_t)512 * 1024 * 1024)
 /* Only a database server that has stopped responding takes this long. */
@@ -27,9 +29,9 @@
 #define STUDY_KEY    "optuna_study"
 
 /* The working directory is left out of the path: it may have an optuna.py. */
-#define BOOTSTRAP                                                                      \
-    "import sys; sys.path[:] = filter(None, sys.path); "                               \
-    "from winnow._optuna_import import main; main(*sys.argv[1:])"
+static const char bootstrap[] =
+    "import sys; sys.path[:] = filter(None, sys.path); "
+    "from winnow._optuna_import import main; main(*sys.argv[1:])";
 
 struct storage {
     const char *kind; /* for the Python code */
@@ -129,7 +131,11 @@ static bool is_objective(const json_t *objective)
 
 static bool is_trial(const json_t *trial)
 {
-    return json_str(trial, "state") != NULL && json_int(trial, "number") >= 0
+    static const char *const states[] = { "finished", "pruned", "failed", "running",
+                                          "waiting" };
+    return text_is_one_of(json_text(trial, "state"), states, ARRAY_LEN(states))
+           && json_is_integer(json_object_get(trial, "number"))
+           && json_int(trial, "number") >= 0
            && json_is_object(json_object_get(trial, "params"));
 }
 
@@ -203,7 +209,7 @@ static enum err_code run_python(const char *python,
     AUTO_STRBUF struct strbuf output = STRBUF_INIT(STUDY_BYTES_MAX);
     enum err_code code = fsx_real_path("/proc/self/exe", &winnow, err);
     const char *const argv[] = { winnow,    "with-python", python, "-c",
-                                 BOOTSTRAP, storage->kind, name,   NULL };
+                                 bootstrap, storage->kind, name,   NULL };
     const struct command command = { .argv = argv,
                                      .input = storage->source,
                                      .timeout_ms = READ_TIMEOUT_MS };
@@ -315,8 +321,13 @@ enum err_code optuna_read_text(struct str text,
     if (contains(line, "\"op_code\"") && contains(line, "\"worker_id\"")) {
         return read_storage(&journal, choice, out, err);
     }
-    if (!contains(trimmed, "\"" STUDY_KEY "\"")
-        || json_parse_within(trimmed, &study_limits, &study, NULL) != ERR_OK
+    if (!contains(trimmed, "\"" STUDY_KEY "\"")) {
+        return ERR_OK;
+    }
+    /* As tolerant as the reader of tables, which would ignore the directions. */
+    AUTO_STRBUF struct strbuf strict = STRBUF_INIT(STUDY_BYTES_MAX);
+    loose_json_add(trimmed, &strict);
+    if (json_parse_within(strbuf_str(&strict), &study_limits, &study, NULL) != ERR_OK
         || json_object_get(study, STUDY_KEY) == NULL
         || json_object_get(study, "trials") == NULL) {
         return ERR_OK;

@@ -12,6 +12,7 @@ import json
 import math
 import os
 import pathlib
+import re
 import shutil
 import sqlite3
 import sys
@@ -272,7 +273,7 @@ class _JournalLines:
 
     def __init__(self, text: str, notes: list[str]) -> None:
         self.logs: list[dict[str, Any]] = []
-        lines = text.rstrip().split("\n")
+        lines = re.split("\r\n?|\n", text.rstrip())
         for number, line in enumerate(lines, 1):
             try:
                 if line.strip():

@@ -46,7 +46,8 @@ def fill(optuna, storage):
     study.optimize(objective, n_trials=20, catch=ValueError)
     study.ask()
     study.enqueue_trial({"lr": 0.1})
-    two = optuna.create_study(storage=storage, study_name="two", directions=["minimize", "maximize"])
+    two = optuna.create_study(storage=storage, study_name="two",
+                              directions=["minimize", "maximize"])
     two.set_metric_names(["cost", "acc"])
     two.optimize(lambda trial: (trial.suggest_float("lr", 1e-5, 1, log=True), trial.number), 5)
     return study

@@ -69,7 +69,8 @@ class RDBStorage(Storage):
     def __init__(self, url, **options):
         with sqlite3.connect(url[len("sqlite:///"):]) as database:
             database.execute("CREATE TABLE IF NOT EXISTS alembic_version (version_num)")
-            super().__init__(json.loads(text) for text, in database.execute("SELECT * FROM studies"))
+            rows = database.execute("SELECT * FROM studies")
+            super().__init__(json.loads(text) for text, in rows)
 
     def get_current_version(self):
         return "v3.2.0.a"

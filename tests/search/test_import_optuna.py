@@ -109,7 +109,10 @@ def open_spaces(lab):
 def directions(lab):
     file = study_file(lab, of_x([1], [3], [2]))
     create(lab, "s", objective="objective: {metric: loss}")
-    lab.fails("import", "s", file, says="the study maximizes 'value', but the sweep minimizes 'loss'")
+    lab.fails("import", "s", file,
+              says="the study maximizes 'value', but the sweep minimizes 'loss'")
+    edited = lab.write("edited.json", lab.read("study.json")[:-1] + ",}")
+    lab.fails("import", "s", edited, says="the directions differ")
     lab.winnow("import", "s", file, "--related")
     equal(params_of(lab, "s")[0], {"x": 0.1}, "ranked by the study's direction")
     create(lab, "t")
@@ -126,7 +129,7 @@ def several_objectives(lab):
     file = study_file(lab, trials, ["MINIMIZE", "MAXIMIZE"])
     lab.fails("import", "two", file, says="the study minimizes 'values_0'")
     lab.fails("import", "one", file, says=["'values_0', 'values_1'", "--metric"])
-    lab.fails("import", "one", file, "--metric", "f2", says="no objective or numeric user attribute")
+    lab.fails("import", "one", file, "--metric", "f2", says="no objective or numeric user")
     lab.winnow("import", "one", file, "--metric", "values_1")
     lab.winnow("import", "one", file, "--metric", "f1")
     has_exactly(lab, "one", [{"x": 0, "acc": 10}, {"x": 0.1, "acc": 20}, {"x": 0, "acc": 0.5}])
@@ -156,18 +159,18 @@ def as_logged_runs(lab):
     summary = lab.json("import", study_file(lab, TRIALS[:2]))
     equal((summary["name"], summary["runs_new"]), ("old", 3), "the study and its trials")
     summary = lab.json("import", study_file(lab, TRIALS))
-    equal((summary["runs_new"], summary["runs_unchanged"], summary["unfinished"]), (4, 2, 2), "more")
+    equal((summary["runs_new"], summary["runs_unchanged"], summary["unfinished"]), (4, 2, 2))
     equal(lab.json("import", "study.json")["runs_unchanged"], 7, "again")
     rows = lab.json("trials", "old")
     equal([row["state"] for row in rows],
           ["finished", "finished", "pruned", "failed", "finished", "finished"], "states")
     equal({row["end_time"] - row["start_time"] for row in rows}, {5000}, "durations")
     equal(lab.json("best", "old")["number"], 1, "neither pruned nor diverged")
-    curves = [[(point["step"], point["value"]) for point in lab.json("metrics", f"old/{i}", "value")]
+    curves = [[(p["step"], p["value"]) for p in lab.json("metrics", f"old/{i}", "value")]
               for i in range(3)]
     equal(curves, [[(0, 0.25), (1, 0.5)], [(4, 0.125), (5, 0.75)], [(2, 0.875)]], "curves")
     first = lab.json("show", "old/0")
-    equal((first["tags"]["user_attrs.folds"], first["metrics"]["size"]), ("[1, 2]", 10), "attributes")
+    equal((first["tags"]["user_attrs.folds"], first["metrics"]["size"]), ("[1, 2]", 10))
     lab.fails("import", lab.write("t.csv", "x,value\n1,2\n"), says="needs a sweep")
 
 
@@ -210,7 +213,8 @@ def several_studies(lab):
     write_database(lab.path("many.db"), [stored(f"no-name-{i:036}", i) for i in range(9)])
     said = lab.winnow("import", "many.db", "--study", "a", status=2).err
     assert all(f"no-name-{i:036}" in said for i in range(9)) and "no study 'a'" in said, said
-    create(lab, "t", more=f"import: {{file: 'sqlite:///many.db?timeout=1', study: no-name-{7:036}}}")
+    url = "sqlite:///many.db?timeout=1"
+    create(lab, "t", more=f"import: {{file: '{url}', study: no-name-{7:036}}}")
     has_exactly(lab, "t", [{"x": 0, "acc": 7}])
 
 
