@@ -8,7 +8,7 @@ from lab import equal, main
 VERBS = """init convert
 run plan coordinator agent submit ask-tell pause resume stop agents drain pool edit enqueue import retry ls show top trials best
 plot importance failures runs artifacts metrics models compare export report logs explain project replay reproduce confirm log
-serve score should-stop rm gc backup move-home offload keygen invite doctor chaos version""".split()
+serve score suggest should-stop rm gc backup move-home offload keygen invite doctor chaos version""".split()
 
 
 def overview(lab):
@@ -22,7 +22,7 @@ def help_of_each(lab):
     for verb in VERBS:
         text = lab.winnow(verb, "--help").out
         assert f"winnow {verb}" in text, text
-        if verb not in ("log", "should-stop"):
+        if verb not in ("log", "suggest", "should-stop"):
             assert text.startswith("usage: ") and "--help" in text, text
             assert "example:" in text, text
             for line in text.splitlines():
