@@ -14,21 +14,30 @@ if ! command -v micromamba >/dev/null 2>&1; then
     echo "micromamba is missing: see https://mamba.readthedocs.io to install it" >&2
     exit 1
 fi
-# Nothing here needs ICU, which would double the size.
-if [ ! -x "$tools/bin/$triplet-gcc" ]; then
-    echo "== fetching a compiler and libraries, about 250 MB"
-    MAMBA_PINNED_PACKAGES=icu=0 micromamba create -y -q -p "$tools" \
-        --override-channels -c conda-forge \
-        gcc_linux-64 sysroot_linux-64=2.17 cmake ninja pkg-config protobuf-c \
-        libmicrohttpd libcurl jansson libuv zeromq libarchive libsqlite libsodium pcre2 yaml zlib ncurses
+# The default build of libarchive links LZO, which is under the GPL.
+packages="gcc_linux-64 sysroot_linux-64=2.17 cmake ninja pkg-config protobuf-c libmicrohttpd \
+libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 yaml zlib ncurses"
+if [ "$(cat "$tools/requested" 2>/dev/null)" != "$packages" ]; then
+    echo "== fetching a compiler and libraries, up to 250 MB"
+    action=create
+    [ ! -d "$tools/conda-meta" ] || action=install
+    # Nothing here needs ICU, which would double the size.
+    printf '%s\n' "$packages" | MAMBA_PINNED_PACKAGES=icu=0 xargs micromamba "$action" -y -q \
+        -p "$tools" --override-channels -c conda-forge
+    printf '%s\n' "$packages" >"$tools/requested"
 fi
 
 echo "== building"
 export PATH="$tools/bin:$PATH" PKG_CONFIG_LIBDIR="$tools/lib/pkgconfig"
 unset PKG_CONFIG_PATH LD_LIBRARY_PATH
 # RPATH, not RUNPATH: modules and environments set LD_LIBRARY_PATH to libraries that fit
-# their programs.
+# their programs. The second entry is for the wheel, which puts the program into bin/.
 flags="-Wl,-rpath-link,$tools/lib -Wl,--disable-new-dtags -Wl,-rpath,\\\$ORIGIN/lib"
+flags="$flags -Wl,-rpath,\\\$ORIGIN/../share/winnow/lib -specs=$folder/specs"
+# This compiler would add its own directory, from which users must not load libraries.
+sed 's/%{!static:-rpath [^}]*}//' "$("$triplet-gcc" -print-file-name=specs)" >"$folder/specs"
+# An earlier build without npm has left empty files in place of the web page.
+[ -s "$folder/build/web/page.html.gz" ] || rm -f "$folder/build/web/page.html.gz"
 cmake -S . -B "$folder/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DWINNOW_TESTS=OFF \
     -DCMAKE_C_COMPILER="$tools/bin/$triplet-gcc" -DCMAKE_PREFIX_PATH="$tools" \
     -DCMAKE_SKIP_RPATH=ON -DCMAKE_EXE_LINKER_FLAGS="$flags" >"$folder/configure.log"
@@ -70,10 +79,22 @@ for terminal in xterm xterm-256color xterm-direct screen screen-256color tmux tm
 done
 # The bundled packages and their licences.
 value() { sed -n "s/^ *\"$1\": \"\(.*\)\",*$/\1/p" "$2" | head -1; }
+copy_licences() { # PACKAGE.json
+    unpacked=$(value extracted_package_dir "$1") texts=$tree/lib/licences/$(value name "$1")
+    if [ ! -d "$unpacked/info" ]; then
+        echo "the licences in '$unpacked' are missing: delete '$tools' to fetch them again" >&2
+        exit 1
+    fi
+    # GCC's libraries keep theirs in share/. SQLite is in the public domain and has none.
+    for source in "$unpacked/info/licenses" "$unpacked/share/licenses"; do
+        [ ! -d "$source" ] || { mkdir -p "$texts" && cp -RL "$source/." "$texts"; }
+    done
+}
 for file in "$tools"/conda-meta/*.json; do
     for library in "$tree"/lib/*.so*; do
         if grep -q "\"lib/$(basename "$library")\"" "$file"; then
             echo "$(value name "$file") $(value version "$file"): $(value license "$file")"
+            copy_licences "$file"
             break
         fi
     done

@@ -85,20 +85,24 @@ static void begin_colours(void)
     }
 }
 
-/* The portable archive ships terminfo files, because its ncurses cannot read those of
- * most systems. */
+/* The portable archive and the wheel ship terminfo files, because their ncurses cannot
+ * read those of most systems. */
 static void find_descriptions(void)
 {
+    static const char *const places[] = { "lib/terminfo",
+                                          "../share/winnow/lib/terminfo" };
     AUTO_FREE char *exe = NULL;
     if (fsx_real_path("/proc/self/exe", &exe, NULL) != ERR_OK) {
         return;
     }
-    AUTO_FREE char *folder =
-        mem_printf("%.*slib/terminfo", (int)(strrchr(exe, '/') + 1 - exe), exe);
-    if (fsx_exists(folder)) {
-        /* No other thread runs yet. */
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        (void)setenv("TERMINFO_DIRS", folder, 0);
+    *strrchr(exe, '/') = '\0';
+    for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+        AUTO_FREE char *folder = fsx_path_join(exe, places[i]);
+        if (fsx_exists(folder)) {
+            /* No other thread runs yet. */
+            /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
+            (void)setenv("TERMINFO_DIRS", folder, 0);
+        }
     }
 }
 

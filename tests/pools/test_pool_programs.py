@@ -2,6 +2,7 @@
 """The programs that ask sites for jobs: what they give to the site's commands, and what they
 make of the answers. tests/lib/batch_site.py plays the sites."""
 
+import glob
 import json
 import os
 import random
@@ -345,7 +346,9 @@ def ssh(lab):
     lab.write("told", told)
     pool.env.update(WINNOW_POOL_HOSTS="dead,a:2,b",
                     WINNOW_BEFORE=f"TOLD=$(cat {lab.path('told')})\nexport TOLD")
+    lab.write("share/winnow/lib/LICENCES", "")  # where a wheel has its libraries
     ids = [pool.ask(number, "-p", "2222") for number in (1, 2, 3)]
+    assert glob.glob(lab.path("site/hosts/a/*/program-*/lib/LICENCES")), "no libraries copied"
     equal([name.split("/")[0] for name in ids], ["a", "b", "a"], "one a host, then the others")
     pids = [int(name.split("/")[1]) for name in ids]
     equal(sum("tar" in " ".join(call) for call in site.calls()), 2, "copies of the program")
