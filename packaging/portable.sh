@@ -38,7 +38,7 @@ flags="$flags -Wl,-rpath,\\\$ORIGIN/../share/winnow/lib -specs=$folder/specs"
 sed 's/%{!static:-rpath [^}]*}//' "$("$triplet-gcc" -print-file-name=specs)" >"$folder/specs"
 # An earlier build without npm has left empty files in place of the web page.
 [ -s "$folder/build/web/page.html.gz" ] || rm -f "$folder/build/web/page.html.gz"
-cmake -S . -B "$folder/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DWINNOW_TESTS=OFF \
+cmake --fresh -S . -B "$folder/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DWINNOW_TESTS=OFF \
     -DCMAKE_C_COMPILER="$tools/bin/$triplet-gcc" -DCMAKE_PREFIX_PATH="$tools" \
     -DCMAKE_SKIP_RPATH=ON -DCMAKE_EXE_LINKER_FLAGS="$flags" >"$folder/configure.log"
 cmake --build "$folder/build" --target winnow manual

@@ -20,12 +20,23 @@ class ProgramNotFound(WinnowError):
     """The `winnow` executable was not found."""
 
 
+def _installed_with_module() -> str:
+    """Where pip put the executable when it installed this module, also with --user or --target."""
+    packages = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+    if os.path.basename(packages) in ("site-packages", "dist-packages"):
+        # PREFIX/lib/python3.X/site-packages
+        return os.path.normpath(os.path.join(packages, "../../../bin/winnow"))
+    return os.path.join(packages, "bin", "winnow")
+
+
 def program() -> str:
-    """Returns $WINNOW_PROGRAM, or the executable in this Python's environment or on PATH."""
+    """Returns $WINNOW_PROGRAM, or the executable installed with this module, in this Python's
+    environment or on PATH."""
     if not sys.platform.startswith("linux"):
         raise ProgramNotFound(f"winnow needs Linux, but this platform is {sys.platform}")
     named = os.environ.get("WINNOW_PROGRAM")
     places = [named] if named else [
+        _installed_with_module(),
         os.path.join(sysconfig.get_path("scripts"), "winnow"),
         os.path.join(os.path.dirname(sys.executable), "winnow"),
         shutil.which("winnow") or "",
