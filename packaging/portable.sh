@@ -41,7 +41,7 @@ sed 's/%{!static:-rpath [^}]*}//' "$("$triplet-gcc" -print-file-name=specs)" >"$
 cmake --fresh -S . -B "$folder/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DWINNOW_TESTS=OFF \
     -DCMAKE_C_COMPILER="$tools/bin/$triplet-gcc" -DCMAKE_PREFIX_PATH="$tools" \
     -DCMAKE_SKIP_RPATH=ON -DCMAKE_EXE_LINKER_FLAGS="$flags" >"$folder/configure.log"
-cmake --build "$folder/build" --target winnow manual
+cmake --build "$folder/build" --target winnow
 
 version=$(sed -n 's/^project(winnow VERSION \([0-9.]*\).*/\1/p' CMakeLists.txt)
 name=winnow-$version-linux-x86_64
@@ -49,7 +49,7 @@ tree=$folder/$name
 rm -rf "$tree"
 mkdir -p "$tree/lib"
 cp "$folder/build/winnow" "$folder/build/winnow-trial" LICENSE "$tree"
-cp -r "$folder/build/man1" packaging/completion examples "$tree"
+cp -r packaging/completion examples "$tree"
 mkdir -p "$tree/share/winnow"
 cp -r packaging/pools "$tree/share/winnow"
 
@@ -100,6 +100,7 @@ for file in "$tools"/conda-meta/*.json; do
     done
 done >"$tree/lib/LICENCES"
 "$triplet-strip" "$tree/winnow" "$tree/winnow-trial" "$tree"/lib/*.so*
+"$tree/winnow" manual "$tree/man1"
 
 tar -C "$folder" --owner=0 --group=0 --sort=name -cf - "$name" | gzip -9n >"$folder/$name.tar.gz"
 du -h "$folder/$name.tar.gz"
