@@ -112,6 +112,10 @@ static const struct verb commands[] = {
                  "  winnow run sweep.yaml --set budget.trials=6 --set space.epochs=1\n"
                  "  winnow run sweep.yaml --pool slurm -- --account=lab\n"
                  "  winnow run sweep.yaml --pool slurm --time 4h --detach\n" },
+    { .name = "optuna", .fn = cmd_optuna, .raw = true,
+      .args = "[OPTIONS] [PYTHON] SCRIPT [ARG...]",
+      .summary = "Run an unchanged Optuna script, with its trials on agents",
+      .text = OPTUNA_TEXT, .example = OPTUNA_EXAMPLE },
     { .name = "plan", .fn = cmd_plan, .args = "FILE", .args_min = 1, .args_max = 1,
       .options = OPTS(QUERY, OPT_SIMULATE, OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS,
                       OPT_FROM, OPT_TRY, OPT_HTTP, OPT_SET),

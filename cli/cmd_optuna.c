@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_optuna.c – `winnow optuna`: checks the options, and replaces this process with
+ * the Python that runs python/winnow/optuna_runner. */
+#include "cli/cmd_optuna.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/str.h"
+#include "base/sys/environ.h"
+#include "cli/commands.h"
+#include "cli/io/output.h"
+#include "project/python_code.h"
+
+/* The order of a set of strings must be the same in the script and in its trials. */
+#define HASH_SEED "1"
+/* PYTHON -m MODULE driver, `--` and NULL. */
+#define FIXED_WORDS 6
+
+/* Like getopt, it accepts abbreviations. The parser rejects ambiguous ones. */
+static bool value_follows(const struct verb *run, const char *word)
+{
+    bool found = false;
+    for (size_t id = 0; id < OPT_NR && word[1] == '-'; id++) {
+        struct opt_about about;
+        if (opt_about(run, (enum opt_id)id, &about)
+            && str_starts(str_from(about.name), str_from(word))) {
+            found = about.value != NULL;
+            if (strcmp(about.name, word) == 0) {
+                break;
+            }
+        }
+    }
+    return found;
+}
+
+/* Everything from the first word that is not an option belongs to the script. */
+static int count_option_words(const struct verb *run, int argc, char **argv)
+{
+    int i = 0;
+    while (i < argc && argv[i][0] == '-' && strcmp(argv[i], "--") != 0) {
+        i += value_follows(run, argv[i]) && i + 1 < argc ? 2 : 1;
+    }
+    return i;
+}
+
+static enum err_code
+parse_options(const struct opts *raw, int *count, struct opts *out, struct err *err)
+{
+    const struct verb *run = commands_find("run");
+    struct verb verb = { .name = "optuna", .options = run->options };
+    *count = count_option_words(run, raw->raw_argc, raw->raw_argv);
+    enum err_code code = opt_parse(&verb, *count + 1, raw->raw_argv - 1, out, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (opt_given(out, OPT_DETACH) || opt_given(out, OPT_COORDINATOR)
+        || opt_given(out, OPT_COORDINATOR_ARGS)) {
+        return err_set(err, ERR_USAGE,
+                       "optuna: --detach and --coordinator are not supported, because "
+                       "the script receives the results; use nohup or a batch job");
+    }
+    *count += *count < raw->raw_argc && strcmp(raw->raw_argv[*count], "--") == 0;
+    return ERR_OK;
+}
+
+/* Appends each option as one word, so that Python need not know which take values. */
+static size_t add_options(const struct opts *opts, char **words, size_t len)
+{
+    const struct verb *run = commands_find("run");
+    for (size_t id = 0; id < OPT_NR; id++) {
+        struct opt_about about;
+        if (id != OPT_SET && opts->values[id] != NULL
+            && opt_about(run, (enum opt_id)id, &about)) {
+            words[len++] = about.value != NULL
+                               ? mem_printf("%s=%s", about.name, opts->values[id])
+                               : mem_strdup(about.name);
+        }
+    }
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        words[len++] = mem_printf("--set=%s", opts->repeats[i].value);
+    }
+    return len;
+}
+
+static bool is_python(const char *word)
+{
+    const char *slash = strrchr(word, '/');
+    const char *name = slash != NULL ? slash + 1 : word;
+    return str_starts(str_from(name), STR_LIT("python"))
+           && strspn(name + strlen("python"), "0123456789.t")
+                  == strlen(name + strlen("python"));
+}
+
+/* Returns only on failure. */
+static void
+exec_runner(const struct opts *opts, const char *python, char **script, struct err *err)
+{
+    size_t script_len = 0;
+    while (script[script_len] != NULL) {
+        script_len++;
+    }
+    char **words = mem_alloc_array(FIXED_WORDS + OPT_NR + OPT_REPEATS_MAX + script_len,
+                                   sizeof *words);
+    size_t len = 0;
+    words[len++] = mem_strdup(python);
+    words[len++] = mem_strdup("-m");
+    words[len++] = mem_strdup("winnow.optuna_runner");
+    words[len++] = mem_strdup("driver");
+    len = add_options(opts, words, len);
+    words[len++] = mem_strdup("--");
+    memcpy(words + len, script, (script_len + 1) * sizeof *words);
+    const char *seed = environ_nonempty("PYTHONHASHSEED");
+    if (seed == NULL || strcmp(seed, "random") == 0) {
+        /* NOLINTNEXTLINE(concurrency-mt-unsafe): the only thread */
+        IGNORE_ERR(setenv("PYTHONHASHSEED", HASH_SEED, 1), "the name is valid");
+    }
+    if (python_code_exec(words, err) == ERR_NOTFOUND) {
+        err_set(err, ERR_USAGE,
+                "optuna: cannot find '%s'; activate the environment that has Optuna, "
+                "or name its Python: winnow optuna PATH/bin/python SCRIPT",
+                python);
+    }
+    for (size_t i = 0; i < len; i++) {
+        mem_free(words[i]);
+    }
+    mem_free(words);
+}
+
+int cmd_optuna(const struct opts *opts)
+{
+    struct opts parsed = { .args_len = 0 };
+    struct err err = { 0 };
+    int count = 0;
+    if (parse_options(opts, &count, &parsed, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (opt_given(&parsed, OPT_HELP)) {
+        AUTO_STRBUF struct strbuf help = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        opt_help(commands_find("optuna"), &help);
+        return output_flush(&help);
+    }
+    char **script = opts->raw_argv + count;
+    const char *python = environ_nonempty("WINNOW_PYTHON");
+    if (*script != NULL && is_python(*script)) {
+        python = *script++;
+    }
+    if (*script == NULL) {
+        err_set(&err, ERR_USAGE, "optuna: expected SCRIPT, see winnow optuna --help");
+    } else if (**script == '-') {
+        err_set(&err, ERR_USAGE,
+                "optuna: expected a script file instead of '%s'; set Python's options "
+                "with its environment variables",
+                *script);
+    } else {
+        exec_runner(&parsed, python != NULL ? python : "python3", script, &err);
+    }
+    return output_fail(&err);
+}

@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The entry points: `driver OPTION... -- SCRIPT ARG...` and `trial DIRECTORY`."""
+from __future__ import annotations
+
+import sys
+
+
+def main(words: list[str]) -> int:
+    if words[0] == "trial":
+        from winnow.optuna_runner.replay import run_trial
+        run_trial(words[1])
+    from winnow.optuna_runner.driver import run_driver
+    end = words.index("--")
+    return run_driver(words[1:end], words[end + 1:])
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

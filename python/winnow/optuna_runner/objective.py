@@ -1,0 +1,227 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Calls the objective once, with a real optuna.Trial whose sampler and pruner ask winnow."""
+from __future__ import annotations
+
+import atexit
+import contextlib
+import io
+import json
+import logging
+import math
+import os
+import sys
+import traceback
+import warnings
+from typing import Any, NoReturn
+
+import optuna
+from optuna.samplers._base import _process_constraints_after_trial
+from optuna.trial import TrialState
+
+from winnow._names import builtin_value, choice_key, escape_name
+from winnow._optuna_import import parameter_spec
+from winnow._program import WinnowError
+from winnow.optuna_runner import agent, seeds, sweep_file, variables
+from winnow.optuna_runner.codec import RESULT_TAG, Codec
+from winnow.optuna_runner.script import user_traceback
+from winnow.optuna_runner.state import SweepDirectory, changed_files
+from winnow.optuna_runner.storages import TrialStorage
+from winnow.optuna_runner.study_writer import blank_trial
+
+ATTRIBUTE_TAGS_MAX = 50
+ATTRIBUTE_CHARS_MAX = 1000
+
+
+class AgentSampler(optuna.samplers.BaseSampler):
+    def __init__(self, script_sampler: Any) -> None:
+        self._base, self._fixed = sweep_file.base_sampler(script_sampler)
+        self.suggested: set[str] = set()
+
+    def infer_relative_search_space(self, study: Any, trial: Any) -> dict[str, Any]:
+        return {}
+
+    def sample_relative(self, study: Any, trial: Any, search_space: Any) -> dict[str, Any]:
+        return {}
+
+    def sample_independent(self, study: Any, trial: Any, param_name: str,
+                           param_distribution: Any) -> Any:
+        if param_name in self._fixed:
+            return self._fixed[param_name]
+        if "grid_id" in trial.system_attrs:
+            return self._base.sample_independent(study, trial, param_name, param_distribution)
+        spec = parameter_spec(sweep_file.storable(param_distribution))
+        value = agent.suggest(escape_name(param_name), spec)
+        self.suggested.add(param_name)
+        if "choice" in spec:
+            keys = list(map(choice_key, spec["choice"]))
+            return param_distribution.choices[keys.index(choice_key(value))]
+        low, high, step = param_distribution.low, param_distribution.high, param_distribution.step
+        if "float" in spec and step is not None and "step" not in spec:
+            # Each step gets an equal share of the range.
+            last = round((high - low) / step)
+            index = min(last, int((value - low) / (high - low) * (last + 1)))
+            value = min(high, low + step * index)
+        return int(value) if "int" in spec else float(value)
+
+    def after_trial(self, study: Any, trial: Any, state: Any, values: Any) -> None:
+        function = getattr(self._base, "_constraints_func", None)
+        if function is not None:
+            _process_constraints_after_trial(function, study, trial, state)
+
+
+class AgentPruner(optuna.pruners.BasePruner):
+    def prune(self, study: Any, trial: Any) -> bool:
+        return agent.should_stop()
+
+
+class Trial(optuna.Trial):
+    """Also reports to winnow what does not pass through the sampler."""
+
+    def _suggest(self, name: str, distribution: Any) -> Any:
+        is_new = name not in self.storage.get_trial(self._trial_id).params
+        value = super()._suggest(name, distribution)
+        if is_new and name not in self.study.sampler.suggested:
+            spec = parameter_spec(sweep_file.storable(distribution))
+            number = distribution.to_internal_repr(value)
+            fixed = (spec["choice"][int(number)] if "choice" in spec
+                     else int(number) if "int" in spec else float(number))
+            agent.suggest(escape_name(name), spec, fixed)
+        return value
+
+    def report(self, value: float, step: int) -> None:
+        count = len(self.storage.get_trial(self._trial_id).intermediate_values)
+        super().report(value, step)
+        if len(self.storage.get_trial(self._trial_id).intermediate_values) > count:
+            agent.log_metric(sweep_file.STEP_METRIC, value, int(step))
+
+
+def _start_trial(study: Any, job: dict[str, Any], index: int, codec: Codec) -> Trial:
+    storage = TrialStorage(study._storage, job["calls"][-1]["study"], codec)
+    template = blank_trial(TrialState.RUNNING)
+    offset = index - len(job["waiting"])
+    if offset < 0:
+        number, packed = job["waiting"][index]
+        waiting = codec.unpack_trial(packed)
+        template.user_attrs, template.system_attrs = waiting.user_attrs, waiting.system_attrs
+    else:
+        number = job["first_number"] + offset
+        if job["cells"] is not None:
+            template.system_attrs = {
+                "search_space": sweep_file.base_sampler(study.sampler)[0]._search_space,
+                "grid_id": job["cells"][offset % len(job["cells"])]}
+    trial_id = storage.create_new_trial(0, template_trial=template)
+    storage.get_trial(trial_id).number = number
+    study._storage = storage
+    study.sampler, study.pruner = AgentSampler(study.sampler), AgentPruner()
+    study._stop_flag = False
+    study._thread_local.in_optimize_loop = True
+    return Trial(study, trial_id)
+
+
+def _failure(error: BaseException, catch: tuple[Any, ...], codec: Codec) -> dict[str, Any]:
+    text = "".join(traceback.format_exception(type(error), error, user_traceback(error)))
+    print(text, end="", file=sys.stderr)
+    return {"message": repr(error), "error": codec.pack(error), "traceback": text,
+            "caught": isinstance(error, catch) and isinstance(error, Exception)}
+
+
+def _evaluate(trial: Trial, arguments: dict[str, Any], codec: Codec) -> dict[str, Any]:
+    """Calls the objective and ends the trial, as Optuna does."""
+    outcome: dict[str, Any] = {"message": ""}
+    values = state = None
+    pid = os.getpid()
+    try:
+        values = arguments["func"](trial)
+    except optuna.TrialPruned as pruned:
+        state, outcome["message"] = TrialState.PRUNED, str(pruned)
+    except BaseException as error:
+        if os.getpid() != pid:
+            raise
+        # A handler of SIGTERM may exit; the agent then decides whether to retry.
+        if isinstance(error, (SystemExit, KeyboardInterrupt)):
+            traceback.print_exception(type(error), error, user_traceback(error))
+            agent.exit_now(1)
+        state, outcome = TrialState.FAIL, _failure(error, arguments["catch"], codec)
+    try:
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            told = trial.study.tell(trial, values, state)
+        if state is None and told.state == TrialState.FAIL:
+            outcome["message"] = str(caught[0].message).rstrip(".") if caught else "no value"
+            print(f"error: {outcome['message']}", file=sys.stderr)
+    except Exception as error:  # From constraints_func, or from converting the values.
+        outcome = _failure(error, (), codec)
+        if not trial.storage.get_trial(trial._trial_id).state.is_finished():
+            trial.storage.set_trial_state_values(trial._trial_id, TrialState.FAIL)
+    return outcome
+
+
+def _log_attributes(attributes: dict[str, Any]) -> None:
+    """For winnow's views and searches. The study gets the exact values from the result."""
+    for key, value in list(attributes.items())[:ATTRIBUTE_TAGS_MAX]:
+        with contextlib.suppress(TypeError, ValueError, WinnowError):
+            text = value if isinstance(value, str) else json.dumps(builtin_value(value))
+            if len(text) <= ATTRIBUTE_CHARS_MAX and not str(key).startswith(RESULT_TAG):
+                agent.log("tag", str(key), text)
+
+
+def _log_end(trial: Any, metrics: list[str]) -> None:
+    constraints = trial.system_attrs.get("constraints")
+    if "constraints" in trial.system_attrs:
+        agent.log_metric(sweep_file.CONSTRAINT_METRIC, sweep_file.worst_constraint(constraints))
+    step = (trial.last_step or 0) if trial.state == TrialState.PRUNED else 0
+    for metric, value in zip(metrics, trial.values or ()):
+        agent.log_metric(metric, value, step)
+    agent.log("state", "pruned" if trial.state == TrialState.PRUNED else "finished")
+
+
+def _changed_attrs(study: Any, before: dict[str, Any], codec: Codec) -> dict[str, Any]:
+    after = codec.pack_study(study)
+    return {kind: {key: value for key, value in after[kind].items()
+                   if before[kind].get(key, math.nan) != value}
+            for kind in ("user_attrs", "system_attrs")}
+
+
+def _clean_up(objects: dict[str, Any]) -> None:
+    """Does for the objective what the interpreter's exit would do."""
+    atexit._run_exitfuncs()
+    logging.shutdown()
+    for value in objects.values():
+        if isinstance(value, io.IOBase):
+            with contextlib.suppress(OSError, ValueError):
+                value.flush()
+
+
+def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
+                  files: SweepDirectory, changed_inputs: list[str]) -> NoReturn:
+    index = int(os.environ["WINNOW_TRIAL"])
+    if not files.try_start(index):
+        agent.log("tag", RESULT_TAG, "skipped")
+        agent.log("state", "pruned")
+        agent.exit_now(0)
+    codec = Codec(arguments["func"])
+    trial = _start_trial(study, job, index, codec)
+    metrics = sweep_file.objective_metrics(study)
+    attrs = codec.pack_study(study)
+    before = variables.variables(arguments["func"])
+    digests = variables.digests(before)
+    notes = {"inputs": changed_inputs, "files": changed_files(job["files"])}
+    atexit._clear()  # The script's handlers run in the driver.
+    seeds.diverge(trial.number)
+    result = _evaluate(trial, arguments, codec)
+    if study._stop_flag:
+        files.mark("stop")
+    ended, *added = study._storage.own_trials()
+    after = variables.variables(arguments["func"])
+    notes.update(outputs=variables.differences(digests, variables.digests(after)),
+                 history=sorted(study._storage.reads))
+    result.update(trial=codec.pack_trial(ended), number=trial.number, warnings=notes,
+                  added=[codec.pack_trial(other) for other in added], stop=study._stop_flag,
+                  study=_changed_attrs(study, attrs, codec))
+    failed = ended.state == TrialState.FAIL or "error" in result
+    _log_attributes(ended.user_attrs)
+    if not failed:
+        _log_end(ended, metrics)
+    agent.send_result(result, job["secret"])
+    _clean_up(after)
+    agent.exit_now(1 if failed else 0)

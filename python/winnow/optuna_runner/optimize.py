@@ -1,0 +1,414 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One call of Study.optimize in the driver."""
+from __future__ import annotations
+
+import contextlib
+import copy
+import json
+import os
+import pickle
+import shutil
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+import optuna
+from optuna.progress_bar import _ProgressBar
+from optuna.trial import TrialState
+
+from winnow._program import WinnowError, program
+from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
+from winnow.optuna_runner import codec, sweep_file, variables
+from winnow.optuna_runner.script import Refused, TrialTraceback, notify
+from winnow.optuna_runner.state import SweepDirectory, read_pickle, write_file
+from winnow.optuna_runner.study_writer import ORIGIN, StudyWriter, blank_trial
+
+if TYPE_CHECKING:
+    from winnow.optuna_runner.driver import Driver
+
+# Where the job's files are in a packaged project, which excludes the home.
+PACKAGED_DIRECTORY = ".winnow-optuna"
+ARTIFACT_WAIT_S = 600.0
+
+_logger = optuna.logging.get_logger("optuna.study._optimize")
+
+_WARNINGS = {
+    "inputs": "the value of {} differs between the script and trial {}. Code before optimize runs "
+              "again in each trial, and must give the same values: seed it, or load them from a "
+              "file",
+    "outputs": "the objective changes {}, but trial {} runs in its own process, so the script and "
+               "other trials do not see that. Use trial.set_user_attr for results",
+    "files": "{} changed while the study was running, and trial {} uses the new version",
+    "history": "the objective reads {}, which in trial {} lacks the other trials of this call of "
+               "optimize. Use a callback instead",
+}
+
+
+class OptimizeCall:
+    """Usually one sweep. When a callback or the objective adds trials to the study, the sweep
+    drains and another continues, because the numbers of running trials are already in use."""
+
+    def __init__(self, driver: Driver, study: Any, arguments: dict[str, Any]) -> None:
+        self._driver = driver
+        self._run = driver.run
+        self._options = driver.options
+        self._study = study
+        self._arguments = arguments
+        self._callbacks = list(arguments["callbacks"] or ())
+        self._codec = codec.Codec(arguments["func"])
+        self._signature = variables.call_signature(study, arguments["func"])
+        self._record: dict[str, Any] = {}
+        self._deferred: list[Any] = []
+        self._error: BaseException | None = None
+        self._count = 0
+        self._started = time.monotonic()
+        self._progress: Any = None
+
+    def owns(self, study: Any) -> bool:
+        return bool(study.study_name == self._study.study_name)
+
+    def defer(self, study: Any, trial: Any) -> bool:
+        if self.owns(study):
+            trial._validate()
+            self._deferred.append(copy.deepcopy(trial))
+        return self.owns(study)
+
+    # ---- the call ----
+
+    def _is_same_call(self, earlier: dict[str, Any]) -> bool:
+        """A finished call is reused only with evidence that its results belong here."""
+        if not earlier["done"] or variables.distance(earlier, self._signature) == 0:
+            return True
+        return any(trial.system_attrs.get(ORIGIN, "").partition("/")[0] in earlier["sweeps"]
+                   for trial in self._study.get_trials(deepcopy=False))
+
+    def _open_record(self) -> None:
+        driver, calls = self._driver, self._run.record["calls"]
+        index = variables.closest_call(self._signature, calls, driver.next_call)
+        if index is not None and self._is_same_call(calls[index]):
+            changed = variables.differences(calls[index]["inputs"], self._signature["inputs"])
+            if changed:
+                notify(f"the value of {_quoted(changed)} has changed since the interrupted run, "
+                       "whose trials are kept; if that affects their results, use --new")
+            if self._options.n_trials not in (None, calls[index]["n_trials"]):
+                raise Refused("--set budget.trials differs from the interrupted run; leave it out "
+                              "to resume, or start again with --new")
+        else:
+            if driver.next_call < len(calls):
+                notify("this call of optimize differs from the interrupted run's, and starts again")
+            driver.abandon_sweeps()
+            index = driver.next_call
+            calls[index:] = [{**self._signature, "done": False, "sweeps": [],
+                              "n_trials": self._options.n_trials or self._arguments["n_trials"]}]
+            if calls[index]["n_trials"] is not None:
+                calls[index]["n_trials"] = int(calls[index]["n_trials"])
+        self._record = calls[index]
+        driver.next_call = index + 1
+
+    def _check_support(self) -> None:
+        unused = sweep_file.search_section(self._study, self._options)[1]
+        sweep_file.stop_section(self._study, self._options)
+        if unused:
+            name = type(sweep_file.base_sampler(self._study.sampler)[0]).__name__
+            self._driver.warn_once(f"{name} {unused}", f"{name}: winnow's sampler has no "
+                                   f"equivalent of {_quoted(unused)}, and runs without")
+        requests_gpus = any(key.startswith("run.resources") for key in self._options.settings)
+        if self._options.pool is None and not requests_gpus and os.path.exists("/dev/nvidia0"):
+            self._driver.warn_once("gpus", "trials get no GPU unless you request one with "
+                                   "--set run.resources.gpus=1")
+
+    def _remaining(self) -> int | None:
+        total = self._record["n_trials"]
+        return None if total is None else max(0, total - self._count)
+
+    def _is_over(self) -> bool:
+        """Like Optuna, it runs one trial however short the timeout is."""
+        timeout = self._arguments["timeout"]
+        timed_out = timeout is not None and (
+            timeout <= 0 or (self._count > 0 and time.monotonic() - self._started >= timeout))
+        return bool(timed_out or self._study._stop_flag or self._error is not None)
+
+    def _stop_reason(self) -> str:
+        if self._error is not None:
+            return f"of {type(self._error).__name__}"
+        if self._is_over() and not self._study._stop_flag:
+            return "the timeout has passed"
+        if self._deferred and not self._study._stop_flag:
+            return "trials were added to the study; a new sweep continues with them"
+        return "study.stop was called"
+
+    def run(self) -> None:
+        self._check_support()
+        self._open_record()
+        self._study._stop_flag = False
+        self._study._thread_local.in_optimize_loop = True
+        self._progress = _ProgressBar(self._arguments["show_progress_bar"],
+                                      self._record["n_trials"], self._arguments["timeout"])
+        try:
+            self._run_sweeps()
+        finally:
+            self._study._thread_local.in_optimize_loop = False
+            self._progress.close()
+        self._record["done"] = True
+        self._run.save()
+        self._driver.replayed.append({
+            **self._signature, "study": self._driver.snapshot(self._study, self._codec),
+            "error": None if self._error is None else self._codec.pack(self._error),
+            "cause": str(getattr(self._error, "__cause__", None) or "")})
+        if self._error is not None:
+            raise self._error
+
+    def _run_sweeps(self) -> None:
+        names = self._record["sweeps"]
+        position, continues = 0, True
+        while position < len(names) or (continues and not self._record["done"]
+                                        and not self._is_over() and self._remaining() != 0):
+            if position == len(names):
+                self._create_sweep()
+            self._run_sweep(SweepDirectory(os.path.join(self._run.directory, names[position])))
+            position += 1
+            continues = bool(self._deferred)
+            while self._deferred:
+                self._study._storage.create_new_trial(self._study._study_id,
+                                                      template_trial=self._deferred.pop(0))
+
+    # ---- creating a sweep ----
+
+    def _job(self) -> dict[str, Any]:
+        """Everything that a trial needs apart from its parameters."""
+        driver, study = self._driver, self._study
+        trials = study.get_trials(deepcopy=False)
+        waiting = [trial for trial in trials if trial.state == TrialState.WAITING]
+        sampler = sweep_file.base_sampler(study.sampler)[0]
+        cells = None
+        if sweep_file.optuna_class(sampler) == "GridSampler" and (
+                "search.sampler" not in self._options.settings):
+            # Like Optuna, repeat one cell of an exhausted grid.
+            cells = sorted(sampler._get_unvisited_grid_ids(study)) or [0]
+        self._run.note_modules()
+        return {
+            "argv": driver.argv, "source": driver.source, "seed": self._run.record["seed"],
+            "secret": self._run.record["secret"], "events": driver.events,
+            "calls": [*driver.replayed,
+                      {**self._signature, "study": driver.snapshot(study, self._codec)}],
+            "files": dict(list(self._run.record["files"].items())[1:]),
+            "storage_files": sorted(driver.storage_files), "first_number": len(trials),
+            "waiting": [(trial.number, self._codec.pack_trial(trial)) for trial in waiting],
+            "cells": cells,
+        }
+
+    def _create_sweep(self) -> None:
+        self._driver.note_storage(self._study)
+        name = self._run.next_sweep_name()
+        files = SweepDirectory(os.path.join(self._run.directory, name))
+        job = self._job()
+        limits = [self._remaining()]
+        if job["cells"] is not None:
+            limits.append(len(job["waiting"]) + len(job["cells"]))
+        location = (files.directory if self._options.shares_directory
+                    else os.path.join(PACKAGED_DIRECTORY, name))
+        document = sweep_file.sweep_document(self._study, self._options, name, location,
+                                             min(filter(None, limits), default=None))
+        if self._arguments["n_jobs"] > 1:
+            document["run"] = {"parallel": int(self._arguments["n_jobs"])}
+        os.makedirs(files.directory, mode=0o700, exist_ok=True)
+        sweep_file.add_warm_start(document, self._study, self._options, files.path("history.json"))
+        write_file(files.path("job"), pickle.dumps(job, codec.PROTOCOL))
+        write_file(files.path("sweep.yaml"), sweep_file.as_yaml(document))
+        self._record["sweeps"].append(name)
+        self._run.save()
+
+    # ---- running a sweep ----
+
+    def _run_sweep(self, files: SweepDirectory) -> None:
+        job = read_pickle(files.path("job"))
+        writer = StudyWriter(self._study, files.name, [number for number, _ in job["waiting"]],
+                             files.start_times)
+        seen = set()
+        for entry in files.results():
+            seen.add(entry["index"])
+            self._started = time.monotonic() - entry["elapsed"]
+            self._accept(entry, writer, files.name)
+        if not files.has("ended") and not self._was_stopped(files):
+            with self._start(files) as sweep:
+                self._follow(sweep, files, writer, seen)
+            self._check_end(sweep, files.name)
+        writer.fail_running()
+        files.mark("ended")
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(files.path("stop"))  # `winnow reproduce` must be able to run a trial.
+
+    def _was_stopped(self, files: SweepDirectory) -> bool:
+        """`winnow run` would start such a sweep again from its first trial."""
+        if not files.has("launched"):
+            return False
+        state = query_home(self._options.home, "show", files.name)["state"]
+        if state in ("stopped", "failed") and not files.has("stop"):
+            notify(f"sweep {files.name} has {state}, so optimize returns without more trials")
+        return state in ("stopped", "failed")
+
+    @contextlib.contextmanager
+    def _start(self, files: SweepDirectory) -> Iterator[SweepDriver]:
+        options = self._options
+        for name in self._run.other_unfinished_sweeps():
+            with contextlib.suppress(WinnowError):  # Their scripts are not here to stop them.
+                query_home(options.home, "pause", name)
+        with contextlib.ExitStack() as stack:
+            current = os.getcwd()
+            os.chdir(options.directory)  # Options may have relative paths.
+            try:
+                if not options.shares_directory:
+                    packaged = os.path.abspath(PACKAGED_DIRECTORY)
+                    stack.callback(shutil.rmtree, packaged, ignore_errors=True)
+                    shutil.copytree(self._run.directory, packaged, dirs_exist_ok=True,
+                                    ignore=shutil.ignore_patterns("results", "history.json"))
+                sweep = stack.enter_context(SweepDriver(
+                    files.path("sweep.yaml"), options.run_words, options.home,
+                    stdout=subprocess.DEVNULL))
+            except WinnowError as error:
+                if not files.has("launched"):  # The next run may correct the options.
+                    self._record["sweeps"].pop()
+                    self._run.save()
+                raise Refused(str(error)) from None
+            finally:
+                os.chdir(current)
+            files.mark("launched")
+            yield sweep
+
+    def _follow(self, sweep: SweepDriver, files: SweepDirectory, writer: StudyWriter,
+                seen: set[int]) -> None:
+        stopping = False
+
+        def stop_if_over() -> None:
+            nonlocal stopping
+            is_complete = self._remaining() == 0
+            if not stopping and not is_complete and (
+                    self._is_over() or self._deferred or files.has("stop")):
+                stopping = True
+                files.mark("stop")
+                if not self._options.quiet:
+                    notify(f"stopping sweep {files.name} because {self._stop_reason()}")
+                sweep.stop(drain=True)
+
+        stop_if_over()
+        for trial in sweep.trials():
+            entry = None if trial.number in seen else self._entry(sweep, trial)
+            if entry is not None:
+                files.add_result(entry)
+                self._accept(entry, writer, files.name)
+            stop_if_over()
+
+    def _check_end(self, sweep: SweepDriver, name: str) -> None:
+        shown = sweep.query("show")
+        if shown["state"] not in ("finished", "stopped"):
+            state = "was interrupted" if shown["state"] == "running" else f"has {shown['state']}"
+            cause = f": {shown['cause']}" if shown.get("cause") else ""
+            raise WinnowError(f"sweep {name} {state}{cause}; run the same command again to "
+                              "resume, or with --new to start again")
+
+    # ---- a trial that has ended ----
+
+    def _download_result(self, trial: EndedTrial) -> str:
+        words = [program(), "artifacts", trial.run_id, codec.RESULT_ARTIFACT, "--to=-",
+                 f"--home={self._options.home}"]
+        end = time.monotonic() + ARTIFACT_WAIT_S
+        while True:
+            listed = query_home(self._options.home, "artifacts", trial.run_id)
+            states = [item["state"] for item in listed if item["path"] == codec.RESULT_ARTIFACT]
+            if states != ["coming"] or time.monotonic() > end:
+                return subprocess.run(words, stdout=subprocess.PIPE, text=True, check=False).stdout
+            time.sleep(0.2)
+
+    def _entry(self, sweep: SweepDriver, trial: EndedTrial) -> dict[str, Any] | None:
+        """None if the objective was never called."""
+        head = trial.tags.get(codec.RESULT_TAG, "")
+        if head == "skipped" or (trial.state == "cancelled" and not head):
+            return None
+        if head == "artifact":
+            text = self._download_result(trial)
+        else:
+            count = int(head) if head.isdecimal() else 0
+            text = "".join(trial.tags.get(f"{codec.RESULT_TAG}.{index}", "")
+                           for index in range(min(count, codec.RESULT_TAGS_MAX)))
+        return {"index": trial.number, "result": text, "params": trial.params,
+                "start": trial.start_time and trial.start_time / 1000,
+                "cause": "its result did not arrive" if head else trial.cause or trial.state,
+                "elapsed": time.monotonic() - self._started}
+
+    def _crash_result(self, entry: dict[str, Any], reference: str) -> dict[str, Any]:
+        """For a process that was killed or exited. `catch=Exception` lets the study continue."""
+        error = WinnowError(f"trial {reference} ended without a result: {entry['cause']}; its "
+                            f"parameters were {json.dumps(entry['params'])}")
+        trial = blank_trial(TrialState.FAIL, entry["start"])
+        trial.system_attrs["fail_reason"] = entry["cause"]
+        return {"trial": self._codec.pack_trial(trial), "message": str(error),
+                "error": self._codec.pack(error), "traceback": "",
+                "caught": isinstance(error, self._arguments["catch"])}
+
+    def _accept(self, entry: dict[str, Any], writer: StudyWriter, sweep: str) -> None:
+        study, reference = self._study, f"{sweep}/{entry['index']}"
+        result = (codec.decode_result(entry["result"], self._run.record["secret"])
+                  or self._crash_result(entry, reference))
+        self._count += 1
+        study._stop_flag = study._stop_flag or result.get("stop", False)
+        is_fatal = "error" in result and not result["caught"]
+        if is_fatal and self._error is None:
+            self._error = self._exception(result, reference)
+        if not writer.has(entry["index"]):
+            if "study" in result:
+                self._codec.set_study_attrs(study._storage, study._study_id, result["study"])
+            self._deferred += map(self._codec.unpack_trial, result.get("added", []))
+            trial = writer.write(entry["index"], self._codec.unpack_trial(result["trial"]))
+            study._thread_local.cached_all_trials = None
+            self._log(trial, result, reference)
+            if not is_fatal:
+                self._call_back(trial)
+        self._progress.update(time.monotonic() - self._started, study)
+
+    def _call_back(self, trial: Any) -> None:
+        try:
+            for callback in self._callbacks if self._error is None else ():
+                callback(self._study, copy.deepcopy(trial))
+        except (Exception, SystemExit) as error:
+            self._error = error
+
+    def _exception(self, result: dict[str, Any], reference: str) -> BaseException:
+        error = self._codec.unpack(result["error"])
+        if not isinstance(error, BaseException):
+            self._codec.lost.pop()
+            error = WinnowError(f"trial {reference} raised {error}")
+        error.__cause__ = TrialTraceback(
+            f"winnow logs {reference} prints the trial's output\n{result['traceback']}".rstrip())
+        return error
+
+    def _log(self, trial: Any, result: dict[str, Any], reference: str) -> None:
+        """Prints Optuna's usual lines, and winnow's warnings."""
+        if sys.stderr.isatty() and not self._options.quiet:
+            sys.stderr.write("\r\x1b[K")  # The progress line of `winnow run`.
+        if trial.state == TrialState.COMPLETE and "values" in (
+                self._study._log_completed_trial.__code__.co_varnames[1:2]):
+            self._study._log_completed_trial(trial.values, trial.number, trial.params)
+        elif trial.state == TrialState.COMPLETE:
+            self._study._log_completed_trial(trial)
+        elif trial.state == TrialState.PRUNED:
+            _logger.info(f"Trial {trial.number} pruned. {result['message']}")
+        else:
+            details = result.get("traceback", "") if result.get("caught") else ""
+            _logger.warning(f"Trial {trial.number} failed with parameters: {trial.params} because "
+                            f"of the following error: {result['message']}.\n{details}".rstrip())
+        warn_once = self._driver.warn_once
+        for kind, names in result.get("warnings", {}).items():
+            if names:
+                warn_once(kind, _WARNINGS[kind].format(_quoted(names), reference))
+        if self._codec.lost:
+            warn_once("lost", f"{self._codec.lost[0][:80]} cannot be pickled, so the study has "
+                      "this string instead; define it outside the objective")
+        if result.get("number", trial.number) != trial.number:
+            warn_once("number", f"trial.number was {result['number']} in the objective, but is "
+                      f"{trial.number} in the study, to which another process adds trials")
+
+
+def _quoted(names: list[str]) -> str:
+    return ", ".join(f"'{name}'" for name in names[:5]) + (", ..." if len(names) > 5 else "")

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the script in a trial, up to the call of optimize that the trial belongs to.
+
+Storages are replaced by ones in memory. Functions that would have used them, and earlier calls of
+optimize, return what they returned in the driver.
+"""
+from __future__ import annotations
+
+import functools
+import inspect
+import os
+import shutil
+import sys
+import traceback
+from typing import Any, NoReturn
+
+from winnow.optuna_runner import agent, seeds, variables
+from winnow.optuna_runner.codec import Codec
+from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, TrialTraceback, after_import,
+                                         optimize_arguments, replace_function, run_script,
+                                         user_traceback)
+from winnow.optuna_runner.state import SweepDirectory, read_pickle
+
+
+def protect_files(paths: list[str]) -> None:
+    """Scripts often delete their database first, to start afresh. The driver has done that."""
+    def guarded(delete: Any) -> Any:
+        @functools.wraps(delete)
+        def delete_others(path: Any, *args: Any, **kwargs: Any) -> None:
+            prefix = os.path.join(os.path.abspath(os.fsdecode(path)), "")
+            if not any(os.path.join(known, "").startswith(prefix) for known in paths):
+                delete(path, *args, **kwargs)
+        return delete_others
+
+    if paths:
+        for module, name in (os, "remove"), (os, "unlink"), (shutil, "rmtree"):
+            setattr(module, name, guarded(getattr(module, name)))
+
+
+class Replay:
+    def __init__(self, files: SweepDirectory) -> None:
+        self.files = files
+        self.job = read_pickle(files.path("job"))
+        self._next_event = 0
+        self._next_call = 0
+        self._in_objective = False
+        self._pid = os.getpid()
+
+    def restore(self, study: Any, snapshot: dict[str, Any], codec: Codec) -> None:
+        from winnow.optuna_runner.storages import SnapshotStorage
+        directory = os.path.dirname(self.files.directory)
+        study._storage = SnapshotStorage(snapshot, directory, codec)
+        study._study_id = 0
+        study.study_name = snapshot["name"]
+
+    def _open_study(self, snapshot: dict[str, Any], arguments: dict[str, Any]) -> Any:
+        import optuna
+        from winnow.optuna_runner.storages import empty_storage
+        sampler = arguments.get("sampler")
+        if sampler is None and len(snapshot["directions"]) > 1:
+            sampler = optuna.samplers.NSGAIISampler()
+        study = optuna.Study(snapshot["name"], empty_storage(snapshot), sampler,
+                             arguments.get("pruner"))
+        self.restore(study, snapshot, Codec())
+        return study
+
+    def _find_event(self, function: str, name: str | None) -> dict[str, Any] | None:
+        """Prefers the same study name, which may however contain a time."""
+        events = self.job["events"]
+        found = [index for index in range(self._next_event, len(events))
+                 if events[index]["function"] == function]
+        if not found:
+            return None
+        index = min(found, key=lambda index: events[index]["name"] != name)
+        self._next_event = index + 1
+        event: dict[str, Any] = events[index]
+        return event
+
+    def _replaying(self, name: str, original: Any) -> Any:
+        @functools.wraps(original)
+        def replay(*args: Any, **kwargs: Any) -> Any:
+            event = None if self._in_objective else self._find_event(name, kwargs.get("study_name"))
+            if event is None:
+                return original(*args, **kwargs)
+            if "error" in event:
+                raise_packed(event["error"], Codec())
+            if "study" not in event:
+                return Codec().unpack(event["result"])
+            positions = ["storage", "sampler", "pruner"]
+            positions[:0] = ["study_name"] if name == "load_study" else []
+            return self._open_study(event["study"], {**dict(zip(positions, args)), **kwargs})
+        return replay
+
+    def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
+        calls = self.job["calls"]
+        signature = variables.call_signature(study, arguments["func"])
+        index = variables.closest_call(signature, calls, self._next_call)
+        if index is None:
+            self.fail(f"the script called optimize at {' from '.join(signature['site'])} in the "
+                      "trial, but not in the driver")
+        self._next_call = index + 1
+        codec = Codec(arguments["func"])
+        self.restore(study, calls[index]["study"], codec)
+        if index == len(calls) - 1:
+            from winnow.optuna_runner.objective import run_objective
+            self._in_objective = True
+            changed = variables.differences(calls[index]["inputs"], signature["inputs"])
+            run_objective(study, arguments, self.job, self.files, changed)
+        if calls[index]["error"] is not None:
+            raise_packed(calls[index]["error"], codec, calls[index]["cause"])
+
+    def patch(self, optuna: Any) -> None:
+        from winnow.optuna_runner.storages import replace_storages
+        optimize = optuna.Study.optimize
+
+        @functools.wraps(optimize)
+        def optimize_once(study: Any, *args: Any, **kwargs: Any) -> None:
+            if not self._in_objective:
+                self._optimize(study, optimize_arguments(optimize, study, args, kwargs))
+            elif inspect.getattr_static(study._storage, "history", None) is None:
+                optimize(study, *args, **kwargs)  # An inner study runs within the trial.
+            else:
+                raise RuntimeError("Nested invocation of `Study.optimize` method isn't allowed.")
+
+        optuna.Study.optimize = optimize_once
+        replace_storages()
+        for name in STORAGE_FUNCTIONS:
+            replace_function(optuna, name, functools.partial(self._replaying, name))
+
+    def fail(self, reason: str, details: str = "") -> NoReturn:
+        """No `catch` applies, because every trial would fail in the same way."""
+        import optuna
+        from winnow._program import WinnowError
+        from winnow.optuna_runner.study_writer import blank_trial
+        error = WinnowError(f"{reason}. Code before optimize runs again in each trial, and must "
+                            "be repeatable")
+        print(f"{details}winnow: {error}", file=sys.stderr)
+        codec = Codec()
+        agent.send_result({"trial": codec.pack_trial(blank_trial(optuna.trial.TrialState.FAIL)),
+                           "message": reason, "error": codec.pack(error), "traceback": details,
+                           "caught": False}, self.job["secret"])
+        agent.exit_now(1)
+
+    def run(self) -> NoReturn:
+        seeds.seed_libraries(self.job["seed"])
+        protect_files(self.job["storage_files"])
+        after_import("optuna", self.patch)
+        try:
+            run_script(self.job["source"], self.job["argv"])
+        except SystemExit:
+            if os.getpid() != self._pid:
+                raise
+        except Exception as error:
+            lines = traceback.format_exception(type(error), error, user_traceback(error))
+            self.fail(f"the script raised {error!r} before it reached optimize in a trial",
+                      "".join(lines))
+        self.fail("the script ended before it reached optimize in a trial")
+
+
+def raise_packed(packed: Any, codec: Codec, cause: str = "") -> NoReturn:
+    error = codec.unpack(packed)
+    error = error if isinstance(error, BaseException) else RuntimeError(error)
+    raise error from TrialTraceback(cause) if cause else None
+
+
+def run_trial(directory: str) -> NoReturn:
+    Replay(SweepDirectory(os.path.abspath(directory))).run()

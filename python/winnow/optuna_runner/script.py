@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs a script as `python SCRIPT` would, and patches modules when it imports them."""
+from __future__ import annotations
+
+import builtins
+import importlib.machinery
+import importlib.util
+import inspect
+import os
+import sys
+import types
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any
+
+PACKAGE_DIR = os.path.dirname(os.path.abspath(__file__))
+# The functions of optuna.study that use a storage. Trials get the driver's results.
+STORAGE_FUNCTIONS = ("create_study", "load_study", "delete_study", "copy_study",
+                     "get_all_study_names", "get_all_study_summaries")
+
+
+class Refused(SystemExit):
+    """Ends the script with a message. Like any exit, it passes `except Exception`."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(2)
+        self.message = message
+
+
+class TrialTraceback(Exception):
+    """Carries the traceback of an exception in a trial."""
+
+
+def notify(message: str) -> None:
+    print(f"winnow: {message}", file=sys.stderr, flush=True)
+
+
+class _ImportHook:
+    """A finder that calls a function after the first import of one module."""
+
+    def __init__(self, name: str, action: Callable[[Any], None]) -> None:
+        self._name = name
+        self._action = action
+        self._searching = False
+
+    def find_spec(self, name: str, path: Sequence[str] | None = None,
+                  target: Any = None) -> importlib.machinery.ModuleSpec | None:
+        if name != self._name or self._searching:
+            return None
+        self._searching = True
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self._searching = False
+        if spec is None or spec.loader is None:
+            return spec
+        loader: Any = spec.loader
+        execute = loader.exec_module
+
+        def execute_and_patch(module: types.ModuleType) -> None:
+            execute(module)
+            if module.__name__ == name and self in sys.meta_path:
+                sys.meta_path.remove(self)
+                self._action(module)
+
+        loader.exec_module = execute_and_patch
+        return spec
+
+
+def after_import(name: str, action: Callable[[Any], None]) -> None:
+    """Importing the module here would defeat scripts that set variables such as
+    OMP_NUM_THREADS before their imports."""
+    if name in sys.modules:
+        action(sys.modules[name])
+    else:
+        sys.meta_path.insert(0, _ImportHook(name, action))
+
+
+def run_script(source: bytes, argv: list[str]) -> None:
+    path = os.path.abspath(argv[0])
+    module = types.ModuleType("__main__")
+    vars(module).update(__file__=path, __builtins__=builtins, __cached__=None,
+                        __loader__=importlib.machinery.SourceFileLoader("__main__", path))
+    sys.modules["__main__"] = module
+    sys.argv = list(argv)
+    if not getattr(sys.flags, "safe_path", False):
+        sys.path[0] = os.path.dirname(os.path.realpath(path))
+    exec(compile(source, path, "exec", dont_inherit=True), vars(module))
+
+
+def user_traceback(error: BaseException) -> types.TracebackType | None:
+    """The error's traceback without the frames that started the user's code."""
+    entry = error.__traceback__
+    while entry is not None and entry.tb_frame.f_code.co_filename.startswith(PACKAGE_DIR):
+        entry = entry.tb_next
+    return entry
+
+
+def is_user_file(path: str | None) -> bool:
+    """Whether it is the script or a module alongside it, rather than a library."""
+    script = getattr(sys.modules["__main__"], "__file__", "")
+    if not path or "-packages" + os.sep in path or path.startswith(os.path.dirname(PACKAGE_DIR)):
+        return bool(path) and path == script
+    is_standard = path.startswith(os.path.dirname(os.__file__) + os.sep)
+    directory = os.path.join(os.path.dirname(os.path.realpath(script)), "")
+    return path == script or (path.startswith(directory) and not is_standard)
+
+
+def replace_function(optuna: Any, name: str, wrap: Callable[[Any], Any]) -> None:
+    """Replaces a function of optuna.study under all the names that it is exported as."""
+    original = getattr(optuna.study, name, None)
+    if original is None:  # Older versions lack some.
+        return
+    replacement = wrap(original)
+    for module in (optuna, optuna.study, optuna.study.study):
+        if getattr(module, name, None) is original:
+            setattr(module, name, replacement)
+
+
+def optimize_arguments(optimize: Any, study: Any, args: tuple[Any, ...],
+                       kwargs: dict[str, Any]) -> dict[str, Any]:
+    """The arguments of Study.optimize by name, with `catch` as a tuple."""
+    bound = inspect.signature(optimize).bind(study, *args, **kwargs)
+    bound.apply_defaults()
+    catch = bound.arguments["catch"]
+    return {**bound.arguments, "catch": tuple(catch) if isinstance(catch, Iterable) else (catch,)}

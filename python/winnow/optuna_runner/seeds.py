@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Gives the driver and its trials the same random numbers until the objective is called."""
+from __future__ import annotations
+
+import contextlib
+import random
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from winnow.optuna_runner.script import after_import
+
+# Replaces the system's entropy for NumPy generators that are created without a seed.
+_entropy = random.Random()
+
+
+def seed_libraries(seed: int) -> None:
+    """Seeds that the script sets come later, and take precedence."""
+    def seed_numpy(module: Any) -> None:
+        module.seed(seed)
+        if hasattr(module, "bit_generator"):
+            module.bit_generator.randbits = _entropy.getrandbits
+
+    random.seed(seed)
+    _entropy.seed(f"entropy {seed}")
+    after_import("numpy.random", seed_numpy)
+    after_import("torch", lambda torch: torch.manual_seed(seed))
+
+
+@contextlib.contextmanager
+def preserved_state() -> Iterator[None]:
+    """Undoes what callbacks draw, because trials do not run them."""
+    import numpy.random
+    torch = sys.modules.get("torch")
+    states = random.getstate(), _entropy.getstate(), numpy.random.get_state()
+    torch_state = torch.get_rng_state() if torch else None
+    try:
+        yield
+    finally:
+        random.setstate(states[0])
+        _entropy.setstate(states[1])
+        numpy.random.set_state(states[2])
+        if torch:
+            torch.set_rng_state(torch_state)
+
+
+def diverge(number: int) -> None:
+    """Gives a trial its own random numbers, as it would have in a single process. They derive
+    from the current state, so a script that sets its seeds stays reproducible."""
+    import numpy.random
+
+    def derived(drawn: object) -> int:
+        return random.Random(f"{drawn} {number}").getrandbits(32)
+
+    random.seed(derived(random.random()))
+    _entropy.seed(derived(_entropy.random()))
+    numpy.random.seed(derived(numpy.random.random()))
+    torch = sys.modules.get("torch")
+    if torch:
+        torch.manual_seed(derived(torch.rand(1, device="cpu").item()))

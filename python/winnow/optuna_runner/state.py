@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The files that let a script resume, and that tell its trials what to do.
+
+    HOME/optuna/KEY/          one script with its arguments and working directory
+        run.json              the unfinished run, if there is one
+        RUN/HASH              the trials of a study at some moment
+        RUN/SWEEP/            job, sweep.yaml, history.json, results, and empty marker files
+"""
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import glob
+import hashlib
+import json
+import os
+import pickle
+import re
+import sys
+import time
+from collections.abc import Iterator
+from typing import IO, Any
+
+from winnow.optuna_runner.codec import PROTOCOL
+from winnow.optuna_runner.script import Refused, is_user_file
+
+STARTED_BYTES_READ = 1 << 16
+
+
+def write_file(path: str, data: bytes) -> None:
+    with open(path + ".new", "wb") as file:
+        file.write(data)
+        file.flush()
+        os.fsync(file.fileno())
+    os.replace(path + ".new", path)
+
+
+def read_pickle(path: str) -> Any:
+    with open(path, "rb") as file:
+        return pickle.load(file)
+
+
+def file_hash(path: str) -> str | None:
+    try:
+        with open(path, "rb") as file:
+            return hashlib.sha256(file.read()).hexdigest()
+    except OSError:
+        return None
+
+
+def changed_files(hashes: dict[str, str]) -> list[str]:
+    return [path for path, known in hashes.items() if file_hash(path) != known]
+
+
+def _unfinished_sweeps(record: dict[str, Any]) -> list[str]:
+    return [name for call in record.get("calls", []) if not call["done"]
+            for name in call["sweeps"][-1:]]
+
+
+class Run:
+    """One execution of a script, which may be interrupted and resumed."""
+
+    def __init__(self, home: str, argv: list[str]) -> None:
+        self.stem = re.sub(r"[^A-Za-z0-9._-]+", "-", os.path.splitext(
+            os.path.basename(argv[0]))[0]).strip("._-")[:80] or "optuna"
+        key = json.dumps([os.getcwd(), os.path.abspath(argv[0]), argv[1:]])
+        self._home = home
+        self._parent = os.path.join(
+            home, "optuna", f"{self.stem}-{hashlib.sha256(key.encode()).hexdigest()[:16]}")
+        self._path = os.path.join(self._parent, "run.json")
+        self._lock: IO[bytes] | None = None
+        self.record: dict[str, Any] = {}
+        if os.path.exists(self._path):
+            self._acquire()
+            with open(self._path, encoding="utf-8") as file:
+                self.record = json.load(file)
+
+    def _acquire(self) -> None:
+        os.makedirs(self._home, mode=0o700, exist_ok=True)
+        os.makedirs(self._parent, mode=0o700, exist_ok=True)
+        self._lock = open(os.path.join(self._parent, "lock"), "wb")
+        try:
+            # Unlike flock, this lock is not inherited by processes that the script forks.
+            fcntl.lockf(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except (BlockingIOError, PermissionError):
+            raise Refused("this script is already running with the same arguments in "
+                          f"'{self._home}'; one process uses all slots") from None
+        except OSError:
+            pass  # Some cluster file systems have no locks; the home has its own.
+
+    def begin(self, script: str, source: bytes) -> None:
+        self.record = {"id": os.urandom(3).hex(), "secret": os.urandom(32).hex(),
+                       "seed": int.from_bytes(os.urandom(4), "big"), "sweeps": 0,
+                       "files": {os.path.abspath(script): hashlib.sha256(source).hexdigest()},
+                       "created": [], "calls": []}
+
+    @property
+    def directory(self) -> str:
+        return os.path.join(self._parent, self.record["id"])
+
+    @property
+    def unfinished_sweeps(self) -> list[str]:
+        return _unfinished_sweeps(self.record)
+
+    def other_unfinished_sweeps(self) -> Iterator[str]:
+        for path in glob.glob(os.path.join(glob.escape(self._home), "optuna", "*", "run.json")):
+            with contextlib.suppress(FileNotFoundError), open(path, encoding="utf-8") as file:
+                if path != self._path:
+                    yield from _unfinished_sweeps(json.load(file))
+
+    def save(self) -> None:
+        if self._lock is None:
+            self._acquire()
+        os.makedirs(self.directory, mode=0o700, exist_ok=True)
+        write_file(self._path, json.dumps(self.record).encode())
+
+    def finish(self) -> None:
+        if self._lock is not None:
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(self._path)
+
+    def note_modules(self) -> None:
+        for module in list(sys.modules.values()):
+            # Lazy modules import themselves when an attribute is read.
+            path = object.__getattribute__(module, "__dict__").get("__file__") if isinstance(
+                module, type(sys)) else None
+            if isinstance(path, str) and path not in self.record["files"] and is_user_file(path):
+                self.record["files"][path] = file_hash(path)
+
+    def next_sweep_name(self) -> str:
+        self.record["sweeps"] += 1
+        count = self.record["sweeps"]
+        return f"{self.stem}-{self.record['id']}" + (f"-{count}" if count > 1 else "")
+
+    def store(self, value: Any) -> str:
+        """Writes a value once, and returns its file name in the run's directory."""
+        data = pickle.dumps(value, PROTOCOL)
+        name = hashlib.sha256(data).hexdigest()[:32]
+        if not os.path.isdir(self.directory):
+            self.save()
+        if not os.path.exists(os.path.join(self.directory, name)):
+            write_file(os.path.join(self.directory, name), data)
+        return name
+
+
+class SweepDirectory:
+    """The files of one sweep."""
+
+    def __init__(self, directory: str) -> None:
+        self.directory = directory
+        self.name = os.path.basename(directory)
+
+    def path(self, name: str) -> str:
+        return os.path.join(self.directory, name)
+
+    def has(self, name: str) -> bool:
+        return os.path.exists(self.path(name))
+
+    def mark(self, name: str) -> None:
+        with contextlib.suppress(OSError), open(self.path(name), "wb"):
+            pass
+
+    def results(self) -> Iterator[dict[str, Any]]:
+        """The results in the order of their arrival. Removes a line that a crash cut short."""
+        with open(self.path("results"), "a+b") as file:
+            file.seek(0)
+            for line in file:
+                if not line.endswith(b"\n"):
+                    file.truncate(file.tell() - len(line))
+                    return
+                yield json.loads(line)
+
+    def add_result(self, entry: dict[str, Any]) -> None:
+        with open(self.path("results"), "a", encoding="utf-8") as file:
+            file.write(json.dumps(entry) + "\n")
+
+    def start_times(self) -> dict[int, float]:
+        """When the latest trials called their objective, as far as they share this directory."""
+        with contextlib.suppress(OSError), open(self.path("started"), "rb") as file:
+            file.seek(max(0, os.fstat(file.fileno()).st_size - STARTED_BYTES_READ))
+            return {int(index): float(start)
+                    for index, start in re.findall(rb"\n(\d+) (\d+\.\d+)", file.read())}
+        return {}
+
+    def try_start(self, index: int) -> bool:
+        """False after the study was stopped: an agent starts its next trial before the driver
+        has seen the previous one. A trial that a later one overtook still runs, because the
+        study's numbers have no gaps."""
+        with contextlib.suppress(OSError), open(self.path("started"), "a") as file:
+            with contextlib.suppress(OSError):
+                fcntl.flock(file, fcntl.LOCK_EX)
+            if self.has("stop") and index > max(self.start_times(), default=-1):
+                return False
+            file.write(f"\n{index} {time.time():.6f}")
+        return True

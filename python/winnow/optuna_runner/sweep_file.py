@@ -1,0 +1,303 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Translates a study's objectives, sampler and pruner into a sweep file."""
+from __future__ import annotations
+
+import copy
+import decimal
+import functools
+import hashlib
+import inspect
+import json
+import math
+import os
+import re
+import sys
+import weakref
+from typing import Any
+
+from winnow._optuna_import import write_study
+from winnow.optuna_runner.script import Refused
+
+TRIALS_MAX = 100_000_000
+# An import is limited to 5 MiB.
+HISTORY_VALUES_MAX = 40_000
+STEP_DIGITS_MAX = 15
+STEP_METRIC = "intermediate"
+CONSTRAINT_METRIC = "constraint"
+
+# Keys that the script determines.
+_RESERVED_KEYS = {"command", "config", "constraints", "enqueue", "forbid", "metrics", "objective",
+                  "objectives", "open", "order", "repeats", "space", "sum", "wandb"}
+
+# Optuna's sampler: winnow's, and the constructor arguments that become its options. The cells of
+# a grid are assigned by the driver.
+_SAMPLERS: dict[str, tuple[str, dict[str, str]]] = {
+    "TPESampler": ("auto", {"n_startup_trials": "startup_trials", "n_ei_candidates": "candidates",
+                            "prior_weight": "prior_weight"}),
+    "NSGAIISampler": ("auto", {}),
+    "NSGAIIISampler": ("auto", {}),
+    "GPSampler": ("gp", {"n_startup_trials": "startup_trials"}),
+    "CmaEsSampler": ("cmaes", {"n_startup_trials": "startup_trials", "popsize": "population",
+                               "sigma0": "sigma", "restart_strategy": "restarts"}),
+    "QMCSampler": ("qmc", {"qmc_type": "sequence", "scramble": "scramble"}),
+    "RandomSampler": ("random", {}),
+    "GridSampler": ("random", {}),
+}
+# Arguments that are applied elsewhere, or that request what winnow's samplers always do.
+_HANDLED_ARGUMENTS = {"self", "seed", "constraints_func", "search_space", "multivariate", "group",
+                      "constant_liar", "warn_independent_sampling", "warn_asynchronous_seeding"}
+_OPTION_RANGES = {("tpe", "startup_trials"): (1, 10**6), ("gp", "startup_trials"): (2, 10**6),
+                  ("cmaes", "population"): (4, 10**4), ("cmaes", "sigma"): (1e-6, 1)}
+_FLOAT_OPTIONS = {"percentile", "min_delta", "lower", "upper", "p"}
+_STEP_OPTIONS = {"warmup", "interval", "min", "max"}
+
+_PERCENTILE = {"_n_startup_trials": "startup_trials", "_n_warmup_steps": "warmup",
+               "_interval_steps": "interval", "_n_min_trials": "min_trials"}
+_HALVING = {"_min_resource": "min", "_reduction_factor": "eta", "_bootstrap_count": "bootstrap"}
+# Optuna's pruner: winnow's, and the attributes that become its options.
+_PRUNERS: dict[str, tuple[str, dict[str, str]]] = {
+    "NopPruner": ("none", {}),
+    "MedianPruner": ("median", _PERCENTILE),
+    "PercentilePruner": ("percentile", {**_PERCENTILE, "_percentile": "percentile"}),
+    "SuccessiveHalvingPruner": ("asha", {**_HALVING, "_min_early_stopping_rate": "early"}),
+    "HyperbandPruner": ("hyperband", {**_HALVING, "_max_resource": "max"}),
+    "PatientPruner": ("patience", {"_patience": "patience", "_min_delta": "min_delta"}),
+    "ThresholdPruner": ("threshold", {"_lower": "lower", "_upper": "upper",
+                                      "_n_warmup_steps": "warmup", "_interval_steps": "interval"}),
+    "WilcoxonPruner": ("wilcoxon", {"_p_threshold": "p", "_n_startup_steps": "startup_steps"}),
+}
+
+# The constructor arguments of each sampler that differ from their defaults.
+_arguments: weakref.WeakKeyDictionary[Any, dict[str, Any]] = weakref.WeakKeyDictionary()
+
+
+class Options:
+    """The options of `winnow run`, each as `--name` or `--name=value`."""
+
+    def __init__(self, words: list[str]) -> None:
+        given = dict(word.partition("=")[::2] for word in words)
+        self.settings = dict(word.removeprefix("--set=").partition("=")[::2]
+                             for word in words if word.startswith("--set="))
+        self.directory = os.getcwd()
+        self.home = os.path.abspath(given.get("--home") or os.environ.get("WINNOW_HOME")
+                                    or ".winnow")
+        self.new = "--new" in given
+        self.quiet = "--quiet" in given
+        self.pool = given.get("--pool")
+        self.shares_directory = self.pool not in ("ssh", "kubernetes")
+        self.run_words = [word for word in words if word != "--new"
+                          and not word.startswith(("--home=", "--set=budget.trials="))]
+        for key in self.settings:
+            if key in ("search", "stop", "budget", "project"):
+                raise Refused(f"--set {key} would replace all of its keys; set single keys, "
+                              f"as in --set {key}.KEY=VALUE")
+            if (key.partition(".")[0] in _RESERVED_KEYS or key in (".name", "budget.count")
+                    or (key == "name" and self.pool is None)):
+                raise Refused(f"--set {key} is not supported: the script determines it")
+        trials = self.settings.get("budget.trials")
+        if trials is not None and not re.fullmatch("[1-9][0-9]{0,7}", trials):
+            raise Refused(f"--set budget.trials is '{trials}', expected a positive integer")
+        self.n_trials = None if trials is None else int(trials)
+
+
+def record_sampler_arguments(optuna: Any) -> None:
+    """Samplers keep neither their seed nor which options were given."""
+    def recording(original: Any) -> Any:
+        signature = inspect.signature(original)
+
+        @functools.wraps(original)
+        def __init__(self: Any, *args: Any, **kwargs: Any) -> None:
+            original(self, *args, **kwargs)
+            given = {**dict(zip(list(signature.parameters)[1:], args)), **kwargs}
+            defaults = {name: item.default for name, item in signature.parameters.items()}
+            _arguments[self] = {
+                name: value for name, value in given.items() if value is not defaults.get(name)
+                and not (isinstance(value, (int, float, str)) and value == defaults.get(name))}
+        return __init__
+
+    for name in _SAMPLERS:
+        if hasattr(optuna.samplers, name):
+            sampler = getattr(optuna.samplers, name)
+            sampler.__init__ = recording(sampler.__init__)
+
+
+def optuna_class(value: Any) -> str | None:
+    """The name of one of Optuna's own classes. Subclasses may behave differently."""
+    kind = type(value)
+    return kind.__name__ if kind.__module__.startswith(
+        ("optuna.samplers.", "optuna.pruners.")) else None
+
+
+def base_sampler(sampler: Any) -> tuple[Any, dict[str, Any]]:
+    """The sampler inside any PartialFixedSampler, and the parameters that those fix."""
+    fixed: dict[str, Any] = {}
+    while optuna_class(sampler) == "PartialFixedSampler":
+        fixed = {**sampler._fixed_params, **fixed}
+        sampler = sampler._base_sampler
+    return sampler, fixed
+
+
+def constraints_function(study: Any) -> Any:
+    return getattr(base_sampler(study.sampler)[0], "_constraints_func", None)
+
+
+def worst_constraint(constraints: Any) -> float:
+    """The sweep has one constraint, because their number is unknown until a trial has ended."""
+    return math.inf if constraints is None else float(max(constraints, default=0))
+
+
+def _plain(value: Any) -> Any:
+    return value.item() if hasattr(value, "item") else value
+
+
+def search_section(study: Any, options: Options) -> tuple[dict[str, Any], list[str]]:
+    """Also returns the sampler's arguments that have no equivalent."""
+    sampler = base_sampler(study.sampler)[0]
+    arguments = _arguments.get(sampler, {}) if optuna_class(sampler) else {}
+    search: dict[str, Any] = {"duplicates": "allow"}
+    if arguments.get("seed") is not None:
+        # A study that continues must not get its first points again.
+        seed = f"{arguments['seed']} {len(study.get_trials(deepcopy=False))}"
+        search["seed"] = int(hashlib.sha256(seed.encode()).hexdigest()[:12], 16)
+    if "search.sampler" in options.settings:
+        return search, []
+    if optuna_class(sampler) not in _SAMPLERS:
+        raise Refused(f"the sampler {type(sampler).__name__} is not supported; choose one of "
+                      "winnow's, as in --set search.sampler=auto")
+    name, keys = _SAMPLERS[type(sampler).__name__]
+    if name == "auto" and keys.keys() & arguments.keys():
+        name = "tpe"
+    unused = sorted(arguments.keys() - keys.keys() - _HANDLED_ARGUMENTS)
+    for argument in sorted(keys.keys() & arguments.keys()):
+        value = _plain(arguments[argument])
+        low, high = _OPTION_RANGES.get((name, keys[argument]), (value, value))
+        search[keys[argument]] = min(max(value, low), high)
+    return {"sampler": name, **search}, unused
+
+
+def _pruner_options(pruner: Any) -> dict[str, Any]:
+    if optuna_class(pruner) not in _PRUNERS:
+        raise Refused(f"the pruner {type(pruner).__name__} is not supported; choose one of "
+                      "winnow's, as in --set stop.pruner=median")
+    name, keys = _PRUNERS[type(pruner).__name__]
+    section: dict[str, Any] = {"pruner": name}
+    for attribute, key in keys.items():
+        value = _plain(getattr(pruner, attribute))
+        if value is None or value == "auto":
+            section[key] = 0
+        elif key not in _FLOAT_OPTIONS:
+            section[key] = int(min(value, 10**15 if key in _STEP_OPTIONS else 10**6))
+        elif math.isfinite(value):
+            section[key] = value
+    if getattr(pruner, "_wrapped_pruner", None) is not None:
+        section["then"] = _pruner_options(pruner._wrapped_pruner)
+        if section["then"]["pruner"] == "none":
+            return {"pruner": "none"}
+    return section
+
+
+def stop_section(study: Any, options: Options) -> dict[str, Any]:
+    if len(study.directions) > 1:  # Optuna rejects `report` in these studies.
+        return {"pruner": "none"}
+    section = {} if "stop.pruner" in options.settings else _pruner_options(study.pruner)
+    if options.settings.get("stop.pruner", section.get("pruner")) == "none":
+        return {"pruner": "none"}
+    return {**section, "metric": STEP_METRIC, "advisory": True,
+            "goal": study.directions[0].name.lower()}
+
+
+def objective_metrics(study: Any) -> list[str]:
+    """The names from `set_metric_names`, if winnow can use them."""
+    names = list(getattr(study, "metric_names", None) or [])
+    usable = {name for name in names if re.fullmatch(r"[A-Za-z_][\w./-]{0,99}", name, re.ASCII)}
+    count = len(study.directions)
+    if len(usable - {STEP_METRIC, CONSTRAINT_METRIC}) == count:
+        return names
+    return ["value"] if count == 1 else [f"value_{index}" for index in range(count)]
+
+
+def _command(options: Options, directory: str) -> list[str]:
+    python = [sys.executable]
+    if any(key.startswith("project.env") for key in options.settings):
+        python = ["python"]
+    elif not options.shares_directory:
+        python = ["sh", "-c", 'test -x "$0" && exec "$0" "$@"; exec python3 "$@"', sys.executable]
+    words = ["env", f"PYTHONHASHSEED={os.environ['PYTHONHASHSEED']}", "winnow", "with-python",
+             *python, "-m", "winnow.optuna_runner", "trial", directory]
+    return [word.replace("{", "{{").replace("}", "}}") for word in words]
+
+
+def sweep_document(study: Any, options: Options, name: str, directory: str,
+                   n_trials: int | None) -> dict[str, Any]:
+    """`directory` has the job, and is relative to the project if that is packaged."""
+    objectives = [{"metric": metric, "goal": direction.name.lower()}
+                  for metric, direction in zip(objective_metrics(study), study.directions)]
+    # A sweep needs a bound, even if only the driver will stop it.
+    budget = ({"trials": n_trials, "count": "all"} if n_trials and n_trials <= TRIALS_MAX
+              else {"patience": TRIALS_MAX})
+    document = {
+        "sweep": 1, "name": name, "command": _command(options, directory),
+        # Scripts read and write their working directory, so trials use it in place.
+        "project": {"path": options.directory, "env": "system",
+                    "package": not options.shares_directory},
+        "objectives": objectives, "space": "open",
+        "search": search_section(study, options)[0], "stop": stop_section(study, options),
+        # `catch` decides whether a failure ends the study.
+        "budget": {**budget, "failures": {"max": 1, "first": 0}},
+        # Nothing that the script prints may be mistaken for its return value.
+        "metrics": [{"file": "$WINNOW_TMP/metrics"}],
+    }
+    if len(objectives) == 1:
+        document["objective"] = document.pop("objectives")[0]
+    if constraints_function(study) is not None:
+        document["constraints"] = [f"{CONSTRAINT_METRIC} <= 0"]
+    return document
+
+
+def storable(distribution: Any) -> Any:
+    """Removes a step such as 1/3, because a sweep's steps are short decimals."""
+    if not isinstance(getattr(distribution, "step", None), float):
+        return distribution
+    numbers = [decimal.Decimal(repr(float(number))).normalize()
+               for number in (distribution.low, distribution.high, distribution.step)]
+    places = max(0, *(-int(number.as_tuple().exponent) for number in numbers))
+    if max(map(abs, numbers)).scaleb(places) < 10 ** STEP_DIGITS_MAX:
+        return distribution
+    continuous = copy.copy(distribution)
+    continuous.step = None
+    return continuous
+
+
+def _history_trial(trial: Any, is_constrained: bool) -> Any:
+    brief = copy.copy(trial)
+    brief.distributions = {name: storable(item) for name, item in trial.distributions.items()}
+    brief.user_attrs, brief.system_attrs = {}, {}
+    brief.intermediate_values = dict(sorted(trial.intermediate_values.items())[-1:])
+    if is_constrained and trial.system_attrs.get("constraints") is not None:
+        brief.system_attrs = {"constraints": [worst_constraint(trial.system_attrs["constraints"])]}
+    return brief
+
+
+def add_warm_start(document: dict[str, Any], study: Any, options: Options, path: str) -> None:
+    """Writes the study's latest results to `path`, and imports them if the sampler can learn."""
+    sampler = options.settings.get("search.sampler", document["search"].get("sampler"))
+    if sampler in ("random", "qmc", "grid"):
+        return
+    constraints = [CONSTRAINT_METRIC] if "constraints" in document else []
+    trials: list[Any] = []
+    size = 0
+    for trial in reversed(study.get_trials(deepcopy=False)):
+        # Enqueued values may be outside their range.
+        if trial.state.name in ("COMPLETE", "PRUNED") and size < HISTORY_VALUES_MAX and all(
+                distribution._contains(distribution.to_internal_repr(trial.params[name]))
+                for name, distribution in trial.distributions.items()):
+            trials.append(_history_trial(trial, bool(constraints)))
+            size += len(trial.params) + 4
+    if write_study(path, study.study_name, study.directions, trials[::-1],
+                   objective_metrics(study), constraints):
+        document["import"] = {"file": os.path.basename(path)}
+
+
+def as_yaml(document: dict[str, Any]) -> bytes:
+    lines = [f"{key}: {json.dumps(value, ensure_ascii=False)}\n" for key, value in document.items()]
+    return "".join(["# Written by winnow optuna.\n", *lines]).encode()

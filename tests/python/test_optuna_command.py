@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow optuna` as far as it works without Optuna; tests/peers/optuna_runner.py has the rest."""
+import functools
+import json
+import os
+import sys
+
+from lab import equal, main, repo
+
+sys.path.insert(0, repo("python"))
+from winnow.optuna_runner import codec, state, variables  # noqa: E402
+
+
+def command_line(lab):
+    lab.write("sub/helper.py", "")
+    with open(lab.path("sub", "my script.py"), "wb") as file:
+        file.write(b"\xef\xbb\xbfimport json, sys, helper\r\n"
+                   b"print(json.dumps([__name__, __file__, sys.argv]))\r\nsys.exit(7)\r\n")
+    words = ["sub/my script.py", "--help", "--", "", "--slots"]
+    result = lab.winnow("optuna", "--slot", "2", "-q", "--set", "run.parallel=2", "--new",
+                        sys.executable, *words, status=7)
+    equal(json.loads(result.out), ["__main__", os.path.realpath(lab.path(words[0])), words])
+    assert "usage: winnow optuna" in lab.winnow("optuna", "-q", "--help").out
+    lab.fails("optuna", "--slots", "2", says="expected SCRIPT")
+    lab.fails("optuna", "--slost", "2", "x.py", says="did you mean '--slots'")
+    lab.fails("optuna", "--detach", "x.py", says="--detach")
+    lab.fails("optuna", "python", "-m", "x", says="script file instead of '-m'")
+    lab.fails("optuna", "missing/python3", "x.py", says="cannot find 'missing/python3'")
+    lab.env["WINNOW_PYTHON"] = sys.executable
+    lab.fails("optuna", "x.py", says="cannot open 'x.py'")
+    lab.fails("optuna", "x.ipynb", says="notebooks are not supported")
+    lab.fails("optuna", "--set", "repeats=3", words[0], says="--set repeats is not supported")
+    assert not os.path.exists(lab.home)
+
+
+def script_without_a_study(lab):
+    lab.write("tune.py", "print('hello')")
+    assert "did not call Study.optimize" in lab.winnow("optuna", sys.executable, "tune.py").err
+    lab.write("tune.py", "raise KeyError(1)")
+    lines = lab.winnow("optuna", sys.executable, "tune.py", status=1).err.splitlines()
+    assert 'tune.py", line 1' in lines[1] and "KeyError: 1" in lines, lines
+
+
+def results_are_signed(lab):
+    text = codec.encode_result({"value": (1, 2)}, "secret")
+    equal(codec.decode_result(text, "secret"), {"value": (1, 2)})
+    for other, secret in (text, "other"), (text[:-4], "secret"), ("", "secret"), ("é", "secret"):
+        equal(codec.decode_result(other, secret), None)
+
+
+def objects_that_cannot_be_pickled(lab):
+    def make():
+        table = {"f": [lambda: 1]}
+        return table["f"][0], functools.partial(lambda table: None, table=table)
+
+    (there, first), (here, second) = make(), make()
+    receiver = codec.Codec(second)
+    assert receiver.unpack(codec.Codec(first).pack(there)) is here and not receiver.lost
+    assert "lambda" in receiver.unpack(codec.Codec(first).pack(lambda: 2)) and receiver.lost
+
+
+def calls_are_matched_by_their_variables(lab):
+    def call(name, line=1):
+        return {"site": [line], "inputs": variables.digests({"name": name}), "context": {}}
+
+    calls = [call("a"), call("b"), call("b"), call("c", line=2)]
+    equal([variables.closest_call(call("b"), calls, start) for start in range(4)], [1, 1, 2, None])
+
+
+def files_of_a_sweep(lab):
+    files = state.SweepDirectory(lab.folder)
+    files.add_result({"index": 0})
+    with open(files.path("results"), "a") as file:
+        file.write('{"index": 1')
+    equal(list(files.results()), [{"index": 0}])
+    files.add_result({"index": 2})
+    equal(list(files.results()), [{"index": 0}, {"index": 2}])
+    assert files.try_start(1)
+    files.mark("stop")
+    equal([files.try_start(index) for index in (2, 0, 1)], [False, True, True])
+
+
+main(command_line, script_without_a_study, results_are_signed, objects_that_cannot_be_pickled,
+     calls_are_matched_by_their_variables, files_of_a_sweep)

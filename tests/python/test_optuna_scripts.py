@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs a few scenarios of tests/peers/optuna_runner.py with the system's Optuna."""
+import os
+import subprocess
+import sys
+
+from lab import main, repo
+
+PYTHON = "/usr/bin/python3"
+FIND = "import importlib.util, sys; sys.exit(importlib.util.find_spec('optuna') is None)"
+
+if os.environ.get("WINNOW_SANITIZE"):
+    print("skipped: test_optuna_command.py covers the C code")
+elif not os.path.exists(PYTHON) or subprocess.run([PYTHON, "-c", FIND], check=False).returncode:
+    print("skipped: python3-optuna is not installed")
+else:
+    os.environ["OPTUNA_PYTHON"] = PYTHON
+    sys.path.insert(0, repo("tests", "peers"))
+    import optuna_runner
+    main(optuna_runner.basics, optuna_runner.storages_are_untouched)
