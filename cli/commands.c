@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "cli/cmd_optuna.h"
 #include "cli/io/cmd.h"
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
