@@ -135,7 +135,6 @@ class Local(Client):
     def __init__(self, owner: Owner) -> None:
         self._owner = owner
         self.last_best: Message | None = None
-        owner.locals.add(self)
 
     def request(self, request: Message) -> Message:
         return self._owner.request(request, self)
@@ -143,10 +142,7 @@ class Local(Client):
     def close(self) -> None:
         with contextlib.suppress(Suspended, WinnowError):
             self.last_best = self.request({"best": True})
-        self.connected = False
-        self._owner.locals.discard(self)
-        if not self._owner.locals:
-            self._owner.close()
+        self._owner.leave(self)
 
 
 class Owner:
@@ -154,7 +150,7 @@ class Owner:
 
     def __init__(self, definition: Definition, home: str | None, new: bool, path: str) -> None:
         self.definition = definition
-        self.locals: weakref.WeakSet[Local] = weakref.WeakSet()
+        self._locals: weakref.WeakSet[Local] = weakref.WeakSet()
         self._path = path
         self._lock = threading.RLock()
         self._ended = False
@@ -270,21 +266,40 @@ class Owner:
                 raise WinnowError("cannot open another sweep while a different study has running "
                                   "trials in this home: tell() them or close() that study, and "
                                   + ANOTHER_STUDY)
-            for local in self.locals:
+            for local in () if self._ended else self._locals:
                 with contextlib.suppress(WinnowError):
                     local.last_best = self._forward({"best": True})
             self._end()
 
-    def end_if_unused(self) -> None:
-        if not self.locals and not self._clients:
-            self._end()
+    def share(self) -> Local | None:
+        """Returns a channel, unless another thread has just closed the last one."""
+        with self._lock:
+            if self._ended:
+                return None
+            local = Local(self)
+            self._locals.add(local)
+            return local
 
-    def close(self) -> None:
-        """Waits for the other processes, whose trials would otherwise be lost."""
+    def leave(self, local: Local | None) -> None:
+        """Closes a channel, or all of them. The last one waits for the other processes, whose
+        trials would otherwise be lost."""
+        with self._lock:
+            for one in list(self._locals) if local is None else [local]:
+                one.connected = False
+                self._locals.discard(one)
+            if self._locals:
+                return
         try:
             self._join_clients(None)
         finally:
-            self._end()
+            with self._lock:
+                if not self._locals:
+                    self._end()
+
+    def end_if_unused(self) -> None:
+        with self._lock:
+            if not self._locals and not self._clients:
+                self._end()
 
     def _end(self) -> None:
         with self._lock:
@@ -320,16 +335,18 @@ def open_channel(definition: Definition, home: str | None, new: bool, path: str)
     for unused in list(_owners.values()):
         unused.end_if_unused()
     if (owner := _owners.get(path)) is not None:
-        if owner.definition.digest == definition.digest and not new:
-            return Local(owner)
-        owner.give_way(definition, new)
+        if new or owner.definition.digest != definition.digest:
+            owner.give_way(definition, new)
+        elif (local := owner.share()) is not None:
+            return local
     end = time.monotonic() + CONNECT_TIMEOUT_S
     while True:
         with contextlib.suppress(OSError):
             return Remote(path, definition, new)
         try:
-            _owners[path] = Owner(definition, home, new, path)
-            return Local(_owners[path])
+            _owners[path] = owner = Owner(definition, home, new, path)
+            if (local := owner.share()) is not None:
+                return local
         except WinnowError as error:
             if "is locked by process" not in str(error) or time.monotonic() > end:
                 raise
@@ -339,7 +356,7 @@ def open_channel(definition: Definition, home: str | None, new: bool, path: str)
 @atexit.register
 def _close_all() -> None:
     for owner in list(_owners.values()):
-        owner.close()
+        owner.leave(None)
 
 
 def _after_fork() -> None:

@@ -64,7 +64,8 @@ def _in_python(message: str, path: str) -> str:
     message = re.sub(rf"\S*{re.escape(os.path.basename(path))}(:\d+)*:? ?", "", message)
     message = re.sub(r"(submit the file( as another sweep)?|start a new sweep) with --new",
                      "pass new=True to start from scratch", message)
-    return message.replace("unknown key", "unknown argument or key")
+    message = message.replace("in 'space' and add 'open: true'", "in a search space")
+    return re.sub(r"unknown key ('[^']*') in the sweep file", r"unknown argument \1", message)
 
 
 def changed_keys(error: WinnowError) -> list[str]:
@@ -79,9 +80,11 @@ def from_file(path: str) -> Definition:
 
 
 def _objectives(goal: Goal) -> dict[str, Any]:
-    if isinstance(goal, (list, tuple)):
-        goal = {f"value{index}": one for index, one in enumerate(goal)}
-    goals: Mapping[str, Any] = goal if isinstance(goal, Mapping) else {"value": goal}
+    goals: Mapping[str, Any] = {"value": goal}
+    if isinstance(goal, Mapping):
+        goals = goal
+    elif isinstance(goal, (list, tuple)):
+        goals = {f"value{index}": one for index, one in enumerate(goal)}
     for one in goals.values():
         if not isinstance(one, str) or one not in GOALS:
             raise ValueError(f"goal is {one!r}, expected 'min' or 'max'")
@@ -107,6 +110,9 @@ def from_space(space: SearchSpace, name: str, goal: Goal, sections: Mapping[str,
         if key in sections:
             raise WinnowError(f"unknown argument '{key}': winnow has goal=, name= and home=, and "
                               "minimize() also has trials= and jobs=")
+    if sections.get("enqueue") and not space.params:
+        raise WinnowError("enqueue needs declared parameters: pass them as the search space, with "
+                          "open=True")
     sweep = {"sweep": 1, "name": name, **_objectives(goal), "space": space.params or "open",
              **space.encode_sections(sections)}
     search = sweep.get("search", {})

@@ -25,7 +25,6 @@ from typing import Any
 
 from winnow._names import builtin_value, encode_choice
 
-TAG = "python.function"
 TAG_CHARS_MAX = 8000
 FUNCTIONS_MAX = 100
 # Large values are sampled.
@@ -49,9 +48,8 @@ def _is_users(path: object) -> bool:
             and os.path.dirname(path) != os.path.dirname(__file__))
 
 
-def _instructions(code: types.CodeType) -> Iterator[dis.Instruction]:
-    """Includes nested functions. Omits the arguments of suggest calls, since a study may continue
-    with other ranges."""
+def _instructions(code: types.CodeType, ranges: bool) -> Iterator[dis.Instruction]:
+    """Includes nested functions, and with `ranges` the arguments of suggest calls."""
     depth = None  # of the stack, within the arguments
     for instruction in dis.get_instructions(code):
         if depth is not None:
@@ -61,10 +59,10 @@ def _instructions(code: types.CodeType) -> Iterator[dis.Instruction]:
                     instruction.opname.startswith("CALL") and depth <= 0):
                 depth = None
         elif isinstance(instruction.argval, types.CodeType):
-            yield from _instructions(instruction.argval)
+            yield from _instructions(instruction.argval, ranges)
         elif instruction.opname not in _IGNORED_OPS:
             yield instruction
-            if instruction.opname in ("LOAD_METHOD", "LOAD_ATTR") and (
+            if not ranges and instruction.opname in ("LOAD_METHOD", "LOAD_ATTR") and (
                     instruction.argval.startswith("suggest_")):
                 depth = 0
 
@@ -84,7 +82,8 @@ def _attributes(value: Any) -> dict[str, Any]:
 class Fingerprint:
     """`code` and `values` have hashes by name. `words` has the attribute names in the code."""
 
-    def __init__(self, function: Any, choices: Mapping[str, list[Any]]) -> None:
+    def __init__(self, function: Any, choices: Mapping[str, list[Any]], ranges: bool) -> None:
+        self._ranges = ranges
         self.code: dict[str, str] = {}
         self.values: dict[str, str] = {}
         self.words: set[str] = set()
@@ -126,7 +125,7 @@ class Fingerprint:
     def _add_function(self, function: types.FunctionType, prefix: str) -> str:
         """Adds the function's variables, and returns the hash of its code."""
         code = function.__code__
-        instructions = list(_instructions(code))
+        instructions = list(_instructions(code, self._ranges))
         names = [one.argval for one in instructions if one.opcode in dis.hasname]
         used = {one.argval for one in instructions if one.opcode in dis.hasfree}
         assigned = {one.argval for one in instructions

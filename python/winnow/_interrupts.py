@@ -23,21 +23,31 @@ class _Delay:
             self.handler(number, frame)
 
 
+_delays: dict[int, _Delay] = {}
+
+
+def restore_handlers() -> dict[int, _Delay]:
+    """Ends the delay. A process that is forked inside uninterrupted() must call this."""
+    delays = dict(_delays)
+    _delays.clear()
+    for number, delay in delays.items():
+        signal.signal(number, delay.handler)
+    return delays
+
+
 @contextlib.contextmanager
 def uninterrupted() -> Iterator[None]:
     """Runs Python's handlers of SIGINT and SIGTERM after the block instead of inside it."""
-    delays: dict[int, _Delay] = {}
+    if _delays or threading.current_thread() is not threading.main_thread():
+        yield
+        return
     try:
-        if threading.current_thread() is threading.main_thread():
-            for number in (signal.SIGINT, signal.SIGTERM):
-                handler = signal.getsignal(number)
-                if callable(handler) and not isinstance(handler, _Delay):
-                    delays[number] = _Delay(handler)
-                    signal.signal(number, delays[number])
+        for number in (signal.SIGINT, signal.SIGTERM):
+            if callable(handler := signal.getsignal(number)):
+                _delays[number] = _Delay(handler)
+                signal.signal(number, _delays[number])
         yield
     finally:
-        for signum, delay in delays.items():
-            signal.signal(signum, delay.handler)
-        for signum, delay in delays.items():
+        for signum, delay in restore_handlers().items():
             if delay.pending:
                 delay.handler(signum, None)

@@ -8,18 +8,17 @@ import gc
 import math
 import os
 import time
-import warnings
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
-from winnow._definition import ANOTHER_STUDY
-from winnow._fingerprint import TAG, Fingerprint
+from winnow._function_check import FunctionCheck
 from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError
 from winnow._progress import Progress
 from winnow._space import Space
 from winnow._study import Study, StudyEnded, StudyWaiting
 from winnow._trial import Catch, Objective, Pruning, Trial
+from winnow._warn import warn
 from winnow._workers import POLL_S, CallingThread, Outcome, Processes, Task, Threads, Workers
 
 # Polling interval while other processes run the last trials.
@@ -44,53 +43,11 @@ class Options:
     resumes: bool = False  # minimize and maximize resume without being asked to
 
 
-class _FunctionCheck:
-    """Compares the function with the one that produced the study's first result."""
-
-    def __init__(self, study: Study, function: Objective) -> None:
-        self._study = study
-        self._function = function
-        self.fingerprint = self._take()
-        self.stored = None
-        if study._home is not None:
-            for run in study._stored_runs(f"--filter=tags.`{TAG}` LIKE '%'", "--limit=1"):
-                self.stored = run["tags"][TAG]
-
-    def _take(self) -> Fingerprint:
-        space = self._study._space
-        return Fingerprint(self._function, {space.name(key): space.choices[key].objects
-                                            for key in space.params if key in space.choices})
-
-    def verify(self, strict: bool) -> None:
-        if self.stored is None:
-            return
-        other, changes = self.fingerprint.compare(self.stored)
-        name = self.fingerprint.name
-        study = f"the study '{self._study._info['name']}' in '{self._study._home}'"
-        remedy = f"{ANOTHER_STUDY}. If the results are comparable, pass check_function=False"
-        if other is not None:
-            message = f"{study} has results of the function '{other}', not '{name}': {remedy}"
-            if strict:
-                raise WinnowError(message)
-            warnings.warn(message, stacklevel=4)
-        elif changes:
-            warnings.warn(f"{study} has results of an earlier version of '{name}', which still "
-                          f"count (changed: {', '.join(changes[:5])}): {remedy}",
-                          stacklevel=5 if strict else 4)
-
-    def tags(self) -> dict[str, str]:
-        """For a trial with a result. Failures leave the user free to fix the function."""
-        if self.stored is not None or self._study._home is None:
-            return {}
-        self.stored = self.fingerprint.tag(self._take())
-        return {TAG: self.stored}
-
-
 class _Run:
     """One call of optimize. It asks and tells, and its workers call the function."""
 
     def __init__(self, study: Study, workers: Workers, options: Options,
-                 check: _FunctionCheck) -> None:
+                 check: FunctionCheck) -> None:
         self._study = study
         self._workers = workers
         self._options = options
@@ -142,8 +99,7 @@ class _Run:
         if self._failures >= FAILURES_IN_A_ROW_MAX and self._options.n_trials is None:
             self._gave_up, self._last_cause = True, outcome.cause
         if outcome.warn:
-            warnings.warn(f"trial {trial.number} failed: {outcome.cause}",
-                          stacklevel=6 if self._options.resumes else 5)
+            warn(f"trial {trial.number} failed: {outcome.cause}")
         if self._options.collect_garbage:
             gc.collect()
         if not failed or self._options.budget is None:
@@ -154,11 +110,9 @@ class _Run:
     def _give_up(self) -> None:
         message = (f"the search stopped after {FAILURES_IN_A_ROW_MAX} failed trials in a row, the "
                    f"last one: {self._last_cause}")
-        try:
-            self._study._best()
-        except WinnowError:
-            raise WinnowError(message) from None
-        warnings.warn(message, stacklevel=6 if self._options.resumes else 5)
+        if not self._study._has_best():
+            raise WinnowError(message)
+        warn(message)
 
     def run(self) -> None:
         try:
@@ -195,19 +149,16 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
         options.jobs = len(os.sched_getaffinity(0))
     if options.jobs < 1:
         raise ValueError("jobs must be at least 1, or -1 for one per CPU")
-    check = _FunctionCheck(study, function)
-    if options.check_function:
-        check.verify(strict=options.resumes)
+    check = FunctionCheck(study, function)
+    if options.check_function and (message := check.before(strict=options.resumes)):
+        warn(message)
     catch = (options.catch,) if isinstance(options.catch, type) else tuple(options.catch)
     task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words))
     study._stopped = False
     run = _Run(study, _workers(task, options), options, check)
     run.run()
-    if options.resumes and options.check_function and check.stored is None and run.started == 0:
-        study._best()
-        warnings.warn(f"'{check.fingerprint.name}' was not called: the result comes from earlier "
-                      f"trials in '{study._home}', whose function is unknown. If it was another "
-                      f"one, {ANOTHER_STUDY}; otherwise pass check_function=False", stacklevel=4)
+    if options.check_function and run.started == 0 and (message := check.not_called()):
+        warn(message)
 
 
 def _search(function: Objective, space: Space | None, trials: int | None, options: Options,

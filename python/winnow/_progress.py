@@ -25,8 +25,7 @@ def _notebook() -> Any:
 
 
 def _best(study: Study) -> Trial | None:
-    # best_trial would read all trials to explain why there is none.
-    return None if "error" in study._send({"best": True}) else study.best_trial
+    return study.best_trial if study._has_best() else None
 
 
 class Progress:

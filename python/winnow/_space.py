@@ -6,12 +6,12 @@ import ast
 import contextlib
 import math
 import re
-import warnings
 from collections.abc import Mapping
 from typing import Any
 
 from winnow._choices import Choices, is_choice_list
 from winnow._names import builtin_value, encode_choice, escape_name, unescape_name
+from winnow._warn import warn
 
 Param = dict[str, Any]
 # Values are Param, Sequence or range; a union type would reject dicts that mix them.
@@ -73,9 +73,9 @@ def _as_param(name: str, value: Any) -> Param:
                         "winnow.uniform(), winnow.integers() or winnow.log()")
     if isinstance(value, tuple) and len(value) == 2 and all(
             type(builtin_value(end)) in (int, float) for end in value):
-        warnings.warn(f"'{name}' has the two choices {value[0]} and {value[1]}; for a range, "
-                      "use winnow.uniform(), winnow.integers() or winnow.log(), and for choices "
-                      "a list", stacklevel=5)
+        warn(f"'{name}' has the two choices {value[0]} and {value[1]}; for a range, "
+             "use winnow.uniform(), winnow.integers() or winnow.log(), and for choices "
+             "a list")
     return {"choice": value}
 
 

@@ -7,7 +7,6 @@ import operator
 import os
 import re
 import threading
-import warnings
 import weakref
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -23,6 +22,7 @@ from winnow._space import SearchSpace, Space
 from winnow._trial import Catch, Objective, Trial
 from winnow._trial_tags import attr_tags, choice_tag, read_attrs, read_choice
 from winnow._values import NoResult, read_results, state_named
+from winnow._warn import warn
 
 CAUSE_CHARS_MAX = 200
 _UNPRINTABLE = re.compile("[\0-\x1f\ud800-\udfff]")
@@ -114,8 +114,10 @@ class Study:
         removed = [self._space.name(key.removeprefix("space.")) for key in changed
                    if key.startswith("space.")
                    and key.removeprefix("space.") not in self._space.params]
-        if "open" in changed or (removed and self._space.params):
-            difference = "another kind of search space" if "open" in changed else (
+        other_kind = "open" in changed or (
+            not self._space.params and any(key.startswith("space") for key in changed))
+        if other_kind or removed:
+            difference = "another kind of search space" if other_kind else (
                 f"the parameters {', '.join(removed)}")
             raise WinnowError(f"'{self._home}' has a different study named '{name}', with "
                               f"{difference}: {ANOTHER_STUDY}")
@@ -130,9 +132,9 @@ class Study:
         outside = sum(row["state"] == "finished" and not inside(row["params"])
                       for row in self._all_rows())
         if outside:
-            warnings.warn(f"the search space has changed, and {outside} earlier trials are "
-                          "outside it or lack a parameter. The best trial may be one of them; "
-                          "pass new=True to start from scratch", stacklevel=4)
+            warn(f"the search space has changed, and {outside} earlier trials are "
+                 "outside it or lack a parameter. The best trial may be one of them; "
+                 "pass new=True to start from scratch")
 
     def _request(self, request: Message) -> Message:
         response = self._send(request)
@@ -164,7 +166,7 @@ class Study:
         self.__dict__.update(state)
         with opening():
             self._reconnect()
-        _opened.add(self)
+            _opened.add(self)
 
     def __enter__(self) -> Study:
         return self
@@ -180,7 +182,8 @@ class Study:
     def _close(self, reason: str) -> None:
         if self._closed is None:
             self._closed = reason
-            _opened.discard(self)
+            with opening():
+                _opened.discard(self)
             if self._pid == os.getpid():
                 self._channel.close()
 
@@ -252,8 +255,8 @@ class Study:
         trial._study = None
         for key in rejected:
             if self._home is not None and self._first_warning(f"user_attrs {key}"):
-                warnings.warn(f"the user attribute {key!r} is not stored in the home, because it "
-                              "is not JSON or is too large", stacklevel=3)
+                warn(f"the user attribute {key!r} is not stored in the home, because it "
+                     "is not JSON or is too large")
 
     def _release(self, trial: Trial) -> None:
         """Hands back an interrupted trial, so that it runs again."""
@@ -304,9 +307,9 @@ class Study:
             return value if reference is None else resolve(reference)
         except LookupError:
             if self._first_warning(f"choice {key}"):
-                warnings.warn(f"'{self._space.name(key)}' is the label {value!r} instead of the "
-                              "object, which the function has not suggested in this process; "
-                              "suggest names, and look the objects up in a dict", stacklevel=2)
+                warn(f"'{self._space.name(key)}' is the label {value!r} instead of the "
+                     "object, which the function has not suggested in this process; "
+                     "suggest names, and look the objects up in a dict")
             return value
 
     def _ended_trial(self, row: Message) -> Trial:
@@ -329,6 +332,9 @@ class Study:
             tags = {one["run_id"]: one.get("tags", {}) for one in self._stored_runs()}
             rows = [{**row, "tags": tags.get(row["run_id"], {})} for row in rows]
         return [self._ended_trial(row) for row in rows]
+
+    def _has_best(self) -> bool:
+        return "error" not in self._send({"best": True})
 
     def _best(self) -> Message:
         response = self._send({"best": True})

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
-import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from winnow._choices import Choices
 from winnow._program import WinnowError
-from winnow._ranges import describe, float_range, int_range, same_values
+from winnow._ranges import allows, describe, float_range, int_range, same_values
 from winnow._space import Param
+from winnow._warn import warn
 
 if TYPE_CHECKING:
     from winnow._study import Study
@@ -158,8 +158,15 @@ class Trial(Mapping[str, Any]):
             return self._declared(name, key, request)
         asked = request()
         spec = {"choice": asked.encoded} if isinstance(asked, Choices) else asked
-        value = study._request({"suggest": self.number, "name": key, "spec": spec})["value"]
-        self._stored[key] = value
+        response = study._send({"suggest": self.number, "name": key, "spec": spec})
+        if "error" in response:
+            conflict = "cannot change" in response["error"]
+            raise WinnowError(response["error"] + (", or pass new=True to start from scratch"
+                                                   if conflict else ""))
+        self._stored[key] = value = response["value"]
+        if not allows(spec, value) and study._first_warning(key):
+            warn(f"the function asks for {describe(spec)} as '{name}', but the trial already has "
+                 f"the value {value!r}; use another name for another parameter")
         if isinstance(asked, Choices):
             study._space.choices[key] = asked
             self.params[name] = asked.decode(value)
@@ -186,9 +193,9 @@ class Trial(Mapping[str, Any]):
             else:
                 spec = {"choice": Choices(name, asked.objects, lists=True).encoded}
         if not same_values(declared, spec) and study._first_warning(key):
-            warnings.warn(f"the function asks for {describe(spec)} as '{name}', but the study "
-                          f"declares {describe(declared)}, which apply; make them agree, or omit "
-                          "the search space", stacklevel=4)
+            warn(f"the function asks for {describe(spec)} as '{name}', but the study "
+                 f"declares {describe(declared)}, which apply; make them agree, or omit "
+                 "the search space")
         return self.params[name]
 
 

@@ -19,6 +19,7 @@ import traceback
 from collections.abc import Mapping
 from typing import Any, Protocol
 
+from winnow._interrupts import restore_handlers
 from winnow._program import WinnowError
 from winnow._study import Study
 from winnow._trial import Catch, Objective, Pruning, Trial, is_pruning
@@ -188,10 +189,8 @@ def _exit_with(parent: int) -> None:
     os._exit(1)
 
 
-def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int,
-          handlers: Mapping[int, Any]) -> None:
-    for number, handler in handlers.items():
-        signal.signal(number, handler)
+def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int) -> None:
+    restore_handlers()
     threading.Thread(target=_exit_with, args=(parent,), daemon=True).start()
     with contextlib.suppress(KeyboardInterrupt, EOFError, ConnectionError):
         while (point := pipe.recv()) is not None:
@@ -216,10 +215,10 @@ def _died(status: int) -> Outcome:
 
 
 class _Process:
-    def __init__(self, task: Task, handlers: Mapping[int, Any]) -> None:
+    def __init__(self, task: Task) -> None:
         context = multiprocessing.get_context("fork")  # so the function need not be picklable
         self.pipe, theirs = context.Pipe()
-        self.process = context.Process(target=_work, args=(task, theirs, os.getpid(), handlers))
+        self.process = context.Process(target=_work, args=(task, theirs, os.getpid()))
         self.process.start()
         theirs.close()
         self.trial: Trial | None = None
@@ -231,16 +230,12 @@ class Processes:
     def __init__(self, task: Task) -> None:
         self._task = task
         self._workers: list[_Process] = []
-        # Workers are forked while signals are delayed.
-        self._handlers: dict[int, Any] = {
-            number: handler for number in (signal.SIGINT, signal.SIGTERM)
-            if (handler := signal.getsignal(number)) is not None}
 
     def start(self, trial: Trial) -> None:
         worker = next((one for one in self._workers
                        if one.trial is None and one.process.is_alive()), None)
         if worker is None:
-            worker = _Process(self._task, self._handlers)
+            worker = _Process(self._task)
             self._workers.append(worker)
         worker.trial = trial
         with contextlib.suppress(ConnectionError):  # collect() notices

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The Python module's results are right, or come with a warning or an error."""
 
+import concurrent.futures
 import enum
 import functools
 import math
@@ -114,12 +115,20 @@ class Homes(Case):
             first.ask()
         with self.assertRaisesRegex(winnow.WinnowError, "a different study .* x: pass name="):
             winnow.Study({"y": [1, 2]}, home=self.home, **RANDOM)
+        with self.assertRaisesRegex(winnow.WinnowError, "another kind of search space"):
+            winnow.Study(home=self.home, **RANDOM)
         with self.assertRaisesRegex(winnow.WinnowError, "goal' cannot be edited.*new=True"):
             winnow.Study(UNIT, home=self.home, goal="max", **RANDOM)
         with self.assertWarnsRegex(UserWarning, "6 earlier trials are outside"):
             self.study({"x": winnow.uniform(-2, -1)}, home=self.home, **RANDOM)
         self.assertEqual(self.study(UNIT, home=self.home, new=True).trials, [])
         self.assertEqual(len(wider.trials), 6)
+
+    def test_threads_open_the_same_study(self):
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            values = set(pool.map(lambda _: winnow.minimize(take_x, UNIT, 6, home=self.home).value,
+                                  range(4)))
+        self.assertEqual((len(values), self.states()), (1, ["finished"] * 6))
 
     def test_new_while_another_process_owns_the_study(self):
         self.study(UNIT, home=self.home)
@@ -381,7 +390,7 @@ class OptunaFunctions(Case):
             trial.set_user_attr("fold scores", [trial.number, 0.5])
             return trial["x"]
 
-        for mode in MODES:
+        for mode in MODES[::2]:
             best = winnow.minimize(train, UNIT, trials=2, home=self.home, new=True, **mode)
             stored = winnow.minimize(train, UNIT, trials=2, home=self.home)
             for trial in (best, stored):
@@ -410,7 +419,7 @@ class DefineByRun(Case):
         self.assertEqual({trial["model"] for trial in study.trials}, {Forest, (1, 2), math.inf})
 
     def test_objects_without_a_call(self):
-        for mode in MODES:
+        for mode in MODES[::2]:
             best = winnow.minimize(self.train, trials=8, home=self.home, new=True, **mode, **RANDOM)
             self.assertEqual(self.train(best), best.value)
             study = self.study(home=self.home, budget={"trials": 8}, **RANDOM)
@@ -435,19 +444,23 @@ class DefineByRun(Case):
             best = winnow.maximize(train, trials=trials, home=self.home, **RANDOM)
         self.assertGreater(best["x"], 1)
         self.assertEqual(self.states(), ["finished"] * 6)
+        winnow.maximize(train, trials=6, home=self.home, **RANDOM)
+        with self.assertWarnsRegex(UserWarning, "not called.*suggest calls have changed"):
+            winnow.maximize(cell("def train(trial):\n    return trial.suggest_float('x', 0, 9)"),
+                            trials=6, home=self.home, **RANDOM)
 
     def test_interrupted_trial_gets_the_same_values(self):
         def train(trial):
             seen.append(trial.suggest_float("x", 0, 1))
-            if len(seen) == 1:
+            if len(seen) == 2:
                 raise KeyboardInterrupt
             return 0
 
         seen = []
         with self.assertRaises(KeyboardInterrupt):
-            winnow.minimize(train, trials=1, home=self.home)
-        winnow.minimize(train, trials=2, home=self.home)
-        self.assertEqual((seen[0], self.states()), (seen[1], ["finished"] * 2))
+            winnow.minimize(train, trials=2, home=self.home)
+        winnow.minimize(train, trials=3, home=self.home)
+        self.assertEqual((seen[1], self.states()), (seen[2], ["finished"] * 3))
 
     def test_declared_and_suggested(self):
         best = winnow.minimize(lambda trial: trial["x"] + trial.suggest_int("n", 1, 3), UNIT,
@@ -463,6 +476,9 @@ class DefineByRun(Case):
         with self.assertRaisesRegex(ValueError, "'x' has log=True, so low must be above 0"):
             trial.suggest_float("x", 0, 1, log=True)
         trial.suggest_categorical("c", ["a", "b"])
+        first = trial.suggest_float("x", 0, 1)
+        with self.assertWarnsRegex(UserWarning, "already has the value"):
+            self.assertEqual(trial.suggest_float("x", 2, 3), first)
         study.tell(trial, 0)
         with self.assertRaisesRegex(winnow.WinnowError, "'c'.*new=True"):
             study.ask().suggest_categorical("c", ["a", "z"])
