@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "core/spec/results.h"
 #include "core/suggest/open_space.h"
+#include "core/suggest/taken_text.h"
 #include "project/points/import_related.h"
 #include "project/points/import_rows.h"
 #include "project/points/import_study.h"
@@ -184,20 +185,35 @@ static enum err_code add_results(const struct points_for *points,
 
 /* ---- open spaces ---- */
 
-/* The study's parameters that an open sweep can add; NULL: none. Known parameters keep
+/* The source's parameters that an open sweep can add; NULL: none. Known parameters keep
  * their ranges. New reference. */
-static json_t *new_params(const struct sweep_spec *spec, const json_t *study)
+static json_t *new_params(const struct sweep_spec *spec, json_t *space)
 {
     AUTO_JSON json_t *params = json_object();
     const char *name = NULL;
     json_t *param = NULL;
-    json_object_foreach(json_object_get(study, "space"), name, param)
+    json_object_foreach(space, name, param)
     {
         if (open_space_grows(spec) && space_find(spec->space, name) < 0) {
             json_put(params, name, json_incref(param));
         }
     }
     return json_object_size(params) > 0 ? mem_take(&params) : NULL;
+}
+
+/* {NAME: as in a sweep file}, without conditions. New reference. */
+static json_t *space_as_json(const struct space *space)
+{
+    json_t *params = json_object();
+    for (size_t i = 0; i < space->len; i++) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+        json_t *param = NULL;
+        taken_print_spec(space, i, &text);
+        if (json_parse(strbuf_cstr(&text), text.len, &param, NULL) == ERR_OK) {
+            json_put(params, space->params[i].name, param);
+        }
+    }
+    return params;
 }
 
 /* The spec as it will be once the engine has added the new parameters. */
@@ -231,7 +247,7 @@ struct reading {
     struct study_ranking ranking; /* of a related Optuna study */
     struct sweep_spec view; /* the target's spec with the source's objectives; borrows
                                all that it points to */
-    json_t *new_params;     /* that a study adds to an open space; or NULL */
+    json_t *new_params;     /* that the source adds to an open space; or NULL */
     struct sweep_spec *extended; /* the target's spec with them */
     struct points_for points;
 };
@@ -247,9 +263,30 @@ static void reading_fini(struct reading *reading)
     sweep_spec_destroy(reading->extended);
 }
 
+/* Rows are read with the parameters that the source's `space` adds to an open sweep. */
+static enum err_code extend_view(const struct sweep_spec *spec,
+                                 json_t *space,
+                                 struct reading *reading,
+                                 json_t *report,
+                                 struct err *err)
+{
+    reading->new_params = new_params(spec, space);
+    size_t len = json_object_size(reading->new_params);
+    enum err_code code =
+        len > 0 ? extend_spec(spec, reading->new_params, &reading->extended, err)
+                : ERR_OK;
+    if (len > 0 && code == ERR_OK) {
+        reading->view.space = reading->extended->space;
+        import_report_note(report, "the import adds %zu parameter%s to the open space",
+                           len, len == 1 ? "" : "s");
+    }
+    return code;
+}
+
 static enum err_code read_sweep(const struct import_target *target,
                                 const struct import_source *source,
                                 struct reading *reading,
+                                json_t *report,
                                 struct err *err)
 {
     AUTO_FREE char *id = NULL;
@@ -274,8 +311,11 @@ static enum err_code read_sweep(const struct import_target *target,
                        source->sweep, other->objective.metric, view->name,
                        view->objective.metric);
     }
-    return points_for_read_sweep(view, target->where, source->sweep, &reading->points,
-                                 err);
+    AUTO_JSON json_t *space = space_as_json(other->space);
+    code = extend_view(target->spec, space, reading, report, err);
+    return code == ERR_OK ? points_for_read_sweep(view, target->where, source->sweep,
+                                                  &reading->points, err)
+                          : code;
 }
 
 /* A study has its own objectives, as a sweep does. */
@@ -287,21 +327,12 @@ static enum err_code map_study(const struct import_target *target,
 {
     struct points_file *file = &reading->points.file;
     reading->view = *target->spec;
-    reading->new_params = new_params(target->spec, file->study);
-    if (reading->new_params != NULL) {
-        size_t len = json_object_size(reading->new_params);
-        if (extend_spec(target->spec, reading->new_params, &reading->extended, err)
-            != ERR_OK) {
-            return ERR_INVALID;
-        }
-        reading->view.space = reading->extended->space;
-        import_report_note(report, "the study adds %zu parameter%s to the open space",
-                           len, len == 1 ? "" : "s");
+    enum err_code code = extend_view(
+        target->spec, json_object_get(file->study, "space"), reading, report, err);
+    if (code == ERR_OK && source->related) {
+        code = import_study_ranking(file->study, source, &reading->ranking,
+                                    &reading->view, err);
     }
-    enum err_code code =
-        source->related ? import_study_ranking(file->study, source, &reading->ranking,
-                                               &reading->view, err)
-                        : ERR_OK;
     return code == ERR_OK
                ? import_study_results(&reading->view, source, file, report, err)
                : code;
@@ -360,7 +391,7 @@ enum err_code import_read(const struct import_target *target,
 {
     CLEANUP(reading_fini) struct reading reading = { .view = *target->spec };
     enum err_code code = source->sweep != NULL
-                             ? read_sweep(target, source, &reading, err)
+                             ? read_sweep(target, source, &reading, report, err)
                              : read_file(target, source, &reading, report, err);
     if (code == ERR_OK) {
         code = points_for_find_origins(&reading.points, target->where, target->id, err);

@@ -7,6 +7,7 @@ opens a storage, so it only gets a copy of an SQLite file, and the lines of a jo
 from __future__ import annotations
 
 import contextlib
+import decimal
 import hashlib
 import json
 import math
@@ -24,6 +25,7 @@ from typing import Any
 from ._names import builtin_value, encode_choices, escape_name
 
 LOCK_TIMEOUT_S = 30
+STEP_DIGITS_MAX = 15
 _STATES = {"COMPLETE": "finished", "PRUNED": "pruned", "FAIL": "failed", "RUNNING": "running",
            "WAITING": "waiting"}
 _TABLES = {"studies", "trials", "trial_params"}
@@ -62,15 +64,33 @@ def _attributes(attributes: dict[str, Any]) -> dict[str, Any]:
     return {_text(str(name)): convert(builtin_value(value)) for name, value in attributes.items()}
 
 
+def _as_stored(choice: Any) -> Any:
+    """Tuples come back from a storage as lists, and must still be the same choices."""
+    if type(choice) in (tuple, list):
+        return [_as_stored(item) for item in choice]
+    if type(choice) is dict:
+        return {key: _as_stored(item) for key, item in choice.items()}
+    return choice
+
+
+def _has_short_step(distribution: Any) -> bool:
+    """A sweep's steps are short decimals, so a range with the step 1/3 becomes continuous."""
+    numbers = [decimal.Decimal(repr(float(number))).normalize()
+               for number in (distribution.low, distribution.high, distribution.step)]
+    places = max(0, *(-int(number.as_tuple().exponent) for number in numbers))
+    return max(number.copy_abs() for number in numbers).scaleb(places).adjusted() < STEP_DIGITS_MAX
+
+
 def parameter_spec(distribution: Any) -> dict[str, Any]:
     """Returns a distribution of Optuna as a parameter of a sweep file."""
     if hasattr(distribution, "choices"):
-        return {"choice": encode_choices(distribution.choices)}
+        return {"choice": encode_choices(map(_as_stored, distribution.choices))}
     kind = int if type(distribution).__name__.startswith("Int") else float
     spec: dict[str, Any] = {kind.__name__: [kind(distribution.low), kind(distribution.high)]}
     if distribution.log:
         spec["scale"] = "log"
-    elif distribution.step is not None and (kind is float or distribution.step != 1):
+    elif distribution.step is not None and (
+            _has_short_step(distribution) if kind is float else distribution.step != 1):
         spec["step"] = kind(distribution.step)
     return spec
 

@@ -12,10 +12,10 @@ from types import SimpleNamespace
 
 import optuna_standin
 from lab import equal, main, repo
-from study import ask_tell, params_of, write_sweep
+from study import ask_tell, params_of, record, write_sweep
 
 sys.path.insert(0, repo("python"))
-from winnow._optuna_import import write_study  # noqa: E402
+from winnow._optuna_import import parameter_spec, write_study  # noqa: E402
 
 X = "{x: {float: [0, 1]}}"
 SPACE = {"x": {"low": 0.0, "high": 1.0}, "model": ["tree", "net"], "depth": [None, 2],
@@ -100,10 +100,23 @@ def open_spaces(lab):
     assert "adds 5 parameters" in lab.winnow("import", "later", file).err
     lab.fails("import", "later", file, says="5 repeated")
     has_exactly(lab, "later", expected)
+    record(lab, "closed", "{y: {int: [1, 8], step: 7}}", [({"y": 8}, {"value": 3})], MAXIMIZE)
+    ask_tell(lab, lab.write("next.yaml", text % ("next", "import: {sweep: closed}")), [])
+    has_exactly(lab, "next", [{"params": {"y": 8}, "value": 3}])
     related = text % ("related", "import: {file: study.json, related: true}")
     responses, _ = ask_tell(lab, lab.write("related.yaml", related), [
         {"ask": True}, {"suggest": 0, "name": "x", "spec": {"float": [0, 1]}}])
     equal(responses[1], {"value": 0.2}, "the best point")
+
+
+def distributions(lab):
+    def spec(definition):
+        return parameter_spec(optuna_standin.distribution(definition))
+
+    equal(spec([(1, (2,)), None]), spec([[1, [2]], None]), "tuples, before and after a storage")
+    equal(spec({"low": 0.0, "high": 1.0, "step": 0.25}), {"float": [0, 1], "step": 0.25})
+    equal(spec({"low": 0.0, "high": 1.0, "step": 1 / 3}), {"float": [0, 1]})
+    equal(spec({"low": 1, "high": 8, "log": True}), {"int": [1, 8], "scale": "log"})
 
 
 def directions(lab):
@@ -243,4 +256,4 @@ def without_optuna(lab):
 
 
 main(states_and_choices, open_spaces, directions, several_objectives, constraints, as_logged_runs,
-     several_studies, journals, without_optuna)
+     distributions, several_studies, journals, without_optuna)
