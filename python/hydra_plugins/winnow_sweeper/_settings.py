@@ -12,9 +12,14 @@ class SettingsError(ValueError):
     """The sweeper's settings or overrides cannot be used."""
 
 
+def _empty_map() -> Optional[dict[str, Any]]:
+    """Not None, because an override cannot add keys to None."""
+    return {}
+
+
 @dataclass
 class Settings:
-    params: Optional[dict[str, Any]] = field(default_factory=lambda: {})
+    params: Optional[dict[str, Any]] = field(default_factory=_empty_map)
     direction: Any = "minimize"
     n_trials: Optional[int] = None
     n_jobs: Optional[int] = None
@@ -22,7 +27,7 @@ class Settings:
     sampler: Any = "???"
     study_name: Optional[str] = None
     max_failure_rate: Optional[float] = None
-    search_space: Optional[dict[str, Any]] = field(default_factory=lambda: {})
+    search_space: Optional[dict[str, Any]] = field(default_factory=_empty_map)
     storage: Any = None
     custom_search_space: Optional[str] = None
 
