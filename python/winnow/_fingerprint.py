@@ -75,8 +75,28 @@ def _is_settings(value: Any) -> bool:
 
 def _attributes(value: Any) -> dict[str, Any]:
     """Without those that scikit-learn sets in fit()."""
-    return {name: one for name, one in getattr(value, "__dict__", {}).items()
-            if not name.endswith("_")}
+    with contextlib.suppress(TypeError):
+        return {name: one for name, one in vars(value).items() if not name.endswith("_")}
+    return {}
+
+
+def _parts_used(name: str, value: Any, instructions: list[dis.Instruction]) -> dict[str, Any]:
+    """Narrows a variable to the attributes or keys that the code reads, if it does nothing else
+    with it. A function that reads `args.data` does not depend on `args.trials`."""
+    parts = {}
+    padded = instructions + instructions[-1:]  # so that the last load has two successors
+    for load, first, second in zip(padded, padded[1:], padded[2:]):
+        if load.opname not in ("LOAD_GLOBAL", "LOAD_DEREF") or load.argval != name:
+            continue
+        key = first.argval
+        if first.opname == "LOAD_ATTR" and _is_settings(value) and key in _attributes(value):
+            parts[f"{name}.{key}"] = _attributes(value)[key]
+        elif (first.opname, second.opname) == ("LOAD_CONST", "BINARY_SUBSCR") and (
+                type(value) is dict and isinstance(key, str) and key in value):
+            parts[f"{name}[{key}]"] = value[key]
+        else:
+            return {name: value}
+    return parts or {name: value}
 
 
 class Fingerprint:
@@ -145,7 +165,8 @@ class Fingerprint:
                 for word in filter(vars(value).__contains__, names):
                     self._add_value(f"{name}.{word}", vars(value)[word])
             elif name not in assigned:
-                self._add_value(prefix + name, value)
+                for part, one in _parts_used(name, value, instructions).items():
+                    self._add_value(prefix + part, one)
         return _hash(repr([
             (one.opname.replace("LOAD_METHOD", "LOAD_ATTR"),
              None if one.opcode in _JUMPS else self._describe_safely(one.argval))

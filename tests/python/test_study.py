@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The Python module's results are right, or come with a warning or an error."""
 
+import argparse
 import concurrent.futures
 import enum
 import functools
@@ -167,6 +168,17 @@ class Homes(Case):
                                  ("return x", "return -x", "code of 'helper'")):
             with self.assertWarnsRegex(UserWarning, change):
                 winnow.minimize(cell(source.replace(old, new)), UNIT, trials=2, home=self.home)
+
+    def test_only_the_settings_that_are_read(self):
+        def search(trials, data):
+            args, config = argparse.Namespace(trials=trials, data=data), {"n": trials, "scale": 2}
+            winnow.minimize(lambda trial: args.data * config["scale"], UNIT, trials=args.trials,
+                            home=self.home)
+
+        search(1, 5)
+        search(2, 5)
+        with self.assertWarnsRegex(UserWarning, "the value of 'args.data'"):
+            search(2, 6)
 
     def test_results_of_an_unknown_function(self):
         with winnow.Study(UNIT, home=self.home, budget={"trials": 1}) as study:
