@@ -187,7 +187,8 @@ static void check_step(struct spec_item item, const char *name, struct param *pa
                   found);
         return;
     }
-    if (param->step <= 0.0 || param->step > param->high - param->low) {
+    /* In doubles, 0.3 - 0.2 is less than 0.1. */
+    if (param->step <= 0.0 || param->step > (param->high - param->low) * (1.0 + 1e-9)) {
         spec_fail(item,
                   "the step of '%s' must be above 0 and at most the width of the "
                   "range, not %s",
