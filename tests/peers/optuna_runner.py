@@ -6,6 +6,7 @@ import signal
 import sys
 import textwrap
 
+import slurm_site
 from lab import Lab, equal, wait_for
 
 PYTHON = os.environ.get("OPTUNA_PYTHON", sys.executable)
@@ -250,6 +251,53 @@ def resume_in_sqlite(lab):
     resume(lab, '"sqlite:///study.db"')
 
 
+def interrupt(lab):
+    """Ctrl-C keeps running trials, and a run with other arguments leaves the sweep alone."""
+    write(lab, """
+        def objective(trial):
+            note("started", sys.argv[1])
+            wait_until(lambda: os.path.exists("go"))
+            return trial.suggest_float("x", 0, 1)
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=3 if sys.argv[1] == "a" else 1)
+        print(*states(study))
+    """)
+    driver = lab.start(*command(slots=1), "a")
+    wait_for("a trial", lambda: lab.lines("started"))
+    driver.signal(signal.SIGINT)
+    driver.wait_err("waiting for")
+    lab.write("go", "")
+    equal(driver.wait(), 130, "exit status")
+    equal(lab.winnow(*command(), "b").out, "COMPLETE\n", "the other run")
+    equal(lab.winnow(*command(), "a").out, "COMPLETE COMPLETE COMPLETE\n", "the resumed run")
+    equal(lab.lines("started"), ["a", "b", "a", "a"], "calls of the objective")
+
+
+def on_slurm(lab):
+    """The driver is killed and a job is cancelled."""
+    if slurm_site.missing() is not None:
+        print("skipped on_slurm:", slurm_site.missing())
+        return
+    slurm = slurm_site.Slurm(lab.path("slurm"))
+    try:
+        lab.env.update(slurm.env)
+        write(lab, RESUMED.format(storage='"sqlite:///study.db"'))
+        words = ["optuna", "--http", "none", "--pool", "slurm", "--max-jobs", "2", "--listen",
+                 "tcp://127.0.0.1:*", "--set", "args=[-J, mine]", PYTHON, "tune.py"]
+        driver = lab.start(*words)
+        wait_for("two blocked trials", lambda: len(lab.lines("blocked")) == 2 or not driver.alive())
+        assert driver.alive(), driver.err()
+        driver.kill()
+        slurm.ask("scancel", slurm.jobs("running")[0])
+        wait_for("the end of the job", lambda: len(slurm.jobs()) < 2)
+        lab.write("go", "")
+        equal(lab.winnow(*words).out, "6 1\n", "trials after resuming")
+        equal(sorted(lab.lines("ran")), list("012345"), "runs of trials")
+        wait_for("the end of all jobs", lambda: not slurm.jobs())
+    finally:
+        slurm.close()
+
+
 def storages_are_untouched(lab):
     run(lab, """
         def watch(event, args):
@@ -333,8 +381,8 @@ def samplers_and_pruners(lab):
 
 
 SCENARIOS = [basics, failures, stopping, pruning, objectives_and_constraints, several_calls,
-             resume_in_memory, resume_in_sqlite, storages_are_untouched, warnings, refusals,
-             samplers_and_pruners]
+             resume_in_memory, resume_in_sqlite, interrupt, on_slurm, storages_are_untouched,
+             warnings, refusals, samplers_and_pruners]
 
 
 def check(sandbox, *names):
