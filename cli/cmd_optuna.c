@@ -45,12 +45,39 @@ static int count_option_words(const struct verb *run, int argc, char **argv)
     return i;
 }
 
+static bool is_python(const char *word)
+{
+    const char *slash = strrchr(word, '/');
+    const char *name = slash != NULL ? slash + 1 : word;
+    return str_starts(str_from(name), STR_LIT("python"))
+           && strspn(name + strlen("python"), "0123456789.t")
+                  == strlen(name + strlen("python"));
+}
+
+/* The words between `--` and the script, or its Python, are for the pool's submit
+ * command. Returns the position of the first word after them. */
+static int skip_submit_words(int argc, char **argv, int first)
+{
+    for (int i = first; i < argc; i++) {
+        if (argv[i][0] != '-'
+            && (is_python(argv[i]) || str_ends(str_from(argv[i]), STR_LIT(".py")))) {
+            return i;
+        }
+    }
+    return first;
+}
+
 static enum err_code
 parse_options(const struct opts *raw, int *count, struct opts *out, struct err *err)
 {
     const struct verb *run = commands_find("run");
-    struct verb verb = { .name = "optuna", .options = run->options };
+    struct verb verb = { .name = "optuna",
+                         .options = run->options,
+                         .args_max = OPT_ARGS_MAX };
     *count = count_option_words(run, raw->raw_argc, raw->raw_argv);
+    if (*count < raw->raw_argc && strcmp(raw->raw_argv[*count], "--") == 0) {
+        *count = skip_submit_words(raw->raw_argc, raw->raw_argv, *count + 1);
+    }
     enum err_code code = opt_parse(&verb, *count + 1, raw->raw_argv - 1, out, err);
     if (code != ERR_OK) {
         return code;
@@ -61,7 +88,10 @@ parse_options(const struct opts *raw, int *count, struct opts *out, struct err *
                        "optuna: --detach and --coordinator are not supported, because "
                        "the script receives the results; use nohup or a batch job");
     }
-    *count += *count < raw->raw_argc && strcmp(raw->raw_argv[*count], "--") == 0;
+    if (out->args_len > 0 && !opt_given(out, OPT_POOL)) {
+        return err_set(err, ERR_USAGE, "optuna: '%s' after -- needs --pool",
+                       out->args[0]);
+    }
     return ERR_OK;
 }
 
@@ -81,16 +111,10 @@ static size_t add_options(const struct opts *opts, char **words, size_t len)
     for (size_t i = 0; i < opts->repeats_len; i++) {
         words[len++] = mem_printf("--set=%s", opts->repeats[i].value);
     }
+    for (size_t i = 0; i < opts->args_len; i++) {
+        words[len++] = mem_printf("--submit=%s", opts->args[i]);
+    }
     return len;
-}
-
-static bool is_python(const char *word)
-{
-    const char *slash = strrchr(word, '/');
-    const char *name = slash != NULL ? slash + 1 : word;
-    return str_starts(str_from(name), STR_LIT("python"))
-           && strspn(name + strlen("python"), "0123456789.t")
-                  == strlen(name + strlen("python"));
 }
 
 /* Returns only on failure. */
@@ -101,7 +125,8 @@ exec_runner(const struct opts *opts, const char *python, char **script, struct e
     while (script[script_len] != NULL) {
         script_len++;
     }
-    char **words = mem_alloc_array(FIXED_WORDS + OPT_NR + OPT_REPEATS_MAX + script_len,
+    char **words = mem_alloc_array(FIXED_WORDS + OPT_NR + OPT_REPEATS_MAX + OPT_ARGS_MAX
+                                       + script_len,
                                    sizeof *words);
     size_t len = 0;
     words[len++] = mem_strdup(python);

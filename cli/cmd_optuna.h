@@ -15,8 +15,9 @@
     "  --slots N              concurrent trials (default: the number of CPUs)\n" \
     "  --pool KIND            run the trials in batch jobs, such as slurm\n" \
     "  --set KEY=VALUE        set a key of the sweep or the pool (repeatable), such as\n" \
-    "                         run.resources.gpus=1 or 'args=[--account=lab]'\n" \
-    "  --new                  start again instead of resuming\n\n" \
+    "                         run.resources.gpus=1 or search.sampler=gp\n" \
+    "  --new                  start again instead of resuming\n" \
+    "  -- WORD...             arguments for sbatch or the like, up to PYTHON or a .py file\n\n" \
     "PYTHON needs Optuna 3.1 or later (default: $WINNOW_PYTHON, or python3 in PATH).\n" \
     "See docs/guides/optuna.md for the supported samplers and the limits.\n\n" \
     "Exit status: that of the script; 2 unsupported script or options; 130\n" \
@@ -24,7 +25,7 @@
 
 #define OPTUNA_EXAMPLE \
     "  winnow optuna tune.py --data digits\n" \
-    "  winnow optuna --pool slurm --time 4h .venv/bin/python tune.py\n"
+    "  winnow optuna --pool slurm -- --account=lab .venv/bin/python tune.py\n"
 /* clang-format on */
 
 int cmd_optuna(const struct opts *opts);

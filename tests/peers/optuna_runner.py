@@ -6,8 +6,10 @@ import signal
 import sys
 import textwrap
 
-import slurm_site
-from lab import Lab, equal, wait_for
+from lab import Lab, equal, repo, wait_for
+
+sys.path.append(repo("tests", "lib"))
+import slurm_site  # noqa: E402
 
 PYTHON = os.environ.get("OPTUNA_PYTHON", sys.executable)
 HEAD = """\
@@ -283,10 +285,11 @@ def on_slurm(lab):
         lab.env.update(slurm.env)
         write(lab, RESUMED.format(storage='"sqlite:///study.db"'))
         words = ["optuna", "--http", "none", "--pool", "slurm", "--max-jobs", "2", "--listen",
-                 "tcp://127.0.0.1:*", "--set", "args=[-J, mine]", PYTHON, "tune.py"]
+                 "tcp://127.0.0.1:*", "--", "-J", "mine", PYTHON, "tune.py"]
         driver = lab.start(*words)
         wait_for("two blocked trials", lambda: len(lab.lines("blocked")) == 2 or not driver.alive())
         assert driver.alive(), driver.err()
+        equal(set(slurm.ask("squeue", "-h", "-o", "%j").split()), {"mine"}, "names of jobs")
         driver.kill()
         slurm.ask("scancel", slurm.jobs("running")[0])
         wait_for("the end of the job", lambda: len(slurm.jobs()) < 2)

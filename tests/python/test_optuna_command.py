@@ -23,6 +23,7 @@ def command_line(lab):
     assert "usage: winnow optuna" in lab.winnow("optuna", "-q", "--help").out
     lab.fails("optuna", "--slots", "2", says="expected SCRIPT")
     lab.fails("optuna", "--slost", "2", "x.py", says="did you mean '--slots'")
+    lab.fails("optuna", "--", "-A", "lab", "x.py", says="'-A' after -- needs --pool")
     lab.fails("optuna", "--detach", "x.py", says="--detach")
     lab.fails("optuna", "python", "-m", "x", says="script file instead of '-m'")
     lab.fails("optuna", "missing/python3", "x.py", says="cannot find 'missing/python3'")

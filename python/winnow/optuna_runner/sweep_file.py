@@ -72,7 +72,8 @@ _arguments: weakref.WeakKeyDictionary[Any, dict[str, Any]] = weakref.WeakKeyDict
 
 
 class Options:
-    """The options of `winnow run`, each as `--name` or `--name=value`."""
+    """The options of `winnow run`, each as `--name` or `--name=value`. `--submit=WORD` is
+    an argument of the pool's submit command."""
 
     def __init__(self, words: list[str]) -> None:
         given = dict(word.partition("=")[::2] for word in words)
@@ -86,7 +87,9 @@ class Options:
         self.pool = given.get("--pool")
         self.shares_directory = self.pool not in ("ssh", "kubernetes")
         self.run_words = [word for word in words if word != "--new"
-                          and not word.startswith(("--home=", "--set=budget.trials="))]
+                          and not word.startswith(("--home=", "--set=budget.trials=", "--submit="))]
+        self.run_words += ["--", *(word.removeprefix("--submit=") for word in words
+                                   if word.startswith("--submit="))]
         for key in self.settings:
             if key in ("search", "stop", "budget", "project"):
                 raise Refused(f"--set {key} would replace all of its keys; set single keys, "
