@@ -449,7 +449,11 @@ static void label_pairs(struct metric_names *names, struct str label)
     size_t len = 0;
     for (size_t i = 0; i < names->pairs.len; i++) {
         struct metric_pair pair = names->pairs.ptr[i];
-        pair.owned = mem_printf("%.*s %.*s", STR_ARG(label), STR_ARG(pair.name));
+        /* Not printf, which would stop at a NUL in binary output. */
+        pair.owned = mem_alloc(label.len + pair.name.len + 2);
+        memcpy(pair.owned, label.ptr, label.len);
+        pair.owned[label.len] = ' ';
+        memcpy(pair.owned + label.len + 1, pair.name.ptr, pair.name.len);
         pair.before = str_from_n(pair.owned, label.len + 1);
         pair.name.ptr = pair.owned + label.len + 1;
         pair.in_row = true;
