@@ -229,7 +229,9 @@ static void run_dispose(struct collector *collector)
     file_close(collector);
     while (collector->checkpoints.len > 0) {
         AUTO_FREE char *dir = vec_pop(&collector->checkpoints);
+        AUTO_FREE char *steps = mem_printf("%s.steps", dir); /* agent/checkpoint.c */
         IGNORE_ERR(fsx_remove_tree(dir, NULL), "it only takes space");
+        unlink(steps);
     }
     if (collector->err.code == ERR_CORRUPT) {
         AUTO_FREE char *damaged = mem_printf("%s." DAMAGED_SUFFIX, path);
