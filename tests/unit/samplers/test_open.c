@@ -69,10 +69,9 @@ search_run(struct search *search, const struct sampler_ops *ops, size_t trials)
     uint64_t cursor = 0;
     for (uint32_t trial = 0; trial < trials; trial++) {
         struct suggest_request request = request_of(search, &search->history, trial);
-        struct err err = { 0 };
         double x[LEN];
         request.cursor = cursor;
-        assert_ok(ops->suggest(&request, x, &cursor, &err), &err);
+        assert_int_equal(ops->suggest(&request, x, &cursor, NULL), ERR_OK);
         for (size_t i = 0; i < LEN; i++) {
             assert_true(x[i] == space_snap(request.space, i, x[i])); /* not NaN */
         }
