@@ -76,7 +76,8 @@ def basics(lab):
             note("after", os.getpid())
         assert states(study) == ["COMPLETE"] * 6 and sorted(called) == list(range(6)) != called
         first = study.trials[0]
-        assert (first.params["n"], first.params["c"], first.user_attrs["note"]) == (9, (1, 2), "mine")
+        assert (first.params["n"], first.params["c"]) == (9, (1, 2))
+        assert first.user_attrs["note"] == "mine"
         for trial in study.trials:
             p = trial.params
             assert trial.user_attrs["seen"][:2] == (trial.number, data)
@@ -208,7 +209,8 @@ def several_calls(lab):
 
 RESUMED = """
     storage = {storage}
-    study = optuna.create_study(storage=storage, study_name="s", load_if_exists=os.path.exists("end"))
+    study = optuna.create_study(storage=storage, study_name="s",
+                                load_if_exists=os.path.exists("end"))
     split = np.random.rand()
     study.enqueue_trial({{"x": 0.5}})
     def objective(trial):
@@ -304,8 +306,8 @@ def on_slurm(lab):
 def storages_are_untouched(lab):
     run(lab, """
         def watch(event, args):
-            if event in ("open", "sqlite3.connect") and "study." in str(args[0])[-10:].replace(".py", ""):
-                if str(args[0]).endswith((".db", ".log")): note("users", os.getpid())
+            if event in ("open", "sqlite3.connect") and str(args[0]).endswith((".db", ".log")):
+                note("users", os.getpid())
         sys.addaudithook(watch)
         if os.path.exists("study.db"): os.remove("study.db")
         database = optuna.storages.RDBStorage("sqlite:///study.db")

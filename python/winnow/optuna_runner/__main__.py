@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import sys
+from typing import Any
 
 
-def main(words: list[str]) -> int:
+def main(words: list[str]) -> Any:
     if words[0] == "trial":
         from winnow.optuna_runner.replay import run_trial
         run_trial(words[1])

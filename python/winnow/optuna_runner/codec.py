@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import copy
 import datetime
 import hashlib
 import hmac
@@ -67,7 +68,7 @@ class Codec:
         from optuna.distributions import CategoricalDistribution, distribution_to_json
         if isinstance(distribution, CategoricalDistribution):
             return tuple(map(self.pack, distribution.choices))
-        for_json = type(distribution).__new__(type(distribution))
+        for_json = copy.copy(distribution)
         vars(for_json).update((key, value.item() if hasattr(value, "item") else value)
                               for key, value in vars(distribution).items())
         return distribution_to_json(for_json)

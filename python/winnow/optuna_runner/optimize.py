@@ -375,10 +375,9 @@ class OptimizeCall:
             self._error = error
 
     def _exception(self, result: dict[str, Any], reference: str) -> BaseException:
-        error = self._codec.unpack(result["error"])
-        if not isinstance(error, BaseException):
-            self._codec.lost.pop()
-            error = WinnowError(f"trial {reference} raised {error}")
+        unpacked = codec.Codec().unpack(result["error"])
+        error: BaseException = (unpacked if isinstance(unpacked, BaseException)
+                                else WinnowError(f"trial {reference} raised {unpacked}"))
         error.__cause__ = TrialTraceback(
             f"winnow logs {reference} prints the trial's output\n{result['traceback']}".rstrip())
         return error

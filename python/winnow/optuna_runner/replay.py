@@ -67,11 +67,12 @@ class Replay:
     def _find_event(self, function: str, name: str | None) -> dict[str, Any] | None:
         """Prefers the same study name, which may however contain a time."""
         events = self.job["events"]
-        found = [index for index in range(self._next_event, len(events))
+        found = [(events[index]["name"] != name, index)
+                 for index in range(self._next_event, len(events))
                  if events[index]["function"] == function]
         if not found:
             return None
-        index = min(found, key=lambda index: events[index]["name"] != name)
+        index = min(found)[1]
         self._next_event = index + 1
         event: dict[str, Any] = events[index]
         return event

@@ -21,10 +21,13 @@ def seed_libraries(seed: int) -> None:
         if hasattr(module, "bit_generator"):
             module.bit_generator.randbits = _entropy.getrandbits
 
+    def seed_torch(module: Any) -> None:
+        module.manual_seed(seed)
+
     random.seed(seed)
     _entropy.seed(f"entropy {seed}")
     after_import("numpy.random", seed_numpy)
-    after_import("torch", lambda torch: torch.manual_seed(seed))
+    after_import("torch", seed_torch)
 
 
 @contextlib.contextmanager

@@ -2,6 +2,7 @@
 """The storages of a trial, which are all in memory."""
 from __future__ import annotations
 
+import operator
 import os
 from typing import Any
 
@@ -59,7 +60,8 @@ class SnapshotStorage(InMemoryStorage):
         self._source = snapshot, directory, codec
 
     def _load(self) -> None:
-        snapshot, directory, codec = vars(self).pop("_source")
+        snapshot, directory, codec = self._source
+        del self._source
         self.__class__ = InMemoryStorage
         InMemoryStorage.__init__(self)
         _add_study(self, snapshot)
@@ -96,7 +98,7 @@ class TrialStorage(InMemoryStorage):
         earlier = self.history.get_all_trials(study_id, deepcopy, states)
         trials = [trial for trial in earlier if trial.number != number]
         return sorted([*trials, *super().get_all_trials(study_id, deepcopy, states)],
-                      key=lambda trial: trial.number)
+                      key=operator.attrgetter("number"))
 
     def get_best_trial(self, study_id: int) -> Any:
         self.reads.add("study.best_trial")

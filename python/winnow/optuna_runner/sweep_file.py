@@ -236,9 +236,10 @@ def sweep_document(study: Any, options: Options, name: str, directory: str,
     objectives = [{"metric": metric, "goal": direction.name.lower()}
                   for metric, direction in zip(objective_metrics(study), study.directions)]
     # A sweep needs a bound, even if only the driver will stop it.
-    budget = ({"trials": n_trials, "count": "all"} if n_trials and n_trials <= TRIALS_MAX
-              else {"patience": TRIALS_MAX})
-    document = {
+    budget: dict[str, Any] = {"patience": TRIALS_MAX}
+    if n_trials and n_trials <= TRIALS_MAX:
+        budget = {"trials": n_trials, "count": "all"}
+    document: dict[str, Any] = {
         "sweep": 1, "name": name, "command": _command(options, directory),
         # Scripts read and write their working directory, so trials use it in place.
         "project": {"path": options.directory, "env": "system",
@@ -264,7 +265,7 @@ def storable(distribution: Any) -> Any:
     numbers = [decimal.Decimal(repr(float(number))).normalize()
                for number in (distribution.low, distribution.high, distribution.step)]
     places = max(0, *(-int(number.as_tuple().exponent) for number in numbers))
-    if max(map(abs, numbers)).scaleb(places) < 10 ** STEP_DIGITS_MAX:
+    if max(number.copy_abs() for number in numbers).scaleb(places) < 10 ** STEP_DIGITS_MAX:
         return distribution
     continuous = copy.copy(distribution)
     continuous.step = None

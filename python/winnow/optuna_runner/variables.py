@@ -49,9 +49,9 @@ def _function_variables(function: types.FunctionType) -> Iterator[tuple[str, Any
 
 def _used_by(name: str, value: Any) -> Iterator[tuple[str, Any]]:
     kind = type(value)
-    if kind is types.FunctionType:
+    if issubclass(kind, types.FunctionType):
         yield from _function_variables(value)
-    elif kind is types.MethodType:
+    elif issubclass(kind, types.MethodType):
         yield from ((value.__name__, value.__func__), ("self", value.__self__))
     elif kind is functools.partial:
         yield f"{name}.func", value.func
@@ -160,6 +160,6 @@ def distance(first: Signature, second: Signature) -> int:
 def closest_call(signature: Signature, calls: list[Signature], start: int) -> int | None:
     """Finds a call among those from `start` on. Counting calls is not enough, because a script
     that runs again may skip those whose results it has saved."""
-    candidates = [index for index in range(start, len(calls))
+    candidates = [(distance(signature, calls[index]), index) for index in range(start, len(calls))
                   if calls[index]["site"] == signature["site"]]
-    return min(candidates, key=lambda index: distance(signature, calls[index]), default=None)
+    return min(candidates)[1] if candidates else None
