@@ -207,6 +207,20 @@ def several_calls(lab):
     """, slots=1)
 
 
+def instances_as_choices(lab):
+    """Optuna compares the choices of enqueued trials, and copies of these are not equal."""
+    run(lab, """
+        class Scale:
+            def __init__(self, factor): self.factor = factor
+        choices = [Scale(1), Scale(2)]
+        study = optuna.create_study()
+        for _ in range(2):
+            study.enqueue_trial({})
+            study.optimize(lambda trial: trial.suggest_categorical("c", choices).factor, n_trials=1)
+        assert [trial.value - trial.params["c"].factor for trial in study.trials] == [0, 0]
+    """)
+
+
 RESUMED = """
     storage = {storage}
     study = optuna.create_study(storage=storage, study_name="s",
@@ -386,8 +400,8 @@ def samplers_and_pruners(lab):
 
 
 SCENARIOS = [basics, failures, stopping, pruning, objectives_and_constraints, several_calls,
-             resume_in_memory, resume_in_sqlite, interrupt, on_slurm, storages_are_untouched,
-             warnings, refusals, samplers_and_pruners]
+             instances_as_choices, resume_in_memory, resume_in_sqlite, interrupt, on_slurm,
+             storages_are_untouched, warnings, refusals, samplers_and_pruners]
 
 
 def check(sandbox, *names):

@@ -28,10 +28,12 @@ class Codec:
     """Packs each of the user's objects separately, so that one that cannot be pickled does not
     lose the others. Such an object is sent as the name of a variable, or else as its repr."""
 
-    def __init__(self, objective: Any = None) -> None:
+    def __init__(self, objective: Any = None,
+                 distributions: dict[tuple[str, Any], Any] | None = None) -> None:
+        """Codecs that unpack trials for the same study share `distributions`."""
         self._objective = objective
         self._references: dict[str, Any] | None = None
-        self._distributions: dict[tuple[str, Any], Any] = {}
+        self._distributions = {} if distributions is None else distributions
         self.lost: list[str] = []  # Objects that were unpacked as their repr.
 
     def _objects(self) -> dict[str, Any]:

@@ -38,6 +38,7 @@ class Driver:
         self.events: list[dict[str, Any]] = []  # Calls of STORAGE_FUNCTIONS with their results.
         self.replayed: list[dict[str, Any]] = []  # Calls of optimize with the study afterwards.
         self.next_call = 0  # The position in the run's calls.
+        self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
         self.storage_files: set[str] = set()
         self.active: Any = None  # The running call of optimize.
         self._resumed = False

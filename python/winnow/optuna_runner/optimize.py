@@ -57,7 +57,8 @@ class OptimizeCall:
         self._study = study
         self._arguments = arguments
         self._callbacks = list(arguments["callbacks"] or ())
-        self._codec = codec.Codec(arguments["func"])
+        self._codec = codec.Codec(arguments["func"],
+                                  driver.distributions.setdefault(study.study_name, {}))
         self._signature = variables.call_signature(study, arguments["func"])
         self._record: dict[str, Any] = {}
         self._deferred: list[Any] = []
