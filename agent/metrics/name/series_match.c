@@ -57,6 +57,9 @@ static enum match_kind kind_of(const struct candidate *candidate,
 /* "AP (L)" is a variant of "AP", but "Loss (3/10)" and "loss (epoch 3)" are not. */
 static struct str variant_suffix(const struct metric_pair *pair)
 {
+    if (pair->suffix_len == 0) {
+        return STR_LIT("");
+    }
     struct str suffix = str_from_n(pair->name.ptr + pair->name.len, pair->suffix_len);
     size_t open = str_chr(suffix, '(');
     bool is_variant = ascii_is_letter(str_at(suffix, open + 1));
