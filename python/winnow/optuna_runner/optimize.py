@@ -2,6 +2,7 @@
 """One call of Study.optimize in the driver."""
 from __future__ import annotations
 
+import compileall
 import contextlib
 import copy
 import json
@@ -21,7 +22,7 @@ from optuna.trial import TrialState
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, sweep_file, variables
-from winnow.optuna_runner.script import Refused, TrialTraceback, notify
+from winnow.optuna_runner.script import PACKAGE_DIR, Refused, TrialTraceback, notify
 from winnow.optuna_runner.state import SweepDirectory, read_pickle, write_file
 from winnow.optuna_runner.study_writer import ORIGIN, StudyWriter, blank_trial
 
@@ -143,6 +144,8 @@ class OptimizeCall:
     def run(self) -> None:
         self._check_support()
         self._open_record()
+        if sys.dont_write_bytecode:  # Each trial would compile winnow's own code again.
+            compileall.compile_dir(os.path.dirname(PACKAGE_DIR), quiet=2)
         self._study._stop_flag = False
         self._study._thread_local.in_optimize_loop = True
         self._progress = _ProgressBar(self._arguments["show_progress_bar"],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+import gc
 import importlib.machinery
 import importlib.util
 import inspect
@@ -57,7 +58,14 @@ class _ImportHook:
         execute = loader.exec_module
 
         def execute_and_patch(module: types.ModuleType) -> None:
-            execute(module)
+            # Importing creates many objects and little garbage, and every trial waits for it.
+            collects = gc.isenabled()
+            gc.disable()
+            try:
+                execute(module)
+            finally:
+                if collects:
+                    gc.enable()
             if module.__name__ == name and self in sys.meta_path:
                 sys.meta_path.remove(self)
                 self._action(module)
