@@ -230,8 +230,8 @@ mutant(sweep_ends_too_soon coordinator/engine/trials/engine_promote.c
 
 # Early stopping.
 mutant(stop_ignored coordinator/engine/trials/engine_stop.c
-  [==[if (verdict.stop) {]==]
-  [==[if (verdict.stop && trial->number % 4 != 3) {]==])
+  [==[if (verdict_requests_stop(attempt, &verdict)) {]==]
+  [==[if (verdict_requests_stop(attempt, &verdict) && trial->number % 4 != 3) {]==])
 
 mutant(rung_not_recorded coordinator/engine/trials/engine_stop.c
   [==[i < verdict->reached_len; i++) {
@@ -278,12 +278,12 @@ mutant(agents_let_pass_ignored core/pruner.c
   [==[if (view->judged && rule->ops->limits != NULL && rule->leaf > 9) {]==])
 
 mutant(excluded_gets_work coordinator/engine/agents/quarantine.c
-  [==[return (lacks != NULL && lacks->excluded)]==]
-  [==[return (lacks != NULL && lacks->excluded && false)]==])
+  [==[|| (lacks != NULL && lacks->excluded)]==]
+  [==[|| (lacks != NULL && lacks->excluded && false)]==])
 
 mutant(old_curve_judged coordinator/engine/trials/engine_stop.c
-  [==[        || trial->curve_old) { /* old: this attempt has said nothing */]==]
-  [==[        || false) { /* old: this attempt has said nothing */]==])
+  [==[|| trial->curve_old || trial->curve == NULL) {]==]
+  [==[|| trial->curve == NULL) {]==])
 
 mutant(posted_answered_early coordinator/engine/trials/engine_posted.c
   [==[    vec_push(&engine->posted, posted);]==]
