@@ -165,7 +165,8 @@ void xgboost_read(struct str config,
     bool known = false;
     metric = metric.len > 0 ? metric : STR_LIT("rmse");
     *objective = (struct inferred_objective){ .max = metric_is_max(metric, &known),
-                                              .sure = !str_eq_c(data, "train") };
+                                              .sure = !str_eq_c(data, "train"),
+                                              .origin = ORIGIN_OUTPUT };
     (void)snprintf(objective->metric, sizeof objective->metric, "%.*s-%.*s",
                    STR_ARG(data), STR_ARG(metric));
 }
