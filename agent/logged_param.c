@@ -13,13 +13,12 @@
 
 void logged_param_check(struct trial *trial, const char *name, const char *value)
 {
-    if (trial == NULL
-        || (trial->start.x == NULL && trial->sweep->spec->space->len > 0)) {
+    if (trial == NULL) {
         return;
     }
     const struct space *space = trial->sweep->spec->space;
     int32_t i = space_find(space, name);
-    double v = i >= 0 ? trial->start.x[i] : (double)NAN;
+    double v = i >= 0 && trial->start.x != NULL ? trial->start.x[i] : (double)NAN;
     const struct taken_param *taken = taken_params_find(&trial->taken, name);
     if (taken != NULL) {
         space = taken->space;
