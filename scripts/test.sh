@@ -34,5 +34,5 @@ once='^tidy_|_docs$|_help$'
 once="$once|^first_sweep_|^pool_(programs|slurm|ssh)$|_(python_env|sklearn|containers)$"
 # or repeat many times what unit and fuzz tests do under sanitizers.
 once="$once|_(sampler_contract|samplers_relate|samplers_tpe_failures)$|^t41(15|16|20)_"
-once="$once|^programs_options$"
+once="$once|^programs_options$|_optuna_scripts$"
 run_tests dev build-dev -E "$once"

@@ -243,7 +243,7 @@ RESUMED = """
 """
 
 
-def resume(lab, storage):
+def kill_while_blocked(lab, storage):
     write(lab, RESUMED.format(storage=storage))
     driver = lab.start(*command())
     wait_for("two blocked trials", lambda: len(lab.lines("blocked")) == 2
@@ -251,6 +251,18 @@ def resume(lab, storage):
     assert driver.alive(), driver.err()
     driver.signal(signal.SIGKILL)
     driver.wait()
+
+
+def start_anew(lab):
+    kill_while_blocked(lab, "None")
+    lab.write("tune.py", lab.read("tune.py") + "# edited\n")
+    lab.write("go", "")
+    equal(lab.winnow(*command("--new")).out, "6 1\n")
+    equal(lab.lines("ran").count("0"), 2, "runs of trial 0")
+
+
+def resume(lab, storage):
+    kill_while_blocked(lab, storage)
     source = lab.read("tune.py")
     lab.write("tune.py", source + "# edited\n")
     lab.fails(*command(), says=["tune.py' has changed", "--new"])
@@ -400,8 +412,8 @@ def samplers_and_pruners(lab):
 
 
 SCENARIOS = [basics, failures, stopping, pruning, objectives_and_constraints, several_calls,
-             instances_as_choices, resume_in_memory, resume_in_sqlite, interrupt, on_slurm,
-             storages_are_untouched, warnings, refusals, samplers_and_pruners]
+             instances_as_choices, start_anew, resume_in_memory, resume_in_sqlite, interrupt,
+             on_slurm, storages_are_untouched, warnings, refusals, samplers_and_pruners]
 
 
 def check(sandbox, *names):

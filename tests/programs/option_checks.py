@@ -303,6 +303,8 @@ class TestedIn(Entry):
                 words |= {node.value} if isinstance(node, ast.Constant) else set()
                 if isinstance(node, ast.Name) and node.id in named:
                     todo.append(named.pop(node.id))
+        scripts = [word for word in words if isinstance(word, str) and "winnow " in word]
+        words |= {word for script in scripts if "\n" in script for word in script.split()}
         words |= {"coordinator"} if "tracking" in words else set()
         page = world.lab.winnow(self.command, "--help").out
         words |= {name for letter, name in re.findall(r"^  (-\w), (--[a-z-]+)", page, re.M)

@@ -340,6 +340,11 @@ MAINTENANCE = [
     TestedIn("backup [--keep-going]", "answers/test_backup.py:damaged_files"),
     TestedIn("offload [--undo]", "answers/test_bucket.py:copies"),
     ReadIn("offload [--quiet]", "cli/cmd_offload.c", SLOW),
+    TestedIn("suggest [--value]", "search/test_suggest.py:prints_as_typed_and_rejects_changes"),
+    TestedIn("optuna [--new]", "peers/optuna_runner.py:start_anew"),
+    TestedIn("optuna [--pool]", "peers/optuna_runner.py:on_slurm"),
+    TestedIn("optuna [--set]", "peers/optuna_runner.py:refusals"),
+    TestedIn("optuna [--slots]", "peers/optuna_runner.py:stopping"),
     Error("log param a 1 [--step 1]", "--step is for metrics only"),
     Error("log param a 1 [--as b]", "--as is for artifacts only"),
 ]

@@ -9,9 +9,7 @@ from lab import main, repo
 PYTHON = "/usr/bin/python3"
 FIND = "import importlib.util, sys; sys.exit(importlib.util.find_spec('optuna') is None)"
 
-if os.environ.get("WINNOW_SANITIZE"):
-    print("skipped: test_optuna_command.py covers the C code")
-elif not os.path.exists(PYTHON) or subprocess.run([PYTHON, "-c", FIND], check=False).returncode:
+if not os.path.exists(PYTHON) or subprocess.run([PYTHON, "-c", FIND], check=False).returncode:
     print("skipped: python3-optuna is not installed")
 else:
     os.environ["OPTUNA_PYTHON"] = PYTHON
