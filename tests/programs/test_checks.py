@@ -125,7 +125,8 @@ def one_echo_confirms_one_parameter(lab):
 
 
 def saved_files_do_not_round(lab):
-    lab.write("t.sh", 'printf "a: 0.2\\nb: 0.25\\nc: 1000.0\\nd: 0.5\\n" >hparams.yaml; echo loss=1')
+    lab.write("t.sh",
+              'printf "a: 0.2\\nb: 0.25\\nc: 1000.0\\nd: 0.5\\n" >hparams.yaml; echo loss=1')
     file = sweep(lab, "sh t.sh {a}", "{a: [0.197], b: [0.248], c: ['1e3'], d: [0.5]}")
     equal([row["status"] for row in tried(lab, file, status=1)["delivery"]],
           ["contradicted", "contradicted", "unverified", "confirmed"])

@@ -209,7 +209,8 @@ print(f"val_loss={open(PATH).read()}")
 
 def options(*declarations):
     return ("import argparse, json, os\nfrom record import record\np = argparse.ArgumentParser()\n"
-            + "".join(f"p.add_argument({text})\n" for text in declarations) + "a = p.parse_args()\n")
+            + "".join(f"p.add_argument({text})\n" for text in declarations)
+            + "a = p.parse_args()\n")
 
 
 LR = "'--lr', type=float, default=0.1"
@@ -366,7 +367,8 @@ wandb.log({"train/loss": a, "val/loss": b})
     equal((draft.arguments, draft.searched), ("", ["learning_rate", "dropout", "batch_size"]))
     draft.has("wandb: true", "metrics: [wandb]", "val/loss", "momentum=0.9: the source never reads")
     script(lab, options(LR) + "wandb.init(config=dict(vars(a), momentum=0.9, dropout=0.1))\n"
-           "cfg = wandb.config\ndef net(h):\n    return h.dropout\nfit(a.lr, cfg.momentum)\nnet(cfg)\n")
+           "cfg = wandb.config\ndef net(h):\n    return h.dropout\n"
+           "fit(a.lr, cfg.momentum)\nnet(cfg)\n")
     equal(Draft(lab).searched, ["lr", "momentum", "dropout"])
 
 
@@ -446,7 +448,8 @@ def hugging_face(lab):
     assert "--eval_strategy" not in draft.arguments, draft.text
     lab.write("a.json", '{"learning_rate": 2e-4, "per_device_train_batch_size": 4}')
     script(lab, "import no_such_module\np = HfArgumentParser(TrainingArguments)\n"
-           "p.parse_args_into_dataclasses()\nt, = p.parse_json_file(path)\nprint(t.learning_rate)\n")
+           "p.parse_args_into_dataclasses()\nt, = p.parse_json_file(path)\n"
+           "print(t.learning_rate)\n")
     equal(Draft(lab, "a.json").searched, ["learning_rate", "per_device_train_batch_size"])
 
 
