@@ -59,7 +59,7 @@ def layers(trial: Any) -> float:
         distance += log_off(rate / (1 - momentum), 0.3, 1.3) + off(momentum, 0.85, 2)
     else:
         distance += log_off(rate, 2e-3, 1.5) + (0.03 if optimizer == "adam" else 0.08)
-    return 0.008 * (count - 3) ** 2 + 0.5 * level(distance)
+    return float(0.008 * (count - 3) ** 2 + 0.5 * level(distance))
 
 
 def ranges(trial: Any) -> float:

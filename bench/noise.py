@@ -97,7 +97,7 @@ class Sweep:
 
 
 def optuna_best(name: str, seed: int, runs: int) -> float:
-    import optuna  # type: ignore[import]
+    import optuna
     optuna.logging.set_verbosity(optuna.logging.ERROR)
     noise = random.Random(seed)
     step = 0.2 if name == "steps" else None

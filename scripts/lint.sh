@@ -42,8 +42,8 @@ if [ -n "$python" ]; then
     # examples import what is not installed
     typed=$(printf '%s\n' "$python" | grep -v '^tests/\|^examples/\|^python/' || true)
     # what they import may be older, and without types
-    [ -z "$typed" ] || printf '%s\n' "$typed" | xargs mypy --strict --scripts-are-modules \
-        --follow-imports=silent --allow-untyped-calls
+    [ -z "$typed" ] || printf '%s\n' "$typed" | MYPYPATH=python xargs mypy --strict \
+        --scripts-are-modules --follow-imports=silent --allow-untyped-calls
     packages=$(chosen '^python/.*\.py$')
     [ -z "$packages" ] || printf '%s\n' "$packages" | xargs mypy --config-file python/mypy.ini
 fi
