@@ -315,8 +315,9 @@ static void spell_choices(struct spec_item list, struct param *param)
     bool counts = spec_lists_counts(list.node);
     for (size_t k = 0; k < param->items_len; k++) {
         struct value *value = &param->items[k];
-        struct strbuf AUTO_STRBUF canonical = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
-        struct strbuf AUTO_STRBUF typed = STRBUF_INIT(PARAM_VALUE_BYTES_MAX);
+        struct strbuf AUTO_STRBUF canonical =
+            STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
+        struct strbuf AUTO_STRBUF typed = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
         if (value->kind == VALUE_STR) {
             continue;
         }
