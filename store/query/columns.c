@@ -370,7 +370,7 @@ static void read_points(struct store_reader *reader,
     bind_i64(row, key);
     struct told *told = NULL;
     size_t revision = 0;
-    while (stmt_next(row)) {
+    while (revisions->len > 0 && stmt_next(row)) {
         const struct mapping *then = &revisions->ptr[revision];
         if (col_i64(row, COL_KIND) != REC_TRIAL_CREATED) {
             revision += revision + 1 < revisions->len ? 1 : 0;

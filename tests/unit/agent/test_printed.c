@@ -161,8 +161,8 @@ static void check_offered_names(const char *log, struct str note)
 
 static bool check_expectation(struct str title, const char *log, struct str line)
 {
-    struct str metric;
-    struct str read;
+    struct str metric = { 0 };
+    struct str read = { 0 };
     assert_true(str_split_next(&line, ';', &metric)
                 && str_split_next(&line, ';', &read));
     unsigned use = str_eq_c(read, " min")   ? USE_LEAST
