@@ -23,6 +23,7 @@ enum value_kind {
  * borrowed from the space (choices) or from the syntax tree it came from. */
 struct value {
     enum value_kind kind;
+    bool decimal_point; /* a float without a fraction is printed as 1.0, not as 1 */
     union {
         bool boolean;
         int64_t integer;
@@ -30,7 +31,6 @@ struct value {
         const char *str;
     } as;
     const char *spelling; /* of a choice in the sweep file, borrowed; NULL: canonical */
-    bool decimal_point;   /* a float without a fraction is printed as 1.0, not as 1 */
 };
 
 /* True when kinds and values are equal; an int and a float of equal value are equal. */
