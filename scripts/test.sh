@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what is missing, then builds and runs all tests as released, and again with the
+# Installs what is missing, then builds and runs all tests, in the release build or with the
 # address and undefined-behaviour sanitizers. With CI=true a skipped test is a failure, unless
 # the machine lacks the privileges for it.
 set -eu
@@ -20,19 +20,29 @@ run_tests() {
     fi
 }
 
+# These tests gain little from sanitizers. They check the source,
+plain='^tidy_|_docs$|_help$'
+# mostly run other programs or wait for them,
+plain="$plain|^first_sweep_|^pool_(programs|slurm|ssh)$|_(python_env|sklearn|containers|git)$"
+plain="$plain|^python_|^import_optuna$|^answer_bucket_profiles$"
+# or repeat many times what unit and fuzz tests do under sanitizers.
+plain="$plain|_(sampler_(contract|history)|samplers_(relate|tpe_failures))$|^t41(15|16|20)_"
+plain="$plain|^programs_(options|convert)$|^t(3100_replay|3900_fixtures|7110_history)$"
+# Races depend on speed, so the tests that kill processes at random run in both builds.
+both='^t(2010_kill|3000_chaos)$'
+
+# The other tests of the whole program run only with sanitizers.
+sanitized_only() {
+    ctest --preset release -N -L '^integration$' -E "$plain|$both" |
+        sed -n 's/^ *Test *#[0-9]*: //p' | paste -s -d '|'
+}
+
 scripts/build.sh release
 # The second build uses the CPU time that the first tests leave.
 log=$(mktemp)
 nice -n 19 scripts/build.sh dev >"$log" 2>&1 &
 build=$!
 trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
-run_tests release build
+run_tests release build -E "^($(sanitized_only))$"
 wait "$build" || { cat "$log"; exit 1; }
-# These tests run only once, because they gain little from sanitizers. They check the source,
-once='^tidy_|_docs$|_help$'
-# mostly run other programs,
-once="$once|^first_sweep_|^pool_(programs|slurm|ssh)$|_(python_env|sklearn|containers)$"
-# or repeat many times what unit and fuzz tests do under sanitizers.
-once="$once|_(sampler_contract|samplers_relate|samplers_tpe_failures)$|^t41(15|16|20)_"
-once="$once|^programs_options$|_optuna_scripts$"
-run_tests dev build-dev -E "$once"
+run_tests dev build-dev -E "$plain"

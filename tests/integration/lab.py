@@ -273,8 +273,7 @@ def main(*tests):
         lab = Lab()
         try:
             test(lab)
-            if not os.environ.get("WINNOW_SANITIZE"):  # slow there, and the result is the same
-                lab.check_replay()
+            lab.check_replay()
         except BaseException:
             print(f"FAILED {test.__name__}", file=sys.stderr)
             for process in lab.processes:
