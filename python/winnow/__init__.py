@@ -13,18 +13,20 @@
 
 The `winnow` executable suggests the parameters. Pass `home=` to store the results on disk.
 """
-from winnow._inside import (params, report, should_stop, suggest, suggest_categorical,
-                            suggest_float, suggest_int)
-from winnow._optimize import maximize, minimize
-from winnow._program import ProgramNotFound, WinnowError
-from winnow._results import best, curves, runs, sweeps, trials
-from winnow._space import integers, log, uniform
-from winnow._study import Study, StudyEnded, StudyWaiting
-from winnow._trial import Trial, TrialPruned
+import importlib as _importlib
+import typing as _typing
 
-__all__ = [
-    "ProgramNotFound", "Study", "StudyEnded", "StudyWaiting", "Trial", "TrialPruned",
-    "WinnowError", "best", "curves", "integers", "log", "maximize", "minimize", "params",
-    "report", "runs", "should_stop", "suggest", "suggest_categorical", "suggest_float",
-    "suggest_int", "sweeps", "trials", "uniform",
-]
+if _typing.TYPE_CHECKING:
+    from winnow._api import *  # noqa: F401,F403
+else:
+    # Every trial of `winnow optuna` imports this package, and uses none of these names.
+    def __getattr__(name):
+        if name == "__all__" or not name.startswith("_"):
+            api = _importlib.import_module("winnow._api")
+            globals().update({key: getattr(api, key) for key in ["__all__", *api.__all__]})
+            if name in globals():
+                return globals()[name]
+        raise AttributeError(f"module 'winnow' has no attribute {name!r}")
+
+    def __dir__():
+        return sorted({*__getattr__("__all__"), *globals()})

@@ -64,6 +64,7 @@ class _ImportHook:
             try:
                 execute(module)
             finally:
+                gc.freeze()
                 if collects:
                     gc.enable()
             if module.__name__ == name and self in sys.meta_path:
