@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks that a stored study is resumed with the function that produced its results.
 
-The study's first result is tagged with the function's fingerprint. It omits the arguments of
-suggest calls, because a study may continue with other ranges. In an open space, the first result
-of each call also gets a fingerprint with these arguments.
+The first result of each version of the function is tagged with its fingerprint. That omits the
+arguments of suggest calls, because a study may continue with other ranges. In an open space, the
+first result of each call also gets a fingerprint with these arguments.
 """
 from __future__ import annotations
+
+import dataclasses
+import weakref
 
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import Fingerprint
@@ -16,6 +19,18 @@ from winnow._trial import Objective
 FUNCTION_TAG = "python.function"
 RANGES_TAG = "python.function_with_ranges"
 CHANGES_SHOWN_MAX = 5
+VERSIONS_MAX = 100
+
+
+@dataclasses.dataclass
+class _History:
+    """What earlier calls in this process have found out about a study."""
+    tags: list[str] = dataclasses.field(default_factory=list)  # of a study without a home
+    state: set[str] = dataclasses.field(default_factory=set)  # the values that trials change
+
+
+_in_memory: weakref.WeakKeyDictionary[Study, _History] = weakref.WeakKeyDictionary()
+_in_homes: dict[tuple[str, str], _History] = {}
 
 
 class FunctionCheck:
@@ -24,12 +39,17 @@ class FunctionCheck:
     def __init__(self, study: Study, function: Objective) -> None:
         self._study = study
         self._function = function
-        self._where = f"the study '{study._info['name']}' in '{study._home}'"
+        if study._home is None:
+            self._where = "the study"
+            self._history = _in_memory.setdefault(study, _History())
+        else:
+            self._where = f"the study '{study._info['name']}' in '{study._home}'"
+            self._history = _in_homes.setdefault((str(study._home), study._info["id"]), _History())
         self.fingerprint = self._take(ranges=False)
-        self._stored = self._newest(FUNCTION_TAG)
+        self._versions = self._compare_versions()
         # The fingerprints that the next result gets, by tag.
         self._unstored: dict[str, Fingerprint] = {}
-        if study._home is not None and self._stored is None:
+        if (None, []) not in self._versions:
             self._unstored[FUNCTION_TAG] = self.fingerprint
         if study._home is not None and study._info["open"]:
             self._unstored[RANGES_TAG] = self._take(ranges=True)
@@ -41,39 +61,54 @@ class FunctionCheck:
                                             for key in space.params if key in space.choices},
                            ranges)
 
-    def _newest(self, tag: str) -> str | None:
+    def _stored(self, tag: str, limit: int) -> list[str]:
+        """The newest first."""
         if self._study._home is None:
-            return None
-        runs = self._study._stored_runs(f"--filter=tags.`{tag}` LIKE '%'", "--limit=1")
-        return str(runs[0]["tags"][tag]) if runs else None
+            return self._history.tags[::-1][:limit]
+        runs = self._study._stored_runs(f"--filter=tags.`{tag}` LIKE '%'", f"--limit={limit}")
+        return [str(run["tags"][tag]) for run in runs]
+
+    def _compare_versions(self) -> list[tuple[str | None, list[str]]]:
+        return [self.fingerprint.compare(tag, self._history.state)
+                for tag in self._stored(FUNCTION_TAG, VERSIONS_MAX)]
 
     def before(self, strict: bool) -> str | None:
         """With `strict`, another function is an error. An edited one never is."""
-        if self._stored is None:
-            return None
-        other, changes = self.fingerprint.compare(self._stored)
+        other, changes = next((one for one in self._versions if one != (None, [])), (None, []))
         name = self.fingerprint.name
         remedy = f"{ANOTHER_STUDY}. If the results are comparable, pass check_function=False"
         self._warned = other is not None or bool(changes)
         if other is not None:
             message = f"{self._where} has results of the function '{other}', not '{name}': {remedy}"
-            if strict:
+            if strict and all(version[0] is not None for version in self._versions):
                 raise WinnowError(message)
             return message
         return (f"{self._where} has results of an earlier version of '{name}', which still count "
                 f"(changed: {', '.join(changes[:CHANGES_SHOWN_MAX])}): {remedy}"
                 if changes else None)
 
+    def after(self, called: bool) -> str | None:
+        if not called:
+            return self.not_called()
+        self._history.state |= self.fingerprint.state(self._take(ranges=False))
+        if self._warned or self._study._home is None:
+            return None
+        self._versions = self._compare_versions()  # Other processes may have added theirs.
+        return self.before(strict=False)
+
     def not_called(self) -> str | None:
         """For a call that had no trial left to run."""
         if self._warned or self._study._home is None or not self._study._has_best():
             return None
         start = f"'{self.fingerprint.name}' was not called, because {self._where} has no trial left"
-        if self._newest(FUNCTION_TAG) is None:  # another process may have stored it meanwhile
+        self._versions = self._compare_versions()  # Other processes may have added theirs.
+        if message := self.before(strict=False):
+            return message
+        if not self._versions:
             return (f"{start}, and it is unknown which function produced its results. If it was "
                     f"another one, {ANOTHER_STUDY}; otherwise pass check_function=False")
-        stored = self._newest(RANGES_TAG) if RANGES_TAG in self._unstored else None
-        if stored is not None and self._unstored[RANGES_TAG].compare(stored)[1]:
+        stored = self._stored(RANGES_TAG, 1) if RANGES_TAG in self._unstored else []
+        if stored and self._unstored[RANGES_TAG].compare(stored[0], self._history.state)[1]:
             return (f"{start}, but its suggest calls have changed: raise the number of trials, or "
                     "pass new=True to start from scratch")
         return None
@@ -81,5 +116,9 @@ class FunctionCheck:
     def tags(self) -> dict[str, str]:
         """For a trial with a result. Failures leave the user free to fix the function."""
         unstored, self._unstored = self._unstored, {}
-        return {tag: fingerprint.tag(self._take(ranges=tag == RANGES_TAG))
+        tags = {tag: fingerprint.tag(fingerprint.state(self._take(ranges=tag == RANGES_TAG)))
                 for tag, fingerprint in unstored.items()}
+        if self._study._home is None:
+            self._history.tags += tags.values()
+            return {}
+        return tags

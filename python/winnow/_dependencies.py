@@ -1,0 +1,249 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Finds the user's functions and the variables that a function depends on, without running it."""
+from __future__ import annotations
+
+import contextlib
+import dis
+import functools
+import importlib.util
+import os
+import re
+import sys
+import types
+from collections.abc import Callable, Hashable, Iterator
+from typing import Any
+
+from winnow._digest import Digester, attributes
+
+FUNCTIONS_MAX = 300
+VARIABLES_MAX = 2000
+ATTRIBUTES_MAX = 100
+ATTRIBUTE_DEPTH_MAX = 3
+
+_IGNORED_OPS = frozenset({"NOP", "EXTENDED_ARG", "PUSH_NULL"})
+_STATEMENT_ENDS = ("STORE_", "RETURN_", "POP_TOP")
+_LOADS = ("LOAD_GLOBAL", "LOAD_DEREF")
+_ATTRIBUTE_LOADS = ("LOAD_ATTR", "LOAD_METHOD")
+# These describe where a process runs, or are credentials.
+_IGNORED_ENVIRONMENT = re.compile(
+    r"(WINNOW|SLURM|PBS|MLFLOW|WANDB)_.*|TMPDIR|HOSTNAME|HOME|PATH|PWD|USER"
+    r"|.*(_VISIBLE_DEVICES|_NUM_THREADS|_KEY|TOKEN|SECRET|PASSWORD)")
+
+Instructions = list[dis.Instruction]
+
+
+@functools.lru_cache(maxsize=4 * FUNCTIONS_MAX)
+def instructions(code: types.CodeType) -> tuple[Instructions, Instructions]:
+    """All of them, with those of nested functions, and those outside the arguments of suggest
+    calls. A lambda among the arguments is in both."""
+    every: Instructions = []
+    outside: Instructions = []
+    depth = None  # of the stack, within the arguments
+    for one in dis.get_instructions(code):
+        if isinstance(one.argval, types.CodeType):
+            nested = instructions(one.argval)
+            every += nested[0]
+            outside += nested[1] if depth is None or one.argval.co_name == "<lambda>" else []
+        elif one.opname not in _IGNORED_OPS:
+            every.append(one)
+            outside += [one] if depth is None else []
+        if depth is not None:
+            depth += dis.stack_effect(one.opcode, one.arg, jump=False)
+            # Both branches of a conditional argument are counted, so the call may be missed.
+            if one.opname.startswith(_STATEMENT_ENDS) or (
+                    one.opname.startswith("CALL") and depth <= 0):
+                depth = None
+        elif one.opname in _ATTRIBUTE_LOADS and one.argval.startswith("suggest_"):
+            depth = 0
+    return every, outside
+
+
+def imported_names(code: Instructions, package: str | None) -> Iterator[str]:
+    """For `from a import b`, both a and a.b, which may be a module."""
+    for level, names, one in zip(code, code[1:], code[2:]):
+        if one.opname == "IMPORT_NAME":
+            with contextlib.suppress(ImportError, TypeError, ValueError):
+                module = importlib.util.resolve_name("." * level.argval + one.argval, package)
+                yield from (module, *(f"{module}.{name}" for name in names.argval or ()))
+
+
+@functools.lru_cache(maxsize=None)
+def _module_at_first_sight(name: str) -> Any:
+    """A module that the function imports later is not a change of its variables."""
+    return sys.modules.get(name)
+
+
+def _environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[str]:
+    for index, one in enumerate(code):
+        if one.opcode not in dis.hasname or one.argval not in ("environ", "getenv"):
+            continue
+        rest = [next_one for next_one in code[index + 1:index + 4]
+                if not (next_one.opname in _ATTRIBUTE_LOADS and next_one.argval == "get")]
+        if len(rest) > 1 and rest[0].opname in ("LOAD_CONST", "LOAD_GLOBAL") and (
+                rest[1].opname != "STORE_SUBSCR"):
+            name = rest[0].argval if rest[0].opname == "LOAD_CONST" else scope.get(rest[0].argval)
+            if type(name) is str and not _IGNORED_ENVIRONMENT.fullmatch(name):
+                yield name
+
+
+def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) -> dict[str, Any]:
+    """Narrows a variable to the attributes or keys that the code reads, if it does nothing else
+    with it. A function that reads `args.data` does not depend on `args.trials`."""
+    parts = {}
+    for first, second in uses:
+        key = first.argval
+        if first.opname == "LOAD_ATTR" and key in fields:
+            parts[f".{key}"] = fields[key]
+        elif (first.opname, second.opname) == ("LOAD_CONST", "BINARY_SUBSCR") and (
+                type(value) is dict and type(key) is str and key in value):
+            parts[f"[{key}]"] = value[key]
+        else:
+            return {"": value}
+    return parts or {"": value}
+
+
+class Dependencies:
+    """Names are the same in every process. Without `ranges`, the variables that only the arguments
+    of suggest calls use are in `suggested` instead of `values`."""
+
+    def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True) -> None:
+        self.values: dict[str, Any] = {}
+        self.owners: dict[str, Any] = {}  # objects whose attributes are in `values`
+        self.suggested: dict[str, Any] = {}
+        self.assigned: set[str] = set()  # names in `values` that a function assigns to
+        self.functions: dict[str, types.FunctionType] = {}
+        self.imports: list[str] = []  # within functions
+        self.words: set[str] = set()  # the global and attribute names in the code
+        self._ranges = ranges
+        self._digester = Digester(is_user_file, read_data=False)
+        self._names: dict[Hashable, str] = {}  # by where the variable is stored
+        self._visited: dict[int, Any] = {}
+        self._modules: list[types.ModuleType] = []
+
+    def add_function(self, function: Any) -> None:
+        """Adds any callable, with the values that are bound to it."""
+        keywords: dict[str, Any] = {}
+        while type(function) is functools.partial:
+            for index, value in enumerate(function.args):
+                self._add(f"argument {index + 1}", value, (id(function), index))
+            keywords = {**function.keywords, **keywords}
+            function = function.func
+        for name, value in keywords.items():  # They take the place of the defaults.
+            self._add(name, value, (id(function), name))
+        if type(function) is types.MethodType:
+            self._digester.digest(function.__func__)
+            function = function.__self__
+        if type(function) is types.FunctionType:
+            self._digester.digest(function)
+        else:
+            self._add("self", function, "self")
+        self._follow()
+
+    def add_value(self, name: str, value: Any) -> None:
+        self._add(name, value, name)
+        self._follow()
+
+    def _fields(self, value: Any) -> dict[str, Any]:
+        """The attributes of an object that consists of nothing else."""
+        kind = type(value)
+        is_plain = kind.__name__.endswith("Namespace") or all(
+            self._digester.is_user_class(base) or base.__module__ in ("abc", "typing")
+            for base in kind.__mro__[:-1]) and self._digester.is_user_class(kind)
+        return attributes(value) if is_plain else {}
+
+    def _add(self, name: str, value: Any, place: Hashable, depth: int = 0) -> None:
+        if place in self._names or len(self._names) >= VARIABLES_MAX:
+            return
+        name = self._names[place] = _unused(name, self.values)
+        kind = type(value)
+        fields = self._fields(value) if depth < ATTRIBUTE_DEPTH_MAX else {}
+        if not 0 < len(fields) <= ATTRIBUTES_MAX:
+            self.values[name] = value
+            self._digester.digest(value)
+            return
+        self.values[name], self.owners[name] = kind, value
+        self._digester.digest(kind)
+        for key, one in fields.items():
+            self._add(f"{name}.{key}", one, (id(value), f".{key}"), depth + 1)
+
+    def _follow(self) -> None:
+        found = self._digester.found
+        while found:
+            batch, found[:] = list(found), []
+            for one in batch:
+                if id(one) not in self._visited:
+                    self._visited[id(one)] = one
+                    with contextlib.suppress(Exception):  # The user's objects may raise anything.
+                        self._visit(one)
+            # A module can be passed around, so any name in the code may be its attribute.
+            for module in self._modules:
+                scope = vars(module)
+                for word in sorted(self.words.intersection(scope)):
+                    if not word.startswith("__"):
+                        self._add(f"{module.__name__}.{word}", scope[word], (id(scope), word, ""))
+
+    def _visit(self, one: Any) -> None:
+        if isinstance(one, types.ModuleType):
+            self._modules.append(one)
+        elif isinstance(one, type):
+            self._digester.digest(one.__bases__)
+            for name, member in list(vars(one).items()):
+                if callable(member) or hasattr(type(member), "__get__"):
+                    self._digester.digest(member)
+                elif not (name.startswith("_") and name.endswith("_")) and name != "_abc_impl":
+                    self._add(f"{one.__name__}.{name}", member, (id(one), name))
+        elif len(self.functions) < FUNCTIONS_MAX:
+            name = one.__qualname__.rpartition("<locals>.")[2]
+            self.functions[_unused(name, self.functions)] = one
+            self._visit_function(one)
+
+    def _visit_function(self, function: types.FunctionType) -> None:
+        code, scope = function.__code__, function.__globals__
+        every, outside = instructions(code)
+        self.words.update(one.argval for one in every if one.opcode in dis.hasname)
+        defaults = dict(zip(reversed(code.co_varnames[:code.co_argcount]),
+                            reversed(function.__defaults__ or ())))
+        for name, value in {**defaults, **(function.__kwdefaults__ or {})}.items():
+            self._add(name, value, (id(function), name))
+        for name, value in attributes(function).items():
+            self._add(f"{function.__name__}.{name}", value, (id(function), f".{name}"))
+        self._add_variables(function, every, every if self._ranges else outside)
+        for name in _environment_names(every if self._ranges else outside, scope):
+            self._add(f"${name}", os.environ.get(name), f"${name}")
+        for name in imported_names(every, scope.get("__package__")):
+            self.imports.append(name)
+            if self._digester.is_user_module(_module_at_first_sight(name)):
+                self._digester.found.append(_module_at_first_sight(name))
+
+    def _add_variables(self, function: types.FunctionType, every: Instructions,
+                       counted: Instructions) -> None:
+        scope = function.__globals__
+        variables = {one.argval: (id(scope), scope[one.argval]) for one in every
+                     if one.opname in ("LOAD_GLOBAL", "STORE_GLOBAL") and one.argval in scope}
+        for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
+            with contextlib.suppress(ValueError):  # not assigned yet
+                variables[name] = (id(cell), cell.cell_contents)
+        assigned = {one.argval for one in every if one.opname in ("STORE_GLOBAL", "STORE_DEREF")}
+        uses: dict[str, list[Instructions]] = {}
+        padded = counted + counted[-1:] * 2  # so that every load has two successors
+        for index, one in enumerate(counted):
+            if one.opname in _LOADS:
+                uses.setdefault(one.argval, []).append(padded[index + 1:index + 3])
+        for name, (holder, value) in variables.items():
+            if name in assigned:
+                self._add(name, value, (holder, name, ""))
+                self.assigned.add(self._names.get((holder, name, ""), name))
+            elif name in uses or self._ranges:
+                parts = _parts_used(value, self._fields(value), uses.get(name, []))
+                for part, one in parts.items():
+                    self._add(name + part, one, (holder, name, part))
+            else:
+                self.suggested.setdefault(name, value)
+
+
+def _unused(name: str, taken: dict[str, Any]) -> str:
+    unused, count = name, 1
+    while unused in taken:
+        count += 1
+        unused = f"{name} ({count})"
+    return unused
