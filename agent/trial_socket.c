@@ -190,6 +190,10 @@ answer_suggest(struct trial *trial, const struct request *r, struct strbuf *repl
     struct suggested_value value;
     struct err err = { 0 };
     if (suggest_value(&asker, &param, &value, &err) != ERR_OK) {
+        struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
+        event.as.note =
+            (struct agent_ev_note){ NOTE_TAG, "winnow.suggest_error", err.msg };
+        agent_feed(trial->agent, &event);
         strbuf_addf(reply, "error: %s", err.msg);
         return;
     }

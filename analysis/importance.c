@@ -58,7 +58,8 @@ bool importance_some(const struct trials *trials,
         return 10 * count < 9 * counted->len;
     }
     return count < counted->len
-           && (trials->space->params[param].when != NULL || 2 * count <= counted->len);
+           && (trials->space->open || trials->space->params[param].when != NULL
+               || 2 * count <= counted->len);
 }
 
 static bool

@@ -288,9 +288,33 @@ static void estimate_coverage(struct trials_table *table, const struct space *sp
     }
 }
 
+/* The conditions of an open space are in the program, so the coverage is that of the
+ * trials. Rare parameters are left out, because there may be hundreds of them. */
+static void add_requested(struct trials_table *table, const struct trials *trials)
+{
+    for (size_t p = 0; p < trials->space->len; p++) {
+        size_t count = 0;
+        for (size_t i = 0; i < table->rows.len; i++) {
+            double value = trials->x[table->trials[i] * trials->space->len + p];
+            count += isnan(value) ? 0u : 1u;
+        }
+        size_t f = table->rows.factors_len;
+        if (10 * count >= table->rows.len && trials_table_find(table, p) < 0) {
+            take_factor(table, trials, p);
+        }
+        if (table->rows.factors_len > f) {
+            table->coverage[f] = (double)count / (double)table->rows.len;
+        }
+    }
+}
+
 void trials_table_add_conditional(struct trials_table *table,
                                   const struct trials *trials)
 {
+    if (trials->space->open) {
+        add_requested(table, trials);
+        return;
+    }
     for (size_t p = 0; p < trials->space->len; p++) {
         if (trials->space->params[p].when != NULL && trials_table_find(table, p) < 0) {
             take_factor(table, trials, p);

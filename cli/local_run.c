@@ -365,7 +365,7 @@ static void say_begin(struct local *local, const char *status)
 }
 
 /* Trials on this machine run the files as they are at their start. */
-static void warn_changed_project(struct local *local)
+static void warn_changed_project(struct local *local, bool has_ended)
 {
     if (local->has_pool || local->config->once || local->warned_of_changes) {
         return;
@@ -375,10 +375,12 @@ static void warn_changed_project(struct local *local)
     if (files != NULL) {
         local->warned_of_changes = true;
         output_say(
-            "the project has changed since the sweep started (%s), and later runs "
-            "use the changed files; to keep their results apart, start a new "
+            "the project has changed since the sweep started (%s), %s, start a new "
             "sweep with winnow run FILE --new",
-            files);
+            files,
+            has_ended
+                ? "but the sweep has ended, so nothing ran; to run the changed files"
+                : "and later runs use the changed files; to keep their results apart");
     }
 }
 
@@ -421,11 +423,14 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
     if (sweep_state_is_final(summary.state) && !summary.registers
         && !serves_another(local)
         && coordinator_attempts_live(local->cluster.coordinator) == 0) {
+        if (local->config->mode != LOCAL_RUN_CONTINUE) {
+            warn_changed_project(local, true);
+        }
         local_end(local, 0);
         return;
     }
     if (strcmp(status, "created") != 0) {
-        warn_changed_project(local);
+        warn_changed_project(local, false);
     }
     local->did_run = true;
     sweep_started(local, summary.name);
@@ -694,7 +699,7 @@ static int local_result(struct local *local)
         return local->status;
     }
     if (local->did_run) {
-        warn_changed_project(local);
+        warn_changed_project(local, false);
     }
     if (local->config->sweep_id_out != NULL) {
         *local->config->sweep_id_out = mem_take(&local->sweep_id);

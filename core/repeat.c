@@ -49,9 +49,12 @@ runs_summarize(const struct repeat_rules *rules, const double *values, size_t le
                                .spread = (double)NAN };
     double mean = 0;
     double squares = 0;
+    bool equal = len > 0;
     for (size_t i = 0; i < len; i++) {
         mean += values[i] / (double)len;
+        equal = equal && values[i] == values[0];
     }
+    mean = equal ? values[0] : mean; /* without the sum's rounding error */
     for (size_t i = 0; i < len; i++) {
         squares += (values[i] - mean) * (values[i] - mean);
     }

@@ -80,11 +80,23 @@ static void put_params(struct store *store, const struct record *record)
     }
 }
 
+static void delete_param(struct store *store, uint64_t run, const char *name)
+{
+    int64_t key = names_key(store, name);
+    struct stmt *stmt = stmt_of(&store->db, SQL_PARAM_DELETE, run);
+    bind_i64(stmt, key);
+    stmt_do(stmt);
+}
+
 static void put_taken(struct store *store, const struct record *record)
 {
     const struct rec_taken *taken = &record->as.taken;
     for (size_t i = 0; i < taken->len; i++) {
-        put_param(store, SQL_PARAM_REPLACE, record->run_key, taken->params[i]);
+        if (taken->notes[i].value[0] == '\0') { /* only an earlier attempt used it */
+            delete_param(store, record->run_key, taken->notes[i].name);
+        } else {
+            put_param(store, SQL_PARAM_REPLACE, record->run_key, taken->params[i]);
+        }
     }
 }
 

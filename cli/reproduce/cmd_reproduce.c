@@ -15,6 +15,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
+#include "cli/run/resume.h"
 #include "coordinator/reports/run_diff.h"
 #include "core/record.h"
 #include "core/spec/spec_reproduce.h"
@@ -103,6 +104,12 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
         return err->code;
     }
     repro->revision = trial_revision(revisions, repro->trial);
+    if (!revision_has_program(repro->revision)) {
+        return err_set(err, ERR_STATE,
+                       "cannot reproduce '%s', because its sweep has no command; call "
+                       "your function with the parameters that winnow show prints",
+                       ref);
+    }
     add_learned_space(repro->revision, revisions);
     return ERR_OK;
 }

@@ -156,7 +156,8 @@ static void print_counts(const json_t *response, struct strbuf *out)
         strbuf_addf(out, "; %d without a value", missing);
     }
     if (diverged > 0) {
-        strbuf_addf(out, "; %d diverged (winnow failures)", diverged);
+        strbuf_addf(out, "; %d diverged or far off the others (winnow failures)",
+                    diverged);
     }
     strbuf_addc(out, '\n');
     if (strcmp(json_text(response, "method"), "fast") == 0) {

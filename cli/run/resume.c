@@ -8,6 +8,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/yaml.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/run/start.h"
@@ -92,6 +93,41 @@ bool resume_is_in_pool(const struct opts *opts, const char *home, const char *sw
            && !opt_given(opts, OPT_SLOTS);
 }
 
+bool revision_has_program(const json_t *revision)
+{
+    const char *text = json_text(revision, "text");
+    AUTO_YAML struct yaml_node *root = NULL;
+    return yaml_parse(text, strlen(text), "", &root, NULL) != ERR_OK || root == NULL
+           || yaml_get(root, "command") != NULL || yaml_get(root, "project") != NULL;
+}
+
+/* A coordinator would wait forever for the results of an ask-and-tell sweep. */
+static enum err_code
+check_has_program(const struct where *where, const char *ref, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *revisions = NULL;
+    AUTO_JSON json_t *response = NULL;
+    if (look_open(where, &look, NULL) != ERR_OK
+        || look_ask(look, "revisions", "sweep", ref, &revisions, NULL) != ERR_OK
+        || revision_has_program(
+            json_array_get(revisions, json_array_size(revisions) - 1))) {
+        return ERR_OK;
+    }
+    bool held = false;
+    struct ev_steer steer = { .verb = STEER_RESUME,
+                              .sweep = ref,
+                              .cause = "resumed from the command line" };
+    if (where_steer(where, &steer, &held, &response, NULL) != ERR_OK
+        || strcmp(json_text(response, "state"), "running") != 0) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_STATE,
+                   "sweep '%s' has no command, so winnow cannot run its trials; to "
+                   "continue it, run its Python program or ask-tell client again",
+                   json_text(response, "name"));
+}
+
 int resume_sweep(const struct opts *opts,
                  const struct where *where,
                  const char *sweep,
@@ -109,6 +145,7 @@ int resume_sweep(const struct opts *opts,
     struct err err = { 0 };
     if (offer_read(opts, &config.offer, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
+        || check_has_program(where, sweep, &err) != ERR_OK
         || project_check_config(where->home, sweep, PROJECT_LAST_REVISION, &err)
                != ERR_OK) {
         return output_fail(&err);

@@ -15,6 +15,10 @@ int resume_sweep(const struct opts *opts,
                  const char *sweep,
                  char **sweep_id_out);
 
+/* Whether winnow can run the trials of this row of the `revisions` query. It cannot for
+ * a Python study or another ask-and-tell sweep. */
+bool revision_has_program(const json_t *revision);
+
 /* Whether resume_sweep would use a pool, whose agents run the packaged project. */
 bool resume_is_in_pool(const struct opts *opts, const char *home, const char *sweep);
 

@@ -45,6 +45,25 @@ static void put_both(json_t *rows, const char *what, const char *then, const cha
 }
 
 /* Where and in what the two ran. */
+/* In an open space, a program whose ranges have changed gets other values. */
+static void compare_params(const json_t *then, const json_t *now, json_t *rows)
+{
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(json_object_get(then, "params"), name, value)
+    {
+        const json_t *other = json_object_get(json_object_get(now, "params"), name);
+        /* A program may log texts of its own, such as the name of its run. */
+        if (json_is_number(value) && json_is_number(other)
+            && json_number_value(value) != json_number_value(other)) {
+            AUTO_FREE char *what = mem_printf("parameter %s", name);
+            AUTO_FREE char *before = json_dump_line(value);
+            AUTO_FREE char *after = json_dump_line(other);
+            put_both(rows, what, before, after);
+        }
+    }
+}
+
 static json_t *compare_places(const json_t *then, const json_t *now)
 {
     static const struct {
@@ -56,6 +75,7 @@ static json_t *compare_places(const json_t *then, const json_t *now)
     };
     json_t *rows = json_array();
     put_both(rows, "state", json_text(then, "state"), json_text(now, "state"));
+    compare_params(then, now, rows);
     put_both(rows, "host", json_text(trial_last_attempt(then), "host"),
              json_text(trial_last_attempt(now), "host"));
     for (size_t i = 0; i < ARRAY_LEN(tags); i++) {

@@ -4,7 +4,8 @@
  * (`winnow suggest`, and `suggest` in ask-tell). Pure.
  *
  * In an open sweep, each parameter that an attempt takes is reported once, as a
- * NOTE_TAKEN. The note's value is JSON, and its "value" is always legal in its "spec":
+ * NOTE_TAKEN. The note's value is YAML, so that choices keep their spelling, and its
+ * "value" is always legal in its "spec":
  *
  *     {"spec":{"float":[1e-05,1.0],"scale":"log"},"value":0.003} */
 #ifndef CORE_SUGGEST_SUGGEST_VALUE_H

@@ -263,13 +263,14 @@ print_number(const struct space *space, size_t i, double v, struct strbuf *out)
     }
 }
 
-void taken_print_spec(const struct space *space, size_t i, struct strbuf *out)
+static void
+print_spec(const struct space *space, size_t i, bool spelled, struct strbuf *out)
 {
     const struct param *param = &space->params[i];
     strbuf_addf(out, "{\"%s\":[", kind_keys[param->kind]);
     for (size_t k = 0; k < param->items_len; k++) {
         strbuf_adds(out, k > 0 ? "," : "");
-        value_print_json(param->items[k], out);
+        (spelled ? value_print_source : value_print_json)(param->items[k], out);
     }
     if (param->kind != PARAM_CHOICE) {
         print_number(space, i, param->low, out);
@@ -286,11 +287,16 @@ void taken_print_spec(const struct space *space, size_t i, struct strbuf *out)
     strbuf_addc(out, '}');
 }
 
+void taken_print_spec(const struct space *space, size_t i, struct strbuf *out)
+{
+    print_spec(space, i, false, out);
+}
+
 char *taken_print(const struct space *space, size_t i, double v)
 {
     struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
     strbuf_adds(&out, "{\"spec\":");
-    taken_print_spec(space, i, &out);
+    print_spec(space, i, true, &out);
     strbuf_adds(&out, ",\"value\":");
     value_print_json(space_value(space, i, v), &out);
     strbuf_addc(&out, '}');

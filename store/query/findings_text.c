@@ -29,6 +29,17 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
     if (json_object_get(bound, "objective") != NULL) {
         strbuf_addf(out, "for %s, ", json_text(bound, "objective"));
     }
+    if (json_flag(bound, "observed") && !json_flag(bound, "natural")) {
+        /* The range that was searched is unknown. */
+        bool upper = strcmp(side, "upper") == 0;
+        strbuf_addf(out,
+                    "the best %s, %g, is %sthe %s value tried: %s values may give "
+                    "better results",
+                    name, number_at(bound, "value"),
+                    json_flag(bound, "exact") ? "" : "near ",
+                    upper ? "largest" : "smallest", upper ? "larger" : "smaller");
+        return;
+    }
     if (json_flag(bound, "exact")) {
         strbuf_addf(out, "the best %s is on its %s bound, %g", name, side,
                     number_at(bound, "bound"));

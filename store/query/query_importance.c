@@ -75,6 +75,8 @@ weight_json(const struct weight *weight, const struct trials *trials, bool fast)
         json_put_str(row, "when", expr_text(param->when));
     } else if (weight->some && trials->inferred) {
         json_put_str(row, "when", "it is logged");
+    } else if (weight->some && trials->space->open) {
+        json_put_str(row, "when", "it is asked for");
     }
     if (!seen) {
         json_put_str(row, "reason", verdict_name(weight->verdict));

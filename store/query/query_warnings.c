@@ -187,6 +187,18 @@ static void check_series(struct sample *sample, json_t *run, json_t *warnings)
     compare_series(run, sample->finished, warnings);
 }
 
+/* A shell script without `set -e` goes on with an empty value. */
+static void check_suggest(const json_t *run, json_t *warnings)
+{
+    const char *error = json_str(json_object_get(run, "tags"), "winnow.suggest_error");
+    if (error != NULL) {
+        AUTO_FREE char *text =
+            mem_printf("trial %lld finished although winnow suggest failed: %s",
+                       (long long)json_int(run, "number"), error);
+        put_first(warnings, "suggest", text);
+    }
+}
+
 static void check_trial(struct sample *sample,
                         const json_t *trial,
                         bool all_params,
@@ -211,6 +223,7 @@ static void check_trial(struct sample *sample,
     if (strcmp(json_text(trial, "state"), "finished") == 0) {
         json_put_i64(run, "number", json_int(trial, "number"));
         check_series(sample, run, warnings);
+        check_suggest(run, warnings);
     }
     if (json_object_get(tags, "winnow.config.unread") != NULL) {
         put_first(
@@ -241,6 +254,10 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     if (internal || metric == NULL || text == NULL) {
         return warnings;
     }
+    AUTO_JSON json_t *run = json_object();
+    put_tags(reader, run, sweep);
+    put_first(warnings, "values",
+              json_str(json_object_get(run, "tags"), "winnow.other_values"));
     sample.since_ms = program_edit_time(reader, sweep);
     AUTO_JSON json_t *trials = read_trials(&sample, false);
     size_t len = json_array_size(trials);

@@ -2,9 +2,10 @@
 """Sweeps with `space: open`: what they learn, show and keep across restarts and edits."""
 
 import json
+import subprocess
 import urllib.request
 
-from lab import equal, main, wait_for
+from lab import WINNOW, equal, main, wait_for
 
 # Each attempt appends what it got to `seen`, which is the truth that views are held against.
 PROGRAM = """
@@ -152,6 +153,69 @@ def without_parameters(lab):
         lab.winnow(command, "s")
 
 
+def script(lab, program, more="budget: {trials: 2}"):
+    lab.write("t.sh", program)
+    return lab.write("s.yaml", f"""sweep: 1
+name: s
+command: sh t.sh
+objective: {{metric: loss}}
+space: open
+{more}
+""")
+
+
+def values_that_do_not_fit(lab):
+    program = "echo loss=$(winnow suggest x '{int: [%d, %d]}')"
+    file = script(lab, program % (0, 9))
+    run(lab, file)
+    before = lab.json("trials", "s")
+    script(lab, program % (20, 29))
+    assert "so nothing ran" in run(lab, file).err
+    equal(lab.json("reproduce", "s/0", "--http", "none")["same"], True)
+    again = lab.winnow("reproduce", "s/0", "--current", "--http", "none", status=1)
+    assert "parameter x" in again.out, again.out
+    lab.winnow("confirm", "s", "--current", "--repeats", "2", "--http", "none")
+    equal([t["value"] for t in lab.json("trials", "s")], [t["value"] for t in before])
+    assert "is not counted: it ran with x=2" in lab.json("show", "s")["warnings"]["values"]
+    lab.winnow("enqueue", "s", "x=3")
+    result = lab.winnow("resume", "s", "--http", "none")
+    used = lab.json("trials", "s")[2]["params"]["x"]
+    assert f"trial 2 ran with x={used} instead of 3" in result.out + result.err, result.err
+
+
+def retries_show_what_the_last_attempt_used(lab):
+    run(lab, script(lab, """
+if [ $WINNOW_ATTEMPT = 1 ]; then winnow suggest first '{int: [1, 9]}'; exit 1; fi
+winnow suggest typo '{float: [1, 2], scale: lg}'
+echo loss=$(winnow suggest code '{choice: [007, 1.10]}' --value 007)
+""", "budget: {trials: 1}\nrun: {retry: {failed: 1}}"))
+    equal(lab.json("trials", "s")[0]["params"], {"code": 7})
+    assert "007" in lab.winnow("trials", "s", "-o", "csv").out
+    assert "winnow suggest failed" in lab.json("show", "s")["warnings"]["suggest"]
+    lab.winnow("replay", "s", "--check")
+
+
+def analyses_know_branches_and_removed_parameters(lab):
+    run(lab, script(lab, """
+if [ $(winnow suggest kind '{choice: [a, b]}' --value $([ $WINNOW_TRIAL -lt 12 ] && echo a || echo b)) = a ]
+then echo loss=$(winnow suggest x '{float: [0, 1]}'); else echo loss=2; fi
+""", "budget: {trials: 18}\nsearch: {sampler: random}"))
+    rows = {row["parameter"]: row for row in lab.json("importance", "s")}
+    equal((rows["kind"]["trials"], rows["x"]["when"]), (18, "it is asked for"))
+    lab.winnow("edit", "s", "--unset", "space.x")
+    assert "noise" not in lab.winnow("best", "s").err
+
+
+def sweeps_without_a_command_are_not_run(lab):
+    file = lab.write("s.yaml", "sweep: 1\nname: s\nobjective: {metric: loss}\n"
+                               "space: {x: {int: [1, 9]}}\nbudget: {trials: 3}\n")
+    subprocess.run([WINNOW, "ask-tell", file, "--home", lab.home],
+                   input=b'{"ask":true}\n{"tell":0,"value":1}\n',
+                   cwd=lab.folder, env=lab.env, capture_output=True, check=True)
+    for command in (["resume", "s"], ["confirm", "s"], ["reproduce", "s/0"]):
+        lab.fails(*command, "--http", "none", status=1, says="has no command")
+
+
 def refusals(lab):
     for more, says in (("search: {sampler: grid}", "needs its parameters in advance"),
                        ("search: {duplicates: avoid}", "'duplicates: avoid' cannot"),
@@ -165,4 +229,6 @@ def refusals(lab):
 main(views_show_what_was_asked_for, columns_follow_a_remote_agent,
      larger_budgets_keep_the_space,
      killed_coordinator_resumes_with_the_same_values, retry_runs_the_edited_command,
-     repeats_enqueue_and_reproduce, listed_parameters, without_parameters, refusals)
+     repeats_enqueue_and_reproduce, listed_parameters, without_parameters, refusals,
+     values_that_do_not_fit, retries_show_what_the_last_attempt_used,
+     analyses_know_branches_and_removed_parameters, sweeps_without_a_command_are_not_run)

@@ -554,6 +554,10 @@ apply_trial_created(struct engine *engine, const struct record *record, struct e
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&sweep->trials, trial);
     trial->retried = created->by_user && !created->guess && !created->related;
+    if (created->enqueued && !created->guess && !created->related
+        && sweep->spec->space->open) {
+        trial_mark_enqueued(trial);
+    }
     queue_add_new(trial);
     trial_count(trial, 1);
     if (!created->enqueued) {

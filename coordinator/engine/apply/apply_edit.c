@@ -351,7 +351,11 @@ apply_project(struct sweep *sweep, const struct rec_project *said, struct err *e
         return err_set(err, ERR_CORRUPT, "a package of sweep '%s' is out of order",
                        sweep->spec->name);
     }
-    newest->project = mem_strdup(said->project);
+    /* An open space may have grown while the project was being packaged. */
+    for (size_t i = sweep->revisions.len;
+         i-- > 0 && sweep->revisions.ptr[i]->project == NULL;) {
+        sweep->revisions.ptr[i]->project = mem_strdup(said->project);
+    }
     return ERR_OK;
 }
 

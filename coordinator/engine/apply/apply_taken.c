@@ -18,6 +18,7 @@ struct taken {
     VEC(struct taken_value) values;
     VEC(double *)
     points; /* of its attempts; messages borrow them until they are sent */
+    bool enqueued;
 };
 
 static struct taken *taken_of(struct trial *trial)
@@ -53,6 +54,28 @@ const struct taken_value *trial_taken(const struct trial *trial, size_t *len_out
     return trial->taken != NULL ? trial->taken->values.ptr : NULL;
 }
 
+const struct taken_value *trial_find_taken(const struct trial *trial, const char *name)
+{
+    size_t len = 0;
+    const struct taken_value *taken = trial_taken(trial, &len);
+    for (size_t i = 0; i < len; i++) {
+        if (strcmp(taken[i].asked->params[0].name, name) == 0) {
+            return &taken[i];
+        }
+    }
+    return NULL;
+}
+
+void trial_mark_enqueued(struct trial *trial)
+{
+    taken_of(trial)->enqueued = true;
+}
+
+bool trial_was_enqueued(const struct trial *trial)
+{
+    return trial->taken != NULL && trial->taken->enqueued;
+}
+
 /* ---- the record ---- */
 
 /* Takes `asked`. Most trials ask alike, so they share one copy. */
@@ -84,6 +107,17 @@ static void set_value(struct taken *taken, struct taken_value value)
     }
 }
 
+static void remove_value(struct taken *taken, const char *name)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < taken->values.len; i++) {
+        if (strcmp(taken->values.ptr[i].asked->params[0].name, name) != 0) {
+            taken->values.ptr[len++] = taken->values.ptr[i];
+        }
+    }
+    taken->values.len = len;
+}
+
 enum err_code
 apply_taken(struct trial *trial, const struct rec_taken *taken, struct err *err)
 {
@@ -91,12 +125,17 @@ apply_taken(struct trial *trial, const struct rec_taken *taken, struct err *err)
         const struct rec_note *note = &taken->notes[i];
         struct space *asked = NULL;
         double v = 0.0;
+        if (note->value[0] == '\0') {
+            remove_value(taken_of(trial), note->name);
+            continue;
+        }
         if (taken_parse(note->name, note->value, &asked, &v, NULL) != ERR_OK) {
             return err_set(err, ERR_CORRUPT, "parameter '%s' of trial %u is unreadable",
                            note->name, trial->number);
         }
         set_value(taken_of(trial),
-                  (struct taken_value){ share_asked(trial->sweep, asked), v });
+                  (struct taken_value){ share_asked(trial->sweep, asked), v,
+                                        trial->attempts });
     }
     return ERR_OK;
 }

@@ -8,10 +8,17 @@
 struct taken_value {
     const struct space *asked; /* has only this parameter; owned by the sweep */
     double v;                  /* internal value there */
+    uint32_t attempt;          /* the last one that asked for it */
 };
 
 /* The trial's values in the order of their first request, over all its attempts. */
 const struct taken_value *trial_taken(const struct trial *trial, size_t *len_out);
+
+/* NULL if the trial has not taken `name`. */
+const struct taken_value *trial_find_taken(const struct trial *trial, const char *name);
+
+/* Whether a user chose the trial's point in an open space. */
+bool trial_was_enqueued(const struct trial *trial);
 
 /* The point that the trial has really used, in the space `to`: what it has taken, and
  * NaN for what it never asked for. Otherwise as space_map_point. */
@@ -25,6 +32,8 @@ void trial_next_point(const struct trial *trial, const struct space *to, double 
 
 /* ---- for apply.c and apply_attempt.c ---- */
 
+void trial_mark_enqueued(struct trial *trial);
+/* A note with an empty value removes the parameter. */
 enum err_code apply_taken(struct trial *trial,
                           const struct rec_taken *taken,
                           struct err *err) MUST_USE;

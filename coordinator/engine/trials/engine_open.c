@@ -6,6 +6,7 @@
  * nothing, because they learn only from trials that have ended. */
 #include "coordinator/engine/trials/engine_open.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -13,6 +14,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/apply/apply_taken.h"
+#include "core/spec/point.h"
 #include "core/spec/space_map.h"
 #include "core/suggest/open_space.h"
 #include "core/suggest/taken_text.h"
@@ -22,6 +24,8 @@
 #define WIDENINGS_MAX 100u
 /* Revisions that remain for the user's edits. */
 #define REVISIONS_RESERVED 100u
+/* The sweep's tag that the `warnings` query shows. */
+#define TAG_OTHER_VALUES "winnow.other_values"
 
 /* ---- taken parameters ---- */
 
@@ -224,6 +228,128 @@ static enum err_code grow(struct engine *engine,
     return ERR_OK;
 }
 
+/* The result of an attempt that began from scratch owes nothing to the parameters that
+ * only earlier attempts asked for. */
+static void drop_unused(struct engine *engine,
+                        const struct attempt *attempt,
+                        struct effects *effects)
+{
+    const struct space *space = attempt->revision->spec->space;
+    size_t taken_len = 0;
+    const struct taken_value *taken = trial_taken(attempt->trial, &taken_len);
+    AUTO_FREE struct rec_note *notes = mem_alloc_array(taken_len + 1, sizeof *notes);
+    AUTO_FREE struct rec_param *params = mem_alloc_array(taken_len + 1, sizeof *params);
+    size_t len = 0;
+    for (size_t k = 0; k < taken_len; k++) {
+        const char *name = taken[k].asked->params[0].name;
+        int32_t i = space_find(space, name);
+        if (taken[k].attempt != attempt->number
+            && (i < 0 || space_is_on_request(space, (size_t)i))) {
+            notes[len] =
+                (struct rec_note){ .kind = NOTE_TAKEN, .name = name, .value = "" };
+            params[len++] = (struct rec_param){ .name = name, .text = "" };
+        }
+    }
+    struct record record = { .kind = REC_TAKEN,
+                             .key = attempt_key_of(attempt),
+                             .run_key = attempt->trial->run_key,
+                             .as.taken = {
+                                 .notes = notes, .params = params, .len = len } };
+    if (len > 0) {
+        engine_emit(engine, effects, &record);
+    }
+}
+
+/* If `taken` replaces `wanted` because that is outside its range, appends
+ * "x=3 instead of 20". */
+static bool
+print_replaced(const struct taken_value *taken, struct value wanted, struct strbuf *out)
+{
+    double v = 0.0;
+    if (space_encode(taken->asked, 0, wanted, &v, NULL) == ERR_OK) {
+        return false;
+    }
+    strbuf_addf(out, "%s=", taken->asked->params[0].name);
+    point_print_value(taken->asked, 0, taken->v, out);
+    strbuf_adds(out, " instead of ");
+    value_print(wanted, out);
+    strbuf_adds(out, ", which is outside the range that the program asked for");
+    return true;
+}
+
+/* A tag, because the sweep's owner may never see the coordinator's log. */
+static void warn_of_values(struct engine *engine,
+                           const struct sweep *sweep,
+                           const char *text,
+                           struct effects *effects)
+{
+    const struct rec_note tag = { .kind = NOTE_TAG,
+                                  .name = TAG_OTHER_VALUES,
+                                  .value = text };
+    struct record record = { .kind = REC_PROJECT,
+                             .key = { .sweep = sweep->key },
+                             .run_key = sweep->run_key,
+                             .as.project = { .tags = &tag, .tags_len = 1 } };
+    engine_emit(engine, effects, &record);
+    if (sweep->spec->command == NULL) { /* ask-tell prints no final report */
+        engine_warn(effects, mem_printf("sweep '%s': %s", sweep->spec->name, text));
+    }
+}
+
+static void check_enqueued(struct engine *engine,
+                           const struct trial *trial,
+                           struct effects *effects)
+{
+    const struct space *space = trial->revision->spec->space;
+    for (size_t i = 0; i < space->len; i++) {
+        const struct taken_value *taken =
+            trial_find_taken(trial, space->params[i].name);
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(CAUSE_BYTES_MAX);
+        strbuf_addf(&text, "enqueued trial %u ran with ", trial->number);
+        if (taken != NULL && !isnan(trial->x[i])
+            && print_replaced(taken, space_value(space, i, trial->x[i]), &text)) {
+            warn_of_values(engine, trial->sweep, strbuf_cstr(&text), effects);
+            return;
+        }
+    }
+}
+
+/* False if the repeat ran another point, so its result must not enter the mean. */
+static bool check_repeat(struct engine *engine,
+                         const struct trial *run,
+                         struct strbuf *cause,
+                         struct effects *effects)
+{
+    size_t len = 0;
+    const struct taken_value *taken = trial_taken(run, &len);
+    const char *added = NULL;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CAUSE_BYTES_MAX);
+    strbuf_addf(&text, "a repeat of trial %u ", run->of->number);
+    for (size_t k = 0; k < len; k++) {
+        const char *name = taken[k].asked->params[0].name;
+        const struct taken_value *first = trial_find_taken(run->of, name);
+        AUTO_STRBUF struct strbuf how = STRBUF_INIT(CAUSE_BYTES_MAX);
+        added = first == NULL ? name : added;
+        if (first != NULL
+            && print_replaced(&taken[k], space_value(first->asked, 0, first->v),
+                              &how)) {
+            strbuf_addf(cause, "ran with %s", strbuf_cstr(&how));
+            strbuf_addf(&text, "is not counted: it ran with %s", strbuf_cstr(&how));
+            warn_of_values(engine, run->sweep, strbuf_cstr(&text), effects);
+            return false;
+        }
+    }
+    if (added != NULL) {
+        strbuf_addf(
+            &text,
+            "asked for '%s', but its first run did not: that value is not shown "
+            "with the trial, and is not optimized",
+            added);
+        warn_of_values(engine, run->sweep, strbuf_cstr(&text), effects);
+    }
+    return true;
+}
+
 void engine_learn_space(struct engine *engine,
                         const struct attempt *attempt,
                         struct rec_ended *ended,
@@ -236,13 +362,24 @@ void engine_learn_space(struct engine *engine,
     if (!attempt->revision->spec->space->open) {
         return;
     }
+    bool has_result = ended->end == END_EXITED || ended->end == END_PRUNED;
+    if (ended->end == END_EXITED && !trial->resumed) {
+        drop_unused(engine, attempt, effects);
+    }
+    if (trial_was_enqueued(trial)) {
+        check_enqueued(engine, trial, effects);
+    }
+    if (has_result && trial->of != NULL
+        && !check_repeat(engine, trial, cause, effects)) {
+        ended->end = END_FAILED;
+        return;
+    }
     (void)trial_taken(trial, &taken);
     if (taken == 0 && ended->end == END_EXITED) {
         warn_of_no_params(attempt, effects);
     }
     if (taken > 0 && open_space_grows(trial->sweep->spec)
-        && grow(engine, trial, effects, &conflict) != ERR_OK
-        && (ended->end == END_EXITED || ended->end == END_PRUNED)) {
+        && grow(engine, trial, effects, &conflict) != ERR_OK && has_result) {
         ended->end = END_FAILED;
         strbuf_adds(cause, conflict.msg);
     }

@@ -14,7 +14,8 @@ void engine_take_params(struct engine *engine,
                         struct effects *effects);
 
 /* Grows the space by what the trial has taken, before the attempt's end is recorded. If
- * a concurrent trial has defined one of the names differently, an end with a result
+ * a concurrent trial has defined one of the names differently, or a repeat could not
+ * use the values of its trial, an end with a result
  * becomes a failure, and `cause` gets the reason. */
 void engine_learn_space(struct engine *engine,
                         const struct attempt *attempt,
