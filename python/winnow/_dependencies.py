@@ -146,10 +146,13 @@ class Dependencies:
     def _fields(self, value: Any) -> dict[str, Any]:
         """The attributes of an object that consists of nothing else."""
         kind = type(value)
-        is_plain = kind.__name__.endswith("Namespace") or all(
-            self._digester.is_user_class(base) or base.__module__ in ("abc", "typing")
-            for base in kind.__mro__[:-1]) and self._digester.is_user_class(kind)
-        return attributes(value) if is_plain else {}
+        is_users = self._digester.is_user_class
+        is_plain = kind.__name__.endswith("Namespace") or (is_users(kind) and all(
+            is_users(base) or base.__module__ in ("abc", "typing") for base in kind.__mro__[:-1]))
+        try:
+            return attributes(value) if is_plain else {}
+        except Exception:  # The user's classes may raise anything.
+            return {}
 
     def _add(self, name: str, value: Any, place: Hashable, depth: int = 0) -> None:
         if place in self._names or len(self._names) >= VARIABLES_MAX:

@@ -20,7 +20,7 @@ from typing import Any
 
 # Larger values are sampled evenly.
 ARRAY_BYTES_MAX = 32 << 20
-SCALARS_MAX = 200_000
+SCALARS_MAX = 100_000
 ITEMS_MAX = 2000
 # The rest of a value is left out.
 NODES_MAX = 20_000
@@ -35,6 +35,15 @@ _SERVICES = frozenset("""
 # Library objects refer to these, and any code draws from them.
 _GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"),
                       ("torch", "default_generator"))
+_WRAPPERS: dict[type, tuple[str, ...]] = {
+    types.MethodType: ("__func__", "__self__"),
+    functools.partial: ("func", "args", "keywords"),
+    functools.partialmethod: ("func", "args", "keywords"),
+    functools.cached_property: ("func",),
+    property: ("fget", "fset"),
+    staticmethod: ("__func__",),
+    classmethod: ("__func__",),
+}
 
 
 def text_hash(text: str) -> str:
@@ -49,21 +58,29 @@ def instance_dict(value: Any) -> dict[str, Any]:
         return {}
 
 
+@functools.lru_cache(maxsize=1000)
+def _descriptors(kind: type) -> list[tuple[str, Any]]:
+    return [(name, member) for base in kind.__mro__ for name, member in vars(base).items()
+            if type(member) is functools.cached_property
+            or (type(member) is types.MemberDescriptorType and "__slots__" in vars(base))]
+
+
 def attributes(value: Any) -> dict[str, Any]:
     """Includes slots, and omits the results of cached properties."""
     found = instance_dict(value)
-    for base in type(value).__mro__:
-        for name, member in vars(base).items():
-            if type(member) is functools.cached_property:
-                found.pop(name, None)
-            elif type(member) is types.MemberDescriptorType and "__slots__" in vars(base):
-                with contextlib.suppress(AttributeError):  # not assigned yet
-                    found[name] = member.__get__(value)
+    for name, member in _descriptors(type(value)):
+        if type(member) is functools.cached_property:
+            found.pop(name, None)
+        else:
+            with contextlib.suppress(AttributeError):  # not assigned yet
+                found[name] = member.__get__(value)
     return {name: one for name, one in found.items() if not str(name).startswith("__")}
 
 
-def _library_base(kind: type, name: str) -> bool:
-    return any(str(base.__module__).startswith(name) for base in kind.__mro__)
+@functools.lru_cache(maxsize=1000)
+def _packages(kind: type) -> frozenset[str]:
+    """Those of a class and its bases."""
+    return frozenset(str(base.__module__).partition(".")[0] for base in kind.__mro__)
 
 
 def _thinned(array: Any, item_size: int) -> Any:
@@ -131,11 +148,12 @@ class Digester:
         return names.get("__name__") == "__main__" or self.is_user_file(path)
 
     def is_user_class(self, kind: type) -> bool:
-        if kind.__module__ == "builtins":  # also that of classes defined by exec()
-            return kind.__dictoffset__ != 0 and kind.__name__ not in vars(builtins) and bool(
-                "__module__" in vars(kind))
-        module = sys.modules.get(kind.__module__)
-        return "__module__" in vars(kind) if module is None else self.is_user_module(module)
+        name = vars(kind).get("__module__")
+        if type(name) is not str:  # It is written in C.
+            return False
+        if name == "builtins":  # as for classes that exec() defines
+            return kind.__dictoffset__ != 0 and kind.__name__ not in vars(builtins)
+        return name not in sys.modules or self.is_user_module(sys.modules[name])
 
     def digest(self, value: Any) -> str:
         self._nodes = 0
@@ -165,6 +183,7 @@ class Digester:
     def _items(self, items: Any) -> str:
         sample = items[::len(items) // SCALARS_MAX + 1]
         if _SCALARS.issuperset(map(type, sample)):
+            self._nodes += len(sample) // 32
             # Later versions of the format depend on reference counts.
             return f"{len(items)} {self._read_data and zlib.crc32(marshal.dumps(sample, 2))}"
         self._nodes += min(len(items), ITEMS_MAX) // 4
@@ -200,7 +219,7 @@ class Digester:
             return self._items([value.name, value.value])
         if kind.__module__ == "itertools":  # pickling these is deprecated
             return repr(value) if kind is itertools.count else ""
-        if _is_service(value) or (is_users and _library_base(kind, "logging")):
+        if _is_service(value) or (is_users and "logging" in _packages(kind)):
             return ""
         if issubclass(kind, os.PathLike):
             return repr(os.fspath(value))
@@ -211,7 +230,7 @@ class Digester:
             if issubclass(kind, base):
                 return self._items([base(value), attributes(value) if is_users else None])
         if kind.__name__.endswith("Namespace") or (is_users and not issubclass(
-                kind, tuple(_SCALARS)) and not _library_base(kind, "collections")):
+                kind, tuple(_SCALARS)) and "collections" not in _packages(kind)):
             return self._describe(attributes(value))
         self._in_library = True
         return self._describe(_pickled_content(value))
@@ -240,11 +259,7 @@ class Digester:
         if kind is types.BuiltinFunctionType:
             owner = value.__self__  # as in `record = results.append`
             return self._items([value.__name__, owner if type(owner) in (list, dict) else None])
-        for base, names in ((types.MethodType, ("__func__", "__self__")),
-                            (functools.partial, ("func", "args", "keywords")),
-                            (functools.partialmethod, ("func", "args", "keywords")),
-                            (functools.cached_property, ("func",)), (property, ("fget", "fset")),
-                            ((staticmethod, classmethod), ("__func__",))):
+        for base, names in _WRAPPERS.items():
             if issubclass(kind, base):
                 return self._items([getattr(value, name) for name in names])
         wrapped = instance_dict(value).get("__wrapped__") if callable(value) else None
@@ -257,22 +272,23 @@ class Digester:
         if numpy and issubclass(kind, (numpy.ndarray, numpy.generic)):
             mask = instance_dict(value).get("_mask")
             return self._array(numpy.asarray(value)) + self._describe(mask)
-        if hasattr(kind, "get_params"):  # Other results of fit() include times.
+        if hasattr(kind, "get_params") and not self.is_user_class(kind):
+            # Of the results of fit(), only arrays count. The others include times.
             fitted = {name: one if hasattr(type(one), "dtype") else None
                       for name, one in instance_dict(value).items() if name.endswith("_")}
             return self._items([value.get_params(deep=False), fitted])
-        if _library_base(kind, "pandas") and hasattr(kind, "to_numpy"):
+        if "pandas" in _packages(kind) and hasattr(kind, "to_numpy"):
             if not self._read_data:
                 return ""
             return self._items(_table_content(value) if hasattr(kind, "iloc") else
                                [value.to_numpy()])
-        if _library_base(kind, "scipy.sparse") and hasattr(kind, "tocsr"):
+        if "scipy" in _packages(kind) and hasattr(kind, "tocsr"):
             if not self._read_data:
                 return ""
             rows = value.tocsr()
             rows = rows if rows.has_sorted_indices else rows.sorted_indices()
             return self._items([rows.shape, rows.data, rows.indices, rows.indptr])
-        if _library_base(kind, "torch") and hasattr(kind, "data_ptr"):
+        if "torch" in _packages(kind) and hasattr(kind, "data_ptr"):
             return "" if not self._read_data else self._items(
                 [tuple(value.shape), _thinned(value.detach(), 8).cpu().double().numpy()])
         return None

@@ -76,7 +76,8 @@ class FunctionCheck:
         """With `strict`, another function is an error. An edited one never is."""
         other, changes = next((one for one in self._versions if one != (None, [])), (None, []))
         name = self.fingerprint.name
-        remedy = f"{ANOTHER_STUDY}. If the results are comparable, pass check_function=False"
+        another = "create another Study" if self._study._home is None else ANOTHER_STUDY
+        remedy = f"{another}. If the results are comparable, pass check_function=False"
         self._warned = other is not None or bool(changes)
         if other is not None:
             message = f"{self._where} has results of the function '{other}', not '{name}': {remedy}"
