@@ -20,6 +20,7 @@ import time
 import weakref
 
 from winnow._definition import ANOTHER_STUDY, Definition
+from winnow._interrupts import uninterrupted
 from winnow._ledger import Client, Ledger, Message
 from winnow._program import WinnowError, error_from, home_options, program
 
@@ -302,7 +303,7 @@ class Owner:
                 self._end()
 
     def _end(self) -> None:
-        with self._lock:
+        with uninterrupted(), self._lock:
             if self._ended:
                 return
             self._ended = True

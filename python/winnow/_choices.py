@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import copy
 import enum
 import functools
 import json
@@ -35,6 +36,21 @@ def _as_list(choice: Any) -> list[Any] | None:
     return items if len(json.dumps(items)) <= STRING_CHARS_MAX else None
 
 
+def _copied(choice: Any) -> Any:
+    """Copies containers and estimators. Other objects in them, such as data, are shared."""
+    if type(choice) in (list, tuple, set):
+        return type(choice)(map(_copied, choice))
+    if isinstance(choice, dict):
+        copied = copy.copy(choice)
+        copied.update({key: _copied(value) for key, value in choice.items()})
+        return copied
+    return copy.deepcopy(choice) if _is_estimator(choice) else choice
+
+
+def _is_estimator(choice: Any) -> bool:
+    return hasattr(type(choice), "set_params") and hasattr(choice, "__dict__")
+
+
 class Choices:
     """The objects of one parameter and their stored values. With `lists`, flat tuples and lists
     are stored as lists rather than labels, so that they keep their type in JSON output."""
@@ -46,6 +62,8 @@ class Choices:
         if not self.objects:
             raise ValueError(f"'{name}' has no choices")
         self.encoded = encode_choices(self.objects)
+        # By index: the label and a copy of an object from before a trial first got it.
+        self._originals: dict[int, tuple[Any, Any]] = {}
         self._index = {choice_key(value): index for index, value in enumerate(self.encoded)}
         for index, items in enumerate(map(_as_list, self.objects) if lists else ()):
             if items is not None and choice_key(items) not in self._index:
@@ -56,8 +74,36 @@ class Choices:
         return choice_key(value) in self._index
 
     def decode(self, value: Any) -> Any:
-        """The object for a stored value. The value of a removed choice is returned as it is."""
-        return self.objects[self._index[choice_key(value)]] if value in self else value
+        """The object for a stored value, or a copy of its original if a trial has modified it.
+        The value of a removed choice is returned as it is."""
+        if value not in self:
+            return value
+        index = self._index[choice_key(value)]
+        return _copied(self._originals[index][1]) if self.modified(value) else self.objects[index]
+
+    def lend(self, value: Any) -> Any:
+        """Like decode, for a running trial."""
+        index = self._index.get(choice_key(value))
+        if index is not None and index not in self._originals:
+            choice = self.objects[index]
+            if isinstance(choice, (list, tuple, set, dict)) or hasattr(choice, "__dict__"):
+                original = choice
+                with contextlib.suppress(Exception):  # not everything can be copied
+                    original = _copied(choice)
+                if original is not choice:
+                    self._originals[index] = (encode_choice(choice), original)
+        return self.decode(value)
+
+    def modified(self, value: Any) -> bool:
+        index = self._index.get(choice_key(value), -1)
+        return index in self._originals and (
+            encode_choice(self.objects[index]) != self._originals[index][0])
+
+    def fitted(self, value: Any) -> bool:
+        """Returns whether an estimator has gained attributes since it was lent."""
+        index = self._index.get(choice_key(value), -1)
+        return index in self._originals and _is_estimator(self.objects[index]) and (
+            len(vars(self.objects[index])) > len(vars(self._originals[index][1])))
 
     def encode(self, choice: Any) -> Any:
         for known, value in zip(self.objects, self.encoded):

@@ -25,6 +25,8 @@ ANOTHER_STUDY = "pass name= to keep several studies in one home, or new=True to 
 
 _DIFFERS = re.compile(r"is unfinished and its file differs in (.*?)(;|$)")
 
+_DERIVES = re.compile(r"""\b(repeats|read)["']?\s*:""")
+
 
 @dataclasses.dataclass(frozen=True)
 class Definition:
@@ -38,6 +40,11 @@ class Definition:
     @property
     def digest(self) -> str:
         return hashlib.sha256(self.text.encode("utf-8", "surrogateescape")).hexdigest()
+
+    @property
+    def derives_values(self) -> bool:
+        """Whether a trial's value may differ from the one that was told, as a mean does."""
+        return _DERIVES.search(self.text) is not None
 
     def replaces(self, other: Definition, new: bool) -> bool:
         """Returns whether this is a later version of the same study, as in a rerun cell."""

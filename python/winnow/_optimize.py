@@ -15,7 +15,8 @@ from winnow._function_check import FunctionCheck
 from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError
 from winnow._progress import Progress
-from winnow._space import Space
+from winnow._ranges import allows, describe
+from winnow._space import Param, Space
 from winnow._study import Study, StudyEnded, StudyWaiting
 from winnow._trial import Catch, Objective, Pruning, Trial
 from winnow._warn import warn
@@ -26,6 +27,8 @@ WAIT_S = 0.01
 # Failed trials do not count towards a budget, so a broken function needs a limit of its own.
 FAILURES_IN_A_ROW_MAX = 50
 TRIALS_DEFAULT = 100
+# A range may depend on earlier parameters, unless this many trials agree on it.
+SAME_RANGES_MIN = 3
 
 
 @dataclasses.dataclass
@@ -60,6 +63,8 @@ class _Run:
         self._failures = 0  # in a row
         self._last_cause: str | None = None
         self._gave_up = False
+        # By name: the range and the number of trials that asked for it; None if they disagree.
+        self._ranges: dict[str, tuple[Param, int] | None] = {}
         self.started = 0
 
     def _wants_trial(self) -> bool:
@@ -98,6 +103,8 @@ class _Run:
         self._failures = self._failures + 1 if failed else 0
         if self._failures >= FAILURES_IN_A_ROW_MAX and self._options.n_trials is None:
             self._gave_up, self._last_cause = True, outcome.cause
+        self._count_ranges(trial, outcome.ranges)
+        self._study._warn_of_modified_choices(trial, isinstance(self._workers, Threads))
         if outcome.warn:
             warn(f"trial {trial.number} failed: {outcome.cause}")
         if self._options.collect_garbage:
@@ -106,6 +113,26 @@ class _Run:
             self._progress.update(self._study)
         for callback in self._options.callbacks if outcome.error is None else ():
             callback(self._study, trial)
+
+    def _count_ranges(self, trial: Trial, ranges: Mapping[str, Param]) -> None:
+        for name, param in ranges.items():
+            known = self._ranges.get(name, (param, 0))
+            weight = SAME_RANGES_MIN if name == next(iter(trial), None) else 1
+            self._ranges[name] = (param, known[1] + weight) if known and known[0] == param else None
+
+    def _warn_of_best_outside(self) -> None:
+        """An open space only widens, so the study itself does not know of a narrowed range."""
+        if not self._ranges or not self._study._has_best():
+            return
+        row = self._study._best_row()
+        for key, value in row["params"].items():
+            name = self._study._space.name(key)
+            param, count = self._ranges.get(name) or ({}, 0)
+            if count >= SAME_RANGES_MIN and not allows(param, value) and (
+                    self._study._first_warning(key)):
+                warn(f"the best trial, {row['number']}, has {name}={value}, but the function now "
+                     f"asks for {describe(param)}. Earlier trials still count; pass new=True to "
+                     "start from scratch")
 
     def _give_up(self) -> None:
         message = (f"the search stopped after {FAILURES_IN_A_ROW_MAX} failed trials in a row, the "
@@ -131,6 +158,7 @@ class _Run:
             raise self._error
         if self._gave_up:
             self._give_up()
+        self._warn_of_best_outside()
 
 
 def _workers(task: Task, options: Options) -> Workers:

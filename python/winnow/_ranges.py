@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import Any
 
 from winnow._names import choice_key
-from winnow._space import Param
+from winnow._space import Param, integer_bounds
 
 
 def _range(name: str, kind: str, bounds: tuple[float, float], step: float | None,
@@ -29,13 +29,24 @@ def _range(name: str, kind: str, bounds: tuple[float, float], step: float | None
     return param
 
 
+def _decimal(number: float) -> float:
+    return float(f"{float(number):.15g}")
+
+
 def float_range(name: str, low: float, high: float, step: float | None, log: bool) -> Param:
-    return _range(name, "float", (float(low), float(high)),
-                  None if step is None else float(step), log)
+    bounds = float(low), float(high)
+    if step is not None:  # values on steps are decimal, so 0.1 * 3 must be 0.3
+        bounds, step = (_decimal(low), _decimal(high)), _decimal(step)
+        if step != float(f"{step:.14g}"):
+            raise ValueError(f"the step of '{name}' is {step}, which is no short decimal number: "
+                             "suggest an integer, and multiply it by the step")
+    return _range(name, "float", bounds, step, log)
 
 
 def int_range(name: str, low: int, high: int, step: int, log: bool) -> Param:
-    return _range(name, "int", (int(low), int(high)), None if step == 1 else int(step), log)
+    if step != int(step):
+        raise ValueError(f"the step of '{name}' must be an integer, not {step}")
+    return _range(name, "int", integer_bounds(low, high), None if step == 1 else int(step), log)
 
 
 def _values(param: Param) -> Any:

@@ -38,7 +38,14 @@ def uniform(low: float, high: float, *, step: float | None = None,
 def integers(low: int, high: int, *, step: int | None = None, when: str | None = None,
              guess: int | None = None) -> Param:
     """An integer parameter from low to high, inclusive."""
-    return _numeric(int(low), int(high), step, when, None, guess)
+    return _numeric(*integer_bounds(low, high), step, when, None, guess)
+
+
+def integer_bounds(low: float, high: float) -> tuple[int, int]:
+    """The first and the last integer of a range. Rounding errors, as in 0.1 * 30, are ignored."""
+    low, high = builtin_value(low), builtin_value(high)
+    return (math.ceil(round(low, 9)) if isinstance(low, float) else int(low),
+            math.floor(round(high, 9)) if isinstance(high, float) else int(high))
 
 
 def _numeric(low: float, high: float, step: float | None, when: str | None,

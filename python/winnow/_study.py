@@ -6,6 +6,8 @@ import contextlib
 import operator
 import os
 import re
+import shutil
+import tempfile
 import threading
 import weakref
 from collections.abc import Callable, Mapping, Sequence
@@ -19,7 +21,7 @@ from winnow._ledger import Message
 from winnow._program import WinnowError, ask, home_options, run
 from winnow._ranges import allows
 from winnow._space import SearchSpace, Space
-from winnow._trial import Catch, Objective, Trial
+from winnow._trial import COPY_FIRST, Catch, Objective, Trial
 from winnow._trial_tags import attr_tags, choice_tag, read_attrs, read_choice
 from winnow._values import NoResult, read_results, state_named
 from winnow._warn import warn
@@ -36,6 +38,11 @@ class StudyWaiting(WinnowError):
     """No trial is available until tell() is called for a running one."""
 
     own = False  # the calling thread asked for all running trials
+
+
+def _remove_home(path: str, pid: int) -> None:
+    if os.getpid() == pid:
+        shutil.rmtree(path, ignore_errors=True)
 
 
 class Study:
@@ -65,6 +72,9 @@ class Study:
             self._space = SearchSpace(study or {}, sections.get("forbid", ()))
             self._definition = from_space(self._space, name, goal, sections, home is not None)
         self._home = None if home is None else os.path.abspath(home)
+        if home is None and self._definition.derives_values:  # only a store lists those values
+            self._home = tempfile.mkdtemp(prefix="winnow-study-")
+            weakref.finalize(self, _remove_home, self._home, os.getpid())
         self._path = socket_path(self._home)
         self._stopped = False
         self._closed: str | None = None  # the reason
@@ -72,8 +82,13 @@ class Study:
         # By trial number: objects that the store cannot hold, and rows that were read from it.
         self._objects: dict[int, tuple[dict[str, Any], dict[str, Any]]] = {}
         self._rows: dict[int, Message] = {}
-        with opening():
-            self._open(new)
+        try:
+            with opening():
+                self._open(new)
+        except BaseException:
+            if hasattr(self, "_pid"):  # connected
+                self.close()
+            raise
 
     # ---- opening and closing ----
 
@@ -97,9 +112,10 @@ class Study:
             self._warn_of_trials_outside()
 
     def _connect(self, new: bool) -> Message:
-        self._channel: Local | Remote = open_channel(self._definition, self._home, new, self._path)
-        self._pid = os.getpid()
         with uninterrupted():
+            self._channel: Local | Remote = open_channel(self._definition, self._home, new,
+                                                         self._path)
+            self._pid = os.getpid()
             return self._channel.request({"info": True})
 
     def _reconnect(self) -> None:
@@ -209,9 +225,9 @@ class Study:
         return self._running_trial(number, stored)
 
     def _running_trial(self, number: int, stored: Mapping[str, Any]) -> Trial:
-        trial = Trial(self, number, {self._space.name(key): self._space.decode(key, value)
-                                     for key, value in stored.items()})
-        trial._stored = dict(stored)
+        trial = Trial(self, number, {})
+        for key, value in stored.items():
+            trial._take(self._space.name(key), key, value, self._space.choices.get(key))
         return trial
 
     def tell(self, trial: Trial | int,
@@ -220,6 +236,9 @@ class Study:
         """Ends a trial with its value. With several objectives, that is a tuple in their order or
         a dict by name. If a value is None or NaN, the trial fails. `state` may be "pruned" or
         "failed"."""
+        if isinstance(trial, Trial) and trial._study_id not in (None, self._info["id"]):
+            raise WinnowError(f"trial {trial.number} belongs to another study: call tell() on the "
+                              "study whose ask() returned it")
         state = None if state is None else state_named(state)
         results: dict[str, float] = {}
         cause = None
@@ -231,7 +250,22 @@ class Study:
                     state, cause = "failed", f"the result is {error}"
         if not isinstance(trial, Trial):
             trial = Trial(self, operator.index(trial), {})
+        trial._restore_choices()
         self._end(trial, state, results, cause, self._choice_tags(trial))
+        self._warn_of_modified_choices(trial, threads=False)
+
+    def _warn_of_modified_choices(self, trial: Trial, threads: bool) -> None:
+        for key, stored in trial._stored.items():
+            choices = self._space.choices.get(key) if key in self._space.params else None
+            if choices is None or not (choices.modified(stored)
+                                       or (threads and choices.fitted(stored))):
+                continue
+            effect = ("Concurrent trials shared the object, so their results may be wrong"
+                      if threads else "Later trials get copies of the original, but the search "
+                      "space has changed for later studies, which will not resume this one")
+            if self._first_warning(f"modified {key}"):
+                warn(f"the function has modified the choice {stored} of "
+                     f"'{self._space.name(key)}': {COPY_FIRST}. {effect}")
 
     def _read_results(self, value: Any, complete: bool = True) -> dict[str, float]:
         return read_results(value, self._info["objectives"], self._info["constraints"], complete)
@@ -320,6 +354,7 @@ class Study:
         results = {} if value is None else {self._info["objectives"][0]: value}
         results.update((name, float(one)) for name, one in (row.get("values") or {}).items())
         trial = Trial(None, row["number"], params, value, row["state"], results)
+        trial._study_id = self._info["id"]
         trial.user_attrs = {**read_attrs(row["tags"]), **attrs}
         return trial
 
@@ -362,15 +397,20 @@ class Study:
             counts.append(f"{len(failed)} failed" + (f", the last one: {cause}" if cause else ""))
         return "no trial has a value yet" + (f" ({', '.join(counts)})" if counts else "")
 
+    def _best_row(self) -> Message:
+        best = self._best()
+        number = best["trial"]
+        derived = self._definition.derives_values
+        row = None if derived else best["row"] or self._rows.get(number)
+        if row is None:
+            row = self._rows[number] = ask("show", f"{self._info['id']}/{number}",
+                                           *home_options(self._home))
+        return {**row, "value": best["value"]}
+
     @property
     def best_trial(self) -> Trial:
         """The finished trial with the best value, among those that meet the constraints."""
-        best = self._best()
-        number = best["trial"]
-        if best["row"] is None and number not in self._rows:  # of an earlier run
-            self._rows[number] = ask("show", f"{self._info['id']}/{number}",
-                                     *home_options(self._home))
-        return self._ended_trial({**(best["row"] or self._rows[number]), "value": best["value"]})
+        return self._ended_trial(self._best_row())
 
     @property
     def front(self) -> list[Trial]:

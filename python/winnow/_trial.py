@@ -16,6 +16,11 @@ from winnow._warn import warn
 if TYPE_CHECKING:
     from winnow._study import Study
 
+# Repeats are numbered as in core/repeat.h.
+REPEAT_NUMBERS = 1 << 26
+REPEATED_TRIALS_MAX = 1 << 20
+COPY_FIRST = "copy it first, with copy.deepcopy() or sklearn.base.clone()"
+
 
 class TrialPruned(Exception):
     """Raised in an objective function to end the trial as pruned."""
@@ -60,6 +65,9 @@ class Trial(Mapping[str, Any]):
         self._study = study
         self._copy = study is None  # of a trial that has ended
         self._stored: dict[str, Any] = {}  # the parameters as winnow has them
+        self._study_id: str | None = None if study is None else study._info["id"]
+        self._choices: dict[str, Choices] = {}  # by the keys of _stored
+        self._ranges: dict[str, Param] = {}  # of the numbers that it defined, by name
         self._pruning: Pruning | None = None  # None with ask and tell
         self._stop = False
         self._stop_seen = False  # since the last report
@@ -90,6 +98,31 @@ class Trial(Mapping[str, Any]):
         if self._study is None:
             raise WinnowError(f"trial {self.number} has ended")
         return self._study
+
+    @property
+    def repeat(self) -> int:
+        """Which run of its point this is, from 1, in a study with `repeats`."""
+        return max(1, (self.number - REPEAT_NUMBERS) // REPEATED_TRIALS_MAX + 2)
+
+    @property
+    def repeat_of(self) -> int:
+        """The number of the trial that this run counts towards."""
+        return self.number if self.repeat == 1 else self.number % REPEATED_TRIALS_MAX
+
+    def _take(self, name: str, key: str, stored: Any, choices: Choices | None) -> None:
+        self._stored[key] = stored
+        if choices is None:
+            self.params[name] = stored
+        else:
+            self._choices[key] = choices
+            self.params[name] = choices.lend(stored)
+
+    def _restore_choices(self) -> None:
+        """Results show the choices as they were before the function modified them."""
+        for key, choices in self._choices.items():
+            if self._study is not None and choices.modified(self._stored[key]):
+                self.params[self._study._space.name(key)] = choices.decode(self._stored[key])
+        self._choices = {}
 
     def report(self, value: float, step: int) -> None:
         """Reports an intermediate value of the objective.
@@ -161,17 +194,21 @@ class Trial(Mapping[str, Any]):
         response = study._send({"suggest": self.number, "name": key, "spec": spec})
         if "error" in response:
             conflict = "cannot change" in response["error"]
+            known = study._space.choices.get(key)
+            if conflict and known is not None and any(map(known.modified, known.encoded)):
+                raise WinnowError(f"the function has modified a choice of '{name}': {COPY_FIRST}")
             raise WinnowError(response["error"] + (", or pass new=True to start from scratch"
                                                    if conflict else ""))
-        self._stored[key] = value = response["value"]
+        value = response["value"]
         if not allows(spec, value) and study._first_warning(key):
             warn(f"the function asks for {describe(spec)} as '{name}', but the trial already has "
                  f"the value {value!r}; use another name for another parameter")
         if isinstance(asked, Choices):
             study._space.choices[key] = asked
-            self.params[name] = asked.decode(value)
+            self._take(name, key, value, asked)
         else:
-            self.params[name] = float(value) if "float" in spec else value
+            self._take(name, key, float(value) if "float" in spec else value, None)
+            self._ranges.setdefault(name, spec)
         return self.params[name]
 
     def _declared(self, name: str, key: str, request: Callable[[], Param | Choices]) -> Any:

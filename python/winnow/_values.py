@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import reprlib
+import sys
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -27,6 +28,8 @@ def state_named(state: Any) -> str:
 
 
 def _number(value: Any) -> float:
+    if "numpy.ma" in sys.modules and sys.modules["numpy.ma"].is_masked(value):
+        return math.nan  # item() would be 0.0
     try:
         # float() warns about arrays with one element, and about tensors that have a gradient.
         return float(value.item() if callable(getattr(value, "item", None)) else value)

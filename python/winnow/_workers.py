@@ -19,8 +19,10 @@ import traceback
 from collections.abc import Mapping
 from typing import Any, Protocol
 
+from winnow._fork import after_fork, before_fork, reseed, signal_tree
 from winnow._interrupts import restore_handlers
 from winnow._program import WinnowError
+from winnow._space import Param
 from winnow._study import Study
 from winnow._trial import Catch, Objective, Pruning, Trial, is_pruning
 from winnow._values import NoResult
@@ -41,6 +43,7 @@ class Outcome:
     warn: bool = False  # about the cause
     error: BaseException | None = None  # ends the search
     tags: dict[str, str] = dataclasses.field(default_factory=dict)
+    ranges: dict[str, Param] = dataclasses.field(default_factory=dict)  # as suggested, in order
 
 
 @dataclasses.dataclass
@@ -58,7 +61,8 @@ class Task:
             outcome = self._raised(error)
         else:
             outcome = self._returned(trial, value)
-        outcome.tags = self.study._choice_tags(trial)
+        trial._restore_choices()
+        outcome.tags, outcome.ranges = self.study._choice_tags(trial), trial._ranges
         return outcome
 
     def _raised(self, error: BaseException) -> Outcome:
@@ -184,13 +188,16 @@ def _portable(error: BaseException | None, trial: Trial) -> BaseException | None
 def _exit_with(parent: int) -> None:
     while os.getppid() == parent:
         time.sleep(POLL_S)
-    os.kill(os.getpid(), signal.SIGTERM)
+    signal_tree(os.getpid(), signal.SIGTERM)
     time.sleep(GRACE_S)
     os._exit(1)
 
 
-def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int) -> None:
+def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int,
+          first: int) -> None:
     restore_handlers()
+    after_fork()
+    reseed(first)
     threading.Thread(target=_exit_with, args=(parent,), daemon=True).start()
     with contextlib.suppress(KeyboardInterrupt, EOFError, ConnectionError):
         while (point := pipe.recv()) is not None:
@@ -215,13 +222,18 @@ def _died(status: int) -> Outcome:
 
 
 class _Process:
-    def __init__(self, task: Task) -> None:
+    def __init__(self, task: Task, first: int) -> None:
         context = multiprocessing.get_context("fork")  # so the function need not be picklable
         self.pipe, theirs = context.Pipe()
-        self.process = context.Process(target=_work, args=(task, theirs, os.getpid()))
+        self.process = context.Process(target=_work, args=(task, theirs, os.getpid(), first))
+        before_fork()
         self.process.start()
         theirs.close()
         self.trial: Trial | None = None
+
+    def signal(self, number: int) -> None:
+        if self.process.pid is not None and self.process.is_alive():
+            signal_tree(self.process.pid, number)
 
 
 class Processes:
@@ -235,7 +247,7 @@ class Processes:
         worker = next((one for one in self._workers
                        if one.trial is None and one.process.is_alive()), None)
         if worker is None:
-            worker = _Process(self._task)
+            worker = _Process(self._task, trial.number)
             self._workers.append(worker)
         worker.trial = trial
         with contextlib.suppress(ConnectionError):  # collect() notices
@@ -269,8 +281,7 @@ class Processes:
     def _reap(self, worker: _Process, deadline: float) -> int:
         while worker.process.is_alive() and time.monotonic() < deadline:
             worker.process.join(POLL_S)
-        if worker.process.is_alive():
-            worker.process.kill()
+        worker.signal(signal.SIGKILL)
         worker.process.join()
         worker.pipe.close()
         return worker.process.exitcode or 0
@@ -280,7 +291,7 @@ class Processes:
             with contextlib.suppress(ConnectionError):
                 worker.pipe.send(None)
             if worker.trial is not None:
-                worker.process.terminate()
+                worker.signal(signal.SIGTERM)
         deadline = time.monotonic() + GRACE_S
         while self._workers:
             self._reap(self._workers.pop(), deadline)

@@ -16,6 +16,7 @@ import tempfile
 import threading
 import unittest
 import warnings
+from unittest import mock
 
 MODULE = str(pathlib.Path(__file__).resolve().parents[2] / "python")
 sys.path.insert(0, MODULE)
@@ -23,7 +24,7 @@ if "WINNOW_UNDER_TEST" in os.environ:
     os.environ["WINNOW_PROGRAM"] = os.environ["WINNOW_UNDER_TEST"]
 
 import winnow  # noqa: E402
-from winnow import _names  # noqa: E402
+from winnow import _channel, _names  # noqa: E402
 
 UNIT = {"x": winnow.uniform(0, 1)}
 GRID = {"search": {"sampler": "grid"}}
@@ -340,6 +341,86 @@ class Choices(Case):
         self.assertEqual(list(map(_names.unescape_name, escaped)), names)
         space = dict.fromkeys([*names, "x" * 200, "x" * 201], [1])
         self.assertEqual(list(self.study(space).ask()), list(space))
+
+
+class SharedState(Case):
+    def test_modified_choices(self):
+        study = self.study({"c": [{"k": 1}, {"k": 2}], **UNIT}, **RANDOM)
+        with self.assertWarnsRegex(UserWarning, "modified the choice .* of 'c'"):
+            study.optimize(lambda trial: trial["c"].pop("k", 0), n_trials=6)
+        self.assertEqual([{"k": trial.value} for trial in study.trials],
+                         [trial["c"] for trial in study.trials])
+        for mode in MODES:
+            best = winnow.minimize(lambda trial: trial.suggest_categorical("c", [[1]]).pop(),
+                                   trials=2, **mode)
+            self.assertEqual(best.params, {"c": [1]})
+        shared = [[1, 2]]
+        with self.assertRaisesRegex(winnow.WinnowError, "modified a choice of 'c'"):
+            winnow.minimize(lambda trial: trial.suggest_categorical("c", shared).pop(), trials=2)
+
+    def test_estimator_that_threads_share(self):
+        class Estimator:
+            def set_params(self, **params):
+                vars(self).update(params)
+                return 0
+
+        with self.assertWarnsRegex(UserWarning, "Concurrent trials shared the object"):
+            winnow.minimize(lambda trial: trial["m"].set_params(alpha=trial["x"]),
+                            {"m": [Estimator()], **UNIT}, trials=2, jobs=2)
+
+    def test_trial_of_another_study(self):
+        one, other = self.study(UNIT), self.study(UNIT)
+        one.ask()
+        with self.assertRaisesRegex(winnow.WinnowError, "belongs to another study"):
+            one.tell(other.ask(), 0)
+
+    def test_repeats(self):
+        study = self.study(UNIT, repeats=2)
+        study.optimize(lambda trial: 10 * trial.repeat_of + trial.repeat, n_trials=5)
+        self.assertEqual([(trial.number, trial.value) for trial in study.trials
+                          if trial.state == "finished"], [(0, 1.5), (1, 11.5)])
+        self.assertEqual(study.best_trial.results, {"value": 1.5})
+
+    def test_narrowed_range(self):
+        def search(low, trials):
+            winnow.minimize(cell(f"def train(trial): return trial.suggest_float('x', {low}, 10)"),
+                            trials=trials, home=self.home, **RANDOM)
+
+        search(0, 4)
+        with self.assertWarnsRegex(UserWarning, "now asks for floats from 9.9 to 10"):
+            search(9.9, 5)
+
+    def test_bounds_and_steps(self):
+        trial = self.study().ask()
+        self.assertEqual(trial.suggest_int("n", 1.5, 2.7), 2)
+        self.assertIn(trial.suggest_float("x", 0, 0.1 * 3, step=0.1 * 3), (0, 0.3))
+        with self.assertRaisesRegex(ValueError, "suggest an integer"):
+            trial.suggest_float("y", 0, 1, step=1 / 3)
+
+    def test_interrupt_while_opening(self):
+        def interrupted(owner):
+            listen(owner)
+            signal.raise_signal(signal.SIGINT)
+
+        listen = _channel.Owner._listen
+        self.addCleanup(signal.signal, signal.SIGINT,
+                        signal.signal(signal.SIGINT, signal.default_int_handler))
+        with mock.patch.object(_channel.Owner, "_listen", interrupted):
+            with self.assertRaises(KeyboardInterrupt):
+                winnow.Study(UNIT, home=self.home)
+        self.assertEqual(winnow.minimize(take_x, UNIT, trials=1, home=self.home).number, 0)
+
+    def test_subprocesses_of_workers_end(self):
+        for number in (signal.SIGINT, signal.SIGTERM):
+            with self.python(
+                    "import signal, subprocess, winnow\n"
+                    "signal.signal(signal.SIGINT, signal.default_int_handler)\n"
+                    "def train(trial): subprocess.run('printf .; sleep 30; echo no', shell=True)\n"
+                    f"try: winnow.minimize(train, {UNIT}, 1, processes=True)\n"
+                    "except KeyboardInterrupt: pass") as search:
+                self.assertEqual(search.stdout.read(1), ".")
+                search.send_signal(number)
+                self.assertEqual(search.stdout.read(), "")
 
 
 class OptunaFunctions(Case):

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Makes forked workers independent of their parent's thread pools and random numbers, and ends
+the processes that they start."""
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import glob
+import os
+import re
+import sys
+
+OMP_PAUSE_SOFT = 1
+_GNU_OPENMP = re.compile(r"/.*/libgomp[^/\n]*$", re.MULTILINE)
+_LOKY_MODULES = ("joblib.externals.loky.reusable_executor", "loky.reusable_executor")
+
+
+def _gnu_openmp() -> list[ctypes.CDLL]:
+    """The copies that are loaded; many wheels bring their own."""
+    libraries = []
+    with contextlib.suppress(OSError), open("/proc/self/maps", errors="surrogateescape") as maps:
+        for path in set(_GNU_OPENMP.findall(maps.read())):
+            with contextlib.suppress(OSError):
+                libraries.append(ctypes.CDLL(path, os.RTLD_NOLOAD))
+    return libraries
+
+
+def before_fork() -> None:
+    """GNU OpenMP would wait for threads that the child lacks. It restarts them on demand."""
+    for library in _gnu_openmp():
+        if hasattr(library, "omp_pause_resource_all"):
+            library.omp_pause_resource_all(OMP_PAUSE_SOFT)
+
+
+def after_fork() -> None:
+    """Keeps the child from using pools whose threads exist only in the parent."""
+    for library in _gnu_openmp():
+        if not hasattr(library, "omp_pause_resource_all"):  # before GCC 9
+            library.omp_set_num_threads(1)
+    for name in _LOKY_MODULES:
+        if name in sys.modules:
+            vars(sys.modules[name])["_executor"] = None
+
+
+def reseed(number: int) -> None:
+    """Derives the global generators from the inherited ones and a trial's number, so that a seed
+    in the parent still has an effect. Python reseeds `random` itself."""
+    if (numpy := sys.modules.get("numpy.random")) is not None:
+        numpy.seed([numpy.randint(2 ** 31), number])
+    if (torch := sys.modules.get("torch")) is not None:
+        torch.default_generator.manual_seed(hash((torch.initial_seed(), number)) % 2 ** 63)
+
+
+def signal_tree(root: int, number: int) -> None:
+    """Signals a process and its descendants. A process group per worker would be simpler, but
+    would take the workers out of the terminal's job control."""
+    children: dict[int, list[int]] = {}
+    for path in glob.glob("/proc/[0-9]*/stat"):
+        with contextlib.suppress(OSError, IndexError), open(path, "rb") as stat:
+            parent = int(stat.read().rpartition(b")")[2].split()[1])
+            children.setdefault(parent, []).append(int(path.split("/")[2]))
+    tree = [root]
+    for pid in tree:
+        tree += children.pop(pid, [])
+    # Parents first, so that none takes the end of its child for a result.
+    for pid in sorted(tree, key=lambda pid: pid == os.getpid()):
+        with contextlib.suppress(OSError):
+            os.kill(pid, number)
