@@ -10,36 +10,46 @@ import os
 import re
 import sys
 
-OMP_PAUSE_SOFT = 1
-_GNU_OPENMP = re.compile(r"/.*/libgomp[^/\n]*$", re.MULTILINE)
+OMP_PAUSE_HARD = 2
+_OPENMP = re.compile(r"/.*/lib(?:gomp|omp|iomp5)[-.][^/\n]*$", re.MULTILINE)
 _LOKY_MODULES = ("joblib.externals.loky.reusable_executor", "loky.reusable_executor")
 
 
-def _gnu_openmp() -> list[ctypes.CDLL]:
+def _openmp() -> list[ctypes.CDLL]:
     """The copies that are loaded; many wheels bring their own."""
     libraries = []
     with contextlib.suppress(OSError), open("/proc/self/maps", errors="surrogateescape") as maps:
-        for path in set(_GNU_OPENMP.findall(maps.read())):
+        for path in set(_OPENMP.findall(maps.read())):
             with contextlib.suppress(OSError):
                 libraries.append(ctypes.CDLL(path, os.RTLD_NOLOAD))
     return libraries
 
 
 def before_fork() -> None:
-    """GNU OpenMP would wait for threads that the child lacks. It restarts them on demand."""
-    for library in _gnu_openmp():
+    """Stops OpenMP's threads, or the child would hang or crash. They restart on demand."""
+    for library in _openmp():
         if hasattr(library, "omp_pause_resource_all"):
-            library.omp_pause_resource_all(OMP_PAUSE_SOFT)
+            threads = library.omp_get_max_threads()
+            library.omp_pause_resource_all(OMP_PAUSE_HARD)
+            library.omp_set_num_threads(threads)
 
 
 def after_fork() -> None:
     """Keeps the child from using pools whose threads exist only in the parent."""
-    for library in _gnu_openmp():
-        if not hasattr(library, "omp_pause_resource_all"):  # before GCC 9
+    for library in _openmp():
+        if not hasattr(library, "omp_pause_resource_all"):  # before OpenMP 5
             library.omp_set_num_threads(1)
     for name in _LOKY_MODULES:
         if name in sys.modules:
             vars(sys.modules[name])["_executor"] = None
+
+
+def before_exit() -> None:
+    """Ends joblib's idle workers, which would delay the exit or outlive the process."""
+    for name in _LOKY_MODULES:
+        if (executor := getattr(sys.modules.get(name), "_executor", None)) is not None:
+            # Only joblib's has terminate(), which also removes its temporary files.
+            getattr(executor, "terminate", executor.shutdown)(kill_workers=True)
 
 
 def reseed(number: int) -> None:

@@ -19,7 +19,7 @@ import traceback
 from collections.abc import Mapping
 from typing import Any, Protocol
 
-from winnow._fork import after_fork, before_fork, reseed, signal_tree
+from winnow._fork import after_fork, before_exit, before_fork, reseed, signal_tree
 from winnow._interrupts import restore_handlers
 from winnow._program import WinnowError
 from winnow._space import Param
@@ -208,6 +208,7 @@ def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int,
             suggested = {name: trial.params[name] for name in trial if name not in declared}
             pipe.send((outcome, _pickled(suggested), _pickled(trial.user_attrs),
                        task.study._stopped))
+    before_exit()
 
 
 def _died(status: int) -> Outcome:

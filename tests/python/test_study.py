@@ -3,17 +3,20 @@
 
 import argparse
 import concurrent.futures
+import ctypes
 import enum
 import functools
 import math
 import multiprocessing
 import os
 import pathlib
+import random
 import signal
 import subprocess
 import sys
 import tempfile
 import threading
+import types
 import unittest
 import warnings
 from unittest import mock
@@ -409,6 +412,39 @@ class SharedState(Case):
             with self.assertRaises(KeyboardInterrupt):
                 winnow.Study(UNIT, home=self.home)
         self.assertEqual(winnow.minimize(take_x, UNIT, trials=1, home=self.home).number, 0)
+
+    def test_masked_result(self):
+        masked = types.SimpleNamespace(item=lambda: 0.0)
+        module = types.SimpleNamespace(is_masked=lambda value: value is masked)
+        study = self.study(UNIT)
+        with mock.patch.dict(sys.modules, {"numpy.ma": module}):
+            study.tell(study.ask(), masked)
+        self.assertEqual(study.trials[0].state, "failed")
+
+    def test_workers_have_their_own_generators_and_pools(self):
+        generator = random.Random(1)
+        numpy = types.SimpleNamespace(randint=generator.randrange,
+                                      seed=lambda words: generator.seed(str(words)))
+        loky = types.SimpleNamespace(_executor="of the parent")
+        with mock.patch.dict(sys.modules, {"numpy.random": numpy, "loky.reusable_executor": loky}):
+            winnow.minimize(lambda trial: loky._executor or generator.random(), UNIT, trials=2,
+                            jobs=2, processes=True, home=self.home)
+        self.assertEqual(len({row["value"] for row in winnow.trials(home=self.home, frame=False)}),
+                         2)
+
+    def test_workers_after_openmp(self):
+        try:
+            library = ctypes.CDLL("libgomp.so.1")
+        except OSError:
+            self.skipTest("needs GNU OpenMP")
+
+        def count_threads(_):
+            calls = []
+            library.GOMP_parallel(ctypes.CFUNCTYPE(None, ctypes.c_void_p)(calls.append), None, 2, 0)
+            return len(calls)
+
+        self.assertEqual(count_threads(None), 2)
+        self.assertEqual(winnow.minimize(count_threads, UNIT, trials=1, processes=True).value, 2)
 
     def test_subprocesses_of_workers_end(self):
         for number in (signal.SIGINT, signal.SIGTERM):
