@@ -185,7 +185,7 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
     study._stopped = False
     run = _Run(study, _workers(task, options), options, check)
     run.run()
-    if options.check_function and run.started == 0 and (message := check.not_called()):
+    if options.check_function and (message := check.after(called=run.started > 0)):
         warn(message)
 
 
