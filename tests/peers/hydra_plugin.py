@@ -70,6 +70,10 @@ def check_config(lab):
     equal(results(lab, "out"),
           {"name": "winnow", "best_params": best["params"], "best_value": best["value"]})
     equal(lab.lines("events"), ["multirun start", *["job end"] * 4, "multirun end", "script end"])
+    lab.write("out/1/record.json", "{}")
+    lab.winnow("reproduce", "last/1", "--http", "none", status=None)
+    jobs = records(lab, "out")
+    equal((jobs["1"], sum(name.startswith("1.again-") for name in jobs)), ({}, 1))
     search = yaml.safe_load(lab.json("show", "last")["text"])["search"]
     equal((search["sampler"], search["seed"], search["startup_trials"]), ("tpe", 123, 2))
 

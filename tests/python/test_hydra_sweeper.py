@@ -10,7 +10,7 @@ from lab import WINNOW, equal, main, repo
 sys.path.insert(0, repo("python"))
 os.environ["WINNOW_PROGRAM"] = WINNOW
 from hydra_plugins.winnow_sweeper import (_application, _resume, _sweep_file,  # noqa: E402
-                                          _values)
+                                          _used_files, _values)
 from hydra_plugins.winnow_sweeper._settings import Settings, SettingsError  # noqa: E402
 
 SPACE = {"x": {"float": [0.0, 1.0]}}
@@ -129,5 +129,26 @@ def test_only_the_same_search_continues(lab):
     equal((earlier(file)[1], lab.state("app")), (None, "paused"))
 
 
+def test_files_that_trials_used(lab):
+    paths = [lab.write(f"{'lib' * 60}{i}.py", "a = 1") for i in range(45)]
+    tags = _used_files.as_tags("end", paths, lab.folder)
+    equal([len(text) <= 8000 for text in tags.values()], [True, True])
+    os.remove(paths[0])
+    equal(_used_files.changed([tags], lab.folder), [])
+    name = os.path.basename(paths[9])
+    lab.write(name, "a = 2")
+    equal(_used_files.changed([tags], lab.folder), [name])
+    edited = _used_files.as_tags("end", paths[1:], lab.folder)
+    lab.write(name, "a = 1")
+    equal(_used_files.changed([tags, edited], lab.folder), [name], "an edit that was undone")
+
+
+def test_imports_are_relative_to_the_application(lab):
+    files = ["a.db", "sqlite:///a.db?timeout=1", "/b.csv", "mysql://host/db"]
+    file = build(lab, sweep={"import": [{"file": name} for name in files]})
+    equal([source["file"] for source in file["import"]], [lab.path("a.db")] * 2 + files[2:])
+
+
 main(test_choices_keep_their_types, test_ranges_equal_those_of_convert, test_return_values,
-     test_settings, test_trial_command, test_only_the_same_search_continues)
+     test_settings, test_trial_command, test_only_the_same_search_continues,
+     test_files_that_trials_used, test_imports_are_relative_to_the_application)

@@ -15,6 +15,7 @@ from typing import Any
 
 from winnow._sweep_driver import query_home
 
+from . import _used_files
 from ._settings import Settings, SettingsError
 
 log = logging.getLogger("winnow")
@@ -22,6 +23,7 @@ log = logging.getLogger("winnow")
 STATE_TAG = "hydra.sweeper.state"
 # Keys of the sweep file that do not affect a trial's result.
 EDITABLE_KEYS = ("budget", "run", "pools")
+PATHS_SHOWN = 5
 
 
 def _digest(value: Any) -> str:
@@ -55,6 +57,13 @@ def _set_aside(home: str, sweep: dict[str, Any]) -> None:
         query_home(home, "pause", sweep["id"])
 
 
+def changed_files(home: str, sweep_id: str, file: dict[str, Any]) -> str:
+    """Lists the files that have changed since a trial of the sweep used them."""
+    runs = query_home(home, "runs", f"--parent={sweep_id}")
+    paths = _used_files.changed((run["tags"] for run in runs), file["project"]["path"])
+    return ", ".join(map(repr, paths[:PATHS_SHOWN])) + (", …" if paths[PATHS_SHOWN:] else "")
+
+
 def earlier_state(home: str, name: str, settings: Settings, file: dict[str, Any],
                   hashes: dict[str, str]) -> dict[str, Any] | None:
     """Returns the state of the sweep to continue, after giving it the editable keys of `file`.
@@ -71,6 +80,8 @@ def earlier_state(home: str, name: str, settings: Settings, file: dict[str, Any]
         return None
     state: dict[str, Any] = json.loads(sweep["tags"].get(STATE_TAG, "{}"))
     changed = [part for part in hashes if state.get("hashes", {}).get(part) != hashes[part]]
+    if not changed and (paths := changed_files(home, sweep["id"], file)):
+        changed = [f"version of {paths}"]
     if changed:
         parts = " and ".join(filter(None, [", ".join(changed[:-1]), changed[-1]]))
         difference = f"the earlier sweep {label} differs in its {parts}"

@@ -7,6 +7,7 @@ import logging
 import os
 import shlex
 import sys
+import uuid
 from collections import Counter
 from typing import Any
 
@@ -65,8 +66,9 @@ def _trial_words(config: Any) -> tuple[list[str], list[str]]:
 
 
 def _prepare(loader: Any, config: Any, settings: Settings, arguments: list[str],
-             home: str) -> tuple[Space, dict[str, Any], bool]:
-    """Returns the space, the sweep file, and whether it starts a new sweep."""
+             home: str) -> tuple[Space, dict[str, Any], bool, str]:
+    """Returns the space, the sweep file, whether it starts a new sweep, and the file in which
+    trials look for the sweep's id."""
     search = _sweep_file.search_section(settings)
     space = read_space(loader, settings, arguments, search["sampler"] == "grid")
     directory = _application.start_directory()
@@ -80,14 +82,18 @@ def _prepare(loader: Any, config: Any, settings: Settings, arguments: list[str],
     earlier = _resume.earlier_state(home, name, settings, file, hashes)
     # Resolving the directory caches the time that it contains.
     OmegaConf.select(config, "hydra.sweep.dir")
-    state = earlier or {"hashes": hashes, "cache": cached_values(config)}
+    state = earlier or {"hashes": hashes, "cache": cached_values(config),
+                        "token": uuid.uuid4().hex[:8]}
     restore_cached_values(config, state["cache"])
+    id_file = os.path.abspath(f"{config.hydra.sweep.dir}/.winnow-{state['token']}")
     plan = {"template": space.template, "objectives": len(_sweep_file.goals(settings)),
-            "added": added, "cache": state["cache"]}
+            "added": added, "cache": state["cache"], "id_file": id_file,
+            "directory": file["project"]["path"]}
     command = [word.replace("{", "{{").replace("}", "}}")
                for word in ["env", f"{TRIAL_VARIABLE}={json.dumps(plan)}", *words]]
     tags = {**file.get("tags", {}), _resume.STATE_TAG: json.dumps(state)}
-    return space, {"sweep": 1, "name": name, **file, "command": command, "tags": tags}, not earlier
+    file = {"sweep": 1, "name": name, **file, "command": command, "tags": tags}
+    return space, file, not earlier, id_file
 
 
 def _results(sweep: SweepDriver, space: Space, count: int) -> dict[str, Any]:
@@ -141,7 +147,7 @@ def _check_outcome(sweep: SweepDriver, settings: Settings, states: Counter[str])
 def run_search(loader: Any, config: Any, settings: Settings, arguments: list[str]) -> None:
     _check_launcher(config)
     options = _sweep_file.run_options(settings)
-    space, file, is_new = _prepare(loader, config, settings, arguments, home_of(options))
+    space, file, is_new, id_file = _prepare(loader, config, settings, arguments, home_of(options))
     directory = str(config.hydra.sweep.dir)
     os.makedirs(directory, exist_ok=True)
     OmegaConf.save(config, os.path.join(directory, "multirun.yaml"))
@@ -150,14 +156,23 @@ def run_search(loader: Any, config: Any, settings: Settings, arguments: list[str
         out.write(_sweep_file.file_text(file))
     results_path = os.path.join(directory, RESULTS_FILE)
     log.info(f"Sweep output dir: {directory}")
+    sweep = SweepDriver(file_path, ["--new", *options] if is_new else options)
     try:
-        with SweepDriver(file_path, ["--new", *options] if is_new else options) as sweep:
+        with sweep:
+            with open(id_file, "w", encoding="ascii") as out:
+                out.write(sweep.id)
             if os.path.exists(results_path):
                 os.remove(results_path)
             states = _follow(sweep)
     except KeyboardInterrupt:
-        log.warning("interrupted; run the same command again to resume")
-        sys.exit(EXIT_INTERRUPTED)
+        if not sweep.id or sweep.query("show")["state"] != "finished":
+            log.warning("interrupted; run the same command again to resume"
+                        + (", but without hydra.sweeper.new=true" if settings.new else ""))
+            sys.exit(EXIT_INTERRUPTED)
+        states = Counter(trial["state"] for trial in sweep.query("trials"))
+    if paths := _resume.changed_files(sweep.home, sweep.id, file):
+        log.warning(f"{paths} changed during the sweep, so the results may not be comparable; the "
+                    "same command now starts a new sweep")
     if states["finished"]:
         results = _results(sweep, space, len(_sweep_file.goals(settings)))
         OmegaConf.save(OmegaConf.create(results), results_path)

@@ -2,6 +2,7 @@
 """Reads the search space from `hydra.sweeper.params` and the command line's overrides."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import logging
 import re
@@ -9,7 +10,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from hydra.core.override_parser.overrides_parser import OverridesParser
-from hydra.core.override_parser.types import Transformer
+from hydra.core.override_parser.types import Quote, QuotedString, Transformer
+from hydra.errors import HydraException
 
 from winnow._names import escape_name
 
@@ -37,11 +39,26 @@ def _param_overrides(params: dict[str, Any], prefix: str = "") -> Iterator[str]:
         yield f"{prefix}{key}={_values.value_text(value)}"
 
 
+def _choice_text(choice: Any) -> str:
+    """Like the Optuna sweeper, lets Hydra parse a string, unless it would not be one value."""
+    text = _values.value_text(choice)
+    if not isinstance(choice, str):
+        return text
+    with contextlib.suppress(HydraException):
+        parsed = OverridesParser.create().parse_override(f"x={text}")
+        if text and not parsed.is_sweep_override():
+            return text
+    return str(QuotedString(text, Quote.single).with_quotes())
+
+
 def _search_space_override(key: str, entry: Any) -> str:
     """Converts an entry of the Optuna sweeper's older format."""
     try:
         if entry["type"] == "categorical":
-            return f"{key}=choice({','.join(map(_values.value_text, entry['choices']))})"
+            texts = list(map(_choice_text, entry["choices"]))
+            # Hydra's choice() rejects null, which a plain list of values may have.
+            return f"{key}={','.join(texts)}" if "null" in texts \
+                else f"{key}=choice({','.join(texts)})"
         kind = {"int": "int", "float": "float"}[entry["type"]]
         bounds = f"{entry['low']},{entry['high']}"
     except (KeyError, TypeError):
@@ -65,8 +82,12 @@ def _parameter(override: Any, grid: bool) -> dict[str, Any]:
         # The Optuna sweeper includes the end, unless it has to enumerate the range.
         return _values.steps(sweep.start, sweep.stop, sweep.step, not (grid or sweep.shuffle))
     # Not shuffled, so that the same command gives the same sweep.
-    items = sweep.list if hasattr(sweep, "list") else override.sweep_iterator()
-    return _values.choices((item, Transformer.str(item)) for item in items)
+    items = list(sweep.list if hasattr(sweep, "list") else override.sweep_iterator())
+    parameter = _values.choices((item, Transformer.str(item)) for item in items)
+    if len(parameter["choice"]) < len(items):
+        log.warning(f"{override.input_line}: equal values count as one; to run each point several "
+                    "times, set hydra.sweeper.sweep.repeats")
+    return parameter
 
 
 def _target(override: Any) -> str:

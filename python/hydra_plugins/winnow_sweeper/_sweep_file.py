@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import logging
+import os
 import re
 from typing import Any
 
@@ -147,6 +148,17 @@ def sweep_name(settings: Settings, job_name: str) -> str:
     return name if name[:1].isalnum() and name != "last" else f"hydra-{name}"
 
 
+def _located(source: Any, directory: str) -> Any:
+    """Makes the paths of `import` absolute, because the user does not choose where the sweep file
+    is written."""
+    if isinstance(source, list):
+        return [_located(item, directory) for item in source]
+    if not isinstance(source, dict) or not isinstance(source.get("file"), str):
+        return source
+    path = re.sub(r"^sqlite(?:\+\w+)?:///(?:file:)?([^?]*).*", r"\1", source["file"])
+    return source if "://" in path else {**source, "file": os.path.join(directory, path)}
+
+
 def sweep_file(settings: Settings, parameters: dict[str, Any], search: dict[str, Any],
                directory: str) -> dict[str, Any]:
     """All keys but `name` and `command`."""
@@ -164,6 +176,8 @@ def sweep_file(settings: Settings, parameters: dict[str, Any], search: dict[str,
         "run": _given({"parallel": _parallel(settings)}),
         **_given({"pools": settings.pool}),
     }, settings.sweep)
+    if "import" in file:
+        file["import"] = _located(file["import"], directory)
     file.update(search=search, stop=_stop_section(settings),
                 budget=_budget_section(settings, search["sampler"] == "grid"))
     return {key: value for key, value in file.items() if value != {}}
