@@ -2,11 +2,80 @@
 /* copy_study.c – imports a study's runs, and notes where they differ from the study. */
 #include "mlflow/optuna/copy_study.h"
 
+#include <string.h>
+
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "mlflow/import/tracker.h"
 #include "mlflow/optuna/study_runs.h"
 #include "project/points/import_rows.h"
 #include "project/points/points_file.h"
+#include "store/track/track.h"
+
+/* The last four digits of the run ids tell the copies apart. */
+#define COPIES_MAX 0xffffu
+
+/* ---- earlier copies ---- */
+
+/* The first trial whose run in the home has other contents; NULL: none. */
+static const json_t *find_conflict(struct tracker *tracker, const json_t *study)
+{
+    const json_t *trials = json_object_get(study, "trials");
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        const json_t *trial = json_array_get(trials, i);
+        AUTO_JSON json_t *response = NULL;
+        json_t *request = json_object_with("run_id", json_text(trial, "id"));
+        if (tracker_read(tracker, EP_RUN_GET, request, &response, NULL) != ERR_OK) {
+            continue;
+        }
+        const json_t *data = json_object_get(json_object_get(response, "run"), "data");
+        const char *digest =
+            track_tag_value(json_object_get(data, "tags"), STUDY_DIGEST_TAG);
+        if (digest != NULL && study_trial_has_ended(trial)
+            && strcmp(digest, json_text(trial, "digest")) != 0) {
+            return trial;
+        }
+    }
+    return NULL;
+}
+
+static void set_copy_id(json_t *owner, unsigned copy)
+{
+    AUTO_FREE char *id = mem_printf("%.28s%04x", json_text(owner, "id"), copy);
+    json_put_str(owner, "id", id);
+}
+
+/* Logged values cannot be replaced, so a study that contradicts its earlier copy gets
+ * the ids and the name of the first copy that it does not contradict. */
+static enum err_code choose_copy(const char *home, json_t *study, struct err *err)
+{
+    const struct tracker_config config = { .home = home, .only_read = true };
+    const json_t *trials = json_object_get(study, "trials");
+    struct tracker *tracker = NULL;
+    unsigned copy = 1;
+    enum err_code code = tracker_open(&config, &tracker, err);
+    const json_t *conflict = code == ERR_OK ? find_conflict(tracker, study) : NULL;
+    for (bool differs = conflict != NULL; differs && copy < COPIES_MAX;
+         differs = find_conflict(tracker, study) != NULL) {
+        set_copy_id(study, ++copy);
+        for (size_t i = 0; i < json_array_size(trials); i++) {
+            set_copy_id(json_array_get(trials, i), copy);
+        }
+    }
+    tracker_close(tracker);
+    if (conflict != NULL) {
+        const char *first = json_text(study, "optuna_study");
+        AUTO_FREE char *name = mem_printf("%s-%u", first, copy);
+        import_report_note(study,
+                           "warning: the objectives or trial %lld differ from the "
+                           "earlier copy '%s', which is unchanged; this copy is '%s'",
+                           (long long)json_int(conflict, "number"), first, name);
+        json_put_str(study, "optuna_study", name);
+    }
+    return code;
+}
+
+/* ---- copying ---- */
 
 static void note_trials(const json_t *study, json_t *summary)
 {
@@ -75,6 +144,10 @@ enum err_code copy_study(const struct mlflow_import_config *config,
             "'%s' is not an Optuna storage: a table of results needs a sweep, "
             "as in winnow import SWEEP FILE",
             config->source);
+    }
+    code = choose_copy(config->home, file.study, err);
+    if (code != ERR_OK) {
+        return code;
     }
     struct mlflow_import_config of_study = *config;
     of_study.opened = study_runs_open(file.study);

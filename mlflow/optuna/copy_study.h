@@ -7,7 +7,8 @@
 
 /* `config->source` is the storage, and `name` is its study or NULL. The summary is that
  * of mlflow_import with "id" and "name" of the parent run, "unfinished" (skipped
- * trials) and "notes". A repeated copy adds only what is new. */
+ * trials) and "notes". A repeated copy adds only what is new. If trials that
+ * were copied differ now, the study gets another copy, named NAME-2, NAME-3, …. */
 MUST_USE
 enum err_code copy_study(const struct mlflow_import_config *config,
                          const char *name,

@@ -93,7 +93,10 @@ static json_t *objective_history(const json_t *study, const json_t *trial, size_
         push_point(history, 0, value);
     } else if (!isnan(value)) {
         struct history_point last = point_at(history, len - 1, 0);
-        if (last.value != value && last.step < INT64_MAX) {
+        if (last.step == INT64_MAX) { /* no step follows, so the result replaces it */
+            json_array_remove(history, len - 1);
+            push_point(history, last.step, value);
+        } else if (last.value != value) {
             push_point(history, last.step + 1, value);
         }
     }
@@ -155,6 +158,35 @@ static json_t *latest_metrics(json_t *histories, int64_t time_ms)
 
 /* ---- runs ---- */
 
+static char *cell_text(const json_t *cell)
+{
+    return json_is_string(cell) ? mem_strdup(json_string_value(cell))
+           : json_is_null(cell) ? mem_strdup("None")
+                                : json_dump_line(cell);
+}
+
+/* Logged parameters are texts, so the choice "1" gets quotes if 1 is a choice too. */
+static json_t *distinct_params(const json_t *study, const json_t *trial)
+{
+    json_t *params = json_object();
+    const char *name = NULL;
+    json_t *cell = NULL;
+    json_object_foreach(json_object_get(trial, "params"), name, cell)
+    {
+        const json_t *spec = json_object_get(json_object_get(study, "space"), name);
+        const json_t *choices = json_object_get(spec, "choice");
+        bool clashes = false;
+        for (size_t i = 0; i < json_array_size(choices) && json_is_string(cell); i++) {
+            const json_t *choice = json_array_get(choices, i);
+            AUTO_FREE char *text = json_is_string(choice) ? NULL : cell_text(choice);
+            clashes |= text != NULL && strcmp(text, json_string_value(cell)) == 0;
+        }
+        AUTO_FREE char *quoted = clashes ? json_dump_line(cell) : NULL;
+        json_put(params, name, clashes ? json_string(quoted) : json_incref(cell));
+    }
+    return params;
+}
+
 /* Appends {"key", "value"} for each field, cut to the lengths that the store takes. */
 static void push_pairs(json_t *pairs, const char *prefix, json_t *fields)
 {
@@ -163,10 +195,7 @@ static void push_pairs(json_t *pairs, const char *prefix, json_t *fields)
     json_object_foreach(fields, name, cell)
     {
         AUTO_FREE char *key = mem_printf("%s%s", prefix, name);
-        AUTO_FREE char *text = json_is_string(cell)
-                                   ? mem_strdup(json_string_value(cell))
-                               : json_is_null(cell) ? mem_strdup("None")
-                                                    : json_dump_line(cell);
+        AUTO_FREE char *text = cell_text(cell);
         key[str_head(str_from(key), METRIC_NAME_CHARS_MAX).len] = '\0';
         text[str_head(str_from(text), TAG_VALUE_CHARS_MAX).len] = '\0';
         json_t *pair = json_object_with("key", key);
@@ -225,13 +254,15 @@ static json_t *trial_run(struct study_source *self, const json_t *trial)
     json_t *tags = json_object_with(PARENT_TAG, json_text(self->study, "id"));
     json_copy_member(trial, "number", tags, "optuna.number");
     json_put_optional(tags, "optuna.state", pruned ? "PRUNED" : NULL);
+    json_copy_member(trial, "digest", tags, STUDY_DIGEST_TAG);
     json_copy_member(trial, "error", tags, "error");
 
     json_t *data = json_object();
+    AUTO_JSON json_t *params = distinct_params(self->study, trial);
     json_t *histories = trial_histories(self->study, trial);
     int64_t time_ms = json_int(trial, "end_time");
     json_put(data, "params", json_array());
-    push_pairs(json_object_get(data, "params"), "", json_object_get(trial, "params"));
+    push_pairs(json_object_get(data, "params"), "", params);
     json_put(data, "metrics", latest_metrics(histories, time_ms));
     json_put(self->histories, json_text(trial, "id"), histories);
     json_put_i64(self->times, json_text(trial, "id"), time_ms);

@@ -9,6 +9,8 @@
 /* In front of the objectives of trials that violate a constraint. Logged runs have no
  * constraints, and such a trial must not be ranked. */
 #define STUDY_INFEASIBLE_PREFIX "infeasible."
+/* The tag with a trial's digest. */
+#define STUDY_DIGEST_TAG "optuna.digest"
 
 /* `study` is as in project/points/optuna_study.h, and must outlive the source. */
 struct mlflow_source *study_runs_open(const json_t *study) MUST_USE;

@@ -280,7 +280,9 @@ static enum err_code extend_view(const struct sweep_spec *spec,
         import_report_note(report, "the import adds %zu parameter%s to the open space",
                            len, len == 1 ? "" : "s");
     }
-    return code;
+    return code == ERR_OK ? code
+                          : err_wrap(err, "cannot add the source's parameters (list "
+                                          "the wanted ones in `space` instead)");
 }
 
 static enum err_code read_sweep(const struct import_target *target,

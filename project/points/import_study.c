@@ -219,6 +219,23 @@ static void warn_of_infeasible(const struct sweep_spec *spec,
 
 /* ---- rows ---- */
 
+/* Hydra's Optuna sweeper names parameters as in overrides: `+drop` is the sweep's
+ * `drop`. python/winnow/_names.py escapes the signs. */
+static void strip_override_signs(const struct space *space, json_t *params)
+{
+    static const char *const heads[] = { "_--2B", "_--2B-2B" };
+    for (size_t i = 0; i < space->len * ARRAY_LEN(heads); i++) {
+        const char *name = space->params[i / ARRAY_LEN(heads)].name;
+        AUTO_FREE char *key = mem_printf("%s%s", heads[i % ARRAY_LEN(heads)], name);
+        json_t *value = json_object_get(params, key);
+        if (value != NULL && json_object_get(params, name) == NULL
+            && space_find(space, key) < 0) {
+            json_put(params, name, json_incref(value));
+            json_object_del(params, key);
+        }
+    }
+}
+
 static void add_results(const struct sweep_spec *spec,
                         const struct field *fields,
                         struct points_file *file)
@@ -227,6 +244,7 @@ static void add_results(const struct sweep_spec *spec,
         const json_t *trial = list_item(file->study, "trials", t);
         json_t *row = json_array_get(file->table.rows, t);
         json_t *metrics = json_object_get(row, "metrics");
+        strip_override_signs(spec->space, json_object_get(row, "params"));
         for (size_t i = 0; i < results_len(spec); i++) {
             json_put_f64(metrics, results_at(spec, i)->metric,
                          field_value(file->study, trial, fields[i]));

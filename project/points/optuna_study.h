@@ -10,10 +10,11 @@
  *      "trials": [{"id": RUN_ID, "number": 0, "state": STATE, "params": {…},
  *                  "values": […], "constraints": […], "curve": [[STEP, VALUE], …],
  *                  "attributes": {…}, "start_time": MS, "end_time": MS,
- *                  "error": STRING}, …]}
+ *                  "error": STRING, "digest": STRING}, …]}
  *
  * STATE is finished, pruned, failed, running or waiting. A constraint holds if its
- * value is at most 0. Attributes are numbers or strings. Curves are sorted by step. */
+ * value is at most 0. Attributes are numbers or strings. Curves are sorted by step.
+ * The digest changes with the trial's point or results, or the study's objectives. */
 #ifndef PROJECT_POINTS_OPTUNA_STUDY_H
 #define PROJECT_POINTS_OPTUNA_STUDY_H
 

@@ -567,10 +567,13 @@ enum err_code point_columns_point(const struct point_columns *columns,
             continue;
         }
         if (!find_param_cell(columns, row, i, &cell)) {
-            return err_set(
-                err, ERR_INVALID,
-                "the point needs a value for '%s', but no column or key has that name",
-                param->name);
+            return err_set(err, ERR_INVALID,
+                           "the point needs a value for '%s', but no column or key has "
+                           "that name%s",
+                           param->name,
+                           columns->nested != NULL && param->when == NULL
+                               ? "; if the parameter is conditional, give it a `when`"
+                               : "");
         }
         enum err_code code = read_param(columns, i, cell, &x[i], err);
         if (code != ERR_OK) {

@@ -157,6 +157,17 @@ def _trial_json(trial: Any, study_id: str, space: _Space) -> dict[str, Any]:
     return result
 
 
+def _mark_unchecked(rows: list[dict[str, Any]], constraint_count: int) -> list[str]:
+    """For Optuna, a trial without constraint values is infeasible if others have them. Returns
+    notes for the user."""
+    unchecked = [row for row in rows if constraint_count and not row["constraints"]
+                 and row["state"] in ("finished", "pruned")]
+    for row in unchecked:
+        row["constraints"] = ["NaN"] * constraint_count
+    return [f"trials without constraint values count as infeasible: {len(unchecked)}, the first "
+            f"is trial {unchecked[0]['number']}"] if unchecked else []
+
+
 def study_json(name: str, directions: Sequence[Any], trials: Sequence[Any],
                metric_names: Sequence[str] | None = None,
                constraint_names: Sequence[str] | None = None) -> dict[str, Any]:
@@ -173,16 +184,26 @@ def study_json(name: str, directions: Sequence[Any], trials: Sequence[Any],
     constraints = list(constraint_names or ())
     most = max((len(row["constraints"]) for row in rows), default=0)
     constraints += [f"constraint_{i}" for i in range(len(constraints), most)]
+    notes = _mark_unchecked(rows, most)
     count = len(directions)
+    if metric_names and len(set(metric_names)) < len(metric_names):
+        notes.append("the study's metric names are not distinct, so its objectives are called "
+                     "values_0, values_1, …")
+        metric_names = None
     unnamed = ["value"] if count == 1 else [f"values_{i}" for i in range(count)]
+    objectives = [{"metric": _text(metric), "goal": goals[direction.name]}
+                  for metric, direction in zip(metric_names or unnamed, directions)]
+    for row in rows:
+        row["digest"] = _run_id(objectives, sorted(row["params"].items()),
+                                *(row[key] for key in ("state", "values", "constraints", "curve")))
     return {
         "optuna_study": _text(name),
         "id": study_id,
-        "objectives": [{"metric": _text(metric), "goal": goals[direction.name]}
-                       for metric, direction in zip(metric_names or unnamed, directions)],
+        "objectives": objectives,
         "constraints": constraints,
         "space": space.specs,
         "trials": rows,
+        "notes": notes,
     }
 
 
@@ -339,7 +360,8 @@ def _respond(kind: str, source: str, wanted: str | None) -> dict[str, Any]:
     notes: list[str] = []
     try:
         with _open_storage(kind, source, notes) as storage:
-            return {**_read_study(storage, wanted), "notes": notes}
+            study = _read_study(storage, wanted)
+            return {**study, "notes": notes + study.get("notes", [])}
     except StorageError as error:
         return {"error": _text(str(error))}
     except Exception as error:  # Optuna, SQLAlchemy and the drivers have no common base class.

@@ -187,6 +187,37 @@ def as_logged_runs(lab):
     lab.fails("import", lab.write("t.csv", "x,value\n1,2\n"), says="needs a sweep")
 
 
+def changed_studies(lab):
+    def copy(trials, names):
+        return lab.json("import", study_file(lab, trials, ["MINIMIZE"] * 2, names))
+
+    trials = of_x([1, 9], [2, 3], [5, 5])
+    copy(trials[:2], ["a", "b"])
+    renamed = copy(trials[:2], ["b", "a"])
+    assert "differ from the earlier copy 'old'" in renamed["notes"][0], renamed
+    equal((renamed["name"], lab.json("best", "old-2")["value"]), ("old-2", 1))
+    forked = copy(of_x([1, 9], [0, 3]), ["b", "a"])
+    equal((forked["name"], lab.json("best", "old-3")["value"]), ("old-3", 0))
+    grown = copy(trials, ["b", "a"])
+    equal((grown["name"], grown["runs_new"]), ("old-2", 1))
+    same = copy(trials, ["m", "m"])
+    equal(lab.json("show", same["name"] + "/0")["metrics"], {"values_0": 1, "values_1": 9})
+
+
+def unusual_trials(lab):
+    file = study_file(lab, of_x([1], [3], [2], limits=[[-1], None, [0]],
+                                curve=[[(2 ** 63 - 1, 9.0)], [], []]))
+    assert "without constraint values" in lab.winnow("import", file).err
+    equal(lab.json("best", "old")["value"], 2, "neither unchecked nor an intermediate value")
+    create(lab, "s")
+    row = dict(params={"+x": 0.5}, values=[4], space={"+x": SPACE["x"]})
+    assert "warning" not in lab.winnow("import", "s", study_file(lab, [row])).err
+    has_exactly(lab, "s", [{"x": 0.5, "acc": 4}])
+    rows = [dict(params={"c": c}, values=[1], space={"c": ["1", 1]}) for c in ("1", 1)]
+    name = lab.json("import", study_file(lab, rows))["name"]
+    equal(len({repr(row["params"]) for row in lab.json("trials", name)}), 2, "distinct choices")
+
+
 def use_python(lab, with_optuna=True):
     """A Python without site packages."""
     os.makedirs(lab.path("site"), exist_ok=True)
@@ -256,4 +287,4 @@ def without_optuna(lab):
 
 
 main(states_and_choices, open_spaces, directions, several_objectives, constraints, as_logged_runs,
-     distributions, several_studies, journals, without_optuna)
+     changed_studies, unusual_trials, distributions, several_studies, journals, without_optuna)
