@@ -90,14 +90,14 @@ class FunctionCheck:
 
     def after(self, called: bool) -> str | None:
         if not called:
-            return self.not_called()
+            return self._not_called()
         self._history.state |= self.fingerprint.state(self._take(ranges=False))
         if self._warned or self._study._home is None:
             return None
         self._versions = self._compare_versions()  # Other processes may have added theirs.
         return self.before(strict=False)
 
-    def not_called(self) -> str | None:
+    def _not_called(self) -> str | None:
         """For a call that had no trial left to run."""
         if self._warned or self._study._home is None or not self._study._has_best():
             return None
