@@ -205,6 +205,7 @@ static const struct verb commands[] = {
               "  {\"suggest\":0,\"name\":\"x\",           {\"value\":0.5}, see `winnow suggest`\n"
               "   \"spec\":{\"float\":[0,1]}}\n"
               "  {\"release\":0}                       {\"ok\":true}; ask returns it again\n"
+              "  {\"enqueue\":[{\"lr\":0.1}]}            {\"ok\":true}; runs these points next\n"
               "  {\"best\":true}                       {\"trial\":0,\"value\":0.93}\n"
               "  {\"info\":true}                       the sweep's id, objectives and space\n\n"
               "A report also accepts \"values\", to send other objectives and constraints early.\n"

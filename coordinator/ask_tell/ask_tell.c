@@ -356,7 +356,30 @@ static void on_info(const struct ask_tell *study, struct strbuf *answers)
     strbuf_adds(answers, "}\n");
 }
 
-/* Requests that are no trial's: {"ask":true}, {"best":true}, {"info":true}. */
+static enum err_code on_enqueue(struct ask_tell *study,
+                                const json_t *points,
+                                struct strbuf *answers,
+                                struct err *err)
+{
+    if (!json_is_array(points)) {
+        return err_set(err, ERR_INVALID, "enqueue: expected a list of points");
+    }
+    AUTO_FREE char *text = json_dump_line(points);
+    ask_tell_drive(study, (struct event){ .kind = EV_STEER,
+                                          .token = SUBMIT_TOKEN,
+                                          .as.steer = { .verb = STEER_ENQUEUE,
+                                                        .sweep = study->sweep_id,
+                                                        .cause = "enqueued by ask-tell",
+                                                        .points = text,
+                                                        .points_len = strlen(text) } });
+    if (study->reply_code != ERR_OK) {
+        return err_set(err, study->reply_code, "%s", study->reply);
+    }
+    strbuf_adds(answers, "{\"ok\":true}\n");
+    return ERR_OK;
+}
+
+/* Requests that are no trial's: ask, best, info and enqueue. */
 static enum err_code handle_plain(struct ask_tell *study,
                                   const json_t *request,
                                   const char *verb,
@@ -366,6 +389,9 @@ static enum err_code handle_plain(struct ask_tell *study,
     const char *const keys[] = { verb, NULL };
     if (check_members(request, keys, err) != ERR_OK) {
         return err->code;
+    }
+    if (strcmp(verb, "enqueue") == 0) {
+        return on_enqueue(study, json_object_get(request, verb), answers, err);
     }
     if (!json_flag(request, verb)) {
         return err_set(err, ERR_INVALID, "%s: expected true", verb);
@@ -390,6 +416,7 @@ static const struct request_kind request_kinds[] = {
     { { "ask" }, NULL },
     { { "best" }, NULL },
     { { "info" }, NULL },
+    { { "enqueue" }, NULL },
     { { "report", "value", "values", "step", "metric" }, ask_tell_on_report },
     { { "tell", "value", "values", "state", "tags", "cause" }, ask_tell_on_tell },
     { { "suggest", "name", "spec", "value" }, ask_tell_on_suggest },
@@ -412,7 +439,7 @@ static enum err_code handle(struct ask_tell *study,
     if (found != 1) {
         return err_set(err, ERR_INVALID,
                        "expected an object with one of \"ask\", \"report\", \"tell\", "
-                       "\"best\", \"suggest\", \"release\", \"info\"");
+                       "\"best\", \"suggest\", \"release\", \"info\", \"enqueue\"");
     }
     if (kind->on_trial == NULL) {
         return handle_plain(study, request, kind->keys[0], answers, err);

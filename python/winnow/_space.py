@@ -136,7 +136,7 @@ class SearchSpace:
 
         return _TOKEN.sub(translate, condition) if isinstance(condition, str) else condition
 
-    def _encode(self, point: Any) -> Any:
+    def encode_point(self, point: Any) -> Any:
         if not isinstance(point, Mapping):
             return point
         return {key: self.choices[key].encode(value) if key in self.choices else value
@@ -145,7 +145,7 @@ class SearchSpace:
     def encode_sections(self, sections: Mapping[str, Any]) -> dict[str, Any]:
         """Translates the choices in the other sections of the sweep file."""
         encoded = dict(sections)
-        for name, translate in (("forbid", self._condition), ("enqueue", self._encode)):
+        for name, translate in (("forbid", self._condition), ("enqueue", self.encode_point)):
             if name in encoded:
                 encoded[name] = [translate(item) for item in _listed(encoded[name])]
         return encoded

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import operator
 import os
 import re
@@ -15,7 +16,8 @@ from typing import Any
 
 from winnow._channel import Local, Remote, Suspended, open_channel, opening, socket_path
 from winnow._choices import resolve
-from winnow._definition import ANOTHER_STUDY, Goal, changed_keys, from_file, from_space
+from winnow._definition import (ANOTHER_STUDY, Goal, changed_keys, from_file, from_space,
+                                json_value)
 from winnow._interrupts import uninterrupted
 from winnow._ledger import Message
 from winnow._program import WinnowError, ask, home_options, run
@@ -204,6 +206,18 @@ class Study:
                 self._channel.close()
 
     # ---- running trials ----
+
+    def enqueue(self, params: Mapping[str, Any]) -> None:
+        """Runs a point before the sampler's next one, even if the budget is exhausted."""
+        if not isinstance(params, Mapping):
+            raise TypeError(f"the point is {params!r}, expected a dict of parameters")
+        point = json.loads(json.dumps(self._space.encode_point(params), default=json_value))
+        info = self._request({"info": True})
+        for key in point:
+            if info["open"] and key not in info["space"]:
+                raise WinnowError(f"cannot enqueue '{self._space.name(key)}', which no trial has "
+                                  "suggested yet: declare it in a search space, with open=True")
+        self._request({"enqueue": [point]})
 
     def ask(self) -> Trial:
         """Returns the next trial.

@@ -337,6 +337,23 @@ class Choices(Case):
         study = self.study({"c": {"choice": choices, "guess": (1, 2)}}, enqueue=[{"c": Forest}])
         self.assertCountEqual([study.ask()["c"], study.ask()["c"]], [(1, 2), Forest])
 
+    def test_enqueue(self):
+        study = self.study({"c": [Forest, (1, 2)], **UNIT}, budget={"trials": 1}, home=self.home)
+        study.optimize(take_x)
+        study.enqueue({"c": Forest, "x": 0.25})
+        with self.assertRaisesRegex(winnow.WinnowError, "x"):
+            study.enqueue({"c": Forest, "x": 2})
+        study.optimize(take_x)
+        self.assertEqual([trial.params for trial in study.trials[1:]], [{"c": Forest, "x": 0.25}])
+        subprocess.run([os.environ["WINNOW_PROGRAM"], "replay", "--check", "last", "--home",
+                        self.home], check=True, stdout=subprocess.DEVNULL)
+        study = self.study()
+        with self.assertRaisesRegex(winnow.WinnowError, "'x', which no trial has suggested"):
+            study.enqueue({"x": 0.25})
+        study.optimize(lambda trial: trial.suggest_float("x", 0, 1), n_trials=1)
+        study.enqueue({"x": 0.25})
+        self.assertEqual(study.ask().suggest_float("x", 0, 1), 0.25)
+
     def test_names(self):
         names = ["lr", "a.b/c-1", "a b", "_-a-20b", "in", "", "1", "größe", "\udc80"]
         escaped = list(map(_names.escape_name, names))
