@@ -8,6 +8,7 @@ import ctypes
 import glob
 import os
 import re
+import signal
 import sys
 
 OMP_PAUSE_HARD = 2
@@ -61,18 +62,35 @@ def reseed(number: int) -> None:
         torch.default_generator.manual_seed(hash((torch.initial_seed(), number)) % 2 ** 63)
 
 
-def signal_tree(root: int, number: int) -> None:
-    """Signals a process and its descendants. A process group per worker would be simpler, but
-    would take the workers out of the terminal's job control."""
-    children: dict[int, list[int]] = {}
+def _children(parents: list[int]) -> list[int]:
+    children = []
     for path in glob.glob("/proc/[0-9]*/stat"):
         with contextlib.suppress(OSError, IndexError), open(path, "rb") as stat:
-            parent = int(stat.read().rpartition(b")")[2].split()[1])
-            children.setdefault(parent, []).append(int(path.split("/")[2]))
-    tree = [root]
-    for pid in tree:
-        tree += children.pop(pid, [])
-    # Parents first, so that none takes the end of its child for a result.
-    for pid in sorted(tree, key=lambda pid: pid == os.getpid()):
+            if int(stat.read().rpartition(b")")[2].split()[1]) in parents:
+                children.append(int(path.split("/")[2]))
+    return children
+
+
+def _signal(pids: list[int], number: int) -> None:
+    for pid in pids:
         with contextlib.suppress(OSError):
             os.kill(pid, number)
+
+
+def signal_trees(roots: list[int], number: int) -> None:
+    """Signals processes and their descendants. A process group per worker would be simpler, but
+    would take the workers out of the terminal's job control."""
+    found: list[int] = []
+    try:
+        while roots:
+            found += roots
+            _signal(roots, signal.SIGSTOP)  # so that they neither fork nor exit meanwhile
+            roots = _children(roots)
+        _signal(found, number)
+    finally:
+        _signal(found[::-1], signal.SIGCONT)
+
+
+def terminate_self() -> None:
+    signal_trees(_children([os.getpid()]), signal.SIGTERM)
+    os.kill(os.getpid(), signal.SIGTERM)

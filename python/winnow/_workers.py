@@ -19,7 +19,7 @@ import traceback
 from collections.abc import Mapping
 from typing import Any, Protocol
 
-from winnow._fork import after_fork, before_exit, before_fork, reseed, signal_tree
+from winnow._fork import after_fork, before_exit, before_fork, reseed, signal_trees, terminate_self
 from winnow._interrupts import restore_handlers
 from winnow._program import WinnowError
 from winnow._space import Param
@@ -188,7 +188,7 @@ def _portable(error: BaseException | None, trial: Trial) -> BaseException | None
 def _exit_with(parent: int) -> None:
     while os.getppid() == parent:
         time.sleep(POLL_S)
-    signal_tree(os.getpid(), signal.SIGTERM)
+    terminate_self()
     time.sleep(GRACE_S)
     os._exit(1)
 
@@ -234,7 +234,7 @@ class _Process:
 
     def signal(self, number: int) -> None:
         if self.process.pid is not None and self.process.is_alive():
-            signal_tree(self.process.pid, number)
+            signal_trees([self.process.pid], number)
 
 
 class Processes:

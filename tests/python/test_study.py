@@ -468,7 +468,8 @@ class SharedState(Case):
             with self.python(
                     "import signal, subprocess, winnow\n"
                     "signal.signal(signal.SIGINT, signal.default_int_handler)\n"
-                    "def train(trial): subprocess.run('printf .; sleep 30; echo no', shell=True)\n"
+                    "def train(trial): subprocess.run(['sh', '-c',\n"
+                    "                                  '(printf .; sleep 30; echo no); true'])\n"
                     f"try: winnow.minimize(train, {UNIT}, 1, processes=True)\n"
                     "except KeyboardInterrupt: pass") as search:
                 self.assertEqual(search.stdout.read(1), ".")
