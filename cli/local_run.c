@@ -350,7 +350,10 @@ static void say_begin(struct local *local, const char *status)
     if (local->config->quiet || strcmp(status, "finished") == 0) {
         return;
     }
-    if (done > 0) {
+    if (done > 0 && summary.trials_total == 0) {
+        output_say("resuming sweep %s (%.8s) at %u trials, home %s", summary.name,
+                   summary.run_id.hex, (unsigned)done, local->config->home);
+    } else if (done > 0) {
         output_say("resuming sweep %s (%.8s) at %u of %llu trials, home %s",
                    summary.name, summary.run_id.hex, (unsigned)done,
                    (unsigned long long)summary.trials_total, local->config->home);

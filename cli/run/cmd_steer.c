@@ -4,6 +4,7 @@
 #include "cli/io/cmd.h"
 
 #include "base/json_reader.h"
+#include "base/sys/environ.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
@@ -52,7 +53,9 @@ int cmd_pause(const struct opts *opts)
 
 int cmd_stop(const struct opts *opts)
 {
-    return steer(opts, STEER_STOP, "stopped from the command line");
+    /* `winnow optuna` stops sweeps for the script, and says why. */
+    return steer(opts, STEER_STOP,
+                 environ_or("WINNOW_STOP_CAUSE", "stopped from the command line"));
 }
 
 int cmd_resume(const struct opts *opts)

@@ -367,6 +367,103 @@ def warnings(lab):
     assert '"startup_trials": 3' in lab.json("show", "last")["text"]
 
 
+def files_are_written_once(lab):
+    result = run(lab, """
+        import shutil
+        shutil.rmtree("out", ignore_errors=True)
+        os.makedirs("out/models")
+        table = open("table", "w")
+        table.write("head\\n")
+        def objective(trial):
+            fold = int(np.load("fold.npy"))
+            print(fold, file=table)
+            note(f"out/models/{fold}", "")
+            return fold
+        for fold in 1, 2:
+            np.save("fold.npy", fold)
+            study = optuna.create_study()
+            study.optimize(objective, n_trials=1)
+            note("results", study.best_value)
+        print("end", file=table, flush=True)
+    """)
+    equal(lab.lines("table"), ["head", "1", "2", "end"])
+    equal(lab.lines("results"), ["1.0", "2.0"])
+    equal(sorted(os.listdir(lab.path("out", "models"))), ["1", "2"])
+    assert "differs" not in result.err and "changes" not in result.err, result
+
+
+def callbacks_in_sequence(lab):
+    result = run(lab, """
+        scale = [1]
+        def objective(trial):
+            note("order", "trial")
+            return trial.study.user_attrs.get("level", 0) * scale[0]
+        def callback(study, trial):
+            time.sleep(1.5 if trial.number == 0 else 0)
+            study.set_user_attr("level", 7)
+            note("order", "callback")
+            scale.append(2)
+            study.sampler = optuna.samplers.RandomSampler()
+            if trial.number == 1: study.stop()
+        study = optuna.create_study()
+        study.optimize(objective, callbacks=[callback])
+        assert [trial.value for trial in study.trials] == [0, 7]
+    """, slots=1)
+    equal(lab.lines("order"), ["trial", "callback"] * 2)
+    for text in "callback changed 'scale'", "replaced 'study.sampler'", "study.stop was called":
+        assert text in result.err, (text, str(result))
+    assert "command line" not in result.err, result
+
+
+def exits_and_shared_samplers(lab):
+    run(lab, """
+        sampler = optuna.samplers.RandomSampler(seed=1)
+        def objective(trial):
+            trial.suggest_float("x", 0, 1)
+            sys.exit(5)
+        points = set()
+        for _ in range(2):
+            study = optuna.create_study(sampler=sampler)
+            try:
+                study.optimize(objective, n_trials=1, catch=Exception)
+            except SystemExit as request:
+                points.add((request.code, study.trials[0].params["x"]))
+        assert [code for code, _ in points] == [5, 5]
+    """)
+
+
+def resume_with_other_settings(lab):
+    write(lab, """
+        def interrupt(study, trial):
+            if os.environ["FOLD"] == "1": raise KeyboardInterrupt
+        study = optuna.create_study(direction=os.environ["GOAL"])
+        if os.environ["FOLD"] == "2": study.add_trial(optuna.trial.create_trial(value=0))
+        study.optimize(lambda trial: 0, n_trials=int(os.environ["FOLD"]), callbacks=[interrupt])
+    """)
+    lab.env.update(FOLD="1", GOAL="minimize")
+    lab.winnow(*command(), status=130)
+    lab.env.update(FOLD="2", GOAL="maximize")
+    lab.fails(*command(), says="direction differs")
+    lab.env.update(GOAL="minimize")
+    errors = lab.winnow(*command()).err
+    for text in "variable FOLD has changed", "'n_trials' changed", "avoid duplicates":
+        assert text in errors and "GOAL" not in errors, (text, errors)
+
+
+def caught_interrupt(lab):
+    run(lab, """
+        def interrupt(study, trial): raise KeyboardInterrupt
+        for fold in 0, 1:
+            study = optuna.create_study()
+            try:
+                study.optimize(lambda trial: fold, n_trials=1, callbacks=[interrupt][fold:])
+            except KeyboardInterrupt:
+                pass
+        assert study.best_value == 1
+    """)
+    assert "resuming" not in lab.winnow(*command()).err
+
+
 def refusals(lab):
     head = """
         class Mine(optuna.samplers.RandomSampler): pass
@@ -413,7 +510,9 @@ def samplers_and_pruners(lab):
 
 SCENARIOS = [basics, failures, stopping, pruning, objectives_and_constraints, several_calls,
              instances_as_choices, start_anew, resume_in_memory, resume_in_sqlite, interrupt,
-             on_slurm, storages_are_untouched, warnings, refusals, samplers_and_pruners]
+             on_slurm, storages_are_untouched, warnings, refusals, samplers_and_pruners,
+             files_are_written_once, callbacks_in_sequence, exits_and_shared_samplers,
+             resume_with_other_settings, caught_interrupt]
 
 
 def check(sandbox, *names):

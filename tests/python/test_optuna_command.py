@@ -3,6 +3,7 @@
 import functools
 import json
 import os
+import subprocess
 import sys
 
 from lab import equal, main, repo
@@ -81,5 +82,56 @@ def files_of_a_sweep(lab):
     equal([files.try_start(index) for index in (2, 0, 1)], [False, True, True])
 
 
+class TwoArguments(Exception):
+    def __init__(self, first, second):
+        super().__init__(f"{first} {second}")
+        self.first = first
+
+
+def exceptions_keep_their_class(lab):
+    error = codec.Codec().unpack(codec.Codec().pack(TwoArguments(1, 2)))
+    equal((type(error), error.args, error.first), (TwoArguments, ("1 2",), 1))
+
+
+REPEATED = """
+import os, pathlib, shutil, tempfile
+from winnow.optuna_runner.script_files import ProtectedFiles
+files = ProtectedFiles(os.path.abspath("private"), True)
+files.install()
+shutil.rmtree("out")
+os.makedirs("out/sub")
+pathlib.Path("out/sub/model").unlink()
+os.rename("out", "backup")
+pathlib.Path("data").write_text("old")
+assert open("data").read() == "old"
+pathlib.Path("data.new").write_text("older")
+os.replace("data.new", "data")
+assert open("data").read() == "older"
+shutil.copy("log", "data")
+with tempfile.TemporaryDirectory(dir=".") as own, tempfile.NamedTemporaryFile(dir="."):
+    pathlib.Path(own, "file").write_text("")
+log, binary = open("log", "a"), open("binary", "wb")
+log.write("again\\n")
+files.release()
+assert open("data").read() == "real" and files.lost_writes() == []
+log.write("objective\\n")
+binary.write(b"lost")
+assert files.lost_writes() == [os.path.realpath("binary")]
+os.remove("spare")
+"""
+
+
+def trials_do_not_repeat_changes_to_files(lab):
+    before = {"out/sub/model": "model", "data": "real", "log": "driver\n", "binary": "kept"}
+    for name, text in {**before, "spare": "", "private/other": ""}.items():
+        lab.write("work/" + name, text)
+    subprocess.run([sys.executable, "-B", "-c", REPEATED], cwd=lab.path("work"), check=True,
+                   env={**os.environ, "PYTHONPATH": repo("python")})
+    equal({name: lab.read("work/" + name) for name in before},
+          {**before, "log": "driver\nobjective\n"})
+    equal(sorted(os.listdir(lab.path("work"))), ["binary", "data", "log", "out", "private"])
+
+
 main(command_line, script_without_a_study, results_are_signed, objects_that_cannot_be_pickled,
-     calls_are_matched_by_their_variables, files_of_a_sweep)
+     calls_are_matched_by_their_variables, files_of_a_sweep, exceptions_keep_their_class,
+     trials_do_not_repeat_changes_to_files)

@@ -8,6 +8,7 @@ the objective once, and exits. Optuna is imported only when the script imports i
 | Module | Job |
 | --- | --- |
 | script, seeds, variables | Running a script the same way twice, and checking that it did |
+| script_files | Sharing the files that the script writes between the driver and its trials |
 | state, codec | What the driver stores, and what it exchanges with trials |
 | driver, optimize, sweep_file, study_writer | The driver |
 | replay, storages, objective, agent | A trial |

@@ -24,6 +24,32 @@ RESULT_ARTIFACT = "optuna-result"
 Packed = tuple[Any, ...]
 
 
+def _rebuild_error(kind: Any, args: tuple[Any, ...], attributes: dict[str, Any]) -> Any:
+    error = kind.__new__(kind)
+    error.args = args
+    vars(error).update(attributes)
+    return error
+
+
+class _ErrorParts:
+    """Pickles an exception whose constructor does not accept its `args`."""
+
+    def __init__(self, error: BaseException) -> None:
+        self._error = error
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _rebuild_error, (type(self._error), self._error.args, vars(self._error))
+
+
+def _picklable(value: Any) -> Any:
+    if not isinstance(value, BaseException):
+        return value
+    with contextlib.suppress(Exception):
+        if copy.copy(value).args == value.args:
+            return value
+    return _ErrorParts(value)
+
+
 class Codec:
     """Packs each of the user's objects separately, so that one that cannot be pickled does not
     lose the others. Such an object is sent as the name of a variable, or else as its repr."""
@@ -46,7 +72,7 @@ class Codec:
             return (value,)
         data = name = None
         try:
-            data = pickle.dumps(value, PROTOCOL)
+            data = pickle.dumps(_picklable(value), PROTOCOL)
         except Exception:
             name = next((name for name, item in self._objects().items() if item is value), None)
         return (data, name, repr(value)[:1000])

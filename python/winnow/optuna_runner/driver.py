@@ -19,6 +19,7 @@ from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, Refused, after_import, notify,
                                          optimize_arguments, replace_function, run_script,
                                          user_traceback)
+from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.state import Run, changed_files
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
 
@@ -39,7 +40,7 @@ class Driver:
         self.replayed: list[dict[str, Any]] = []  # Calls of optimize with the study afterwards.
         self.next_call = 0  # The position in the run's calls.
         self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
-        self.storage_files: set[str] = set()
+        self.open_files = OpenFiles()
         self.active: Any = None  # The running call of optimize.
         self._resumed = False
         self._depth = 0
@@ -59,6 +60,8 @@ class Driver:
         for name in self.run.unfinished_sweeps:
             with contextlib.suppress(WinnowError):  # It may have ended, or never started.
                 query_home(self.options.home, "stop", name)
+        for call in self.run.record.get("calls", []):
+            call["done"] = True
 
     def open_run(self) -> None:
         changed = changed_files(self.run.record.get("files", {}))
@@ -73,20 +76,14 @@ class Driver:
             self.run.begin(self.argv[0], self.source)
         elif not self.options.quiet:
             notify(f"resuming the interrupted run of '{self.argv[0]}'; --new starts again")
+        for name in self.run.changed_environment() if self._resumed else ():
+            notify(f"the environment variable {name} has changed since the interrupted run, whose "
+                   "trials are kept; if that affects their results, use --new")
         self._created_before = list(self.run.record["created"])
 
     def snapshot(self, study: Any, codec: Codec) -> dict[str, Any]:
         trials = [codec.pack_trial(trial) for trial in study.get_trials(deepcopy=False)]
         return {**codec.pack_study(study), "trials": self.run.store(trials) if trials else None}
-
-    def note_storage(self, study: Any) -> None:
-        backend = getattr(study._storage, "_backend", study._storage)
-        url = getattr(getattr(backend, "engine", None), "url", None)
-        path = getattr(backend, "_file_path", None)
-        if url is not None and url.drivername.startswith("sqlite"):
-            path = url.database
-        if path:
-            self.storage_files.add(os.path.abspath(path))
 
     @contextlib.contextmanager
     def _nested(self) -> Iterator[None]:
@@ -127,7 +124,6 @@ class Driver:
                 self.events.append({**event, "error": codec.pack(error)})
                 raise
             if name in ("create_study", "load_study"):
-                self.note_storage(result)
                 self.events.append({**event, "study": self.snapshot(result, codec)})
             else:
                 self.events.append({**event, "result": codec.pack(result)})
@@ -154,7 +150,7 @@ class Driver:
                               "in parallel")
         self.active = OptimizeCall(self, study, arguments)
         try:
-            with seeds.preserved_state():
+            with seeds.preserved_state(), self.open_files.shared_with_trials():
                 self.active.run()
         finally:
             self.active = None
@@ -200,6 +196,7 @@ class Driver:
     def execute(self) -> Any:
         """Runs the script and returns its exit status."""
         seeds.seed_libraries(self.run.record["seed"])
+        self.open_files.install()
         after_import("optuna", self.patch)
         status: Any = 0
         try:
@@ -222,6 +219,8 @@ class Driver:
                        f"its Python: winnow optuna PATH/bin/python {self.argv[0]}")
         if os.getpid() == self._pid and not self.run.unfinished_sweeps:
             self.run.finish()
+        elif os.getpid() == self._pid and not status:
+            notify("optimize was interrupted; run the same command again to resume")
         if not status and not self.replayed and not self.run.unfinished_sweeps:
             notify(f"'{self.argv[0]}' did not call Study.optimize in its main process, so winnow "
                    "ran no trials")

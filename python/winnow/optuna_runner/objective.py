@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import atexit
 import contextlib
-import io
 import json
 import logging
 import math
 import os
+import signal
 import sys
 import traceback
 import warnings
@@ -24,7 +24,8 @@ from winnow._program import WinnowError
 from winnow.optuna_runner import agent, seeds, sweep_file, variables
 from winnow.optuna_runner.codec import RESULT_TAG, Codec
 from winnow.optuna_runner.script import user_traceback
-from winnow.optuna_runner.state import SweepDirectory, changed_files
+from winnow.optuna_runner.script_files import ProtectedFiles
+from winnow.optuna_runner.state import SweepDirectory, changed_files, read_pickle
 from winnow.optuna_runner.storages import TrialStorage
 from winnow.optuna_runner.study_writer import blank_trial
 
@@ -95,8 +96,10 @@ class Trial(optuna.Trial):
             agent.log_metric(sweep_file.STEP_METRIC, value, int(step))
 
 
-def _start_trial(study: Any, job: dict[str, Any], index: int, codec: Codec) -> Trial:
-    storage = TrialStorage(study._storage, job["calls"][-1]["study"], codec)
+def _start_trial(study: Any, job: dict[str, Any], index: int, codec: Codec,
+                 files: SweepDirectory) -> Trial:
+    latest = read_pickle(files.path("study")) if files.has("study") else job["calls"][-1]["study"]
+    storage = TrialStorage(study._storage, latest, codec)
     template = blank_trial(TrialState.RUNNING)
     offset = index - len(job["waiting"])
     if offset < 0:
@@ -138,7 +141,8 @@ def _evaluate(trial: Trial, arguments: dict[str, Any], codec: Codec) -> dict[str
         if os.getpid() != pid:
             raise
         # A handler of SIGTERM may exit; the agent then decides whether to retry.
-        if isinstance(error, (SystemExit, KeyboardInterrupt)):
+        if isinstance(error, KeyboardInterrupt) or (
+                isinstance(error, SystemExit) and callable(signal.getsignal(signal.SIGTERM))):
             traceback.print_exception(type(error), error, user_traceback(error))
             agent.exit_now(1)
         state, outcome = TrialState.FAIL, _failure(error, arguments["catch"], codec)
@@ -182,25 +186,25 @@ def _changed_attrs(study: Any, before: dict[str, Any], codec: Codec) -> dict[str
             for kind in ("user_attrs", "system_attrs")}
 
 
-def _clean_up(objects: dict[str, Any]) -> None:
+def _clean_up(script_files: ProtectedFiles) -> None:
     """Does for the objective what the interpreter's exit would do."""
     atexit._run_exitfuncs()
     logging.shutdown()
-    for value in objects.values():
-        if isinstance(value, io.IOBase):
-            with contextlib.suppress(OSError, ValueError):
-                value.flush()
+    script_files.flush()
 
 
 def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
-                  files: SweepDirectory, changed_inputs: list[str]) -> NoReturn:
+                  files: SweepDirectory, script_files: ProtectedFiles,
+                  changed_inputs: list[str]) -> NoReturn:
     index = int(os.environ["WINNOW_TRIAL"])
+    script_files.release()
+    files.wait_for_callbacks(index)
     if not files.try_start(index):
         agent.log("tag", RESULT_TAG, "skipped")
         agent.log("state", "pruned")
         agent.exit_now(0)
     codec = Codec(arguments["func"])
-    trial = _start_trial(study, job, index, codec)
+    trial = _start_trial(study, job, index, codec, files)
     metrics = sweep_file.objective_metrics(study)
     attrs = codec.pack_study(study)
     before = variables.variables(arguments["func"])
@@ -208,13 +212,15 @@ def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
     notes = {"inputs": changed_inputs, "files": changed_files(job["files"])}
     atexit._clear()  # The script's handlers run in the driver.
     seeds.diverge(trial.number)
+    reads = study._storage.attribute_reads
     result = _evaluate(trial, arguments, codec)
+    result["reads_attrs"] = study._storage.attribute_reads > reads
     if study._stop_flag:
         files.mark("stop")
     ended, *added = study._storage.own_trials()
     after = variables.variables(arguments["func"])
     notes.update(outputs=variables.differences(digests, variables.digests(after)),
-                 history=sorted(study._storage.reads))
+                 history=sorted(study._storage.reads), writes=script_files.lost_writes())
     result.update(trial=codec.pack_trial(ended), number=trial.number, warnings=notes,
                   added=[codec.pack_trial(other) for other in added], stop=study._stop_flag,
                   study=_changed_attrs(study, attrs, codec))
@@ -223,5 +229,6 @@ def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
     if not failed:
         _log_end(ended, metrics)
     agent.send_result(result, job["secret"])
-    _clean_up(after)
+    _clean_up(script_files)
+    files.request_callbacks(index)
     agent.exit_now(1 if failed else 0)

@@ -32,13 +32,23 @@ if TYPE_CHECKING:
 # Where the job's files are in a packaged project, which excludes the home.
 PACKAGED_DIRECTORY = ".winnow-optuna"
 ARTIFACT_WAIT_S = 600.0
+# The share of the time that may be spent looking for variables that callbacks change.
+CHECK_SHARE_MAX = 0.05
 
 _logger = optuna.logging.get_logger("optuna.study._optimize")
 
 _WARNINGS = {
     "inputs": "the value of {} differs between the script and trial {}. Code before optimize runs "
-              "again in each trial, and must give the same values: seed it, or load them from a "
-              "file",
+              "again in each trial, without callbacks, and must give the same values: seed it, "
+              "or load them from a file that does not change",
+    "writes": "the objective writes to {}, which the script opened before optimize, so trial {} "
+              "has only a private copy. Open the file in the objective",
+    "callbacks": "a callback changed {} after trial {}, but trials run in their own processes, so "
+                 "the objective does not see that. Pass values with study.set_user_attr",
+    "replaced": "a callback replaced {} after trial {}, which has no effect until the next call "
+                "of optimize. Call study.stop, and then optimize again",
+    "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
+             "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in its own process, so the script and "
                "other trials do not see that. Use trial.set_user_attr for results",
     "files": "{} changed while the study was running, and trial {} uses the new version",
@@ -67,6 +77,9 @@ class OptimizeCall:
         self._count = 0
         self._started = time.monotonic()
         self._progress: Any = None
+        self._attrs = self._codec.pack_study(study)
+        self._attrs_changed = False
+        self._checking_s = 0.0
 
     def owns(self, study: Any) -> bool:
         return bool(study.study_name == self._study.study_name)
@@ -86,10 +99,37 @@ class OptimizeCall:
         return any(trial.system_attrs.get(ORIGIN, "").partition("/")[0] in earlier["sweeps"]
                    for trial in self._study.get_trials(deepcopy=False))
 
+    def _settings(self) -> dict[str, Any]:
+        """What a sweep takes from the study, and keeps when it is resumed."""
+        search = sweep_file.search_section(self._study, self._options)[0]
+        return {"direction": [direction.name for direction in self._study.directions],
+                "sampler": {key: value for key, value in search.items() if key != "seed"},
+                "pruner": sweep_file.stop_section(self._study, self._options),
+                "n_trials": str(self._arguments["n_trials"])}
+
+    def _check_resumed(self, earlier: dict[str, Any]) -> None:
+        settings = self._settings()
+        changed = [key for key, value in earlier["settings"].items() if settings[key] != value]
+        if "direction" in changed:
+            raise Refused("the study's direction differs from the interrupted run; restore it to "
+                          "resume, or start again with --new")
+        trials = self._study.get_trials(deepcopy=False)
+        if any(ORIGIN in trial.system_attrs for trial in trials[earlier["trials_before"]:]):
+            # Scripts with a storage often subtract its trials from n_trials.
+            changed = [key for key in changed if key != "n_trials"]
+        elif len(trials) > earlier["trials_before"]:
+            notify(f"the study has {len(trials)} trials before optimize, but had "
+                   f"{earlier['trials_before']} in the interrupted run, whose trials are now "
+                   "added too; if the script restores them itself, use --new to avoid duplicates")
+        if changed:
+            notify(f"{_quoted(changed)} changed since the interrupted run, which continues with "
+                   "its own settings; use --new to apply the change")
+
     def _open_record(self) -> None:
         driver, calls = self._driver, self._run.record["calls"]
         index = variables.closest_call(self._signature, calls, driver.next_call)
         if index is not None and self._is_same_call(calls[index]):
+            self._check_resumed(calls[index])
             changed = variables.differences(calls[index]["inputs"], self._signature["inputs"])
             if changed:
                 notify(f"the value of {_quoted(changed)} has changed since the interrupted run, "
@@ -103,6 +143,8 @@ class OptimizeCall:
             driver.abandon_sweeps()
             index = driver.next_call
             calls[index:] = [{**self._signature, "done": False, "sweeps": [],
+                              "settings": self._settings(),
+                              "trials_before": len(self._study.get_trials(deepcopy=False)),
                               "n_trials": self._options.n_trials or self._arguments["n_trials"]}]
             if calls[index]["n_trials"] is not None:
                 calls[index]["n_trials"] = int(calls[index]["n_trials"])
@@ -134,7 +176,7 @@ class OptimizeCall:
 
     def _stop_reason(self) -> str:
         if self._error is not None:
-            return f"of {type(self._error).__name__}"
+            return f"{type(self._error).__name__} was raised"
         if self._is_over() and not self._study._stop_flag:
             return "the timeout has passed"
         if self._deferred and not self._study._stop_flag:
@@ -152,17 +194,23 @@ class OptimizeCall:
                                       self._record["n_trials"], self._arguments["timeout"])
         try:
             self._run_sweeps()
+        except KeyboardInterrupt as interrupt:  # The script may catch it and continue.
+            self._add_to_replay(interrupt)
+            raise
         finally:
             self._study._thread_local.in_optimize_loop = False
             self._progress.close()
         self._record["done"] = True
         self._run.save()
-        self._driver.replayed.append({
-            **self._signature, "study": self._driver.snapshot(self._study, self._codec),
-            "error": None if self._error is None else self._codec.pack(self._error),
-            "cause": str(getattr(self._error, "__cause__", None) or "")})
+        self._add_to_replay(self._error)
         if self._error is not None:
             raise self._error
+
+    def _add_to_replay(self, error: BaseException | None) -> None:
+        self._driver.replayed.append({
+            **self._signature, "study": self._driver.snapshot(self._study, self._codec),
+            "error": None if error is None else self._codec.pack(error),
+            "cause": str(getattr(error, "__cause__", None) or "")})
 
     def _run_sweeps(self) -> None:
         names = self._record["sweeps"]
@@ -198,13 +246,12 @@ class OptimizeCall:
             "calls": [*driver.replayed,
                       {**self._signature, "study": driver.snapshot(study, self._codec)}],
             "files": dict(list(self._run.record["files"].items())[1:]),
-            "storage_files": sorted(driver.storage_files), "first_number": len(trials),
+            "host": os.uname().nodename, "first_number": len(trials),
             "waiting": [(trial.number, self._codec.pack_trial(trial)) for trial in waiting],
             "cells": cells,
         }
 
     def _create_sweep(self) -> None:
-        self._driver.note_storage(self._study)
         name = self._run.next_sweep_name()
         files = SweepDirectory(os.path.join(self._run.directory, name))
         job = self._job()
@@ -215,6 +262,10 @@ class OptimizeCall:
                     else os.path.join(PACKAGED_DIRECTORY, name))
         document = sweep_file.sweep_document(self._study, self._options, name, location,
                                              min(filter(None, limits), default=None))
+        if document["stop"]["pruner"] not in ("none", "threshold") and any(
+                trial.intermediate_values for trial in self._study.get_trials(deepcopy=False)):
+            self._driver.warn_once("pruner", f"the pruner of sweep {name} does not compare with "
+                                   "the study's earlier trials, so it may prune less than Optuna")
         if self._arguments["n_jobs"] > 1:
             document["run"] = {"parallel": int(self._arguments["n_jobs"])}
         os.makedirs(files.directory, mode=0o700, exist_ok=True)
@@ -234,15 +285,15 @@ class OptimizeCall:
         for entry in files.results():
             seen.add(entry["index"])
             self._started = time.monotonic() - entry["elapsed"]
-            self._accept(entry, writer, files.name)
+            self._accept(entry, writer, files)
         if not files.has("ended") and not self._was_stopped(files):
-            with self._start(files) as sweep:
+            order = files.in_sequence() if self._options.is_sequential else contextlib.nullcontext()
+            with order, self._start(files) as sweep:
                 self._follow(sweep, files, writer, seen)
             self._check_end(sweep, files.name)
         writer.fail_running()
         files.mark("ended")
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(files.path("stop"))  # `winnow reproduce` must be able to run a trial.
+        files.unmark("stop")  # `winnow reproduce` must be able to run a trial.
 
     def _was_stopped(self, files: SweepDirectory) -> bool:
         """`winnow run` would start such a sweep again from its first trial."""
@@ -292,17 +343,20 @@ class OptimizeCall:
                     self._is_over() or self._deferred or files.has("stop")):
                 stopping = True
                 files.mark("stop")
-                if not self._options.quiet:
-                    notify(f"stopping sweep {files.name} because {self._stop_reason()}")
-                sweep.stop(drain=True)
+                os.environ["WINNOW_STOP_CAUSE"] = self._stop_reason()
+                try:
+                    sweep.stop(drain=True)
+                finally:
+                    del os.environ["WINNOW_STOP_CAUSE"]
 
         stop_if_over()
         for trial in sweep.trials():
             entry = None if trial.number in seen else self._entry(sweep, trial)
             if entry is not None:
                 files.add_result(entry)
-                self._accept(entry, writer, files.name)
+                self._accept(entry, writer, files)
             stop_if_over()
+            files.finish_callbacks(trial.number)
 
     def _check_end(self, sweep: SweepDriver, name: str) -> None:
         shown = sweep.query("show")
@@ -351,8 +405,8 @@ class OptimizeCall:
                 "error": self._codec.pack(error), "traceback": "",
                 "caught": isinstance(error, self._arguments["catch"])}
 
-    def _accept(self, entry: dict[str, Any], writer: StudyWriter, sweep: str) -> None:
-        study, reference = self._study, f"{sweep}/{entry['index']}"
+    def _accept(self, entry: dict[str, Any], writer: StudyWriter, files: SweepDirectory) -> None:
+        study, reference = self._study, f"{files.name}/{entry['index']}"
         result = (codec.decode_result(entry["result"], self._run.record["secret"])
                   or self._crash_result(entry, reference))
         self._count += 1
@@ -367,9 +421,42 @@ class OptimizeCall:
             trial = writer.write(entry["index"], self._codec.unpack_trial(result["trial"]))
             study._thread_local.cached_all_trials = None
             self._log(trial, result, reference)
-            if not is_fatal:
-                self._call_back(trial)
+            if not is_fatal and self._callbacks:
+                with self._watching_changes(reference):
+                    self._call_back(trial)
+            self._share_attrs(files)
+            if result.get("reads_attrs") and self._attrs_changed and (
+                    not self._options.is_sequential):
+                self._warn("attrs", ["study.user_attrs"], reference)
         self._progress.update(time.monotonic() - self._started, study)
+
+    def _share_attrs(self, files: SweepDirectory) -> None:
+        attrs = self._codec.pack_study(self._study)
+        if attrs != self._attrs:
+            self._attrs, self._attrs_changed = attrs, True
+            write_file(files.path("study"), pickle.dumps(attrs, codec.PROTOCOL))
+
+    def _digests(self) -> dict[str, str]:
+        start = time.monotonic()
+        digests = variables.digests(variables.variables(self._arguments["func"]))
+        self._checking_s += time.monotonic() - start
+        return digests
+
+    @contextlib.contextmanager
+    def _watching_changes(self, reference: str) -> Iterator[None]:
+        """Warns of changes that do not reach the trials."""
+        parts = {name: getattr(self._study, name) for name in ("sampler", "pruner")}
+        checks = self._checking_s <= CHECK_SHARE_MAX * (time.monotonic() - self._started)
+        before = self._digests() if checks else None
+        yield
+        if before is not None:
+            self._warn("callbacks", variables.differences(before, self._digests()), reference)
+        self._warn("replaced", [f"study.{name}" for name, part in parts.items()
+                                if getattr(self._study, name) is not part], reference)
+
+    def _warn(self, kind: str, names: list[str], reference: str) -> None:
+        if names:
+            self._driver.warn_once(kind, _WARNINGS[kind].format(_quoted(names), reference))
 
     def _call_back(self, trial: Any) -> None:
         try:
@@ -403,14 +490,13 @@ class OptimizeCall:
                             f"of the following error: {result['message']}.\n{details}".rstrip())
         warn_once = self._driver.warn_once
         for kind, names in result.get("warnings", {}).items():
-            if names:
-                warn_once(kind, _WARNINGS[kind].format(_quoted(names), reference))
+            self._warn(kind, names, reference)
         if self._codec.lost:
             warn_once("lost", f"{self._codec.lost[0][:80]} cannot be pickled, so the study has "
                       "this string instead; define it outside the objective")
         if result.get("number", trial.number) != trial.number:
             warn_once("number", f"trial.number was {result['number']} in the objective, but is "
-                      f"{trial.number} in the study, to which another process adds trials")
+                      f"{trial.number} in the study, to which other trials were added")
 
 
 def _quoted(names: list[str]) -> str:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import functools
 import inspect
 import os
-import shutil
 import sys
 import traceback
 from typing import Any, NoReturn
@@ -19,28 +18,16 @@ from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, TrialTraceback, after_import,
                                          optimize_arguments, replace_function, run_script,
                                          user_traceback)
+from winnow.optuna_runner.script_files import ProtectedFiles
 from winnow.optuna_runner.state import SweepDirectory, read_pickle
-
-
-def protect_files(paths: list[str]) -> None:
-    """Scripts often delete their database first, to start afresh. The driver has done that."""
-    def guarded(delete: Any) -> Any:
-        @functools.wraps(delete)
-        def delete_others(path: Any, *args: Any, **kwargs: Any) -> None:
-            prefix = os.path.join(os.path.abspath(os.fsdecode(path)), "")
-            if not any(os.path.join(known, "").startswith(prefix) for known in paths):
-                delete(path, *args, **kwargs)
-        return delete_others
-
-    if paths:
-        for module, name in (os, "remove"), (os, "unlink"), (shutil, "rmtree"):
-            setattr(module, name, guarded(getattr(module, name)))
 
 
 class Replay:
     def __init__(self, files: SweepDirectory) -> None:
         self.files = files
         self.job = read_pickle(files.path("job"))
+        self._script_files = ProtectedFiles(os.environ["WINNOW_TMP"],
+                                            self.job["host"] == os.uname().nodename)
         self._next_event = 0
         self._next_call = 0
         self._in_objective = False
@@ -106,7 +93,7 @@ class Replay:
             from winnow.optuna_runner.objective import run_objective
             self._in_objective = True
             changed = variables.differences(calls[index]["inputs"], signature["inputs"])
-            run_objective(study, arguments, self.job, self.files, changed)
+            run_objective(study, arguments, self.job, self.files, self._script_files, changed)
         if calls[index]["error"] is not None:
             raise_packed(calls[index]["error"], codec, calls[index]["cause"])
 
@@ -133,6 +120,8 @@ class Replay:
         import optuna
         from winnow._program import WinnowError
         from winnow.optuna_runner.study_writer import blank_trial
+        if self._script_files.kept:
+            reason += f", where '{min(self._script_files.kept)}' is not deleted again"
         error = WinnowError(f"{reason}. Code before optimize runs again in each trial, and must "
                             "be repeatable")
         print(f"{details}winnow: {error}", file=sys.stderr)
@@ -144,7 +133,7 @@ class Replay:
 
     def run(self) -> NoReturn:
         seeds.seed_libraries(self.job["seed"])
-        protect_files(self.job["storage_files"])
+        self._script_files.install()
         after_import("optuna", self.patch)
         try:
             run_script(self.job["source"], self.job["argv"])

@@ -4,7 +4,8 @@
     HOME/optuna/KEY/          one script with its arguments and working directory
         run.json              the unfinished run, if there is one
         RUN/HASH              the trials of a study at some moment
-        RUN/SWEEP/            job, sweep.yaml, history.json, results, and empty marker files
+        RUN/SWEEP/            job, sweep.yaml, history.json, results, the study's latest attributes,
+                              and marker files
 """
 from __future__ import annotations
 
@@ -25,6 +26,7 @@ from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file
 
 STARTED_BYTES_READ = 1 << 16
+CALLBACK_POLL_S = 0.005
 
 
 def write_file(path: str, data: bytes) -> None:
@@ -93,6 +95,21 @@ class Run:
                        "seed": int.from_bytes(os.urandom(4), "big"), "sweeps": 0,
                        "files": {os.path.abspath(script): hashlib.sha256(source).hexdigest()},
                        "created": [], "calls": []}
+        self.record["environment"] = self._environment()
+
+    def _environment(self) -> dict[str, str]:
+        """Hashes, because values may be passwords."""
+        return {name: hashlib.sha256(os.fsencode(self.record["secret"] + value)).hexdigest()[:16]
+                for name, value in os.environ.items()}
+
+    def changed_environment(self) -> list[str]:
+        """The variables that the script's files name, and that changed since the run began."""
+        before, now = self.record["environment"], self._environment()
+        named = set()
+        for path in self.record["files"]:
+            with contextlib.suppress(OSError), open(path, encoding="latin-1") as file:
+                named.update(re.findall(r"""["'${](\w+)(?=["'}/])""", file.read()))
+        return sorted(name for name in named if before.get(name) != now.get(name))
 
     @property
     def directory(self) -> str:
@@ -181,6 +198,42 @@ class SweepDirectory:
             return {int(index): float(start)
                     for index, start in re.findall(rb"\n(\d+) (\d+\.\d+)", file.read())}
         return {}
+
+    def _number(self, name: str) -> int | None:
+        with contextlib.suppress(OSError, ValueError), open(self.path(name), "rb") as file:
+            return int(file.read())
+        return None
+
+    def _set_number(self, name: str, number: int) -> None:
+        with open(self.path(name), "w", encoding="ascii") as file:
+            file.write(str(number))
+
+    def unmark(self, name: str) -> None:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self.path(name))
+
+    @contextlib.contextmanager
+    def in_sequence(self) -> Iterator[None]:
+        """Makes each trial wait until this process has handled the previous one."""
+        self.unmark("unhandled")
+        self._set_number("driver", os.getpid())
+        try:
+            yield
+        finally:
+            self.unmark("driver")
+
+    def request_callbacks(self, index: int) -> None:
+        if self.has("driver"):
+            self._set_number("unhandled", index)
+
+    def finish_callbacks(self, index: int) -> None:
+        if self._number("unhandled") == index:
+            self.unmark("unhandled")
+
+    def wait_for_callbacks(self, index: int) -> None:
+        while (self._number("unhandled") not in (None, index)
+               and os.path.exists(f"/proc/{self._number('driver')}")):
+            time.sleep(CALLBACK_POLL_S)
 
     def try_start(self, index: int) -> bool:
         """False after the study was stopped: an agent starts its next trial before the driver

@@ -86,6 +86,7 @@ class TrialStorage(InMemoryStorage):
         super().__init__()
         self.history = history
         self.reads: set[str] = set()
+        self.attribute_reads = 0
         _add_study(self, snapshot)
         codec.set_study_attrs(self, 0, snapshot)
 
@@ -99,6 +100,10 @@ class TrialStorage(InMemoryStorage):
         trials = [trial for trial in earlier if trial.number != number]
         return sorted([*trials, *super().get_all_trials(study_id, deepcopy, states)],
                       key=operator.attrgetter("number"))
+
+    def get_study_user_attrs(self, study_id: int) -> Any:
+        self.attribute_reads += 1
+        return super().get_study_user_attrs(study_id)
 
     def get_best_trial(self, study_id: int) -> Any:
         self.reads.add("study.best_trial")

@@ -69,6 +69,8 @@ _PRUNERS: dict[str, tuple[str, dict[str, str]]] = {
 
 # The constructor arguments of each sampler that differ from their defaults.
 _arguments: weakref.WeakKeyDictionary[Any, dict[str, Any]] = weakref.WeakKeyDictionary()
+# The studies that have used each seeded sampler.
+_studies: weakref.WeakKeyDictionary[Any, list[Any]] = weakref.WeakKeyDictionary()
 
 
 class Options:
@@ -86,6 +88,8 @@ class Options:
         self.quiet = "--quiet" in given
         self.pool = given.get("--pool")
         self.shares_directory = self.pool not in ("ssh", "kubernetes")
+        self.is_sequential = self.pool is None and "1" in (given.get("--slots"),
+                                                           self.settings.get("run.parallel"))
         self.run_words = [word for word in words if word != "--new"
                           and not word.startswith(("--home=", "--set=budget.trials=", "--submit="))]
         self.run_words += ["--", *(word.removeprefix("--submit=") for word in words
@@ -161,6 +165,11 @@ def search_section(study: Any, options: Options) -> tuple[dict[str, Any], list[s
     if arguments.get("seed") is not None:
         # A study that continues must not get its first points again.
         seed = f"{arguments['seed']} {len(study.get_trials(deepcopy=False))}"
+        # Nor must another study that shares the sampler.
+        studies = _studies.setdefault(sampler, [])
+        if weakref.ref(study) not in studies:
+            studies.append(weakref.ref(study))
+        seed += " next" * studies.index(weakref.ref(study))
         search["seed"] = int(hashlib.sha256(seed.encode()).hexdigest()[:12], 16)
     if "search.sampler" in options.settings:
         return search, []

@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Keeps a trial from repeating the script's writes and deletions, which the driver has done.
+
+Until the objective is called, a trial changes only files that it has created itself. It writes
+to private copies of the others. The objective sees the real files, as it would in one process.
+"""
+from __future__ import annotations
+
+import builtins
+import contextlib
+import fcntl
+import io
+import os
+import shutil
+import types
+import weakref
+from collections.abc import Iterator
+from typing import Any
+
+_LOCAL_DIRECTORIES = ("/tmp", "/var/tmp", "/dev/shm")
+_os_open = os.open
+
+
+def _replace(module: Any, name: str, function: Any) -> None:
+    """`function` also gets the original. Like a built-in function, and unlike a plain one, a
+    bound method can be stored in a class."""
+    setattr(module, name, types.MethodType(function, getattr(module, name)))
+
+
+def _is_within(path: str, directories: Any) -> bool:
+    while path not in directories:
+        path, name = os.path.split(path)
+        if not name:
+            return False
+    return True
+
+
+def _real_path(path: Any) -> str:
+    """Does not follow a link in the last part, because deleting it would not."""
+    parent, name = os.path.split(os.path.abspath(os.fsdecode(path)))
+    return os.path.join(os.path.realpath(parent), name)
+
+
+def _is_log(file: Any) -> bool:
+    """Whether several processes can add to it. Binary formats have headers and offsets."""
+    return "+" not in file.mode and ("a" in file.mode or "b" not in file.mode)
+
+
+class OpenFiles:
+    """The files that the script has open for writing."""
+
+    def __init__(self) -> None:
+        self._files: weakref.WeakSet[Any] = weakref.WeakSet()
+
+    def install(self) -> None:
+        _replace(builtins, "open", self._open)
+        _replace(io, "open", self._open)
+
+    def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
+        opened = original(file, mode, *args, **kwargs)
+        if mode.strip("rbt") and not isinstance(file, int):
+            self._files.add(opened)
+        return opened
+
+    def flush(self) -> list[Any]:
+        """Returns those that are still open."""
+        flushed = []
+        for file in list(self._files):
+            with contextlib.suppress(OSError, ValueError):
+                file.flush()
+                flushed.append(file)
+        return flushed
+
+    @contextlib.contextmanager
+    def shared_with_trials(self) -> Iterator[None]:
+        """The driver must not write over the lines that trials append."""
+        flags = {file: fcntl.fcntl(file, fcntl.F_GETFL) for file in self.flush()
+                 if _is_log(file) and file.seekable()}
+        for file, before in flags.items():
+            fcntl.fcntl(file, fcntl.F_SETFL, before | os.O_APPEND)
+        try:
+            yield
+        finally:
+            for file, before in flags.items():
+                with contextlib.suppress(OSError, ValueError):
+                    file.seek(0, os.SEEK_END)
+                    fcntl.fcntl(file, fcntl.F_SETFL, before)
+
+
+class ProtectedFiles(OpenFiles):
+    """The file operations of a trial. `private` is a directory for its copies."""
+
+    def __init__(self, private: str, is_driver_host: bool) -> None:
+        super().__init__()
+        self._private = private
+        self._directory = os.getcwd()
+        # On another host, these do not have the driver's files.
+        self._local = () if is_driver_host else (*_LOCAL_DIRECTORIES, os.environ.get("TMPDIR"))
+        self._is_active = True
+        self._count = 0
+        self._created: set[str] = set()
+        self._copies: dict[str, str] = {}
+        self._redirected: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()
+        self._unshared: list[tuple[str, int, tuple[int, int]]] = []
+        self.kept: set[str] = set()  # Paths that the script believes it has deleted.
+
+    def install(self) -> None:
+        super().install()
+        for module, name in (os, "remove"), (os, "unlink"), (os, "rmdir"), (shutil, "rmtree"):
+            _replace(module, name, self._delete)
+        for name, function in (("rename", self._rename), ("replace", self._rename),
+                               ("mkdir", self._mkdir), ("open", self._open_descriptor),
+                               ("symlink", self._link), ("link", self._link)):
+            _replace(os, name, function)
+
+    def _path(self, path: Any, options: dict[str, Any]) -> str | None:
+        """None if the operation is left alone."""
+        if not self._is_active or isinstance(path, int) or any(
+                name.endswith(("dir_fd", "opener")) and value is not None
+                for name, value in options.items()):
+            return None
+        real = _real_path(path)
+        is_local = _is_within(real, self._local) and not _is_within(real, [self._directory])
+        return None if is_local or real.endswith(".lock") else real
+
+    def _is_protected(self, path: str | None) -> bool:
+        return path is not None and os.path.lexists(path) and not _is_within(path, self._created)
+
+    def _new_copy(self) -> str:
+        self._count += 1
+        return os.path.join(self._private, f"copy-{os.getpid()}-{self._count}")
+
+    def _target(self, path: str, mode: str) -> str | None:
+        """The private file to open instead, if any."""
+        if not os.path.lexists(path):
+            self._created.add(path)
+        if not self._is_protected(path) or not os.path.isfile(path) or (
+                os.path.dirname(path) in ("/dev", f"/proc/{os.getpid()}/fd")
+                or ("x" in mode and not _is_within(path, self.kept))):
+            return None
+        if path in self._copies and "x" not in mode:
+            return self._copies[path]
+        copy = self._new_copy()
+        if "a" in mode and "+" not in mode:  # The real file already has what is appended.
+            return copy
+        if "r" in mode or "a" in mode:
+            shutil.copyfile(path, copy)
+        self._copies[path] = copy
+        return copy
+
+    def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
+        writes = bool(mode.strip("rbt"))
+        path = self._path(file, kwargs) if writes or self._copies else None
+        target = path and (self._target(path, mode) if writes else self._copies.get(path))
+        if not path or not target:
+            return super()._open(original, file, mode, *args, **kwargs)
+        kwargs["opener"] = lambda _, flags: _os_open(target, flags, 0o600)
+        opened = super()._open(original, file, mode, *args, **kwargs)
+        self._redirected[opened] = path
+        return opened
+
+    def _create(self, original: Any, path: str | None, *args: Any, **kwargs: Any) -> None:
+        if path is None or not (self._is_protected(path) and _is_within(path, self.kept)):
+            original(*args, **kwargs)
+            if path is not None:
+                self._created.add(path)
+
+    def _mkdir(self, original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
+        self._create(original, self._path(path, kwargs), path, *args, **kwargs)
+
+    def _link(self, original: Any, src: Any, dst: Any, *args: Any, **kwargs: Any) -> None:
+        self._create(original, self._path(dst, kwargs), src, dst, *args, **kwargs)
+
+    def _open_descriptor(self, original: Any, path: Any, flags: int, *args: Any,
+                         **kwargs: Any) -> Any:
+        """Temporary files and locks are created this way, and must be deleted again."""
+        real = self._path(path, kwargs) if flags & os.O_CREAT else None
+        is_new = real is not None and (flags & os.O_EXCL or not os.path.lexists(real))
+        descriptor = original(path, flags, *args, **kwargs)
+        if real is not None and is_new:
+            self._created.add(real)
+        return descriptor
+
+    def _delete(self, original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
+        real = self._path(path, kwargs)
+        if real is not None and self._is_protected(real):
+            self.kept.add(real)
+            self._copies.pop(real, None)
+        else:
+            original(path, *args, **kwargs)
+
+    def _rename(self, original: Any, src: Any, dst: Any, **kwargs: Any) -> None:
+        source, target = self._path(src, kwargs), self._path(dst, kwargs)
+        if source is None or target is None:
+            original(src, dst, **kwargs)
+        elif self._is_protected(source):
+            self.kept.add(source)
+            if source in self._copies:
+                self._copies[target] = self._copies.pop(source)
+        elif not self._is_protected(target):
+            original(src, dst, **kwargs)
+            self._created.add(target)
+        elif os.path.isdir(source):
+            shutil.rmtree(source)
+        else:
+            self._copies[target] = shutil.move(source, self._new_copy())
+
+    def release(self) -> None:
+        """From now on operations are real, and logs that are still open reach the real file."""
+        self._is_active = False
+        for file in self.flush():
+            path = self._redirected.get(file)
+            if path is not None and _is_log(file):
+                descriptor = _os_open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o666)
+                os.dup2(descriptor, file.fileno(), inheritable=False)
+                os.close(descriptor)
+            elif path is not None:
+                self._unshared.append((path, os.dup(file.fileno()), _version(file.fileno())))
+
+    def lost_writes(self) -> list[str]:
+        """The files of which the objective changed only the private copy."""
+        self.flush()
+        return [path for path, descriptor, before in self._unshared
+                if _version(descriptor) != before]
+
+
+def _version(descriptor: int) -> tuple[int, int]:
+    status = os.fstat(descriptor)
+    return status.st_size, status.st_mtime_ns
