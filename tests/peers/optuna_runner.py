@@ -443,7 +443,7 @@ def resume_with_other_settings(lab):
     lab.env.update(FOLD="1", GOAL="minimize")
     lab.winnow(*command(), status=130)
     lab.env.update(FOLD="2", GOAL="maximize")
-    lab.fails(*command(), says="direction differs")
+    assert "direction differs" in lab.winnow(*command(), status=2).err
     lab.env.update(GOAL="minimize")
     errors = lab.winnow(*command()).err
     for text in "variable FOLD has changed", "'n_trials' changed", "avoid duplicates":

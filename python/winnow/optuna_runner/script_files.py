@@ -9,6 +9,7 @@ from __future__ import annotations
 import builtins
 import contextlib
 import fcntl
+import functools
 import io
 import os
 import shutil
@@ -16,6 +17,8 @@ import types
 import weakref
 from collections.abc import Iterator
 from typing import Any
+
+from winnow.optuna_runner.script import after_import
 
 _LOCAL_DIRECTORIES = ("/tmp", "/var/tmp", "/dev/shm")
 _os_open = os.open
@@ -112,6 +115,20 @@ class ProtectedFiles(OpenFiles):
                                ("mkdir", self._mkdir), ("open", self._open_descriptor),
                                ("symlink", self._link), ("link", self._link)):
             _replace(os, name, function)
+        after_import("torch", self._patch_torch)
+
+    def _patch_torch(self, torch: Any) -> None:
+        """Given a path, torch.save opens it in C++."""
+        original = torch.save
+
+        @functools.wraps(original)
+        def save(obj: Any, f: Any, *args: Any, **kwargs: Any) -> Any:
+            if not self._is_active or not isinstance(f, (str, os.PathLike)):
+                return original(obj, f, *args, **kwargs)
+            with open(f, "wb") as file:
+                return original(obj, file, *args, **kwargs)
+
+        torch.save = save
 
     def _path(self, path: Any, options: dict[str, Any]) -> str | None:
         """None if the operation is left alone."""
@@ -124,7 +141,9 @@ class ProtectedFiles(OpenFiles):
         return None if is_local or real.endswith(".lock") else real
 
     def _is_protected(self, path: str | None) -> bool:
-        return path is not None and os.path.lexists(path) and not _is_within(path, self._created)
+        if path is None or _is_within(path, self._created):
+            return False
+        return path in self._copies or os.path.lexists(path)  # Another trial may have removed it.
 
     def _new_copy(self) -> str:
         self._count += 1
@@ -132,14 +151,14 @@ class ProtectedFiles(OpenFiles):
 
     def _target(self, path: str, mode: str) -> str | None:
         """The private file to open instead, if any."""
+        if path in self._copies and "x" not in mode:
+            return self._copies[path]
         if not os.path.lexists(path):
             self._created.add(path)
         if not self._is_protected(path) or not os.path.isfile(path) or (
                 os.path.dirname(path) in ("/dev", f"/proc/{os.getpid()}/fd")
                 or ("x" in mode and not _is_within(path, self.kept))):
             return None
-        if path in self._copies and "x" not in mode:
-            return self._copies[path]
         copy = self._new_copy()
         if "a" in mode and "+" not in mode:  # The real file already has what is appended.
             return copy

@@ -108,24 +108,26 @@ class Options:
 
 
 def record_sampler_arguments(optuna: Any) -> None:
-    """Samplers keep neither their seed nor which options were given."""
+    """Samplers keep neither their seed nor which options were given. Wrapping __init__ would
+    make Optuna's warnings point here instead of at the script."""
     def recording(original: Any) -> Any:
         signature = inspect.signature(original)
 
         @functools.wraps(original)
-        def __init__(self: Any, *args: Any, **kwargs: Any) -> None:
-            original(self, *args, **kwargs)
+        def __new__(cls: Any, *args: Any, **kwargs: Any) -> Any:
+            self = object.__new__(cls)
             given = {**dict(zip(list(signature.parameters)[1:], args)), **kwargs}
             defaults = {name: item.default for name, item in signature.parameters.items()}
             _arguments[self] = {
                 name: value for name, value in given.items() if value is not defaults.get(name)
                 and not (isinstance(value, (int, float, str)) and value == defaults.get(name))}
-        return __init__
+            return self
+        return staticmethod(__new__)
 
     for name in _SAMPLERS:
         if hasattr(optuna.samplers, name):
             sampler = getattr(optuna.samplers, name)
-            sampler.__init__ = recording(sampler.__init__)
+            sampler.__new__ = recording(sampler.__init__)
 
 
 def optuna_class(value: Any) -> str | None:
