@@ -262,7 +262,7 @@ class OptimizeCall:
                     else os.path.join(PACKAGED_DIRECTORY, name))
         document = sweep_file.sweep_document(self._study, self._options, name, location,
                                              min(filter(None, limits), default=None))
-        if document["stop"]["pruner"] not in ("none", "threshold") and any(
+        if document["stop"].get("pruner") not in ("none", "threshold") and any(
                 trial.intermediate_values for trial in self._study.get_trials(deepcopy=False)):
             self._driver.warn_once("pruner", f"the pruner of sweep {name} does not compare with "
                                    "the study's earlier trials, so it may prune less than Optuna")
