@@ -9,6 +9,7 @@
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
+#include "cli/serving_commands.h"
 #include "cli/tables/descendants.h"
 #include "cli/tables/list.h"
 
@@ -16,10 +17,6 @@
 #define QUERY  TARGET, OPT_OUTPUT
 
 #define START_OPTIONS OPT_DETACH, OPT_COORDINATOR, OPT_COORDINATOR_ARGS
-
-#define CHECK_OPTIONS                                                                  \
-    OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
-        OPT_QUIET
 
 #define SEARCH OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE
 
@@ -543,76 +540,9 @@ static const struct verb commands[] = {
                  "  winnow export last --descendants --filter 'metrics.fold_loss > 0'\n"
                  "  winnow export last --points --format jsonl >curves.jsonl\n"
                  "  winnow export --mlflow mlruns\n" },
-    { .name = "models", .fn = cmd_models, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX,
-      .options = OPTS(QUERY, SEARCH, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET, CHECK_OPTIONS),
-      .says = { { OPT_UNSET, "remove an alias or tag (repeatable)" },
-                { OPT_FILTER, "filter, such as \"name LIKE 'digits%'\"" },
-                { OPT_ORDER_BY, "sort order, such as 'name desc'" } },
-      .summary = "Manage the model registry: versions, aliases and stages",
-      .text = "Without COMMAND, lists the registered models.\n\n"
-              "  show MODEL              show a model and its versions, or one version\n"
-              "  versions [MODEL]        search the versions of one model or of all\n"
-              "  add NAME DIR            register a model directory as the next version\n"
-              "  add NAME RUN [PATH]     register a run's artifact as the next version\n"
-              "  alias VERSION ALIAS…    set aliases; remove one with --unset ALIAS\n"
-              "  tag MODEL KEY=VALUE…    tag a model or version; remove one with --unset KEY\n"
-              "  describe MODEL TEXT     set the description of a model or version\n"
-              "  stage VERSION STAGE     move to None, Staging, Production or Archived\n"
-              "  check VERSION           evaluate a version on --data, as a trial; the exit\n"
-              "                          status is 1 if a --require condition fails\n"
-              "  request VERSION STAGE   request a stage transition\n"
-              "  approve VERSION STAGE   approve such a request\n"
-              "  reject VERSION STAGE    reject such a request\n"
-              "  rename MODEL NAME       rename a model\n"
-              "  rm MODEL                delete a model or version\n"
-              "  log [NAME]              show the audit log\n\n"
-              "MODEL is a name or a version: digits/3, digits/latest, digits/Production (the\n"
-              "newest in that stage) or digits@ALIAS. RUN is a run, or the URI of an external\n"
-              "model, such as s3://…; without PATH, the run must have exactly one MLflow model.\n"
-              "DIR contains an MLmodel file, or is an XGBoost, LightGBM or CatBoost model file.\n"
-              "An ambiguous argument is read as a run; write ./DIR for the directory.\n\n"
-              "--filter and --order-by accept name and tags.KEY, and for versions also run_id,\n"
-              "source_path and version_number.\n",
-      .example = "  winnow models add digits last/17 model -m 'more trees'\n"
-                 "  winnow models add digits ./model\n"
-                 "  winnow models alias digits/latest champion\n"
-                 "  winnow models check digits/7 --data held-out.csv --against champion \\\n"
-                 "    --require 'accuracy > champion + 0.002'\n"
-                 "  winnow models show digits@champion\n" },
-    { .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1,
-      .options = OPTS(TARGET, OPT_HTTP, OPT_HTTP_TOKEN_FILE, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV,
-                      OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
-      .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" } },
-      .summary = "Serve a model over HTTP for online inference",
-      .text = "The API is that of MLflow's scoring server: POST /invocations returns\n"
-              "predictions, and /ping, /version and /metrics report on the server. On Ctrl-C,\n"
-              "open requests are completed first.\n\n"
-              "MODEL is a registered model, such as digits@champion, digits/3 or\n"
-              "models:/digits/3, or a directory with an MLmodel file. The workers are trials of\n"
-              "a sweep named `serve-MODEL`. They run on the coordinator's agents, or in this\n"
-              "process if no coordinator is running. When an alias moves, the new version takes\n"
-              "over once it has predicted its input example, without failing any request.\n",
-      .example = "  winnow serve digits@champion\n"
-                 "  winnow serve digits@champion --http 0.0.0.0:5001 --http-token-file token \\\n"
-                 "               --replicas 4\n"
-                 "  winnow serve ./model\n" },
-    { .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2,
-      .options = OPTS(TARGET, OPT_OUTPUT, OPT_FORMAT, OPT_KEEP_GOING, OPT_REPLICAS, OPT_TIMEOUT,
-                      OPT_ENV, OPT_HTTP, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
-      .says = { { OPT_OUTPUT, "output file (default: stdout)", "FILE" },
-                { OPT_FORMAT, "output format: csv, tsv or jsonl" },
-                { OPT_REPLICAS, "number of model workers (default: one per slot)" },
-                { OPT_TIMEOUT, "timeout for each batch of rows (default 10min)" } },
-      .summary = "Run batch inference on a file of any size",
-      .text = "FILE is a CSV or TSV table or JSON lines; - or no FILE reads stdin. The output\n"
-              "has the input columns followed by `prediction`, or by one column per field if\n"
-              "predictions are objects. Its format is that of its extension (.csv, .tsv,\n"
-              ".jsonl) or of --format.\n\n"
-              "MODEL and the workers are as for `winnow serve`, with one worker per slot by\n"
-              "default. The output file appears only when it is complete. After Ctrl-C, a crash\n"
-              "or fixing an invalid row, the same command resumes where it stopped.\n",
-      .example = "  winnow score digits@champion rows.csv -o out.csv\n"
-                 "  zcat rows.jsonl.gz | winnow score ./model --keep-going >out.jsonl\n" },
+    MODELS_COMMAND,
+    SERVE_COMMAND,
+    SCORE_COMMAND,
     { .name = "metrics", .fn = cmd_metrics, .args = "RUN [KEY]", .args_min = 1,
       .args_max = 2, .options = OPTS(QUERY, OPT_ATTEMPT),
       .summary = "Show the latest metrics of a run, or the history of one metric",
@@ -768,12 +698,8 @@ static const struct verb commands[] = {
       .summary = "Write the manual pages to a directory" },
     { .name = "points-of", .fn = cmd_points_of, .hidden = true, .options = OPTS(TARGET),
       .summary = "Print the metric histories of the runs on stdin, for the Python module" },
-    { .name = "evaluate", .fn = cmd_evaluate, .hidden = true, .args = "FILE COLUMN", .args_min = 2,
-      .args_max = 2,
-      .summary = "Evaluate a model inside a trial of `winnow models check`" },
-    { .name = "worker", .fn = cmd_worker, .hidden = true, .args = "TOKEN MODEL", .args_min = 2,
-      .args_max = 2,
-      .summary = "Run a model worker inside a trial of `winnow serve`" },
+    EVALUATE_COMMAND,
+    WORKER_COMMAND,
     { .name = "with-python", .fn = cmd_with_python, .hidden = true, .raw = true,
       .summary = "Run a Python interpreter that imports this program's Python packages" },
     { .name = "version", .fn = cmd_version, .options = OPTS(OPT_OUTPUT),
