@@ -173,6 +173,7 @@ on_frame(struct dispatcher *dispatcher, uint64_t peer, const struct link_frame *
     case LINK_WORK: /* not a worker's message, but a sign of life */
     case LINK_RESTART:
     case LINK_BYE:
+    case LINK_FINISH:
     case LINK_KIND_NR:
         event.kind = SERVING_EV_BEAT;
         break;

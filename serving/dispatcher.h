@@ -14,6 +14,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"
+#include "serving/engine/batching.h"
 #include "serving/engine/stats.h"
 #include "serving/model/work.h"
 
@@ -35,6 +36,13 @@ struct dispatcher_callbacks {
     void (*model_error)(void *ctx, uint32_t model, const char *why);
     /* The version was left, and its workers have nothing to do any more. Once. */
     void (*model_idle)(void *ctx, uint32_t model);
+    /* A warning for the user, such as that batching was turned off. May be NULL. */
+    void (*notice)(void *ctx, uint32_t model, const char *text);
+    /* Only with is_table: the model printed a stray line, or its predictions depend on
+     * other rows, so earlier responses may be wrong too. May be NULL. */
+    void (*untrusted)(void *ctx, uint32_t model, const char *why);
+    /* Once after dispatcher_finish; `untrusted` may precede it. */
+    void (*finished)(void *ctx);
 };
 
 struct dispatcher_config {
@@ -46,6 +54,8 @@ struct dispatcher_config {
     size_t waiting_max;  /* requests; one more is ERR_AGAIN. 0: the usual number */
     uint64_t waiting_bytes_max;
     int64_t time_limit_ms; /* per request, including queueing; 0: the default */
+    enum batching batching;
+    bool is_table; /* requests are arbitrary chunks of one table */
     struct dispatcher_callbacks cb;
     void *ctx;
 };
@@ -61,6 +71,11 @@ const char *dispatcher_token(const struct dispatcher *dispatcher);
 void dispatcher_add(struct dispatcher *dispatcher,
                     uint32_t model,
                     struct work *example);
+/* Gives this version no work on released workers, which would predict it wrongly. */
+void dispatcher_refuse_outdated(struct dispatcher *dispatcher, uint32_t model);
+/* How its workers run it, as "NAME: reason"; "" before `model_ready`, or if they are
+ * released ones. Borrowed. */
+const char *dispatcher_runtime(const struct dispatcher *dispatcher, uint32_t model);
 /* Requests go to this version from now on. Those that wait go with it. */
 void dispatcher_activate(struct dispatcher *dispatcher, uint32_t model);
 /* Its workers finish what they have and end. */
@@ -80,6 +95,10 @@ void dispatcher_rejected(struct dispatcher *dispatcher, struct str why);
 bool dispatcher_stats(const struct dispatcher *dispatcher,
                       uint32_t model,
                       struct model_stats *out);
+
+/* After the last response: ends the active version's model processes by closing their
+ * input, which reveals any surplus line. */
+void dispatcher_finish(struct dispatcher *dispatcher);
 
 /* Sends BYE to all workers and drops open requests. `closed` (may be NULL) is called
  * from the loop after the dispatcher is freed. */

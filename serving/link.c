@@ -145,6 +145,12 @@ enum err_code link_pack(const struct link_frame *frame,
     message.n_counts = frame->counts_len;
     message.has_responses = bytes > 0;
     message.responses = (ProtobufCBinaryData){ .len = bytes, .data = texts };
+    message.has_check = frame->check != BATCH_CHECK_NONE;
+    message.check = (uint32_t)frame->check;
+    message.has_verdict = frame->verdict != BATCH_INDEPENDENT;
+    message.verdict = (uint32_t)frame->verdict;
+    message.has_stray = frame->is_stray;
+    message.stray = 1;
     fill_responses(frame, columns, &message);
     return pack(&message, data_out, len_out, err);
 }
@@ -166,6 +172,9 @@ static enum err_code check(const Winnow__Scoring *message, struct err *err)
     }
     if (message->kind == 0 || message->kind > LINK_KIND_NR) {
         return corrupt(err, "unknown kind");
+    }
+    if (message->check > BATCH_CHECK_ROWS || message->verdict > BATCH_DEPENDENT) {
+        return corrupt(err, "unknown independence check");
     }
     if (message->n_outcomes != message->n_lengths) {
         return corrupt(err, "responses without a length");
@@ -212,6 +221,9 @@ static void show(const struct link_read *hold, struct link_frame *out)
         .counts_len = message->n_counts,
         .responses = hold->responses,
         .responses_len = message->n_lengths,
+        .check = (enum batch_check_kind)message->check,
+        .verdict = (enum batch_verdict)message->verdict,
+        .is_stray = message->stray != 0,
     };
 }
 

@@ -4,26 +4,31 @@
  *
  * From a worker:
  *   HELLO    first on every connection; names its model version
- *   READY    the model is loaded, and no batch is in progress
+ *   READY    the model is loaded, and no batch is in progress. Names the runtime,
+ *            except in released workers, which know neither checks nor FINISH
  *   DONE     responses to the next requests of a batch, in order; a batch may take
  *            several frames
  *   FAILED   the model process exited or cannot start; the worker retries
  *   BEAT     a heartbeat, every LINK_BEAT_MS
+ *   FINISH   the model process has exited after FINISH, without a stray line
  *
  * From the dispatcher:
  *   WORK     a batch. Up to two are in flight, and they complete in order. A batch
  *            that arrives while the model is not ready is dropped
  *   RESTART  drop all batches and restart the model process
+ *   FINISH   end the model process by closing its input; FINISH or FAILED follows
  *   BYE      exit */
 #ifndef SERVING_LINK_H
 #define SERVING_LINK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"
+#include "serving/engine/batching.h"
 
 #define LINK_BEAT_MS 1000
 
@@ -36,6 +41,7 @@ enum link_kind {
     LINK_RESTART,
     LINK_BYE,
     LINK_BEAT,
+    LINK_FINISH,
     LINK_KIND_NR
 };
 
@@ -51,7 +57,7 @@ struct link_response {
 struct link_frame {
     enum link_kind kind;
     uint32_t model;         /* HELLO */
-    const char *text;       /* HELLO: where it runs; FAILED: why */
+    const char *text;       /* HELLO: where it runs; READY: the runtime; FAILED: why */
     uint64_t batch;         /* WORK, DONE; FAILED: which the program had when
                                it ended, 0: none */
     const char *head;       /* WORK: as in struct work */
@@ -60,6 +66,9 @@ struct link_frame {
     size_t counts_len;      /* requests */
     const struct link_response *responses; /* DONE */
     size_t responses_len;
+    enum batch_check_kind check; /* WORK */
+    enum batch_verdict verdict;  /* DONE */
+    bool is_stray;               /* FAILED: because of a stray line */
 };
 
 /* Bytes of rows, or of responses, that surely fit into a frame with up to

@@ -42,6 +42,7 @@ void mlmodel_fini(struct mlmodel *model)
     mem_free(model->release);
     mem_free(model->example);
     signature_destroy(model->signature);
+    signature_destroy(model->outputs);
     *model = (struct mlmodel){ .run = NULL };
 }
 
@@ -154,6 +155,20 @@ static enum err_code read_part(const struct source *source,
     return ERR_OK;
 }
 
+/* Outputs only serve to detect stray lines, so a model runs even if they are invalid.
+ */
+static void read_outputs(const struct source *source,
+                         const struct yaml_node *signature,
+                         struct mlmodel *out)
+{
+    struct err ignored = { 0 };
+    const struct source quiet = { .name = source->name, .err = &ignored };
+    AUTO_JSON json_t *outputs = NULL;
+    if (read_part(&quiet, signature, "outputs", &outputs) == ERR_OK) {
+        IGNORE_ERR(signature_read(outputs, NULL, &out->outputs, &ignored), "see above");
+    }
+}
+
 static enum err_code read_signature(const struct source *source,
                                     const struct yaml_node *root,
                                     struct mlmodel *out)
@@ -171,6 +186,9 @@ static enum err_code read_signature(const struct source *source,
     struct err why = { 0 };
     if (signature_read(inputs, params, &out->signature, &why) != ERR_OK) {
         return yaml_err(source->err, source->name, node, "signature: %s", why.msg);
+    }
+    if (out->has[MODEL_COMMAND]) {
+        read_outputs(source, node, out);
     }
     const struct yaml_node *hinted = yaml_get(root, "is_signature_from_type_hint");
     bool truth = false;
@@ -200,10 +218,14 @@ static enum err_code read_command(const struct source *source,
             source->err, source->name, flavour,
             "flavor 'command': 'run' must specify the command that runs the model");
     }
-    out->csv = rows != NULL && strcmp(rows, "csv") == 0;
-    if (rows != NULL && !out->csv && strcmp(rows, "json") != 0) {
-        return yaml_err(source->err, source->name, yaml_get(flavour, "rows"),
-                        "flavor 'command': 'rows' must be json or csv");
+    const char *format = rows != NULL ? rows : "json";
+    out->row_ids = str_starts(str_from(format), STR_LIT("id+"));
+    format += out->row_ids ? strlen("id+") : 0;
+    out->csv = strcmp(format, "csv") == 0;
+    if (!out->csv && strcmp(format, "json") != 0) {
+        return yaml_err(
+            source->err, source->name, yaml_get(flavour, "rows"),
+            "flavor 'command': 'rows' must be json or csv, or id+json or id+csv");
     }
     return ERR_OK;
 }

@@ -28,6 +28,7 @@ struct mlmodel {
     bool has[MODEL_KIND_NR]; /* flavours that are there */
     char *run;               /* COMMAND: its command line, started in the directory */
     bool csv;                /* COMMAND: it wants rows as CSV, not as JSON */
+    bool row_ids;            /* COMMAND: input and output lines start with an id */
     /* The flavour's file or directory, from the model's directory. */
     char *data[MODEL_KIND_NR];
     char *loader;     /* PYTHON: the module that loads it, "mlflow.sklearn" */
@@ -36,6 +37,7 @@ struct mlmodel {
     char *release;    /* of the library that wrote it, "3.4.2"; NULL: unknown */
     char *example;    /* a file with a body for its first request; NULL: none */
     struct signature *signature; /* its inputs; NULL: any */
+    struct signature *outputs;   /* COMMAND: its predictions; NULL: any */
 };
 
 /* `source` names the file in messages. Unknown flavors are skipped; ERR_UNSUPPORTED if

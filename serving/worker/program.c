@@ -115,3 +115,9 @@ void program_end(struct program *program)
 {
     program->ops->end(program);
 }
+
+void program_finish(struct program *program)
+{
+    const struct program_ops *ops = program->ops;
+    (ops->finish != NULL ? ops->finish : ops->end)(program);
+}

@@ -27,6 +27,9 @@ struct program_callbacks {
      * without a subject. Called once, also after program_end; the program is freed
      * afterwards. */
     void (*ended)(void *ctx, const char *why);
+    /* A command printed a line that is not the prediction for a row, so its earlier
+     * responses are in doubt too. why quotes the line. `ended` follows. May be NULL. */
+    void (*stray)(void *ctx, const char *why);
 };
 
 struct program_config {
@@ -55,5 +58,7 @@ void program_predict(struct program *program,
                      size_t counts_len);
 /* Ends it, whatever it does. */
 void program_end(struct program *program);
+/* Ends an idle program by closing its input. `stray` may precede `ended`. */
+void program_finish(struct program *program);
 
 #endif

@@ -21,6 +21,7 @@ struct batch {
 struct program_ops {
     void (*submit)(struct program *program, const struct batch *batch);
     void (*end)(struct program *program);
+    void (*finish)(struct program *program); /* NULL: the same as `end` */
     void (*free)(struct program *program);
 };
 
