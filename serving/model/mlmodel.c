@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/plain_text.h"
+#include "base/text.h"
 #include "base/yaml.h"
 
 static const struct {
@@ -40,6 +41,8 @@ void mlmodel_fini(struct mlmodel *model)
     mem_free(model->code);
     mem_free(model->class_name);
     mem_free(model->release);
+    mem_free(model->categories);
+    mem_free(model->unknown);
     mem_free(model->example);
     signature_destroy(model->signature);
     signature_destroy(model->outputs);
@@ -307,6 +310,85 @@ static enum err_code read_flavours(const struct source *source,
                    source->name);
 }
 
+/* ---- models of XGBoost, LightGBM and CatBoost ---- */
+
+/* The first key of a flavor that might change how MLflow loads or calls the model. */
+static const char *unknown_key(const struct yaml_node *flavour)
+{
+    static const char *const known[] = {
+        "code",
+        "data",
+        "env",
+        "lgb_version",
+        "loader_module",
+        "model_class",
+        "model_format",
+        "python_version",
+        "serialization_format",
+        "skops_trusted_types",
+        "xgb_version",
+    };
+    for (size_t i = 0; flavour != NULL && flavour->kind == YAML_MAP && i < flavour->len;
+         i++) {
+        if (!text_is_one_of(flavour->keys[i]->text, known, ARRAY_LEN(known))) {
+            return flavour->keys[i]->text;
+        }
+    }
+    return NULL;
+}
+
+/* Metadata is free-form, so `categories` of another shape is the user's own. */
+static char *read_categories(const struct yaml_node *root)
+{
+    const struct yaml_node *map = part_of(yaml_get(root, "metadata"), "categories");
+    if (map == NULL || map->kind != YAML_MAP || map->len == 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < map->len; i++) {
+        const struct yaml_node *list = map->items[i];
+        if (list->kind != YAML_SEQ) {
+            return NULL;
+        }
+        for (size_t k = 0; k < list->len; k++) {
+            AUTO_JSON json_t *value = list->items[k]->kind == YAML_SCALAR
+                                          ? scalar_json(list->items[k])
+                                          : NULL;
+            if (value == NULL) {
+                return NULL;
+            }
+        }
+    }
+    AUTO_JSON json_t *categories = node_json(map);
+    return json_dump_line(categories);
+}
+
+static void read_library(const struct yaml_node *root, struct mlmodel *out)
+{
+    const struct yaml_node *map = yaml_get(root, "flavors");
+    const struct yaml_node *python = part_of(map, flavours[MODEL_PYTHON].name);
+    enum model_kind kind = mlmodel_library(out);
+    if (kind == MODEL_PYTHON) {
+        return;
+    }
+    out->unknown = mem_strdup(
+        text_or(unknown_key(python), unknown_key(part_of(map, flavours[kind].name))));
+    /* MLflow always adds versions, and a handwritten file needs no python_function.
+     * Homes hold files that earlier releases generated, so there is no marker. */
+    out->is_single_file = python != NULL && python->len == 2 && out->release == NULL
+                          && yaml_get(root, "mlflow_version") == NULL
+                          && yaml_get(root, "signature") == NULL;
+}
+
+enum model_kind mlmodel_library(const struct mlmodel *model)
+{
+    for (enum model_kind kind = MODEL_XGBOOST; kind < MODEL_KIND_NR; kind++) {
+        if (model->has[kind]) {
+            return kind;
+        }
+    }
+    return MODEL_PYTHON;
+}
+
 /* CSV has one header for all requests. */
 static enum err_code check_csv(const struct source *source, const struct mlmodel *model)
 {
@@ -327,6 +409,8 @@ static enum err_code read_root(const struct source *source,
 {
     enum err_code code = read_flavours(source, root, out);
     if (code == ERR_OK) {
+        read_library(root, out);
+        out->categories = read_categories(root);
         code = read_signature(source, root, out);
     }
     if (code == ERR_OK) {

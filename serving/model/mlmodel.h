@@ -35,7 +35,10 @@ struct mlmodel {
     char *code;       /* PYTHON: a directory of modules that it needs; NULL: none */
     char *class_name; /* of a library's model: "xgboost.sklearn.XGBClassifier" */
     char *release;    /* of the library that wrote it, "3.4.2"; NULL: unknown */
-    char *example;    /* a file with a body for its first request; NULL: none */
+    char *categories; /* `metadata.categories` as JSON: {"column": [value, …]} */
+    char *unknown;    /* a key that only Python's loader may understand; NULL: none */
+    bool is_single_file; /* generated (native_file.h): the file determines the class */
+    char *example;       /* a file with a body for its first request; NULL: none */
     struct signature *signature; /* its inputs; NULL: any */
     struct signature *outputs;   /* COMMAND: its predictions; NULL: any */
 };
@@ -46,6 +49,8 @@ enum err_code mlmodel_parse(struct str text,
                             const char *source,
                             struct mlmodel *out,
                             struct err *err) MUST_USE;
+/* The library that saved the model in its own format; MODEL_PYTHON: none. */
+enum model_kind mlmodel_library(const struct mlmodel *model);
 void mlmodel_fini(struct mlmodel *model);
 #define AUTO_MLMODEL CLEANUP(mlmodel_fini)
 

@@ -39,6 +39,7 @@ static void on_over(uv_handle_t *handle)
         program->config.cb.ended(program->config.ctx, program->why);
     }
     mem_free(program->why);
+    mem_free(program->runtime);
     program->ops->free(program);
 }
 
@@ -68,37 +69,45 @@ enum model_kind program_kind(const struct mlmodel *model)
     return MODEL_PYTHON;
 }
 
-/* A file of a newer release than the library is left to python. */
-static enum err_code start_library(const struct program_config *config,
-                                   struct program **out,
-                                   struct err *err)
+static enum err_code start_python(const struct program_config *config,
+                                  const char *reason,
+                                  struct program **out,
+                                  struct err *err)
 {
-    enum err_code code = library_start(config, out, err);
-    if (code == ERR_OK || !config->model->has[MODEL_PYTHON]) {
-        return code;
-    }
     struct program_config python = *config;
     python.kind = MODEL_PYTHON;
-    return python_start(&python, out, err);
+    enum err_code code = python_start(&python, out, err);
+    if (code == ERR_OK) {
+        (*out)->runtime = mem_printf("python: %s", reason);
+    }
+    return code;
 }
 
 enum err_code program_start(const struct program_config *config,
                             struct program **out,
                             struct err *err)
 {
-    switch (config->kind) {
-    case MODEL_COMMAND:
-        return command_start(config, out, err);
-    case MODEL_PYTHON:
-        return python_start(config, out, err);
-    case MODEL_XGBOOST:
-    case MODEL_LIGHTGBM:
-    case MODEL_CATBOOST:
-        return start_library(config, out, err);
-    case MODEL_KIND_NR:
-        break;
+    if (config->kind == MODEL_COMMAND) {
+        enum err_code code = command_start(config, out, err);
+        if (code == ERR_OK) {
+            (*out)->runtime = mem_strdup("command: the MLmodel file specifies one");
+        }
+        return code;
     }
-    UNREACHABLE();
+    if (config->kind == MODEL_PYTHON) {
+        return start_python(config, "no C library reads this model", out, err);
+    }
+    struct err why = { 0 };
+    if (library_start(config, out, &why) == ERR_OK) {
+        (*out)->runtime = mem_strdup("C library: it is installed");
+        return ERR_OK;
+    }
+    return start_python(config, why.msg, out, err);
+}
+
+const char *program_runtime(const struct program *program)
+{
+    return program->runtime;
 }
 
 void program_predict(struct program *program,

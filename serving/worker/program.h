@@ -49,6 +49,9 @@ enum model_kind program_kind(const struct mlmodel *model);
 enum err_code program_start(const struct program_config *config,
                             struct program **out,
                             struct err *err) MUST_USE;
+/* What runs the model and why, as "NAME: reason". NAME is command, python, libxgboost
+ * or lib_lightgbm. Valid until `ended` returns. */
+const char *program_runtime(const struct program *program);
 /* One batch at a time, and not before `ready`. Fields as in struct link_frame; borrowed
  * for the call. */
 void program_predict(struct program *program,

@@ -30,6 +30,7 @@ struct program {
     const struct program_ops *ops;
     struct program_config config;
     uv_timer_t soon; /* defers callbacks to the loop */
+    char *runtime;   /* program_runtime() */
     char *why;       /* it ended */
 };
 
