@@ -176,6 +176,10 @@ static enum err_code add_integer_text(const struct field *field,
         if (code == ERR_INVALID) {
             return misfit(field, "a string", err);
         }
+        if (code == ERR_OK && fabs(real) >= 0x1p53 && fabs(real) < 0x1p63
+            && field->bits == 64) {
+            return misfit(field, "a rounded floating-point number", err);
+        }
         code = code == ERR_OK ? i64_from_f64(real, &value) : code;
         if (code == ERR_INVALID) {
             return misfit(field, "a number with a fraction", err);
@@ -301,14 +305,17 @@ static enum err_code add_scalar_text(const struct field *field,
 }
 
 /* Missing numbers are NaN, missing texts and times nothing; integers and booleans
- * have no value for it. */
+ * have no value for it, unless they are optional, as MLflow declares a column that had
+ * missing values in training. */
 static enum err_code add_nothing(const struct cells *cells,
                                  const struct field *field,
                                  struct strbuf *out,
                                  struct err *err)
 {
-    bool inner = (cells->rules & CELL_INNER) != 0 && !field->required;
-    if (!inner && field->type != FIELD_REAL && field->type != FIELD_STRING
+    bool optional = !field->required
+                    && ((cells->rules & CELL_INNER) != 0 || field->type == FIELD_INTEGER
+                        || field->type == FIELD_BOOLEAN);
+    if (!optional && field->type != FIELD_REAL && field->type != FIELD_STRING
         && field->type != FIELD_DATETIME && field->type != FIELD_ANY) {
         return misfit(field, "nothing", err);
     }

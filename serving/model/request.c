@@ -92,6 +92,7 @@ static enum err_code read_type(const char *type, enum body_type *out, struct err
 struct params {
     char **values;
     size_t len;
+    bool any_given; /* not all are defaults */
 };
 
 static void params_fini(struct params *params)
@@ -128,9 +129,29 @@ param_value(const struct field *field, struct str value, char **out, struct err 
     return ERR_OK;
 }
 
-/* Finds those that are given; of equal names the last counts. */
-static void
-find_params(const struct signature *signature, struct str given, struct str *values)
+static enum err_code
+unknown_param(const struct signature *signature, struct str name, struct err *err)
+{
+    AUTO_STRBUF struct strbuf known = STRBUF_INIT(ERR_MSG_SIZE / 2);
+    for (size_t i = 0; signature != NULL && i < signature->params_len; i++) {
+        strbuf_addf(&known, "%s'%s'", i > 0 ? ", " : "", signature->params[i].name);
+    }
+    AUTO_STRBUF struct strbuf quoted = STRBUF_INIT(ERR_MSG_SIZE);
+    json_emit_str(str_head(name, 40), &quoted);
+    return err_set(err, ERR_INVALID,
+                   "unknown parameter %s: the model's signature declares %s%s",
+                   strbuf_cstr(&quoted),
+                   known.len > 0 || known.toobig ? strbuf_cstr(&known) : "no params",
+                   known.toobig ? " …" : "");
+}
+
+/* Finds those that are given; of equal names the last counts. In a chat, parameters
+ * appear among the other fields; elsewhere an unknown name is an error. */
+static enum err_code find_params(const struct signature *signature,
+                                 struct str given,
+                                 bool chat,
+                                 struct str *values,
+                                 struct err *err)
 {
     AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
     struct json_items items = json_items(given);
@@ -138,39 +159,59 @@ find_params(const struct signature *signature, struct str given, struct str *val
     struct str item = { .len = 0 };
     while (json_items_next(&items, &key, &item)) {
         struct str name = json_view_string(key, &room);
-        for (size_t i = 0; i < signature->params_len; i++) {
-            values[i] = str_eq_c(name, signature->params[i].name) ? item : values[i];
+        bool known = chat;
+        for (size_t i = 0; signature != NULL && i < signature->params_len; i++) {
+            if (str_eq_c(name, signature->params[i].name)) {
+                values[i] = item;
+                known = true;
+            }
+        }
+        if (!known) {
+            return unknown_param(signature, name, err);
         }
     }
+    return ERR_OK;
 }
 
-/* given: an object, or nothing. Names that the signature lacks are passed over. */
+/* given: an object, or nothing. */
 static enum err_code read_params(const struct signature *signature,
                                  struct str given,
+                                 bool chat,
                                  struct params *out,
                                  struct err *err)
 {
     size_t len = signature != NULL ? signature->params_len : 0;
     bool any = given.len > 0 && !str_eq_c(given, "null");
-    if (len == 0) {
+    if (len == 0 && !any) {
         return ERR_OK;
     }
     if (any && given.ptr[0] != '{') {
         return err_set(err, ERR_INVALID, "'params' must be an object");
     }
-    AUTO_FREE struct str *values = mem_alloc_array(len, sizeof *values);
-    out->values = mem_alloc_array(len, sizeof *out->values);
-    if (any) {
-        find_params(signature, given, values);
-    }
-    enum err_code code = ERR_OK;
+    AUTO_FREE struct str *values = mem_alloc_array(len + 1, sizeof *values);
+    out->values = mem_alloc_array(len + 1, sizeof *out->values);
+    enum err_code code =
+        any ? find_params(signature, given, chat, values, err) : ERR_OK;
     for (; out->len < len && code == ERR_OK; out->len++) {
         const struct field *field = &signature->params[out->len];
         struct str value = values[out->len];
+        out->any_given = out->any_given || value.len > 0;
         value = value.len > 0 ? value : str_from(field->head);
         code = param_value(field, value, &out->values[out->len], err);
     }
     return code;
+}
+
+enum err_code
+request_check_params(const struct mlmodel *model, struct str json, struct err *err)
+{
+    struct str given = { .len = 0 };
+    struct err why = { 0 };
+    if (json_view_check(json, &given, &why) != ERR_OK) {
+        return err_set(err, ERR_INVALID, "'params' is not valid JSON: %s", why.msg);
+    }
+    CLEANUP(params_fini) struct params params = { .len = 0 };
+    return read_params(model->signature, given, false, &params, err);
 }
 
 /* ---- bodies ---- */
@@ -243,12 +284,14 @@ static enum err_code read_json(struct request_context *context,
     bool chat =
         values[KEY_MESSAGES].len + values[KEY_PROMPT].len + values[KEY_INPUT].len > 0;
     CLEANUP(params_fini) struct params params = { .len = 0 };
-    enum err_code code = read_params(context->model->signature,
-                                     chat ? body : values[KEY_PARAMS], &params, err);
+    enum err_code code =
+        read_params(context->model->signature, chat ? body : values[KEY_PARAMS], chat,
+                    &params, err);
     if (code != ERR_OK) {
         return code;
     }
     context->params = (const char *const *)params.values;
+    context->has_params = params.any_given;
     if (!chat) {
         return read_rows(context, values, out, err);
     }
@@ -265,8 +308,8 @@ static enum err_code read_table(struct request_context *context,
                                 struct err *err)
 {
     CLEANUP(params_fini) struct params params = { .len = 0 };
-    enum err_code code =
-        read_params(context->model->signature, (struct str){ .len = 0 }, &params, err);
+    enum err_code code = read_params(context->model->signature,
+                                     (struct str){ .len = 0 }, false, &params, err);
     if (code != ERR_OK) {
         return code;
     }

@@ -25,6 +25,12 @@ enum err_code request_read(const struct mlmodel *model,
                            struct work *out,
                            struct err *err) MUST_USE;
 
+/* Checks the `params` of future requests. ERR_INVALID: not a JSON object, a name that
+ * the signature lacks, or a value of the wrong type. */
+enum err_code request_check_params(const struct mlmodel *model,
+                                   struct str json,
+                                   struct err *err) MUST_USE;
+
 /* Builds the response body from the model's output, one JSON value. Python's NaN and
  * infinities become null. bare: as in the request's work. */
 void response_print(bool bare, struct str response, struct strbuf *out);

@@ -213,6 +213,16 @@ static enum err_code make_tail(struct row_writer *writer, struct err *err)
     return code;
 }
 
+enum err_code row_writer_check_unnamed(const struct request_context *context,
+                                       struct err *err)
+{
+    return context->kind == MODEL_COMMAND && context->has_params
+               ? err_set(err, ERR_INVALID,
+                         "cannot pass 'params' to the model's command in rows without "
+                         "column names: send named columns")
+               : ERR_OK;
+}
+
 enum err_code row_writer_open(struct row_writer *writer,
                               const struct request_context *context,
                               const struct names *names,
@@ -239,7 +249,8 @@ enum err_code row_writer_open(struct row_writer *writer,
     }
     writer->objects = command && !writer->csv && writer->columns_len > 0
                       && writer->columns[0].key != NULL;
-    return writer->csv || writer->objects ? make_tail(writer, err) : ERR_OK;
+    return writer->csv || writer->objects ? make_tail(writer, err)
+                                          : row_writer_check_unnamed(context, err);
 }
 
 /* ---- rows ---- */

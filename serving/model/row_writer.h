@@ -22,6 +22,7 @@ struct request_context {
     const struct mlmodel *model;
     enum model_kind kind;
     const char *const *params; /* a value of JSON for each of the signature's */
+    bool has_params;           /* the request specifies some of them */
     size_t bytes;              /* of the body; limits the size of the output */
     bool table;                /* `dataframe_*` or CSV: python gets a DataFrame */
     bool text;                 /* cells are text, not JSON */
@@ -70,6 +71,10 @@ row_writer_close(struct row_writer *writer, struct work *out, struct err *err) M
 void row_writer_fini(struct row_writer *writer);
 #define AUTO_ROW_WRITER CLEANUP(row_writer_fini)
 
+/* For rows without named fields: ERR_INVALID if a command would not get the request's
+ * parameters. */
+enum err_code row_writer_check_unnamed(const struct request_context *context,
+                                       struct err *err) MUST_USE;
 /* `,"params":{…}` of a head; nothing without parameters. */
 void row_writer_add_params(const struct request_context *context, struct strbuf *out);
 

@@ -43,6 +43,9 @@ enum err_code rows_values(const struct request_context *context,
     struct json_items items = json_items(list);
     struct str item = { .len = 0 };
     enum err_code code = check_reader(context, err);
+    if (code == ERR_OK) {
+        code = row_writer_check_unnamed(context, err);
+    }
     uint32_t count = 0;
     while (code == ERR_OK && json_items_next(&items, NULL, &item)) {
         count++;

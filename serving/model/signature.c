@@ -141,7 +141,9 @@ read_field(const json_t *node, const char *path, struct field *out, struct err *
     const char *name = NULL;
     out->required = true;
     enum err_code code = json_get_str(node, "type", path, &type, err);
-    if (code == ERR_OK) {
+    /* pandas numbers the columns of a frame that was made from an array. */
+    const json_t *number = json_object_get(node, "name");
+    if (code == ERR_OK && !json_is_integer(number)) {
         code = json_opt_str(node, "name", path, &name, err);
     }
     if (code == ERR_OK) {
@@ -150,7 +152,7 @@ read_field(const json_t *node, const char *path, struct field *out, struct err *
     if (code != ERR_OK) {
         return code;
     }
-    out->name = mem_strdup(name);
+    out->name = json_is_integer(number) ? json_dump_line(number) : mem_strdup(name);
     if (!take_type(column_types, ARRAY_LEN(column_types), type, out)) {
         return err_set(err, ERR_INVALID, "%s.type: unknown type '%s'", path, type);
     }

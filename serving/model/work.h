@@ -33,7 +33,8 @@
  *   array, object, map   of such cells (`items`, `properties`, `values` next to `type`)
  *   any            whatever the request had
  *
- * null is a missing value: NaN for float and double. For Python an empty CSV cell in a
+ * null is a missing value: NaN for float and double. Integer and boolean columns have
+ * it only if they are optional. For Python an empty CSV cell in a
  * string column is NaN, as in pandas. A column or tensor without `type`, `dtype` or
  * `name` has none in the signature either, and its values are passed unchanged; its
  * `seen` only distinguishes heads. `shape` is that of an item, which may also be a flat

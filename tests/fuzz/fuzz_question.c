@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/json_view.h"
+#include "base/mem.h"
 #include "serving/model/request.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -33,6 +34,10 @@ static const char *const models[] = {
             "default: x}]}",
     CSV "{inputs: [{name: a, type: double}, {name: b, type: string, required: false}]}",
     COMMAND "null",
+    PYTHON "{inputs: [{name: 0, type: long, required: false}, {name: 1, type: boolean, "
+           "required: false}]}",
+    COMMAND "{params: [{name: p, type: datetime, default: '2026-01-02'}]}",
+    PYTHON "null",
 };
 
 static void check_rows(const struct work *work, bool csv)
@@ -50,6 +55,24 @@ static void check_rows(const struct work *work, bool csv)
     AUTO_JSON json_t *head = NULL;
     enum err_code code = json_parse(work->head, str_from(work->head).len, &head, NULL);
     ASSERT(code == ERR_OK);
+}
+
+/* `score --params` checks them first; a request must then agree. */
+static void check_params(const struct mlmodel *model, struct str json)
+{
+    struct err err = { 0 };
+    struct str value = { .len = 0 };
+    enum err_code checked = request_check_params(model, json, &err);
+    ASSERT(checked == ERR_OK || err.msg[0] != '\0');
+    if (checked == ERR_OK || json_view_check(json, &value, NULL) != ERR_OK) {
+        return;
+    }
+    struct work work = { .head = NULL };
+    AUTO_FREE char *body =
+        mem_printf("{\"inputs\":{\"a\":[1]},\"params\":%.*s}", STR_ARG(value));
+    enum err_code code = request_read(model, MODEL_PYTHON, "application/json",
+                                      str_from(body), &work, &err);
+    ASSERT(code != ERR_OK);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -73,5 +96,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         ASSERT(err.msg[0] != '\0');
     }
     work_fini(&work);
+    check_params(&model, body);
     return 0;
 }

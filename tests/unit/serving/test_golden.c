@@ -17,6 +17,7 @@ static const struct {
 } other[] = {
     /* The model is asked, and refuses or fails itself. */
     { "null in a number column", "" },
+    { "i: null in dataframe_records", "" }, /* the column is optional */
     { "returns raises", "" },
     { "returns set", "" },
     { "message without content", "" },
@@ -25,6 +26,9 @@ static const struct {
     { "i: 1.5 in dataframe_records", "BAD_REQUEST" },
     { "i: 1099511627776 in dataframe_records", "BAD_REQUEST" },
     { "l: 9223372036854775808 in dataframe_records", "BAD_REQUEST" },
+    /* MLflow ignores them. */
+    { "params for a model without", "INVALID_PARAMETER_VALUE" },
+    { "unknown name", "INVALID_PARAMETER_VALUE" },
     { "no type", "415" },       /* 500 there */
     { "case of the type", "" }, /* RFC 9110: it does not count */
 };
