@@ -191,6 +191,10 @@
       "condition to pass, such as 'accuracy > champion + 0.002' (repeatable)")         \
     X(ALIAS, "alias", 0, "NAME",                                                       \
       "alias to move if all conditions pass (default: that of --against)")             \
+    X(PARAMS, "params", 0, "JSON",                                                     \
+      "inference parameters of the model, as a JSON object")                           \
+    X(BATCH, "batch", 0, "MODE",                                                       \
+      "auto: batch rows unless that changes predictions; off: never; on: always")      \
     X(KEEP_GOING, "keep-going", 0, NULL,                                               \
       "record an error for each rejected row and continue")                            \
     X(HELP, "help", 'h', NULL, "show this help")
