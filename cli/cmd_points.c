@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
+#include "cli/io/table_options.h"
 #include "cli/io/where_options.h"
 #include "project/points/import.h"
 #include "project/points/import_rows.h"
@@ -77,10 +78,14 @@ static enum err_code points_of_file(const struct where *where,
     AUTO_FREE char *id = NULL;
     AUTO_POINTS_FOR struct points_for points = { .spec = NULL };
     AUTO_JSON json_t *list = json_array();
-    enum err_code code = stored_sweep_read(where, opts->args[0], &spec, &id, err);
+    struct table_options options;
+    enum err_code code = table_options_from_args(opts, &options, err);
+    code = code == ERR_OK ? stored_sweep_read(where, opts->args[0], &spec, &id, err)
+                          : code;
     if (code == ERR_OK) {
         const struct study_choice study = { opts->values[OPT_STUDY], output_say };
-        code = points_for_load(spec, opts->values[OPT_FILE], study, &points, err);
+        code = points_for_load(spec, opts->values[OPT_FILE], study, &options, &points,
+                               err);
     }
     code = code == ERR_OK ? points_for_find_columns(&points, err) : code;
     for (size_t i = 0; code == ERR_OK && i < points.file.table.lines.len; i++) {
@@ -303,7 +308,9 @@ static enum err_code read_items(const struct opts *opts,
     CLEANUP(source_fini) struct import_source source = { .sweep = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     AUTO_FREE char *id = NULL;
-    enum err_code code = read_source(opts, &source, err);
+    struct table_options options;
+    enum err_code code = table_options_from_args(opts, &options, err);
+    code = code == ERR_OK ? read_source(opts, &source, err) : code;
     if (code != ERR_OK) {
         return code;
     }
@@ -311,7 +318,9 @@ static enum err_code read_items(const struct opts *opts,
     if (code != ERR_OK) {
         return code == ERR_NOTFOUND ? explain_missing_sweep(&source, err) : code;
     }
-    const struct import_target target = { .where = where, .spec = spec, .id = id };
+    const struct import_target target = {
+        .where = where, .spec = spec, .id = id, .options = &options
+    };
     code = import_read(&target, &source, items, total, err);
     /* A sampler that does not learn would refuse the empty list for another reason. */
     return code == ERR_OK && source.related && json_array_size(items) == 0

@@ -6,6 +6,7 @@
 
 #include "cli/cmd_optuna.h"
 #include "cli/io/cmd.h"
+#include "cli/io/table_options.h"
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
@@ -331,7 +332,7 @@ static const struct verb commands[] = {
                  "  winnow edit svm --set 'space.C={float: [1e-4, 1e4], scale: log}' --dry-run\n"
                  "  winnow edit svm sweep.yaml\n" },
     { .name = "enqueue", .fn = cmd_enqueue, .args = "SWEEP [NAME=VALUE …]",
-      .args_min = 1, .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY, OPT_FILE, OPT_STUDY),
+      .args_min = 1, .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY, OPT_FILE, OPT_STUDY, TABLE_FORMAT_OPTIONS),
       .summary = "Add trials with parameters that you choose",
       .text = "Give a value for every active parameter, or read many points with --file: JSON\n"
               "lines of parameters, or a table as for `winnow import`. If one point is invalid,\n"
@@ -344,7 +345,7 @@ static const struct verb commands[] = {
     { .name = "import", .fn = cmd_import, .args = "[SWEEP] [FILE]", .args_max = 2,
       .options = OPTS(QUERY, OPT_FROM, OPT_RELATED, OPT_METRIC, OPT_GOAL, OPT_STUDY,
                       OPT_MLFLOW, OPT_EXPERIMENT, OPT_ARTIFACTS,
-                      OPT_DRY_RUN, OPT_QUIET),
+                      OPT_DRY_RUN, OPT_QUIET, TABLE_FORMAT_OPTIONS),
       .says = { { OPT_ARTIFACTS, "with --mlflow: the directory that contains MLflow's artifacts", "DIR" } },
       .summary = "Import earlier results into a sweep, or copy an Optuna or MLflow store",
       .text = "Results come from another sweep with the same objective (--from) or from FILE (-\n"
@@ -354,8 +355,8 @@ static const struct verb commands[] = {
               "columns are `step`, and `state`, `status`, `error` or `success`.\n\n"
               "The output of `winnow trials` and `winnow export` is accepted, as are tables\n"
               "from Optuna, Ax, MLflow, scikit-learn (cv_results_), Ray Tune and spreadsheets.\n"
-              "The delimiter is a comma, semicolon or tab. Decimal commas work if no number has\n"
-              "a decimal point. Failed and unfinished trials and points outside the search\n"
+              "The delimiter and each column's decimal mark are detected, and gzip files are\n"
+              "decompressed. Failed and unfinished trials and points outside the search\n"
               "space are counted and skipped; it is an error if none remain. Imported results\n"
               "are not trials and do not count towards the budget.\n\n"
               "The sampler trusts imported values, so they must come from the same task. If the\n"

@@ -7,6 +7,7 @@
 #include "base/str.h"
 #include "base/sys/environ.h"
 #include "base/text.h"
+#include "cli/io/table_options.h"
 #include "cli/pool/pool_options.h"
 
 /* A rule applies if all of its conditions hold. */
@@ -87,7 +88,10 @@ static const struct option_rule rules[] = {
       .why = "except on the list of pools" },
     { "import", OPTS(OPT_FROM, OPT_RELATED, OPT_METRIC, OPT_GOAL, OPT_STUDY, OPT_KEY),
       .with = OPTS(OPT_MLFLOW), .why = "with --mlflow, which copies a store into the home" },
-    { "enqueue", OPTS(OPT_STUDY), .without = OPTS(OPT_FILE), .why = "without --file" },
+    { "import", OPTS(TABLE_FORMAT_OPTIONS), .with = OPTS(OPT_FROM, OPT_MLFLOW),
+      .why = "with --from or --mlflow" },
+    { "enqueue", OPTS(OPT_STUDY, TABLE_FORMAT_OPTIONS), .without = OPTS(OPT_FILE),
+      .why = "without --file" },
     { "best", OPTS(OPT_TOP), .with = OPTS(OPT_PREFER),
       .why = "with --prefer, which selects one trial" },
     { "trials", OPTS(OPT_ALL_METRICS), .with = OPTS(OPT_COLUMNS),

@@ -5,7 +5,7 @@ target_link_libraries(packages PUBLIC base base_sys
 
 # Reads points, results and learning curves from other tools' tables and from other sweeps.
 add_module(points points)
-target_link_libraries(points PUBLIC client analysis)
+target_link_libraries(points PUBLIC client analysis PRIVATE PkgConfig::zlib)
 
 # Drafts sweep files from a program's --help and source, and from other tools' files.
 add_module(infer infer convert)

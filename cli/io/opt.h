@@ -197,6 +197,13 @@
       "auto: batch rows unless that changes predictions; off: never; on: always")      \
     X(KEEP_GOING, "keep-going", 0, NULL,                                               \
       "record an error for each rejected row and continue")                            \
+    X(DELIMITER, "delimiter", 0, "CHAR",                                               \
+      "character between the cells of a table, or tab (default: detected)")            \
+    X(DECIMAL, "decimal", 0, "MARK",                                                   \
+      "decimal mark of a table: point or comma (default: detected)")                   \
+    X(COLUMN_TYPE, "column-type", 0, "NAME=TYPE",                                      \
+      "read a column as number, boolean or string (repeatable)")                       \
+    X(NA, "na", 0, "WORD", "also read WORD as a missing value (repeatable)")           \
     X(HELP, "help", 'h', NULL, "show this help")
 
 #define OPT_ENUM(id, name, letter, value, help) OPT_##id,
@@ -219,7 +226,7 @@ struct opts {
     const char *values[OPT_NR]; /* NULL: not given; a flag that is given is "" */
     const char *args[OPT_ARGS_MAX];
     size_t args_len;
-    /* --set, --unset, --experiment and --require in their order. */
+    /* The repeatable options in their order. */
     struct {
         enum opt_id id;
         const char *value;

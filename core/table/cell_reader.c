@@ -55,13 +55,14 @@ static enum err_code quoted_cell(struct cell_reader *cells, struct err *err)
 }
 
 /* Whether the quote at `at` has an end, and its cell ends there. */
-static bool quote_ends_cell(const struct cell_reader *cells, size_t at)
+static bool quote_ends_cell(struct cell_reader *cells, size_t at)
 {
     at++;
     while (at < cells->text.len
            && (cells->text.ptr[at] != '"' || char_at(cells, at + 1) == '"')) {
         at += cells->text.ptr[at] == '"' ? 2 : 1;
     }
+    cells->open_quote = cells->open_quote || at >= cells->text.len;
     do {
         at++;
     } while (char_at(cells, at) == ' ');
@@ -145,7 +146,8 @@ static void add_run(struct cell_reader *cells)
             || (c == '\t' && cells->sep == SEP_BLANKS)) {
             break;
         }
-        size_t after = c == '(' && cells->sep == ',' ? call_end(cells, at) : at;
+        size_t after =
+            c == '(' && cells->sep == ',' && !cells->is_data ? call_end(cells, at) : at;
         at = after > at ? after : at + 1;
     }
     strbuf_add(&cells->cell, cells->text.ptr + cells->at, at - cells->at);
@@ -166,8 +168,14 @@ enum err_code cell_reader_next(struct cell_reader *cells, struct err *err)
         if (code != ERR_OK) {
             return code;
         }
+        while (cells->is_data && cells->sep != SEP_BLANKS
+               && char_at(cells, cells->at) == ' ') {
+            cells->at++;
+        }
     }
+    size_t quoted_len = cells->cell.len;
     add_run(cells);
+    cells->text_after_quote = cells->quoted && cells->cell.len > quoted_len;
     while (cells->at < cells->text.len) {
         char c = next_char(cells);
         if (cells->sep == SEP_BLANKS && ascii_is_blank(c)) {

@@ -29,9 +29,12 @@ struct cell_reader {
     size_t at;
     size_t line; /* from 1 */
     char sep;
-    struct strbuf cell; /* the last one read, without its quotes */
-    bool quoted;        /* it stood in quotes */
-    bool row_ends;      /* it was the last of its row */
+    bool is_data; /* not a log, where the commas in tensor(0.5, …) separate nothing */
+    struct strbuf cell;    /* the last one read, without its quotes */
+    bool quoted;           /* it stood in quotes */
+    bool row_ends;         /* it was the last of its row */
+    bool text_after_quote; /* more than spaces followed its closing quote */
+    bool open_quote; /* set when a quote is read as text for lack of a closing one */
 };
 
 /* Reads one cell and what separates it from the next. ERR_INVALID with the line: a

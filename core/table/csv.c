@@ -41,7 +41,7 @@ static json_t *string_of(struct str text)
 
 static bool is_known(const struct map_str *known, struct str name)
 {
-    return known != NULL && map_str_has(known, name);
+    return known != NULL && str_chr(name, '\0') == name.len && map_str_has(known, name);
 }
 
 /* The last cell as a name; spaces around a known one are no part of it. */
@@ -82,12 +82,17 @@ static struct header best_header(struct cell_reader *csv, const struct map_str *
     return best;
 }
 
-/* How often c is in the first line. */
+/* How often c is in the first line, outside quotes. */
 static size_t count_in_line(struct str text, char c)
 {
     size_t count = 0;
-    for (size_t i = 0; i < text.len && strchr("\r\n", text.ptr[i]) == NULL; i++) {
-        count += text.ptr[i] == c ? 1u : 0u;
+    bool quoted = false;
+    for (size_t i = 0; i < text.len && (quoted || strchr("\r\n", text.ptr[i]) == NULL);
+         i++) {
+        /* A quote within a cell, as in 5", opens nothing. */
+        bool may_open = i == 0 || strchr(",;\t| \"", text.ptr[i - 1]) != NULL;
+        quoted = text.ptr[i] == '"' ? !quoted && may_open : quoted;
+        count += text.ptr[i] == c && !quoted ? 1u : 0u;
     }
     return count;
 }
@@ -107,11 +112,15 @@ static char declared_separator(struct cell_reader *csv)
     return line.ptr[quote + 4];
 }
 
-static struct header find_header(struct cell_reader *csv, const struct map_str *known)
+static struct header
+find_header(struct cell_reader *csv, const struct map_str *known, char delimiter)
 {
     struct header best = { .at = csv->text.len };
     size_t most = 0;
     char declared = declared_separator(csv);
+    if (delimiter != SEP_NONE) {
+        declared = delimiter;
+    }
     size_t begin = csv->at;
     size_t line = csv->line;
     for (size_t i = 0; i < (declared != SEP_NONE ? 1 : SEPARATORS_LEN); i++) {
@@ -124,8 +133,11 @@ static struct header find_header(struct cell_reader *csv, const struct map_str *
         struct header header = best_header(csv, known);
         size_t count =
             count_in_line(str_sub(csv->text, header.at, csv->text.len), csv->sep);
-        /* Names and titles have blanks in them too. */
-        bool more = csv->sep != SEP_BLANKS && count > most;
+        /* Names and titles contain spaces too, and commas more often than the rest. */
+        bool more =
+            csv->sep != SEP_BLANKS
+            && (count > most
+                || (count > 0 && count == most && best.sep == ',' && csv->sep != '|'));
         if (i == 0 || header.known > best.known
             || (header.known == best.known && more)) {
             best = header;
@@ -138,9 +150,10 @@ static struct header find_header(struct cell_reader *csv, const struct map_str *
     return best;
 }
 
-size_t csv_find_header(struct cell_reader *csv, const struct map_str *known)
+size_t
+csv_find_header(struct cell_reader *csv, const struct map_str *known, char delimiter)
 {
-    struct header header = find_header(csv, known);
+    struct header header = find_header(csv, known, delimiter);
     csv->at = header.at;
     csv->line = header.line;
     csv->sep = header.sep;
@@ -201,35 +214,35 @@ read_row(struct cell_reader *csv, const json_t *names, json_t *row, struct err *
     return ERR_OK;
 }
 
-/* R names no column for the numbers of its rows: each row then has a cell more, which
- * begins it in quotes. */
-static void add_unnamed_index(struct cell_reader csv, json_t *names)
+bool csv_has_row_names(struct cell_reader csv, size_t names)
 {
     size_t cells = 0;
     bool quoted = false;
-    strbuf_init(&csv.cell, JSON_BYTES_MAX);
+    strbuf_init(&csv.cell, csv.text.len);
     do {
         if (cell_reader_next(&csv, NULL) != ERR_OK) {
             break;
         }
         quoted = cells++ == 0 ? csv.quoted : quoted;
     } while (!csv.row_ends);
-    if (quoted && csv.cell.len > 0 && cells == json_array_size(names) + 1) {
-        IGNORE_ERR(json_array_insert_new(names, 0, json_string("")),
-                   "fails only without memory");
-    }
+    bool found = quoted && (csv.cell.len > 0 || csv.quoted) && cells == names + 1;
     strbuf_fini(&csv.cell);
+    return found;
 }
 
-enum err_code csv_read_names(struct cell_reader *csv,
-                             const struct map_str *known,
-                             json_t **names_out,
-                             struct err *err)
+/* Replaces *names_out. Unnamed and duplicate columns get "". */
+static enum err_code read_names(struct cell_reader *csv,
+                                const struct map_str *known,
+                                json_t **names_out,
+                                struct err *err)
 {
     AUTO_JSON json_t *names = json_array();
     enum err_code code = read_header(csv, known, names, err);
     if (code == ERR_OK) {
-        add_unnamed_index(*csv, names);
+        if (csv_has_row_names(*csv, json_array_size(names))) {
+            IGNORE_ERR(json_array_insert_new(names, 0, json_string("")),
+                       "fails only without memory");
+        }
         json_decref(*names_out);
         *names_out = mem_take(&names);
     }
@@ -254,16 +267,16 @@ static enum err_code read_table(struct cell_reader *csv,
                                 struct csv_table *table,
                                 struct err *err)
 {
-    size_t found = csv_find_header(csv, known);
+    size_t found = csv_find_header(csv, known, csv->sep);
     if (csv->at >= csv->text.len) {
         return err_set(err, ERR_INVALID,
                        "line 1: missing header row with column names");
     }
-    enum err_code code = csv_read_names(csv, known, &table->names, err);
+    enum err_code code = read_names(csv, known, &table->names, err);
     while (code == ERR_OK && csv->at < csv->text.len) {
         cell_reader_skip_rules(csv);
         if (is_repeated_header(*csv, known, found)) {
-            code = csv_read_names(csv, known, &table->names, err);
+            code = read_names(csv, known, &table->names, err);
             continue;
         }
         AUTO_JSON json_t *row = json_object();
@@ -279,13 +292,14 @@ static enum err_code read_table(struct cell_reader *csv,
 
 enum err_code csv_parse(struct str text,
                         const struct map_str *known,
+                        char delimiter,
                         struct csv_table *out,
                         struct err *err)
 {
     AUTO_CSV_TABLE struct csv_table table = { .rows = json_array() };
-    struct cell_reader csv = { .text = text,
-                               .line = 1,
-                               .cell = STRBUF_INIT(JSON_BYTES_MAX) };
+    struct cell_reader csv = {
+        .text = text, .line = 1, .sep = delimiter, .cell = STRBUF_INIT(JSON_BYTES_MAX)
+    };
     enum err_code code = read_table(&csv, known, &table, err);
     strbuf_fini(&csv.cell);
     if (code == ERR_OK) {

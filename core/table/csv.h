@@ -15,24 +15,23 @@ struct csv_table {
     VEC(size_t) lines; /* where each row begins, from 1 */
 };
 
-/* Reads UTF-8 text. The header is the line with the most `known` names, so a title or
- * `sep=;` may precede it; without known names it is the first line. A later line of
- * known names is a new header. Empty cells, empty rows and unnamed columns are omitted.
- * ERR_INVALID with the line number: an unclosed quote, too many cells, or a duplicate
- * known name. */
+/* Reads UTF-8 text; a delimiter of '\0' is detected. The header is the line with the
+ * most `known` names, so a title or `sep=;` may precede it; without known names it is
+ * the first line. A later line of known names is a new header. Empty cells, empty rows
+ * and unnamed columns are omitted. ERR_INVALID with the line number: an unclosed quote,
+ * too many cells, or a duplicate known name. */
 enum err_code csv_parse(struct str text,
                         const struct map_str *known,
+                        char delimiter,
                         struct csv_table *out,
                         struct err *err) MUST_USE;
 /* Moves to the header that csv_parse would find, sets the separator, and returns the
  * number of known names. The text must be NUL-terminated. */
-size_t csv_find_header(struct cell_reader *csv, const struct map_str *known);
-/* Reads the header at the current position into *names_out, which is replaced. Unnamed
- * and duplicate columns get "". */
-enum err_code csv_read_names(struct cell_reader *csv,
-                             const struct map_str *known,
-                             json_t **names_out,
-                             struct err *err) MUST_USE;
+size_t
+csv_find_header(struct cell_reader *csv, const struct map_str *known, char delimiter);
+/* Whether the row at the current position begins with a row name, for which R writes no
+ * column name: it then has one cell more than the header, and the first is quoted. */
+bool csv_has_row_names(struct cell_reader csv, size_t names);
 void csv_table_fini(struct csv_table *table);
 #define AUTO_CSV_TABLE CLEANUP(csv_table_fini)
 

@@ -38,6 +38,27 @@ bool cell_is_missing(struct str text)
     return false;
 }
 
+/* Truth as programs write it, and spreadsheets in the language of their user. */
+bool cell_bool(struct str text, bool *out)
+{
+    static const char *const words[][2] = {
+        { "true", "false" },          { "wahr", "falsch" },
+        { "vrai", "faux" },           { "vero", "falso" },
+        { "verdadero", "falso" },     { "verdadeiro", "falso" },
+        { "waar", "onwaar" },         { "sant", "falskt" },
+        { "sand", "falsk" },          { "sann", "usann" },
+        { "prawda", "fa\xc5\x82sz" }, { "pravda", "nepravda" },
+        { "tosi", "ep\xc3\xa4tosi" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        *out = cell_is_word(text, words[i][0]);
+        if (*out || cell_is_word(text, words[i][1])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* What is no number any more, as C, Windows and spreadsheets print it. */
 static bool word_value(struct str text, double *value_out)
 {
@@ -305,4 +326,86 @@ enum cell_kind cell_parse(struct str text, char *decimal, double *value_out)
     }
     return word_value(text, value_out) ? CELL_NUMBER
                                        : read_marked(text, decimal, value_out);
+}
+
+/* ---- numbers as text ---- */
+
+static size_t digits_end(struct str text, size_t at)
+{
+    while (at < text.len && ascii_is_digit(text.ptr[at])) {
+        at++;
+    }
+    return at;
+}
+
+/* Whether the text is empty or an exponent. */
+static bool is_exponent(struct str text)
+{
+    size_t at = text.len > 1 && (text.ptr[1] == '+' || text.ptr[1] == '-') ? 2 : 1;
+    return text.len == 0
+           || (ascii_lower(text.ptr[0]) == 'e' && at < text.len
+               && digits_end(text, at) == text.len);
+}
+
+bool number_is_json(struct str text)
+{
+    size_t begin = text.len > 0 && text.ptr[0] == '-' ? 1 : 0;
+    size_t at = digits_end(text, begin);
+    if (at == begin || (at > begin + 1 && text.ptr[begin] == '0')) {
+        return false;
+    }
+    if (at < text.len && text.ptr[at] == '.') {
+        begin = at + 1;
+        at = digits_end(text, begin);
+    }
+    return at > begin && (at == text.len || is_exponent(str_sub(text, at, text.len)));
+}
+
+/* Whether the first `end` characters are digits, alone or in groups of three. */
+static bool is_integer_part(const struct digits *digits, size_t end, bool may_group)
+{
+    size_t first = digits_end(str_from_n(digits->text, end), 0);
+    return first == end || (may_group && is_grouped(digits, end, digits->text[first]));
+}
+
+size_t number_to_json(struct str text, char decimal, char out[NUMBER_TEXT_SIZE])
+{
+    struct digits digits;
+    struct str minus = STR_LIT("\xE2\x88\x92");
+    if (text.len == 0 || text.len > NUMBER_BYTES_MAX || str_chr(text, '_') < text.len) {
+        return 0;
+    }
+    size_t sign = str_starts(text, minus)
+                      ? minus.len
+                      : (size_t)(text.ptr[0] == '-' || text.ptr[0] == '+');
+    size_t len = 0;
+    if (sign > 0 && text.ptr[0] != '+') {
+        out[len++] = '-';
+    }
+    text = str_sub(text, sign, text.len);
+    take_digits(&text, &digits);
+    struct str all = str_from_n(digits.text, digits.len);
+    size_t mark = str_chr(all, decimal);
+    struct str fraction = str_sub(all, mark + 1, all.len);
+    if (mark + fraction.len == 0 || digits_end(fraction, 0) < fraction.len
+        || !is_exponent(text) || !is_integer_part(&digits, mark, text.len == 0)) {
+        return 0;
+    }
+    size_t begin = len;
+    for (size_t i = 0; i < mark; i++) {
+        if (ascii_is_digit(all.ptr[i]) && (len > begin || all.ptr[i] != '0')) {
+            out[len++] = all.ptr[i];
+        }
+    }
+    if (len == begin) {
+        out[len++] = '0';
+    }
+    if (mark < all.len) {
+        fraction = fraction.len > 0 ? fraction : STR_LIT("0");
+        out[len++] = '.';
+        memcpy(out + len, fraction.ptr, fraction.len);
+        len += fraction.len;
+    }
+    memcpy(out + len, text.len > 0 ? text.ptr : "", text.len);
+    return len + text.len;
 }

@@ -22,5 +22,15 @@ enum cell_kind cell_parse(struct str text, char *decimal, double *value_out);
 bool cell_is_word(struct str text, const char *word);
 /* Whether the text is empty or a marker for a missing value: NaN, NA, null, None. */
 bool cell_is_missing(struct str text);
+/* False: the text is neither true nor false, in English or as spreadsheets write it. */
+bool cell_bool(struct str text, bool *out);
+
+/* Holds every result of number_to_json. */
+#define NUMBER_TEXT_SIZE 72
+
+bool number_is_json(struct str text);
+/* Rewrites a number with this decimal mark, and perhaps thousands separators, as JSON
+ * with the same digits. Returns the length, or 0 if the text is no such number. */
+size_t number_to_json(struct str text, char decimal, char out[NUMBER_TEXT_SIZE]);
 
 #endif

@@ -488,8 +488,8 @@ enum err_code curves_file_read(const char *path,
     AUTO_POINTS_FILE struct points_file file = { .is_json = false };
     struct map_str known = { 0 };
     add_known(spec, &known);
-    enum err_code code =
-        points_file_read(path, (struct study_choice){ NULL, NULL }, &known, &file, err);
+    enum err_code code = points_file_read(path, (struct study_choice){ NULL, NULL },
+                                          &known, NULL, &file, err);
     map_str_fini(&known);
     if (code != ERR_OK) {
         return code;

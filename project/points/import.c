@@ -359,7 +359,8 @@ static enum err_code read_file(const struct import_target *target,
         view->constraints_len = 0;
     }
     const struct study_choice study = { source->study, target->where->warn };
-    enum err_code code = points_for_load(view, reading->path, study, points, err);
+    enum err_code code =
+        points_for_load(view, reading->path, study, target->options, points, err);
     points->path = reading->shown;
     if (code == ERR_OK && points->file.study != NULL
         && map_study(target, source, reading, report, err) != ERR_OK) {

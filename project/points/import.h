@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "coordinator/client/where.h"
 #include "core/spec/sweep_spec.h"
+#include "core/table/options.h"
 
 /* The sweep that gets the results. */
 struct import_target {
@@ -14,6 +15,7 @@ struct import_target {
     const struct sweep_spec *spec;
     const char *id;        /* NULL: it does not exist yet */
     const char *directory; /* that paths are relative to; NULL: the working directory */
+    const struct table_options *options; /* for a table; NULL: none */
 };
 
 /* Appends what STEER_IMPORT takes (coordinator/engine/event.h) to the array `items`,

@@ -30,17 +30,6 @@ static bool has(struct str text, char c)
     return str_chr(text, c) < text.len;
 }
 
-bool decimal_of(struct str text, enum decimal *out)
-{
-    char mark = '\0';
-    double number = 0;
-    enum cell_kind is = cell_parse(text, &mark, &number);
-    *out = is == CELL_AMBIGUOUS ? DECIMAL_EITHER
-           : mark == ','        ? DECIMAL_COMMA
-                                : DECIMAL_POINT;
-    return is == CELL_AMBIGUOUS || (is == CELL_NUMBER && mark != '\0');
-}
-
 /* A comma where others have a point may be part of a list, and a spreadsheet writes 0.1
  * as 10%. */
 bool cell_number(struct str text, enum decimal decimal, double *out)
@@ -64,29 +53,6 @@ bool cell_integer(const json_t *cell, int64_t *out)
         *out = json_is_integer(cell) ? json_integer_value(cell) : (int64_t)real;
     }
     return is_integer;
-}
-
-/* ---- words ---- */
-
-/* Truth as programs write it, and spreadsheets in the language of their user. */
-bool cell_bool(struct str text, bool *out)
-{
-    static const char *const words[][2] = {
-        { "true", "false" },          { "wahr", "falsch" },
-        { "vrai", "faux" },           { "vero", "falso" },
-        { "verdadero", "falso" },     { "verdadeiro", "falso" },
-        { "waar", "onwaar" },         { "sant", "falskt" },
-        { "sand", "falsk" },          { "sann", "usann" },
-        { "prawda", "fa\xc5\x82sz" }, { "pravda", "nepravda" },
-        { "tosi", "ep\xc3\xa4tosi" },
-    };
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        *out = cell_is_word(text, words[i][0]);
-        if (*out || cell_is_word(text, words[i][1])) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* ---- parameters ---- */

@@ -16,21 +16,14 @@
 enum decimal {
     DECIMAL_POINT,
     DECIMAL_COMMA,
-    DECIMAL_TYPED, /* as a value of JSON; texts in it have decimal points */
-    DECIMAL_EITHER /* a text like 1,234: a comma between thousands, or a decimal one */
+    DECIMAL_TYPED /* as a value of JSON; texts in it have decimal points */
 };
-
-/* The decimal separator that a cell implies; false if it implies none. */
-bool decimal_of(struct str text, enum decimal *out);
 
 /* Parses a number; false if it is none or uses the other separator. */
 bool cell_number(struct str text, enum decimal decimal, double *out);
 
 /* The integer value of a JSON number, including 2.0; false if it has none. */
 bool cell_integer(const json_t *cell, int64_t *out);
-
-/* False: the text is neither true nor false, in English or as spreadsheets write it. */
-bool cell_bool(struct str text, bool *out);
 
 /* Converts a cell to the internal value of parameter i. A choice matches literally or
  * else by value, and numbers may have float rounding errors. ERR_INVALID: the value is

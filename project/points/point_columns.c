@@ -17,6 +17,7 @@
 #include "core/spec/expr.h"
 #include "core/spec/point.h"
 #include "core/spec/results.h"
+#include "project/points/point_numbers.h"
 
 /* In front of parameters; the last has none. */
 static const char *const param_heads[] = { "params.", "params_", "param_",
@@ -335,77 +336,25 @@ static enum column_use use_in_sweep(const void *ctx, const char *name)
     return strcmp(name, "state") == 0 ? COLUMN_UNUSED : COLUMN_PARAMETER;
 }
 
-/* ---- decimal commas ---- */
-
-struct commas {
-    bool points;      /* some number has a decimal point */
-    bool commas;      /* some number must have a decimal comma */
-    const char *text; /* the first number with a comma, borrowed */
-    size_t line;
-};
-
-/* Whether the text is a choice, not a number. */
-static bool is_text_choice(const struct param *param, const char *text)
+static enum err_code convert_numbers(const struct points_file *file,
+                                     const struct point_columns *columns,
+                                     struct err *err)
 {
-    bool numbers = param->kind != PARAM_CHOICE;
-    for (size_t k = 0; k < param->items_len; k++) {
-        double number = 0;
-        numbers = numbers || value_number(param->items[k], &number);
-        if (param->items[k].kind == VALUE_STR
-            && strcmp(param->items[k].as.str, text) == 0) {
-            return true;
+    CLEANUP(map_str_fini) struct map_str used = { 0 };
+    const char *const results[] = { columns->value, columns->metric,
+                                    columns->numbered_len > 0 ? "values_0" : NULL };
+    const struct space *space = columns->spec->space;
+    for (size_t i = 0; i < ARRAY_LEN(results); i++) {
+        if (results[i] != NULL) {
+            (void)map_str_set(&used, str_from(results[i]), NULL);
         }
     }
-    return !numbers;
-}
-
-static void scan_cell(const json_t *cell, size_t line, struct commas *commas)
-{
-    enum decimal decimal = DECIMAL_POINT;
-    const char *text = json_string_value(cell);
-    if (text == NULL || !decimal_of(str_from(text), &decimal)) {
-        return;
-    }
-    commas->points = commas->points || decimal == DECIMAL_POINT;
-    commas->commas = commas->commas || decimal == DECIMAL_COMMA;
-    if (commas->text == NULL && decimal != DECIMAL_POINT) {
-        commas->text = text;
-        commas->line = line;
-    }
-}
-
-static enum err_code
-find_decimal(const struct points_file *file, struct point_columns *out, struct err *err)
-{
-    const struct space *space = out->spec->space;
-    struct commas commas = { .text = NULL };
-    for (size_t r = 0; r < file->table.lines.len && !file->is_json; r++) {
-        const json_t *row = json_array_get(file->table.rows, r);
-        size_t line = file->table.lines.ptr[r];
-        for (size_t i = 0; i < space->len; i++) {
-            const json_t *cell = cell_in(row, out->params[i]);
-            if (cell != NULL
-                && !is_text_choice(&space->params[i], json_string_value(cell))) {
-                scan_cell(cell, line, &commas);
-            }
+    for (size_t i = 0; i < space->len; i++) {
+        if (columns->params[i] != NULL) {
+            (void)map_str_set(&used, str_from(columns->params[i]), &space->params[i]);
         }
-        scan_cell(cell_in(row, out->value), line, &commas);
-        scan_cell(cell_in(row, out->metric), line, &commas);
-        scan_cell(numbered_cell(out, row, 0), line, &commas);
     }
-    out->decimal = file->is_json || out->nested != NULL ? DECIMAL_TYPED
-                   : commas.commas                      ? DECIMAL_COMMA
-                                                        : DECIMAL_POINT;
-    if (commas.text == NULL || (commas.commas && !commas.points)) {
-        return ERR_OK;
-    }
-    return err_set(err, ERR_INVALID,
-                   "line %zu: '%s' has a comma%s: write numbers with a decimal point "
-                   "and no thousands separator",
-                   commas.line, commas.text,
-                   commas.points
-                       ? " where others have a decimal point"
-                       : ", which could be a decimal or a thousands separator");
+    return point_numbers_convert(file, &used, err);
 }
 
 enum err_code point_columns_find(const struct sweep_spec *spec,
@@ -425,7 +374,9 @@ enum err_code point_columns_find(const struct sweep_spec *spec,
     row_states_find(file->table.rows, file->is_sweep ? use_in_sweep : use_in_table,
                     &columns, &columns.states);
     names_fini(&names);
-    enum err_code code = find_decimal(file, &columns, err);
+    columns.decimal =
+        file->is_json || columns.nested != NULL ? DECIMAL_TYPED : DECIMAL_POINT;
+    enum err_code code = file->is_json ? ERR_OK : convert_numbers(file, &columns, err);
     if (code != ERR_OK) {
         point_columns_fini(&columns);
         return code;

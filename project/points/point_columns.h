@@ -43,8 +43,8 @@ enum cell_fit {
 /* Adds the names that a table for this sweep may have in its header. */
 void point_columns_known(const struct sweep_spec *spec, struct map_str *known);
 
-/* Looks at all rows. ERR_INVALID, with the line: decimal commas that may be something
- * else. The spec must outlive the columns. */
+/* Looks at all rows, and converts a table's numbers (point_numbers.h).
+ * The spec must outlive the columns. */
 enum err_code point_columns_find(const struct sweep_spec *spec,
                                  const struct points_file *file,
                                  struct point_columns *out,

@@ -13,6 +13,7 @@
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "core/table/json_rows.h"
+#include "project/points/table_file.h"
 
 #define FILE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
@@ -43,26 +44,38 @@ static enum err_code read_text(const char *path, struct strbuf *text, struct err
 {
     const char *file = strcmp(path, "-") == 0 ? "/dev/stdin" : path;
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(FILE_BYTES_MAX);
+    AUTO_STRBUF struct strbuf decoded = STRBUF_INIT(2 * FILE_BYTES_MAX);
     enum err_code code = fsx_read_file(file, &bytes, err);
-    if (code == ERR_OK) {
-        plain_text_add(strbuf_str(&bytes), text);
+    if (code != ERR_OK) {
+        return code;
     }
-    return code == ERR_OK && text->toobig
-               ? err_set(err, ERR_TOOBIG, "'%s' is too large", path)
-               : code;
+    struct table_file *decoder = table_file_create();
+    code = table_file_feed(decoder, strbuf_str(&bytes), &decoded, err);
+    code = code == ERR_OK ? table_file_feed(decoder, STR_LIT(""), &decoded, err) : code;
+    table_file_destroy(decoder);
+    if (code != ERR_OK) {
+        err_wrap(err, "%s", path);
+        return code;
+    }
+    plain_text_add(strbuf_str(&decoded), text);
+    return text->toobig ? err_set(err, ERR_TOOBIG, "'%s' is too large", path) : ERR_OK;
 }
 
 enum err_code points_file_parse(struct str text,
                                 const struct map_str *known,
+                                const struct table_options *options,
                                 struct points_file *out,
                                 struct err *err)
 {
-    struct points_file file = { .unit = "line" };
+    static const struct table_options detect;
+    struct points_file file = { .unit = "line",
+                                .options = options != NULL ? options : &detect };
     struct str trimmed = str_trim(text);
     file.is_json = trimmed.len > 0 && (trimmed.ptr[0] == '[' || trimmed.ptr[0] == '{');
-    enum err_code code = file.is_json
-                             ? json_rows_read(text, &file.table, &file.unit, err)
-                             : csv_parse(text, known, &file.table, err);
+    enum err_code code =
+        file.is_json
+            ? json_rows_read(text, &file.table, &file.unit, err)
+            : csv_parse(text, known, file.options->delimiter, &file.table, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -100,6 +113,7 @@ static struct points_file file_of_study(json_t *study)
 enum err_code points_file_read(const char *path,
                                struct study_choice study,
                                const struct map_str *known,
+                               const struct table_options *options,
                                struct points_file *out,
                                struct err *err)
 {
@@ -122,7 +136,7 @@ enum err_code points_file_read(const char *path,
                        "a study is named, but the file is not an Optuna storage");
     } else if (code == ERR_OK) {
         code = points_file_parse((struct str){ strbuf_cstr(&text), text.len }, known,
-                                 out, err);
+                                 options, out, err);
     }
     if (code != ERR_OK) {
         err_wrap(err, "%s", shown);

@@ -158,6 +158,7 @@ enum err_code stored_sweep_read(const struct where *where,
 enum err_code points_for_load(const struct sweep_spec *spec,
                               const char *path,
                               struct study_choice study,
+                              const struct table_options *options,
                               struct points_for *points,
                               struct err *err)
 {
@@ -165,7 +166,8 @@ enum err_code points_for_load(const struct sweep_spec *spec,
     points->spec = spec;
     points->path = path;
     point_columns_known(spec, &known);
-    enum err_code code = points_file_read(path, study, &known, &points->file, err);
+    enum err_code code =
+        points_file_read(path, study, &known, options, &points->file, err);
     map_str_fini(&known);
     return code;
 }

@@ -29,6 +29,7 @@ MUST_USE
 enum err_code points_for_load(const struct sweep_spec *spec,
                               const char *path,
                               struct study_choice study,
+                              const struct table_options *options,
                               struct points_for *points,
                               struct err *err);
 MUST_USE

@@ -103,7 +103,7 @@ enum err_code held_out_open(const char *path,
         }
     }
     struct reader_config config = {
-        .path = path, .output = READER_JSON, .known = &file->known, .stop = &file->stop
+        .path = path, .output = READER_JSON, .signature = signature, .stop = &file->stop
     };
     enum err_code code = reader_open(&config, &file->reader, err);
     if (code == ERR_OK) {

@@ -33,10 +33,4 @@ enum err_code cell_add_json(struct cells *cells,
                             struct strbuf *out,
                             struct err *err) MUST_USE;
 
-/* The same for a cell of a table, which is text. */
-enum err_code cell_add_text(const struct field *field,
-                            struct str text,
-                            struct strbuf *out,
-                            struct err *err) MUST_USE;
-
 #endif

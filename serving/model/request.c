@@ -315,7 +315,6 @@ static enum err_code read_table(struct request_context *context,
     }
     context->params = (const char *const *)params.values;
     context->table = true;
-    context->text = true;
     return type == BODY_CSV ? rows_csv(context, body, out, err)
                             : rows_parquet(context, body, out, err);
 }

@@ -275,18 +275,11 @@ static enum err_code add_cell(struct row_writer *writer,
         strbuf_adds(out, "null");
         return ERR_OK;
     }
-    if (writer->context->text) {
-        size_t begin = out->len;
-        enum err_code code = cell_add_text(column->field, cell, out, err);
-        if (column->field == NULL && !out->toobig) {
-            tensor_see(&column->shape, str_sub(strbuf_str(out), begin, out->len));
-        }
-        if (is_nan_in_python(writer, column)
-            && str_eq_c(str_sub(strbuf_str(out), begin, out->len), "null")) {
-            strbuf_truncate(out, begin);
-            strbuf_adds(out, "NaN");
-        }
-        return code;
+    if (writer->context->table && is_nan_in_python(writer, column) && cell.len > 0
+        && cell.ptr[0] == 'N') {
+        tensor_see(&column->shape, STR_LIT("null"));
+        strbuf_adds(out, "NaN");
+        return ERR_OK;
     }
     if (cell.ptr == NULL && column->field != NULL && is_nan_in_python(writer, column)) {
         strbuf_adds(out, "NaN");

@@ -25,7 +25,6 @@ struct request_context {
     bool has_params;           /* the request specifies some of them */
     size_t bytes;              /* of the body; limits the size of the output */
     bool table;                /* `dataframe_*` or CSV: python gets a DataFrame */
-    bool text;                 /* cells are text, not JSON */
     bool list;                 /* `inputs`: python gets a list as a list */
 };
 

@@ -1,194 +1,99 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* rows_csv.c – reads a CSV body: strict RFC 4180, without copying cells.
- *
- * The tokenizer of core/table is lenient, and would accept bodies that must be
- * rejected. `winnow score` uses it for files, and rewrites them in this form. */
+/* rows_csv.c – reads a CSV body with the table reader that `winnow score` uses. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "base/num.h"
 #include "serving/model/rows.h"
+#include "serving/model/table_inputs.h"
 
-struct csv {
-    struct str text;
-    size_t at;
-    size_t line; /* from 1 */
-};
-
-/* Whether a line, or the text, ends here. */
-static bool at_end(const struct csv *csv)
+/* A malformed body is MLflow's BAD_REQUEST. */
+static enum err_code bad_csv(enum err_code code, struct err *err)
 {
-    return csv->at == csv->text.len || csv->text.ptr[csv->at] == '\n'
-           || csv->text.ptr[csv->at] == '\r';
+    if (code != ERR_INVALID) {
+        return code;
+    }
+    const struct err cause = err != NULL ? *err : (struct err){ 0 };
+    return err_set(err, ERR_USAGE, "CSV: %s", cause.msg);
 }
 
-static void skip_line_end(struct csv *csv)
+/* Whether any decision depends on the values. Without quotes no number has a comma, so
+ * most bodies for a model with a signature are read only once. */
+static bool needs_sample(const struct table_reader *table)
 {
-    if (csv->at < csv->text.len && csv->text.ptr[csv->at] == '\r') {
-        csv->at++;
+    struct str text = table->csv.text;
+    bool needed = str_chr(text, '"') < text.len;
+    for (size_t i = 0; i < table->columns.len && !needed; i++) {
+        const struct typed_column *column = &table->columns.ptr[i];
+        needed =
+            !column->unused
+            && (column->declared == TABLE_AUTO || column->declared == TABLE_STRING);
     }
-    if (csv->at < csv->text.len && csv->text.ptr[csv->at] == '\n') {
-        csv->at++;
-    }
-    csv->line++;
+    return needed;
 }
 
-/* Starts after the opening quote. The result points into the text, or into `room` if
- * the cell contains quotes. */
-static enum err_code
-quoted_cell(struct csv *csv, struct strbuf *room, struct str *out, struct err *err)
+static enum err_code read_header(const struct signature *signature,
+                                 struct str text,
+                                 struct table_reader *table,
+                                 struct names *names,
+                                 struct err *err)
 {
-    size_t begin = csv->at;
-    size_t line = csv->line;
-    bool copied = false;
-    strbuf_reset(room);
-    for (; csv->at < csv->text.len; csv->at++) {
-        char c = csv->text.ptr[csv->at];
-        csv->line += c == '\n' ? 1u : 0u;
-        if (c != '"') {
-            continue;
-        }
-        bool twice = csv->at + 1 < csv->text.len && csv->text.ptr[csv->at + 1] == '"';
-        size_t len = csv->at - begin;
-        if (twice || copied) {
-            strbuf_add(room, csv->text.ptr + begin, len + (twice ? 1 : 0));
-            copied = true;
-        }
-        if (!twice) {
-            *out = copied ? strbuf_str(room) : str_sub(csv->text, begin, len);
-            csv->at++;
-            return ERR_OK;
-        }
-        csv->at++;
-        begin = csv->at + 1;
-    }
-    return err_set(err, ERR_USAGE, "CSV: line %zu: unterminated quote", line);
-}
-
-/* One cell and the comma after it. */
-static enum err_code
-next_cell(struct csv *csv, struct strbuf *room, struct str *out, struct err *err)
-{
-    if (csv->at < csv->text.len && csv->text.ptr[csv->at] == '"') {
-        csv->at++;
-        enum err_code code = quoted_cell(csv, room, out, err);
-        if (code != ERR_OK) {
-            return code;
-        }
-        if (!at_end(csv) && csv->text.ptr[csv->at] != ',') {
-            return err_set(err, ERR_USAGE, "CSV: line %zu: text after a closing quote",
-                           csv->line);
-        }
-        return ERR_OK;
-    }
-    size_t begin = csv->at;
-    while (!at_end(csv) && csv->text.ptr[csv->at] != ',') {
-        csv->at++;
-    }
-    *out = str_sub(csv->text, begin, csv->at - begin);
-    return ERR_OK;
-}
-
-static void skip_empty_lines(struct csv *csv)
-{
-    while (csv->at < csv->text.len && at_end(csv)) {
-        skip_line_end(csv);
-    }
-}
-
-/* Whether another cell follows in the line; its end is passed over. */
-static bool goes_on(struct csv *csv)
-{
-    if (at_end(csv)) {
-        skip_line_end(csv);
-        return false;
-    }
-    csv->at++;
-    return true;
-}
-
-static enum err_code read_header(struct csv *csv, struct names *names, struct err *err)
-{
-    AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
-    skip_empty_lines(csv);
-    if (csv->at == csv->text.len) {
-        return err_set(err, ERR_USAGE, "CSV: there is no header");
-    }
-    do {
-        struct str name = { .len = 0 };
+    static const struct table_options detect;
+    CLEANUP(map_str_fini) struct map_str inputs = { 0 };
+    const struct table_config config = { &detect, &inputs, .is_request = true };
+    table_inputs_index(signature, &inputs);
+    enum err_code code = bad_csv(table_reader_open(table, &config, text, err), err);
+    for (size_t i = 0; i < table->columns.len && code == ERR_OK; i++) {
         char unnamed[NUM_TEXT_SIZE];
-        enum err_code code = next_cell(csv, &room, &name, err);
-        if (code != ERR_OK) {
-            return code;
-        }
-        if (name.len == 0) { /* as pandas calls it: mostly the numbers of rows */
-            int len = snprintf(unnamed, sizeof unnamed, "Unnamed: %zu", names->len);
+        struct str name = str_from(table->columns.ptr[i].name);
+        if (name.len == 0) { /* as pandas names it: usually the index */
+            int len = snprintf(unnamed, sizeof unnamed, "Unnamed: %zu", i);
             name = str_from_n(unnamed, (size_t)len);
         }
+        table_inputs_declare(signature, &inputs, name, i, &table->columns.ptr[i]);
         code = names_add(names, name, err);
-        if (code != ERR_OK) {
-            return code;
-        }
-    } while (goes_on(csv));
-    return ERR_OK;
-}
-
-/* A row's cells, and buffers for those that contain quotes. */
-struct row {
-    struct str *cells;
-    struct strbuf *rooms;
-    size_t len;
-};
-
-static void row_fini(struct row *row)
-{
-    for (size_t i = 0; i < row->len; i++) {
-        strbuf_fini(&row->rooms[i]);
     }
-    mem_free(row->rooms);
-    mem_free(row->cells);
+    if (code == ERR_OK && needs_sample(table)) {
+        (void)table_reader_sample(table, false);
+    }
+    return code == ERR_OK ? table_reader_decide(table, err) : code;
 }
 
-static enum err_code read_row(struct csv *csv, struct row *row, struct err *err)
+/* Converts the last row to JSON values. Only strings need a copy, in `strings`. */
+static void
+convert_row(const struct table_reader *table, struct strbuf *strings, struct str *out)
 {
-    size_t line = csv->line;
-    size_t at = 0;
-    do {
-        if (at == row->len) {
-            return err_set(err, ERR_USAGE,
-                           "CSV: line %zu has more cells than there are columns", line);
+    strbuf_reset(strings);
+    for (size_t i = 0; i < table->columns.len; i++) {
+        size_t begin = strings->len;
+        out[i] = table->cells[i].value;
+        if (table->cells[i].kind == TABLE_CELL_STRING) {
+            table_cell_add_json(&table->cells[i], strings);
+            out[i].len = strings->len - begin;
         }
-        enum err_code code = next_cell(csv, &row->rooms[at], &row->cells[at], err);
-        if (code != ERR_OK) {
-            return code;
+    }
+    const char *at = strbuf_cstr(strings);
+    for (size_t i = 0; i < table->columns.len; i++) {
+        if (table->cells[i].kind == TABLE_CELL_STRING) {
+            out[i].ptr = at;
+            at += out[i].len;
         }
-        at++;
-    } while (goes_on(csv));
-    return at == row->len
-               ? ERR_OK
-               : err_set(err, ERR_USAGE,
-                         "CSV: line %zu has fewer cells than there are columns", line);
+    }
 }
 
 static enum err_code
-add_rows(struct row_writer *writer, struct csv *csv, size_t len, struct err *err)
+add_rows(struct row_writer *writer, struct table_reader *table, struct err *err)
 {
-    CLEANUP(row_fini)
-    struct row row = { .cells = mem_alloc_array(len, sizeof *row.cells),
-                       .rooms = mem_alloc_array(len, sizeof *row.rooms),
-                       .len = len };
-    for (size_t i = 0; i < len; i++) {
-        strbuf_init(&row.rooms[i], SIZE_MAX / 2);
-    }
+    AUTO_FREE struct str *cells = mem_alloc_array(table->columns.len, sizeof *cells);
+    AUTO_STRBUF struct strbuf strings = STRBUF_INIT(SIZE_MAX / 2);
     enum err_code code = ERR_OK;
-    skip_empty_lines(csv);
-    while (code == ERR_OK && csv->at < csv->text.len) {
-        code = read_row(csv, &row, err);
-        if (code == ERR_OK) {
-            code = row_writer_add(writer, row.cells, err);
+    for (bool found = true; code == ERR_OK && found;) {
+        code = bad_csv(table_reader_next(table, &found, err), err);
+        if (code == ERR_OK && found) {
+            convert_row(table, &strings, cells);
+            code = row_writer_add(writer, cells, err);
         }
-        skip_empty_lines(csv);
     }
     return code;
 }
@@ -198,13 +103,14 @@ enum err_code rows_csv(const struct request_context *context,
                        struct work *out,
                        struct err *err)
 {
-    struct csv csv = { .text = text, .line = 1 };
+    AUTO_TABLE_READER struct table_reader table = { .cells = NULL };
     AUTO_NAMES struct names names = { .len = 0 };
     AUTO_ROW_WRITER struct row_writer writer = { .context = context };
     if (!str_is_utf8(text)) {
         return err_set(err, ERR_USAGE, "CSV: not UTF-8");
     }
-    enum err_code code = read_header(&csv, &names, err);
+    enum err_code code =
+        read_header(context->model->signature, text, &table, &names, err);
     if (code == ERR_OK) {
         code = row_writer_open(&writer, context, &names, false, err);
         if (code != ERR_OK && names.len == 1
@@ -213,7 +119,7 @@ enum err_code rows_csv(const struct request_context *context,
         }
     }
     if (code == ERR_OK) {
-        code = add_rows(&writer, &csv, names.len, err);
+        code = add_rows(&writer, &table, err);
     }
     return code == ERR_OK ? row_writer_close(&writer, out, err) : code;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* object_rows.c – finds, parses and formats the objects of a JSON input. */
+/* object_rows.c – finds and formats the objects of a JSON input. Values are copied as
+ * text, so that integers of any size stay exact. */
 #include "serving/score/object_rows.h"
 
 #include <string.h>
@@ -7,10 +8,10 @@
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/loose_json.h"
+#include "base/mem.h"
+#include "serving/model/cell.h"
 
-#define OBJECT_BYTES_MAX ((size_t)64 * 1024 * 1024)
-
-static const struct json_limits limits = { OBJECT_BYTES_MAX, JSON_DEPTH_MAX };
+#define TEXT_BYTES_MAX (SIZE_MAX / 2)
 
 void object_rows_skip(struct object_reader *reader)
 {
@@ -22,82 +23,111 @@ void object_rows_skip(struct object_reader *reader)
     }
 }
 
-/* Takes the next object. NaN is no JSON, but what Python writes. */
-static enum err_code
-take_object(struct object_reader *reader, json_t **out, struct err *err)
+/* Takes the next object. A Python dict is converted into `converted`. */
+static enum err_code take_object(struct object_reader *reader,
+                                 struct strbuf *converted,
+                                 struct str *out,
+                                 struct err *err)
 {
-    if (reader->text.ptr[reader->at] != '{') {
+    struct str rest = str_sub(reader->text, reader->at, reader->text.len);
+    if (rest.ptr[0] != '{') {
         return err_set(err, ERR_INVALID, "expected a JSON object");
     }
-    size_t len =
-        json_view_collection_len(str_sub(reader->text, reader->at, reader->text.len));
-    size_t end = reader->at + len;
-    if (len == 0) {
+    struct str text = str_sub(rest, 0, json_view_collection_len(rest));
+    if (text.len == 0) {
         return err_set(err, ERR_AGAIN, "unterminated JSON object");
     }
-    struct str text = str_sub(reader->text, reader->at, end - reader->at);
-    enum err_code code = json_parse_within(text, &limits, out, err);
+    enum err_code code = json_view_check(text, out, err);
     if (code != ERR_OK) {
-        AUTO_STRBUF struct strbuf strict = STRBUF_INIT(OBJECT_BYTES_MAX);
-        loose_json_add(text, &strict);
-        code = json_parse_within(strbuf_str(&strict), &limits, out, NULL);
+        loose_json_add(text, converted);
+        code = json_view_check(strbuf_str(converted), out, NULL);
     }
-    for (size_t at = reader->at; at < end; at++) {
-        reader->line += reader->text.ptr[at] == '\n';
+    for (size_t i = 0; i < text.len; i++) {
+        reader->line += text.ptr[i] == '\n';
     }
-    reader->at = end;
-    return code != ERR_OK ? ERR_INVALID : ERR_OK;
+    reader->at += text.len;
+    if (code != ERR_OK) {
+        err_wrap(err, "within the object");
+        return ERR_INVALID;
+    }
+    return ERR_OK;
 }
 
 void object_rows_columns(struct object_reader reader, struct row_columns *out)
 {
+    AUTO_STRBUF struct strbuf unescaped = STRBUF_INIT(TEXT_BYTES_MAX);
     for (object_rows_skip(&reader); reader.at < reader.text.len;
          object_rows_skip(&reader)) {
-        AUTO_JSON json_t *object = NULL;
-        const char *name = NULL;
-        json_t *value = NULL;
-        if (take_object(&reader, &object, NULL) != ERR_OK) {
-            return;
+        AUTO_STRBUF struct strbuf converted = STRBUF_INIT(TEXT_BYTES_MAX);
+        struct str object = { .len = 0 };
+        struct str key = { .len = 0 };
+        struct str value = { .len = 0 };
+        if (take_object(&reader, &converted, &object, NULL) != ERR_OK) {
+            break;
         }
-        json_object_foreach(object, name, value)
-        {
-            if (!row_columns_have(out, str_from(name))) {
-                row_columns_add(out, str_from(name));
+        struct json_items items = json_items(object);
+        while (json_items_next(&items, &key, &value)) {
+            struct str name = json_view_string(key, &unescaped);
+            if (row_columns_find(out, name) == out->list.len
+                && str_chr(name, '\0') == name.len) {
+                row_columns_add(out, name);
             }
         }
     }
 }
 
-/* The object's fields as cells; ERR_INVALID: it has others. */
-static enum err_code show_cells(const struct row_columns *columns,
-                                json_t *object,
-                                const struct form *form,
-                                struct strbuf *out,
-                                struct err *err)
+static void show_cell(const struct form *form, struct str value, struct strbuf *out)
 {
-    size_t found = 0;
-    for (size_t i = 0; i < columns->list.len; i++) {
-        const json_t *value = json_object_get(object, columns->list.ptr[i].name);
-        if (i > 0) {
-            form_add_next(form, str_from(columns->list.ptr[i].name), out);
-        }
-        if (value != NULL) {
-            AUTO_STRBUF struct strbuf text = STRBUF_INIT(OBJECT_BYTES_MAX);
-            json_emit(value, &text, false);
-            form_add_value(form, strbuf_str(&text), out);
-            found++;
-        }
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    enum json_view_kind kind = json_view_kind(value);
+    if (kind == JSON_VIEW_STRING) {
+        form_add_text(form, json_view_string(value, &text), out);
+    } else if (kind == JSON_VIEW_OBJECT || kind == JSON_VIEW_ARRAY) {
+        json_view_copy(value, CELL_INFINITY, &text);
+        form_add_text(form, strbuf_str(&text), out);
+    } else if (kind != JSON_VIEW_NULL && kind != JSON_VIEW_NAN) {
+        strbuf_add_str(out, value);
     }
-    const char *name = NULL;
-    json_t *value = NULL;
-    json_object_foreach(object, name, value)
-    {
-        if (found < json_object_size(object)
-            && !row_columns_have(columns, str_from(name))) {
+}
+
+/* Separates the fields of the object that `out` ends in. */
+static void add_comma(struct strbuf *out)
+{
+    if (out->len > 0 && out->ptr[out->len - 1] != '{') {
+        strbuf_addc(out, ',');
+    }
+}
+
+/* Copies the object without its label and closing brace, and finds the value of each
+ * column. ERR_INVALID: the output has no column for a field. */
+static enum err_code send_fields(const struct row_columns *columns,
+                                 struct str object,
+                                 const struct form *form,
+                                 struct str *values,
+                                 struct strbuf *sent,
+                                 struct err *err)
+{
+    AUTO_STRBUF struct strbuf unescaped = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct json_items items = json_items(object);
+    struct str key = { .len = 0 };
+    struct str value = { .len = 0 };
+    strbuf_addc(sent, '{');
+    while (json_items_next(&items, &key, &value)) {
+        struct str name = json_view_string(key, &unescaped);
+        size_t at = row_columns_find(columns, name);
+        if (at < columns->list.len) {
+            values[at] = value;
+        } else if (!form->json) {
             return err_set(err, ERR_INVALID,
-                           "field '%s' has no output column, because the first rows "
+                           "field '%.*s' has no output column, because the first rows "
                            "lack it: use --format jsonl",
-                           name);
+                           STR_ARG(name));
+        }
+        if (at == columns->list.len || !columns->list.ptr[at].is_label) {
+            add_comma(sent);
+            strbuf_add_str(sent, key);
+            strbuf_addc(sent, ':');
+            strbuf_add_str(sent, value);
         }
     }
     return ERR_OK;
@@ -107,21 +137,37 @@ enum err_code object_rows_next(const struct row_columns *columns,
                                struct object_reader *reader,
                                const struct form *form,
                                struct chunk *chunk,
+                               struct strbuf *label,
                                struct err *err)
 {
-    AUTO_JSON json_t *object = NULL;
-    enum err_code code = take_object(reader, &object, err);
-    if (code != ERR_OK) {
-        return code;
+    AUTO_STRBUF struct strbuf converted = STRBUF_INIT(TEXT_BYTES_MAX);
+    AUTO_FREE struct str *values = mem_alloc_array(columns->list.len, sizeof *values);
+    struct strbuf *sent = &chunk->sent.text;
+    struct strbuf *shown = &chunk->shown.text;
+    struct str object = { .len = 0 };
+    enum err_code code = take_object(reader, &converted, &object, err);
+    code =
+        code == ERR_OK ? send_fields(columns, object, form, values, sent, err) : code;
+    for (size_t i = 0; i < columns->list.len && code == ERR_OK; i++) {
+        const struct column *column = &columns->list.ptr[i];
+        struct str value = values[i].len > 0 ? values[i] : STR_LIT("null");
+        if (column->is_label) {
+            json_view_copy(value, CELL_INFINITY, label);
+        } else if (values[i].len == 0 && column->is_required) {
+            /* Otherwise the model's columns would depend on the rest of the chunk. */
+            add_comma(sent);
+            json_emit_str(str_from(column->name), sent);
+            strbuf_adds(sent, ":NaN");
+        }
+        if (!form->json) {
+            strbuf_add(shown, &form->sep, i > 0 ? 1 : 0);
+            show_cell(form, value, shown);
+        }
     }
-    json_emit(object, &chunk->sent.text, false);
-    if (form->json) {
+    if (code == ERR_OK && form->json) {
         /* Without the closing brace, because more fields follow. */
-        struct str text = lines_open(&chunk->sent);
-        strbuf_add_str(&chunk->shown.text, str_sub(text, 0, text.len - 1));
-    } else {
-        code = show_cells(columns, object, form, &chunk->shown.text, err);
+        json_view_copy(str_sub(object, 0, object.len - 1), CELL_INFINITY, shown);
     }
-    strbuf_addc(&chunk->sent.text, ',');
+    strbuf_adds(sent, "},");
     return code;
 }

@@ -19,15 +19,16 @@ struct object_reader {
 
 /* Skips the separators between objects. */
 void object_rows_skip(struct object_reader *reader);
-/* Adds the object at the place to the texts. ERR_AGAIN: its end is not in the text.
- * ERR_INVALID: there is no object, or it has a member that is none of the columns; for
- * JSON as output they do not matter. */
+/* Adds the object at the place to the texts, and its label to `label`. ERR_AGAIN: its
+ * end is not in the text. ERR_INVALID: there is no object, or it has a member that is
+ * none of the columns; for JSON as output they do not matter. */
 enum err_code object_rows_next(const struct row_columns *columns,
                                struct object_reader *reader,
                                const struct form *form,
                                struct chunk *chunk,
+                               struct strbuf *label,
                                struct err *err) MUST_USE;
-/* The fields of the objects of a string: what a table has as columns. */
+/* Adds the fields of the text's objects as columns. */
 void object_rows_columns(struct object_reader reader, struct row_columns *out);
 
 #endif

@@ -16,15 +16,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/mem.h"
-#include "base/plain_text.h"
 #include "base/sys/fsx.h"
+#include "project/points/table_file.h"
+#include "serving/model/table_inputs.h"
 #include "serving/score/object_rows.h"
 #include "serving/score/table_rows.h"
 
-/* Size of the sample from which columns and number format are detected. */
+/* Size of the sample from which columns are decided. It grows up to ROW_BYTES_MAX while
+ * it lacks a whole row, or a value of a column whose type must be inferred. */
 #define SAMPLE_BYTES ((size_t)1024 * 1024)
 #define READ_BYTES   ((size_t)256 * 1024)
+/* Deflate expands data up to a thousand times. */
+#define READ_COMPRESSED_BYTES ((size_t)32 * 1024)
 /* A longer row is almost certainly an unclosed quote. */
 #define ROW_BYTES_MAX ((size_t)16 * 1024 * 1024)
 /* More is read ahead only to compare it with an earlier run. */
@@ -39,7 +44,8 @@ struct reader {
     int fd;
     uint64_t size;
     bool ended;
-    struct plain_pieces plain;
+    struct table_file *file;
+    struct err failure; /* a read error, which every later read repeats */
     struct strbuf text;
     uint64_t base;
     size_t at;
@@ -47,9 +53,14 @@ struct reader {
     uint64_t rows; /* before `at` */
     size_t line;   /* that begins there */
     bool is_json;
-    struct table_rows table; /* for JSON, only its columns are used */
-    struct cell_reader csv;
-    struct strbuf head; /* CSV header of requests */
+    const struct signature *signature;
+    struct map_str inputs; /* the signature's, by name */
+    struct table_options options;
+    struct table_reader table; /* empty for JSON */
+    struct row_columns columns;
+    struct lines labels; /* of the last chunk */
+    struct strbuf head;  /* a request body up to its first row */
+    struct strbuf warnings;
     struct form form;
 };
 
@@ -66,32 +77,39 @@ static enum err_code wait_for_input(const struct reader *reader, struct err *err
     return err_set(err, ERR_CLOSED, "interrupted");
 }
 
-/* Appends at least a few bytes, or ends. */
+/* Appends the text of the next bytes, which may be none, or sets `ended`. */
 static enum err_code read_more(struct reader *reader, struct err *err)
 {
     /* Twice as much for a row that is read again and again. */
     size_t want = reader->text.len > READ_BYTES ? reader->text.len : READ_BYTES;
+    size_t had = reader->text.len;
+    if (reader->base + had == 0 || table_file_is_compressed(reader->file)) {
+        want = READ_COMPRESSED_BYTES;
+    }
     AUTO_FREE char *bytes = mem_alloc(want);
-    AUTO_STRBUF struct strbuf buf = STRBUF_INIT(4 * want);
-    enum err_code code = wait_for_input(reader, err);
+    struct err *failure = &reader->failure;
+    enum err_code code = failure->code == ERR_OK ? wait_for_input(reader, err) : ERR_OK;
     if (code != ERR_OK) {
         return code;
     }
-    ssize_t n = read(reader->fd, bytes, want);
-    if (n < 0 && errno != EINTR) {
-        return err_set_errno(err, errno, "cannot read '%s'", reader->path);
+    ssize_t n = failure->code == ERR_OK ? read(reader->fd, bytes, want) : -1;
+    if (n < 0 && failure->code == ERR_OK && errno != EINTR) {
+        err_set_errno(failure, errno, "cannot read the file");
+    }
+    if (n >= 0
+        && table_file_feed(reader->file, str_from_n(bytes, (size_t)n), &reader->text,
+                           failure)
+               == ERR_OK
+        && memchr(strbuf_cstr(&reader->text) + had, '\0', reader->text.len - had)
+               != NULL) {
+        err_set(failure, ERR_INVALID, "not a text file: it contains NUL bytes");
+    }
+    if (failure->code != ERR_OK) {
+        strbuf_truncate(&reader->text, had);
+        return err_set(err, failure->code, "%s", failure->msg);
     }
     reader->ended = n == 0;
-    struct str chunk = { bytes, n > 0 ? (size_t)n : 0 };
-    struct str text = plain_text_piece(&reader->plain, chunk, &buf);
-    if (text.len > 0 && memchr(text.ptr, '\0', text.len) != NULL) {
-        return err_set(err, ERR_INVALID,
-                       "'%s' is not a text file: it contains NUL bytes", reader->path);
-    }
-    strbuf_add_str(&reader->text, text);
-    return reader->text.toobig
-               ? err_set(err, ERR_TOOBIG, "the rows of '%s' are too long", reader->path)
-               : ERR_OK;
+    return ERR_OK;
 }
 
 static enum err_code fill(struct reader *reader, size_t len, struct err *err)
@@ -123,61 +141,140 @@ static void hash_of(const struct blob_sum *sum, struct blob_hash *out)
 
 /* ---- the beginning ---- */
 
-/* Independent of how the reads were split. */
-static struct str sample_of(const struct reader *reader)
+/* A header may begin with a name such as [id]. */
+static bool is_json(struct str text)
 {
-    return str_sub(strbuf_str(&reader->text), 0, SAMPLE_BYTES);
-}
-
-static enum err_code begin_json(struct reader *reader, struct err *err)
-{
-    struct object_reader objects = { sample_of(reader), 0, 1 };
-    object_rows_columns(objects, &reader->table.columns);
-    return reader->table.columns.list.len > 0
-               ? ERR_OK
-               : err_set(err, ERR_INVALID,
-                         "line 1: expected JSON objects with at least one field");
+    return text.ptr[0] == '{'
+           || (text.ptr[0] == '[' && !(text.len > 1 && ascii_starts_name(text.ptr[1])));
 }
 
 static enum err_code
-begin_table(struct reader *reader, const struct map_str *known, struct err *err)
+begin_json(struct reader *reader, struct str sample, bool *enough_out, struct err *err)
 {
-    reader->csv.text = sample_of(reader);
-    enum err_code code = table_rows_begin(&reader->table, &reader->csv, known, err);
-    table_rows_head(&reader->table, &reader->head);
-    reader->at = reader->csv.at;
-    reader->line = reader->csv.line;
+    const struct table_options *options = &reader->options;
+    struct row_columns *columns = &reader->columns;
+    object_rows_columns((struct object_reader){ sample, 0, 1 }, columns);
+    *enough_out = columns->list.len > 0;
+    if (columns->list.len == 0) {
+        return err_set(err, ERR_INVALID,
+                       "line 1: expected JSON objects with at least one field");
+    }
+    for (size_t i = 0; i < columns->list.len; i++) {
+        const struct field *field =
+            map_str_get(&reader->inputs, str_from(columns->list.ptr[i].name));
+        columns->list.ptr[i].is_required =
+            !columns->as_items
+            && (field != NULL ? field->required : map_str_len(&reader->inputs) == 0);
+    }
+    strbuf_adds(&reader->head,
+                columns->as_items ? "{\"inputs\":[" : "{\"dataframe_records\":[");
+    if (options->delimiter != '\0' || options->decimal != '\0'
+        || options->types_len + options->na_len > 0) {
+        strbuf_adds(
+            &reader->warnings,
+            "--delimiter, --decimal, --column-type and --na have no effect on JSON\n");
+    }
+    return ERR_OK;
+}
+
+/* Decides the columns of a table, and everything that depends on the decision. */
+static enum err_code decide_table(struct reader *reader, struct err *err)
+{
+    struct table_reader *table = &reader->table;
+    table_rows_declare(table, &reader->columns, reader->signature, &reader->inputs);
+    enum err_code code = table_reader_decide(table, err);
+    strbuf_reset(&reader->head);
+    if (reader->columns.as_items) {
+        strbuf_adds(&reader->head, "{\"inputs\":[");
+    } else {
+        table_rows_add_head(&reader->columns, &reader->head);
+    }
+    strbuf_reset(&reader->warnings);
+    if (table->has_guessed_title) {
+        strbuf_addf(
+            &reader->warnings,
+            "line %zu is read as the header, and the lines above it are skipped\n",
+            table->header_line);
+    }
+    for (size_t i = 0; i < table->columns.len; i++) {
+        column_add_warning(&table->columns.ptr[i], &reader->warnings);
+    }
     return code;
+}
+
+static enum err_code
+begin_table(struct reader *reader, struct str sample, bool *enough_out, struct err *err)
+{
+    struct table_reader *table = &reader->table;
+    const struct table_config config = { &reader->options, &reader->inputs, false };
+    enum err_code code = table_reader_open(table, &config, sample, err);
+    if (code == ERR_OK) {
+        code = table_rows_columns(table, &reader->inputs, &reader->columns, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    *enough_out = table_reader_sample(table, sample.len < reader->text.len) > 0;
+    code = decide_table(reader, err);
+    for (size_t i = 0; i < table->columns.len; i++) {
+        *enough_out = *enough_out && !column_lacks_sample(&table->columns.ptr[i]);
+    }
+    reader->at = table->csv.at;
+    reader->line = table->csv.line;
+    return code;
+}
+
+/* The sample does not depend on how the reads were split, so a run that resumes comes
+ * to the same decisions. */
+static enum err_code
+begin_with(struct reader *reader, size_t bytes, bool *enough_out, struct err *err)
+{
+    const struct signature *signature = reader->signature;
+    struct str sample = str_sub(strbuf_str(&reader->text), 0, bytes);
+    table_reader_fini(&reader->table);
+    row_columns_fini(&reader->columns);
+    reader->columns.as_items =
+        signature != NULL && signature->hinted && signature->columns_len == 1;
+    if (str_trim(sample).len == 0) {
+        return err_set(err, ERR_INVALID, "the file is empty");
+    }
+    reader->is_json = is_json(str_trim(sample));
+    return reader->is_json ? begin_json(reader, sample, enough_out, err)
+                           : begin_table(reader, sample, enough_out, err);
 }
 
 static struct form form_of(const struct reader *reader, enum reader_output output)
 {
+    const struct column_context *context = &reader->table.context;
     struct form form = { .sep = ',', .decimal = '.' };
     bool same = output == READER_SAME;
     form.json = output == READER_JSON || (same && reader->is_json);
-    if (output == READER_TSV || (same && reader->csv.sep == '\t')) {
+    if (output == READER_TSV || (same && context->delimiter == '\t')) {
         form.sep = '\t';
-    } else if (!reader->is_json && reader->csv.sep == ';') {
+    } else if (context->delimiter == ';') {
         form.sep = ';';
-        form.decimal = (char)(reader->table.decimal == ',' ? ',' : '.');
     }
+    bool commas = context->commas || (form.sep == ';' && !context->points);
+    if (reader->options.decimal != '\0') {
+        commas = reader->options.decimal == ',';
+    }
+    form.decimal = (char)(commas && !form.json && !reader->is_json ? ',' : '.');
     return form;
 }
 
 static enum err_code
 begin(struct reader *reader, const struct reader_config *config, struct err *err)
 {
-    enum err_code code = fill(reader, SAMPLE_BYTES, err);
-    if (code != ERR_OK) {
-        return code;
+    enum err_code code = ERR_OK;
+    bool enough = false;
+    for (size_t bytes = SAMPLE_BYTES; !enough; bytes *= 4) {
+        code = fill(reader, bytes + 1, err);
+        if (code != ERR_OK) {
+            break;
+        }
+        code = begin_with(reader, bytes, &enough, err);
+        enough = enough || reader->text.len <= bytes || bytes >= ROW_BYTES_MAX;
     }
-    struct str text = str_trim(strbuf_str(&reader->text));
-    if (text.len == 0) {
-        return err_set(err, ERR_INVALID, "'%s' is empty", reader->path);
-    }
-    reader->is_json = text.ptr[0] == '{' || text.ptr[0] == '[';
-    code = reader->is_json ? begin_json(reader, err)
-                           : begin_table(reader, config->known, err);
     reader->form = form_of(reader, config->output);
     return code == ERR_OK ? code : (err_wrap(err, "%s", reader->path), code);
 }
@@ -198,8 +295,13 @@ reader_open(const struct reader_config *config, struct reader **out, struct err 
                                .text = STRBUF_INIT(TEXT_BYTES_MAX),
                                .sum = blob_sum_create(),
                                .line = 1,
-                               .csv = { .line = 1, .cell = STRBUF_INIT(ROW_BYTES_MAX) },
-                               .head = STRBUF_INIT(ROW_BYTES_MAX) };
+                               .file = table_file_create(),
+                               .signature = config->signature,
+                               .options = config->options,
+                               .head = STRBUF_INIT(TEXT_BYTES_MAX),
+                               .warnings = STRBUF_INIT(TEXT_BYTES_MAX) };
+    lines_init(&reader->labels);
+    table_inputs_index(reader->signature, &reader->inputs);
     if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode)) {
         reader->size = (uint64_t)st.st_size;
     }
@@ -217,8 +319,12 @@ void reader_close(struct reader *reader)
     if (reader == NULL) {
         return;
     }
-    row_columns_fini(&reader->table.columns);
-    strbuf_fini(&reader->csv.cell);
+    row_columns_fini(&reader->columns);
+    table_reader_fini(&reader->table);
+    map_str_fini(&reader->inputs);
+    table_file_destroy(reader->file);
+    lines_fini(&reader->labels);
+    strbuf_fini(&reader->warnings);
     strbuf_fini(&reader->head);
     strbuf_fini(&reader->text);
     blob_sum_destroy(reader->sum);
@@ -233,12 +339,49 @@ const struct form *reader_form(const struct reader *reader)
 
 const struct row_columns *reader_columns(const struct reader *reader)
 {
-    return &reader->table.columns;
+    return &reader->columns;
 }
 
 uint64_t reader_size(const struct reader *reader)
 {
-    return reader->size;
+    return table_file_is_compressed(reader->file) ? 0 : reader->size;
+}
+
+const char *reader_warnings(const struct reader *reader)
+{
+    return strbuf_cstr(&reader->warnings);
+}
+
+void reader_describe(const struct reader *reader, struct strbuf *out)
+{
+    for (size_t i = 0; i < reader->table.columns.len; i++) {
+        const struct typed_column *column = &reader->table.columns.ptr[i];
+        bool number = column->type == TABLE_NUMBER;
+        if (!column->unused) {
+            strbuf_addf(out, "%s%s%s ", table_type_name(column->type),
+                        number && column->decimal == ',' ? "-comma" : "",
+                        column->type == TABLE_STRING && column->declared != TABLE_AUTO
+                            ? "-declared"
+                            : "");
+        }
+    }
+    for (size_t i = 0; i < reader->options.na_len && !reader->is_json; i++) {
+        strbuf_addf(out, "na=%s ", reader->options.na[i]);
+    }
+}
+
+void reader_set_label(struct reader *reader, size_t column)
+{
+    ASSERT(column < reader->columns.list.len);
+    reader->columns.list.ptr[column].is_label = true;
+    if (!reader->is_json) {
+        IGNORE_ERR(decide_table(reader, NULL), "reader_open has checked the options");
+    }
+}
+
+struct str reader_label(const struct reader *reader, size_t row)
+{
+    return lines_between(&reader->labels, row, row + 1);
 }
 
 /* ---- rows ---- */
@@ -250,10 +393,19 @@ enum err_code reader_pass(struct reader *reader,
 {
     struct blob_hash hash;
     size_t len = (size_t)(place->text - reader->base);
-    enum err_code code = fill(reader, len, err);
+    enum err_code code = fill(reader, len + 1, err);
     *same_out = false;
-    if (code != ERR_OK || place->text < reader->base || reader->text.len < len) {
+    if (code != ERR_OK) {
+        err_wrap(err, "%s", reader->path);
         return code;
+    }
+    if (place->text < reader->base || reader->text.len < len) {
+        return ERR_OK;
+    }
+    /* The file ended there without a line break, and its last row has grown since. */
+    if (!reader->is_json && len > 0 && reader->text.len > len
+        && strchr("\r\n", reader->text.ptr[len - 1]) == NULL) {
+        return ERR_OK;
     }
     struct blob_sum *sum = blob_sum_copy(reader->sum);
     blob_sum_add(sum, reader->text.ptr, len);
@@ -269,35 +421,58 @@ enum err_code reader_pass(struct reader *reader,
     return ERR_OK;
 }
 
-/* Reads the row at the place, whose text may be cut; csv.at is where it ends. */
+/* The outcome of reading a row from text that may be cut. */
+struct attempt {
+    bool found;
+    bool cut;    /* it may continue after the text */
+    size_t line; /* where it begins */
+    size_t end;
+    size_t end_line;
+};
+
+static enum err_code try_object(struct reader *reader,
+                                struct chunk *chunk,
+                                struct attempt *out,
+                                struct err *err)
+{
+    struct object_reader objects = { strbuf_str(&reader->text), reader->at,
+                                     reader->line };
+    enum err_code code = ERR_OK;
+    object_rows_skip(&objects);
+    out->found = objects.at < objects.text.len;
+    out->line = objects.line;
+    if (out->found) {
+        code = object_rows_next(&reader->columns, &objects, &reader->form, chunk,
+                                &reader->labels.text, err);
+    }
+    out->cut = code == ERR_AGAIN || objects.at >= objects.text.len;
+    out->end = objects.at;
+    out->end_line = objects.line;
+    return code == ERR_AGAIN ? ERR_INVALID : code;
+}
+
 static enum err_code try_row(struct reader *reader,
                              struct chunk *chunk,
-                             size_t *line_out,
-                             bool *any_out,
+                             struct attempt *out,
                              struct err *err)
 {
-    struct str text = strbuf_str(&reader->text);
-    if (reader->is_json) {
-        struct object_reader objects = { text, reader->at, reader->line };
-        object_rows_skip(&objects);
-        enum err_code code = ERR_OK;
-        *any_out = objects.at < text.len;
-        *line_out = objects.line;
-        if (*any_out) {
-            code = object_rows_next(&reader->table.columns, &objects, &reader->form,
-                                    chunk, err);
-        }
-        reader->csv.at = code == ERR_AGAIN ? text.len : objects.at;
-        reader->csv.line = objects.line;
-        return code == ERR_AGAIN ? ERR_INVALID : code;
+    struct table_reader *table = &reader->table;
+    struct cell_reader *csv = &table->csv;
+    csv->text = strbuf_str(&reader->text);
+    csv->at = reader->at;
+    csv->line = reader->line;
+    csv->open_quote = false;
+    enum err_code code = table_reader_next(table, &out->found, err);
+    if (code == ERR_OK && out->found) {
+        table_rows_add(table, &reader->columns, &reader->form, chunk,
+                       &reader->labels.text);
     }
-    reader->csv.text = text;
-    reader->csv.at = reader->at;
-    reader->csv.line = reader->line;
-    cell_reader_skip_rules(&reader->csv);
-    *line_out = reader->csv.line;
-    return table_rows_next(&reader->table, &reader->csv, &reader->form, chunk, any_out,
-                           err);
+    out->cut = csv->at >= csv->text.len
+               || (csv->open_quote && csv->text.len - reader->at < SAMPLE_BYTES);
+    out->line = out->found ? table->row_line : csv->line;
+    out->end = csv->at;
+    out->end_line = csv->line;
+    return code;
 }
 
 /* The row at the place continues after the text that is there. */
@@ -308,44 +483,39 @@ more_of_row(struct reader *reader, enum err_code code, struct err *err)
         settle(reader);
         return read_more(reader, err);
     }
-    return code != ERR_OK ? code : err_set(err, ERR_TOOBIG, "the row is too long");
+    return code != ERR_OK ? code
+                          : err_set(err, ERR_TOOBIG, "the row is longer than 16 MiB");
 }
 
-static void end_row(struct chunk *chunk, size_t line)
-{
-    vec_push(&chunk->at, line);
-    lines_end(&chunk->sent);
-    lines_end(&chunk->shown);
-}
-
-/* Adds the next row, if any is left; blank ones are none. */
+/* Adds the next row, if any is left. */
 static enum err_code
 next_row(struct reader *reader, struct chunk *chunk, struct err *err)
 {
     enum err_code code = ERR_OK;
-    bool any = false;
-    while (code == ERR_OK && !any
+    struct attempt row = { .found = false };
+    while (code == ERR_OK && !row.found
            && (reader->at < reader->text.len || !reader->ended)) {
-        size_t line = reader->line;
-        code = try_row(reader, chunk, &line, &any, err);
-        if (reader->csv.at >= reader->text.len && !reader->ended) {
-            any = false;
+        code = reader->is_json ? try_object(reader, chunk, &row, err)
+                               : try_row(reader, chunk, &row, err);
+        if (row.cut && !reader->ended) {
+            row.found = false;
             code = more_of_row(reader, code, err);
         } else if (code == ERR_OK) {
-            reader->at = reader->csv.at;
-            reader->line = reader->csv.line;
+            reader->at = row.end;
+            reader->line = row.end_line;
         }
-        if (code == ERR_OK && any) {
-            end_row(chunk, line);
-            reader->rows++;
-        } else {
-            lines_undo(&chunk->sent);
-            lines_undo(&chunk->shown);
+        bool keep = code == ERR_OK && row.found;
+        struct lines *texts[] = { &chunk->sent, &chunk->shown, &reader->labels };
+        for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+            (keep ? lines_end : lines_undo)(texts[i]);
         }
-        if (code != ERR_OK && code != ERR_CLOSED) {
-            err_wrap(err, "%s: row %llu, line %zu", reader->path,
-                     (unsigned long long)reader->rows + 1, line);
-        }
+    }
+    if (code == ERR_OK && row.found) {
+        vec_push(&chunk->at, row.line);
+        reader->rows++;
+    } else if (code != ERR_OK && code != ERR_CLOSED) {
+        err_wrap(err, "%s: row %llu, line %zu", reader->path,
+                 (unsigned long long)reader->rows + 1, row.line);
     }
     return code;
 }
@@ -365,6 +535,8 @@ reader_next(struct reader *reader, size_t rows, struct chunk **out, struct err *
     struct chunk *chunk = chunk_create();
     enum err_code code = ERR_OK;
     chunk->begin = place_of(reader);
+    lines_fini(&reader->labels);
+    lines_init(&reader->labels);
     for (size_t had = 0;
          code == ERR_OK && had < rows && chunk->sent.text.len < CHUNK_BYTES_MAX;) {
         code = next_row(reader, chunk, err);
@@ -392,13 +564,8 @@ const char *reader_request(const struct reader *reader,
                            struct strbuf *body)
 {
     struct str rows = lines_between(&chunk->sent, from, to);
-    if (!reader->is_json) {
-        strbuf_add_str(body, strbuf_str(&reader->head));
-        strbuf_add_str(body, rows);
-        return "text/csv";
-    }
-    strbuf_adds(body, "{\"dataframe_records\":[");
+    strbuf_add_str(body, strbuf_str(&reader->head));
     strbuf_add_str(body, str_sub(rows, 0, rows.len - 1)); /* without the last comma */
-    strbuf_adds(body, "]}");
+    strbuf_adds(body, reader->is_json || reader->columns.as_items ? "]}" : "]}}");
     return "application/json";
 }

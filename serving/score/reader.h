@@ -10,8 +10,9 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "base/map.h"
 #include "base/strbuf.h"
+#include "core/table/options.h"
+#include "serving/model/signature.h"
 #include "serving/score/chunk.h"
 #include "serving/score/form.h"
 #include "serving/score/row_columns.h"
@@ -23,17 +24,18 @@ enum reader_output {
     READER_JSON /* lines */
 };
 
-/* Borrowed; `stop` outlives the reader. */
+/* What it points to outlives the reader. */
 struct reader_config {
     const char *path; /* "-": standard input */
     enum reader_output output;
-    const struct map_str *known; /* as in table_rows.h */
+    const struct signature *signature; /* NULL: none */
+    struct table_options options;
     const atomic_bool
         *stop; /* once set, a read that waits for input returns ERR_CLOSED */
 };
 
 struct reader;
-/* Reads the header. */
+/* Reads the header, and decides each column's type from the first rows. */
 enum err_code reader_open(const struct reader_config *config,
                           struct reader **out,
                           struct err *err) MUST_USE;
@@ -42,8 +44,18 @@ void reader_close(struct reader *reader);
 
 const struct form *reader_form(const struct reader *reader);
 const struct row_columns *reader_columns(const struct reader *reader);
-/* Bytes of the file; 0: unknown, as for a pipe. */
+/* Bytes of the text; 0: unknown, as for a pipe or a compressed file. */
 uint64_t reader_size(const struct reader *reader);
+/* Guesses that the user should see, each a line that ends in a newline; "": none. */
+const char *reader_warnings(const struct reader *reader);
+/* Appends how cells are read. Rows that were read under another description may have
+ * had other values. */
+void reader_describe(const struct reader *reader, struct strbuf *out);
+
+/* Leaves a column out of requests. Call it before reader_next and reader_warnings. */
+void reader_set_label(struct reader *reader, size_t column);
+/* The label of a row of the last chunk as a JSON value, null if it is missing. */
+struct str reader_label(const struct reader *reader, size_t row);
 
 /* Skips to that place if the text before it is unchanged; otherwise does not move. Pass
  * places in order, before reading the first chunk. */
@@ -58,8 +70,8 @@ enum err_code reader_next(struct reader *reader,
                           struct chunk **out,
                           struct err *err) MUST_USE;
 
-/* Builds the request body for rows [from, to) of the chunk, and returns its content
- * type. */
+/* Builds the request body, a JSON object, for rows [from, to) of the chunk, and returns
+ * its content type. */
 const char *reader_request(const struct reader *reader,
                            const struct chunk *chunk,
                            size_t from,

@@ -6,18 +6,24 @@
 
 void row_columns_add(struct row_columns *columns, struct str name)
 {
-    struct column column = { .name = mem_strndup(name.ptr, name.len) };
+    struct column column = { .name =
+                                 mem_strndup(name.len > 0 ? name.ptr : "", name.len) };
     vec_push(&columns->list, column);
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the map stores a number */
+    (void)map_str_set(&columns->places, name, (void *)columns->list.len);
+}
+
+size_t row_columns_find(const struct row_columns *columns, struct str name)
+{
+    size_t place = str_chr(name, '\0') == name.len
+                       ? (uintptr_t)map_str_get(&columns->places, name)
+                       : 0;
+    return place > 0 ? place - 1 : columns->list.len;
 }
 
 bool row_columns_have(const struct row_columns *columns, struct str name)
 {
-    for (size_t i = 0; i < columns->list.len; i++) {
-        if (str_eq_c(name, columns->list.ptr[i].name)) {
-            return true;
-        }
-    }
-    return false;
+    return row_columns_find(columns, name) < columns->list.len;
 }
 
 void row_columns_fini(struct row_columns *columns)
@@ -27,4 +33,6 @@ void row_columns_fini(struct row_columns *columns)
         mem_free(columns->list.ptr[i].sent);
     }
     vec_fini(&columns->list);
+    map_str_fini(&columns->places);
+    *columns = (struct row_columns){ .as_items = false };
 }

@@ -225,36 +225,20 @@ static enum err_code open_model(struct scorer *score, struct err *err)
     return code;
 }
 
-/* The model's columns, with a value for those that are text. */
-static void add_columns(const struct signature *signature, struct map_str *known)
-{
-    for (size_t i = 0; signature != NULL && i < signature->columns_len; i++) {
-        const char *name = signature->columns[i].name;
-        if (name != NULL) {
-            struct str column = str_from(name);
-            bool is_text = signature_is_text(signature, column);
-            (void)map_str_set(known, column, is_text ? known : NULL);
-        }
-    }
-}
-
 static enum err_code open_files(struct scorer *score, struct err *err)
 {
-    struct map_str known = { 0 };
     const struct reader_config input = { .path = score->config.input,
                                          .output = score->config.format,
-                                         .known = &known,
+                                         .signature = score->folder.model.signature,
                                          .stop = &score->stop };
     const struct writer_config output = { .path = score->config.output,
                                           .model = score->model,
                                           .errors = score->config.keep_going };
-    add_columns(score->folder.model.signature, &known);
     enum err_code code = reader_open(&input, &score->reader, err);
     if (code == ERR_OK) {
         code = writer_open(&output, score->reader, &score->writer,
                            &score->restart_reason, err);
     }
-    map_str_fini(&known);
     return code;
 }
 

@@ -1,36 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table_rows.h – converts the rows of a CSV or similar file for requests and for
- * the output. Pure. */
+/* table_rows.h – formats the rows of a table for requests and for the output. Pure. */
 #ifndef SERVING_SCORE_TABLE_ROWS_H
 #define SERVING_SCORE_TABLE_ROWS_H
 
-#include "base/compiler.h"
-#include "base/err.h"
-#include "base/map.h"
-#include "core/table/cell_reader.h"
+#include "core/table/table_reader.h"
+#include "serving/model/signature.h"
 #include "serving/score/chunk.h"
 #include "serving/score/form.h"
 #include "serving/score/row_columns.h"
 
-struct table_rows {
-    struct row_columns columns;
-    char decimal; /* decimal mark; '\0': detected for each number */
-};
-
-/* Finds and reads the header, and detects the number format from the following rows of
- * `csv->text`. known: the model's column names, with a value for string columns. */
-enum err_code table_rows_begin(struct table_rows *table,
-                               struct cell_reader *csv,
-                               const struct map_str *known,
-                               struct err *err) MUST_USE;
-/* The first line of a request about these rows: the names that the model gets. */
-void table_rows_head(const struct table_rows *table, struct strbuf *out);
-/* Adds the next row to the texts; *any_out: it has a cell that is not empty. */
-enum err_code table_rows_next(const struct table_rows *table,
-                              struct cell_reader *csv,
-                              const struct form *form,
-                              struct chunk *chunk,
-                              bool *any_out,
-                              struct err *err) MUST_USE;
+/* Lists the table's columns. A column is not sent if it has no name, or if it repeats a
+ * name that the model does not read. ERR_INVALID: an input is repeated or not UTF-8. */
+enum err_code table_rows_columns(const struct table_reader *table,
+                                 const struct map_str *inputs,
+                                 struct row_columns *out,
+                                 struct err *err) MUST_USE;
+/* Declares the types that the signature gives the columns. */
+void table_rows_declare(struct table_reader *table,
+                        const struct row_columns *columns,
+                        const struct signature *signature,
+                        const struct map_str *inputs);
+/* Appends the start of a request body, up to its first row. */
+void table_rows_add_head(const struct row_columns *columns, struct strbuf *out);
+/* Appends the table's last row to the chunk's texts, and its label to `label`. */
+void table_rows_add(const struct table_reader *table,
+                    const struct row_columns *columns,
+                    const struct form *form,
+                    struct chunk *chunk,
+                    struct strbuf *label);
 
 #endif

@@ -72,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     AUTO_POINT_COLUMNS struct point_columns columns = { .spec = spec };
     struct map_str known = { 0 };
     point_columns_known(spec, &known);
-    enum err_code code = points_file_parse(text, &known, &file, &err);
+    enum err_code code = points_file_parse(text, &known, NULL, &file, &err);
     map_str_fini(&known);
     if (code == ERR_OK) {
         code = point_columns_find(spec, &file, &columns, &err);

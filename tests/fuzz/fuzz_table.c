@@ -8,10 +8,12 @@
 
 #include "agent/metrics/formats/metric_file.h"
 #include "base/assert.h"
+#include "base/json_view.h"
 #include "base/strbuf.h"
 #include "core/table/cell_reader.h"
 #include "core/table/header.h"
 #include "core/table/number.h"
+#include "core/table/table_reader.h"
 #include "tests/fuzz/fuzz.h"
 
 /* What a cell said first it says again, now that the mark before fractions is known. */
@@ -44,6 +46,56 @@ static void read_cells(struct str text, char sep)
         }
     }
     strbuf_fini(&cells.cell);
+}
+
+/* Every row consumes text, and every cell is one JSON value. */
+static void read_typed_rows(struct table_reader *table)
+{
+    AUTO_STRBUF struct strbuf json = STRBUF_INIT(SIZE_MAX / 2);
+    for (bool found = true; found;) {
+        struct err err = { 0 };
+        size_t at = table->csv.at;
+        if (table_reader_next(table, &found, &err) != ERR_OK) {
+            ASSERT(err.msg[0] != '\0');
+            return;
+        }
+        ASSERT(!found || table->csv.at > at);
+        for (size_t i = 0; found && i < table->columns.len; i++) {
+            struct str value = { .len = 0 };
+            strbuf_reset(&json);
+            table_cell_add_json(&table->cells[i], &json);
+            ASSERT(json_view_check(strbuf_str(&json), &value, NULL) == ERR_OK);
+        }
+    }
+}
+
+/* `variant` selects the options and the declared types. */
+static void read_table(struct str bytes, unsigned variant)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf warnings = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_TABLE_READER struct table_reader table = { .cells = NULL };
+    const struct map_str known = { 0 };
+    const struct table_options options = { .decimal = "\0.,"[variant % 3] };
+    const struct table_config config = { &options, &known, variant % 2 == 1 };
+    strbuf_add_str(&text, bytes);
+    if (table_reader_open(&table, &config, str_from_n(strbuf_cstr(&text), text.len),
+                          NULL)
+        != ERR_OK) {
+        return;
+    }
+    for (size_t i = 0; i < table.columns.len && variant > 1; i++) {
+        table.columns.ptr[i].declared =
+            (enum table_type)((i + variant) % TABLE_TYPE_NR);
+        table.columns.ptr[i].unused = variant > 3;
+    }
+    (void)table_reader_sample(&table, variant == 5);
+    enum err_code code = table_reader_decide(&table, NULL);
+    ASSERT(code == ERR_OK);
+    for (size_t i = 0; i < table.columns.len; i++) {
+        column_add_warning(&table.columns.ptr[i], &warnings);
+    }
+    read_typed_rows(&table);
 }
 
 /* Feeds the file in pieces; how many points it gave. */
@@ -102,6 +154,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_cells(text, table_separators[i]);
     }
     read_cells(text, SEP_NONE);
+    for (unsigned variant = 0; variant < 6; variant++) {
+        read_table(text, variant);
+    }
     read_file(text);
     return 0;
 }

@@ -146,6 +146,8 @@ CONTROLLING = [
     Effect("edit one --set budget.trials=9 [--resume]", "^one running"),
     Effect("edit one --set budget.trials=9 [--dry-run]", "!trials: 9", then="show one"),
     Effect("enqueue g [--file points.jsonl]", "^g/6"),
+    *[TestedIn(f"{command} [--delimiter] [--decimal] [--na]", "serving/test_tables.py:points")
+      for command in ["enqueue", "import"]],
     Effect("import one [--from g]", "^one: .*5"),
     Effect("import one results.csv [--related]", "beyond budget.trials", may_fail=True),
     Effect("import one results.csv [--metric other]", "1 without a value"),

@@ -65,7 +65,7 @@ static void expect_back(const char *text)
     struct err err = { 0 };
     json_push(rows, row_of(text));
     output_rows(rows, NULL, 0, OUTPUT_CSV, 0, &out);
-    assert_ok(csv_parse(strbuf_str(&out), NULL, &back, &err), &err);
+    assert_ok(csv_parse(strbuf_str(&out), NULL, '\0', &back, &err), &err);
     assert_true(json_equal(rows, back.rows));
 }
 

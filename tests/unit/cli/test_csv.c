@@ -15,7 +15,7 @@ static void expect_rows(const char *text, const char *want)
     struct err err = { 0 };
     map_str_set(&known, str_from("a"), NULL);
     map_str_set(&known, str_from("b"), NULL);
-    assert_ok(csv_parse(str_from(text), &known, &table, &err), &err);
+    assert_ok(csv_parse(str_from(text), &known, '\0', &table, &err), &err);
     char *AUTO_FREE got = json_dump_line(table.rows);
     assert_string_equal(got, want);
     assert_int_equal(json_array_size(table.rows), table.lines.len);
@@ -79,7 +79,8 @@ static void wrong_tables_say_where(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct csv_table table = { .rows = NULL };
         struct err err = { 0 };
-        assert_code(csv_parse(str_from(cases[i][0]), NULL, &table, &err), ERR_INVALID);
+        assert_code(csv_parse(str_from(cases[i][0]), NULL, '\0', &table, &err),
+                    ERR_INVALID);
         assert_memory_equal(err.msg, cases[i][1], strlen(cases[i][1]));
     }
 }

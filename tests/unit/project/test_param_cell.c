@@ -112,7 +112,7 @@ static json_t *through_csv(const struct space *space, size_t k)
     json_put_i64(row, "y", 1);
     output_csv_line(NULL, paths, 2, &text);
     output_csv_line(row, paths, 2, &text);
-    assert_ok(csv_parse(strbuf_str(&text), NULL, &table, &err), &err);
+    assert_ok(csv_parse(strbuf_str(&text), NULL, '\0', &table, &err), &err);
     json_decref(row);
     json_t *cell = json_object_get(json_array_get(table.rows, 0), "x");
     cell = cell != NULL ? json_incref(cell) : json_string("");
@@ -216,12 +216,6 @@ static void numbers_are_read_in_whole(void **state)
         assert_int_equal(number, table[i].value > 0);
         assert_true(!number || value == table[i].value);
     }
-    enum decimal decimal = DECIMAL_POINT;
-    assert_true(decimal_of(STR_LIT("1,234"), &decimal));
-    assert_int_equal(decimal, DECIMAL_EITHER);
-    assert_true(decimal_of(STR_LIT("1.234,5"), &decimal));
-    assert_int_equal(decimal, DECIMAL_COMMA);
-    assert_false(decimal_of(STR_LIT("7"), &decimal));
 }
 
 int main(void)

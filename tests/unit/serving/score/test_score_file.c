@@ -67,11 +67,14 @@ pump(struct run *run, struct reader *reader, struct writer *writer, struct err *
 static enum err_code
 score(struct run *run, const char *from, const char *to, struct err *err)
 {
-    struct map_str known = { 0 };
-    if (run->text_column != NULL) {
-        map_str_set(&known, str_from(run->text_column), &known);
-    }
-    struct reader_config input = { from, run->output, &known, &never };
+    struct field fields[] = { { .name = (char[]){ "a" }, .type = FIELD_REAL },
+                              { .name = (char[]){ "b" }, .type = FIELD_STRING } };
+    struct signature signature = { .columns = fields, .columns_len = 2 };
+    struct reader_config input = { .path = from,
+                                   .output = run->output,
+                                   .signature =
+                                       run->text_column != NULL ? &signature : NULL,
+                                   .stop = &never };
     struct writer_config output = { to, run->model, run->errors };
     struct reader *reader = NULL;
     struct writer *writer = NULL;
@@ -87,7 +90,6 @@ score(struct run *run, const char *from, const char *to, struct err *err)
     }
     writer_close(writer);
     reader_close(reader);
-    map_str_fini(&known);
     return code;
 }
 
@@ -129,45 +131,53 @@ static void check_table(struct tmpdir *dir, const struct table_case *it)
     run_fini(&run);
 }
 
+#define SPLIT(columns, data)                                                           \
+    "{\"dataframe_split\":{\"columns\":[" columns "],\"data\":[" data "]}}"
+#define A_B(data) SPLIT("\"a\",\"b\"", data)
+
 static void test_tables(void **state)
 {
     static const struct table_case cases[] = {
-        { "a,b\n1,x\n2,\"y,\nz\"\n", READER_CSV, NULL, "a,b\n1,x\n2,\"y,\nz\"\n",
+        { "a,b\n1,x\n2,\"y,\nz\"\n", READER_CSV, NULL, A_B("[1,\"x\"],[2,\"y,\\nz\"]"),
           "a,b,prediction\n1,x,0.5\n2,\"y,\nz\",1.5\n" },
         /* As Excel saves it in most of Europe: its commas go out again. */
         { "\xEF\xBB\xBF"
           "a;b\r\n1,5;x\r\n1.234,5;y\r\n",
-          READER_CSV, NULL, "a,b\n1.5,x\n1234.5,y\n",
+          READER_CSV, NULL, A_B("[1.5,\"x\"],[1234.5,\"y\"]"),
           "a;b;prediction\n\"1,5\";x;\"0,5\"\n\"1.234,5\";y;\"1,5\"\n" },
-        { "a;b\n1,5;1,5\n", READER_CSV, "b", "a,b\n1.5,\"1,5\"\n",
+        { "a;b\n1,5;1,5\n", READER_CSV, "b", A_B("[1.5,\"1,5\"]"),
           "a;b;n\n\"1,5\";\"1,5\";\"0,5\"\n" },
-        { "a\tb\n1\t\n", READER_JSON, NULL, "a,b\n1,\n",
+        { "a\tb\n1\t\n", READER_JSON, NULL, A_B("[1,NaN]"),
           "{\"a\":1,\"b\":null,\"prediction\":0.5}\n" },
         /* Users' text is no formula, and no number. */
-        { "id,b\n007,=1+1\n", READER_JSON, NULL, "id,b\n007,=1+1\n",
+        { "id,b\n007,=1+1\n", READER_JSON, NULL,
+          SPLIT("\"id\",\"b\"", "[\"007\",\"=1+1\"]"),
           "{\"id\":\"007\",\"b\":\"=1+1\",\"prediction\":0.5}\n" },
-        { "id,b\n007,=1+1\n-1,'=2\n", READER_TSV, NULL, "id,b\n007,=1+1\n-1,=2\n",
+        { "id,b\n007,=1+1\n-1,'=2\n", READER_TSV, NULL,
+          SPLIT("\"id\",\"b\"", "[\"007\",\"=1+1\"],[\"-1\",\"=2\"]"),
           "id\tb\tprediction\n007\t'=1+1\t0.5\n-1\t'=2\t1.5\n" },
-        /* Columns without a name are no input; blank rows are none, missing cells are.
-         */
+        /* Columns without a name are no input; blank lines are no rows. */
         { ",a,prediction\n0,1,2\n\n,,\n1,,3\n", READER_CSV, NULL,
-          "a,prediction\n1,2\n,3\n",
-          ",a,prediction,prediction_2\n0,1,2,0.5\n1,,3,1.5\n" },
+          SPLIT("\"a\",\"prediction\"", "[1,2],[NaN,NaN]")
+              SPLIT("\"a\",\"prediction\"", "[NaN,3]"),
+          ",a,prediction,prediction_2\n0,1,2,0.5\n,,,1.5\n1,,3,2.5\n" },
         /* R numbers its rows. */
-        { "\"x\",\"y\"\n\"1\",5,7\n\"2\",6,8\n", READER_CSV, NULL, "x,y\n5,7\n6,8\n",
+        { "\"x\",\"y\"\n\"1\",5,7\n\"2\",6,8\n", READER_CSV, NULL,
+          SPLIT("\"x\",\"y\"", "[5,7],[6,8]"),
           ",x,y,prediction\n1,5,7,0.5\n2,6,8,1.5\n" },
         /* A title stands above. */
-        { "Flowers of May,\n\na,b\n1,2\n", READER_CSV, NULL, "a,b\n1,2\n",
+        { "Flowers of May,\n\na,b\n1,2\n", READER_CSV, NULL, A_B("[1,2]"),
           "a,b,prediction\n1,2,0.5\n" },
-        { "a,b\n1\n", READER_CSV, NULL, "a,b\n1,\n", "a,b,prediction\n1,,0.5\n" },
-        { "only\n5\n6", READER_CSV, NULL, "only\n5\n6\n",
+        { "a,b\n1\n", READER_CSV, NULL, A_B("[1,NaN]"), "a,b,prediction\n1,,0.5\n" },
+        { "only\n5\n6", READER_CSV, NULL, SPLIT("\"only\"", "[5],[6]"),
           "only,prediction\n5,0.5\n6,1.5\n" },
         { "a,b\n", READER_CSV, NULL, "", "a,b,prediction\n" },
         { "{\"a\":1,\"b\":\"=x\"}\n{\"b\":null}\n", READER_CSV, NULL,
-          "{\"dataframe_records\":[{\"a\":1,\"b\":\"=x\"},{\"b\":null}]}",
+          "{\"dataframe_records\":[{\"a\":1,\"b\":\"=x\"},{\"b\":null,\"a\":NaN}]}",
           "a,b,prediction\n1,'=x,0.5\n,,1.5\n" },
         { "[{\"a\": 1},\n {\"c\": {\"d\": [2]}}]\n", READER_JSON, NULL,
-          "{\"dataframe_records\":[{\"a\":1},{\"c\":{\"d\":[2]}}]}",
+          "{\"dataframe_records\":[{\"a\":1,\"c\":NaN},{\"c\":{\"d\": "
+          "[2]},\"a\":NaN}]}",
           "{\"a\":1,\"prediction\":0.5}\n{\"c\":{\"d\":[2]},\"prediction\":1.5}\n" },
     };
     AUTO_TMPDIR struct tmpdir dir;
@@ -186,8 +196,8 @@ static void test_bad_files(void **state)
     } cases[] = {
         { "", "is empty" },
         { "a,b\n1,2\n1,2,3\n", "row 2, line 3: more cells than columns, from '3'" },
-        { "a,b\n1,\"2\n1,2\n", "row 1, line 2: line 2: missing closing quote" },
-        { "a\tb\n1,234\t5\n", "row 1, line 2: '1,234' is ambiguous" },
+        { "a,b\n1,\"2\n1,2\n", "row 1, line 2: missing closing quote" },
+        { "a\tb\n1,234\t5\n", "row 1, line 2: '1,234' in column 'a' is ambiguous" },
         { "{\"a\":1}\n{\"a\":\n", "row 2, line 2: unterminated JSON object" },
         { "{\"a\":1}\n7\n", "row 2, line 2: expected a JSON object" },
         { "a,b\n1,bad\n", "row 1, line 2: =bad" },

@@ -98,7 +98,6 @@ static void on_ended(void *ctx, enum err_code code, const char *why)
 static void score(struct run *run, const char *in, const char *out, bool errors)
 {
     static const struct mlmodel model;
-    struct map_str known = { 0 };
     atomic_bool stop = false;
     uv_loop_t loop;
     struct err err = { 0 };
@@ -111,7 +110,7 @@ static void score(struct run *run, const char *in, const char *out, bool errors)
                                       .stop = &stop,
                                       .ended = on_ended,
                                       .ctx = run };
-    struct reader_config input = { in, READER_CSV, &known, &stop };
+    struct reader_config input = { .path = in, .output = READER_CSV, .stop = &stop };
     struct writer_config output = { out, "m/1", errors };
     assert_ok(reader_open(&input, &config.reader, &err), &err);
     assert_ok(writer_open(&output, config.reader, &config.writer, &why, &err), &err);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* titles.c – detects title lines, which have fewer cells than the table below
  * them. */
-#include "serving/score/titles.h"
+#include "core/table/titles.h"
 
-#include "base/limits.h"
+#include "core/table/number.h"
 
 /* Rows that are looked at; most of them belong to the table. */
 #define ROWS_MAX 32
@@ -12,21 +12,24 @@ struct row {
     size_t at;
     size_t line;
     size_t cells; /* up to the last that is not empty: spreadsheets fill up titles */
+    bool has_number;
 };
 
 /* The first rows under this separator, without blank ones; gives how many. */
 static size_t look_at(struct cell_reader csv, struct row rows[ROWS_MAX])
 {
     size_t len = 0;
-    strbuf_init(&csv.cell, LINE_BYTES_MAX);
+    strbuf_init(&csv.cell, csv.text.len);
     while (len < ROWS_MAX && csv.at < csv.text.len) {
-        struct row row = { csv.at, csv.line, 0 };
+        struct row row = { csv.at, csv.line, 0, false };
         size_t cells = 0;
         do {
             if (cell_reader_next(&csv, NULL) != ERR_OK) {
                 break;
             }
             cells++;
+            row.has_number =
+                row.has_number || number_is_json(str_trim(strbuf_str(&csv.cell)));
             row.cells = csv.cell.len > 0 ? cells : row.cells;
         } while (!csv.row_ends);
         if (row.cells > 0) {
@@ -59,7 +62,7 @@ static bool is_header(const struct row *row, size_t width)
     return row->cells > 1 && row->cells + 1 >= width;
 }
 
-void titles_skip(struct cell_reader *csv)
+void titles_skip(struct cell_reader *csv, char delimiter)
 {
     struct row rows[ROWS_MAX] = { { 0 } };
     struct cell_reader best = *csv;
@@ -68,16 +71,17 @@ void titles_skip(struct cell_reader *csv)
     if (len == 0 || is_header(&rows[0], width_of(rows, len))) {
         return;
     }
-    for (size_t i = 0; i < SEPARATORS_LEN; i++) {
+    for (size_t i = 0; i < (delimiter != '\0' ? 1 : SEPARATORS_LEN); i++) {
         struct cell_reader here = *csv;
-        here.sep = table_separators[i];
+        here.sep = (char)(delimiter != '\0' ? delimiter : table_separators[i]);
         len = here.sep != SEP_BLANKS ? look_at(here, rows) : 0;
         size_t width = width_of(rows, len);
         size_t first = 0;
         while (first < len && !is_header(&rows[first], width)) {
             first++;
         }
-        if (width > widest && first < len) {
+        /* Below the name of a single column, 0,5 is a value and not a header. */
+        if (width > widest && first < len && !rows[first].has_number) {
             widest = width;
             best.sep = here.sep;
             best.at = rows[first].at;
