@@ -8,6 +8,7 @@
  *
  * The frame is the trust: a record whose checksums are wrong ends the reading. */
 #include "agent/metrics/formats/metric_events.h"
+#include "agent/metrics/formats/crc.h"
 #include "agent/metrics/state/scan.h"
 
 #include <math.h>
@@ -35,7 +36,7 @@ struct event_reader {
 /* ---- bytes ------------------------------------------------------------------------
  */
 
-/* CRC-32C, four bits at a time. */
+/* CRC-32C. */
 static uint32_t crc32c(const uint8_t *bytes, size_t len)
 {
     static const uint32_t table[16] = {
@@ -43,13 +44,7 @@ static uint32_t crc32c(const uint8_t *bytes, size_t len)
         0x61c69362, 0x7198540d, 0x82f63b78, 0x92a8fc17, 0xa24bb5a6, 0xb21572c9,
         0xc38d26c4, 0xd3d3e1ab, 0xe330a81a, 0xf36e6f75,
     };
-    uint32_t crc = UINT32_MAX;
-    for (size_t i = 0; i < len; i++) {
-        crc ^= bytes[i];
-        crc = crc >> 4 ^ table[crc & 15];
-        crc = crc >> 4 ^ table[crc & 15];
-    }
-    return ~crc;
+    return crc_compute(table, bytes, len);
 }
 
 /* The checksum behind `len` bytes is theirs. */

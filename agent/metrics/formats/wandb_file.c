@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "agent/metrics/formats/crc.h"
 #include "agent/metrics/formats/wandb.pb-c.h"
 #include "base/bits.h"
 #include "base/json.h"
@@ -280,7 +281,7 @@ static void read_record(struct wandb_file *file, const struct metric_sink *sink)
 
 /* ---- chunks ---- */
 
-/* CRC-32 as in zlib, four bits at a time. */
+/* CRC-32 as in zlib. */
 static uint32_t crc32_ieee(const uint8_t *bytes, size_t len)
 {
     static const uint32_t table[16] = {
@@ -288,13 +289,7 @@ static uint32_t crc32_ieee(const uint8_t *bytes, size_t len)
         0x4db26158, 0x5005713c, 0xedb88320, 0xf00f9344, 0xd6d6a3e8, 0xcb61b38c,
         0x9b64c2b0, 0x86d3d2d4, 0xa00ae278, 0xbdbdf21c,
     };
-    uint32_t crc = UINT32_MAX;
-    for (size_t i = 0; i < len; i++) {
-        crc ^= bytes[i];
-        crc = crc >> 4 ^ table[crc & 15];
-        crc = crc >> 4 ^ table[crc & 15];
-    }
-    return ~crc;
+    return crc_compute(table, bytes, len);
 }
 
 /* False: it is damaged. */
