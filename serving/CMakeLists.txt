@@ -16,12 +16,16 @@ target_link_libraries(serving PUBLIC serving_engine serving_model proto PRIVATE 
 add_module(serving_measure measure)
 target_link_libraries(serving_measure PUBLIC core m)
 
-# runner.py runs in the model's own Python and is embedded in the program.
+# runner.py and its package run in the model's own Python and are embedded in the program.
 include(Embed)
 embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/runner.c" PREFIX python
   FILES "${CMAKE_CURRENT_SOURCE_DIR}/worker/runner.py")
+file(GLOB runner_files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/worker/winnow_runner/*.py")
+embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/runner_package.c" PREFIX runner_package
+  ROOT "${CMAKE_CURRENT_SOURCE_DIR}/worker" FILES ${runner_files})
 add_module(serving_worker worker)
-target_sources(serving_worker PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/runner.c")
+target_sources(serving_worker PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/runner.c"
+  "${CMAKE_CURRENT_BINARY_DIR}/runner_package.c")
 target_link_libraries(serving_worker PUBLIC serving PkgConfig::uv PRIVATE base_sys ${CMAKE_DL_LIBS})
 
 add_module(serving_deploy deploy)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* python.c – runs an MLflow python_function model through runner.py, in the python
- * on PATH, which is that of the model's environment.
+/* python.c – runs a model through runner.py, in the python on PATH, which is that of
+ * the model's environment.
  *
+ *   to it, at start-up     SETTINGS       a JSON object: see make_settings
  *   to it, per batch       BYTES ROWS …   size of all lines; rows of each request
  *                          HEAD           as in serving/model/work.h
  *                          the lines
@@ -9,6 +10,9 @@
  *                          !TEXT          why it cannot be loaded
  *   from it, per request   =JSON
  *                          !TEXT          why the model rejected it */
+#include <string.h>
+
+#include "base/json.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "serving/worker/child.h"
@@ -18,6 +22,9 @@
 /* Built with this program (serving/CMakeLists.txt). */
 extern const unsigned char python_runner[];
 extern const size_t python_runner_len;
+/* The package winnow_runner: each file's path and text, both terminated by NUL. */
+extern const unsigned char runner_package[];
+extern const size_t runner_package_len;
 
 /* Counts of a batch, and the newline. */
 #define COUNTS_BYTES_MAX ((size_t)1024 * 1024)
@@ -108,26 +115,104 @@ static const struct program_ops python_ops = { .submit = python_predict,
                                                .end = python_end,
                                                .free = python_free };
 
+/* ---- settings ---- */
+
+static void add_string(const char *before, const char *text, struct strbuf *out)
+{
+    strbuf_adds(out, before);
+    json_emit_str(str_from(text != NULL ? text : ""), out);
+}
+
+static void add_sources(struct strbuf *out)
+{
+    const char *begin = (const char *)runner_package;
+    strbuf_adds(out, ",\"sources\":{");
+    for (const char *path = begin; path < begin + runner_package_len;) {
+        const char *text = path + strlen(path) + 1;
+        add_string(path > begin ? "," : "", path, out);
+        add_string(":", text, out);
+        path = text + strlen(text) + 1;
+    }
+    strbuf_addc(out, '}');
+}
+
+static void add_library(const struct mlmodel *model, struct strbuf *out)
+{
+    static const char *const names[MODEL_KIND_NR] = { [MODEL_XGBOOST] = "xgboost",
+                                                      [MODEL_LIGHTGBM] = "lightgbm",
+                                                      [MODEL_CATBOOST] = "catboost" };
+    for (size_t kind = MODEL_XGBOOST; kind < MODEL_KIND_NR; kind++) {
+        if (model->has[kind]) {
+            add_string(",\"library\":{\"name\":", names[kind], out);
+            add_string(",\"path\":", model->data[kind], out);
+            add_string(",\"class\":", model->is_single_file ? "" : model->class_name,
+                       out);
+            strbuf_addc(out, '}');
+            return;
+        }
+    }
+}
+
+static void add_signature(const struct signature *signature, struct strbuf *out)
+{
+    strbuf_adds(out, ",\"columns\":[");
+    for (size_t i = 0; signature != NULL && i < signature->columns_len; i++) {
+        const struct field *column = &signature->columns[i];
+        if (column->name != NULL) {
+            add_string(i > 0 ? ",{\"name\":" : "{\"name\":", column->name, out);
+            strbuf_addf(out, ",\"required\":%s}", column->required ? "true" : "false");
+        }
+    }
+    strbuf_adds(out, "],\"params\":[");
+    for (size_t i = 0; signature != NULL && i < signature->params_len; i++) {
+        const struct field *param = &signature->params[i];
+        const struct field *item = param->type == FIELD_ARRAY ? param->parts : param;
+        add_string(i > 0 ? ",{\"name\":" : "{\"name\":", param->name, out);
+        strbuf_addf(out, ",\"default\":%s,\"is_datetime\":%s}", param->head,
+                    item->type == FIELD_DATETIME ? "true" : "false");
+    }
+    strbuf_addc(out, ']');
+}
+
+/* One line. `loader`, `code` and `data` are those of the python_function flavor, or
+ * empty; `library` is absent unless the model is a library's own file. */
+static void make_settings(const struct mlmodel *model, struct strbuf *out)
+{
+    add_string("{\"loader\":", model->loader, out);
+    add_string(",\"code\":", model->code, out);
+    add_string(",\"data\":", model->data[MODEL_PYTHON], out);
+    strbuf_adds(out, ",\"categories\":");
+    strbuf_adds(out, model->categories != NULL ? model->categories : "{}");
+    add_library(model, out);
+    add_signature(model->signature, out);
+    add_sources(out);
+    strbuf_adds(out, "}\n");
+}
+
+/* ---- starting ---- */
+
 static enum err_code start_child(struct python *python, struct err *err)
 {
     const struct program_config *config = &python->program.config;
-    const struct mlmodel *model = config->model;
     AUTO_FREE char *runner =
         mem_strndup((const char *)python_runner, python_runner_len);
-    AUTO_FREE char *loader = mem_strdup(model->loader != NULL ? model->loader : "");
-    AUTO_FREE char *code = mem_strdup(model->code != NULL ? model->code : "");
-    AUTO_FREE char *data =
-        mem_strdup(model->data[MODEL_PYTHON] != NULL ? model->data[MODEL_PYTHON] : "");
     char program[] = "python3";
     char option[] = "-c";
-    char *argv[] = { program, option, runner, loader, code, data, NULL };
+    char *argv[] = { program, option, runner, NULL };
     struct child_config child = { .loop = config->loop,
                                   .folder = config->folder,
                                   .argv = argv,
                                   .line = on_line,
                                   .ended = on_ended,
                                   .ctx = python };
-    return child_start(&child, &python->child, err);
+    enum err_code code = child_start(&child, &python->child, err);
+    if (code == ERR_OK) {
+        AUTO_STRBUF struct strbuf settings = STRBUF_INIT(SIZE_MAX / 2);
+        make_settings(config->model, &settings);
+        struct str line = strbuf_str(&settings);
+        child_write(python->child, &line, 1);
+    }
+    return code;
 }
 
 enum err_code

@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Prepares frames for XGBoost, LightGBM and CatBoost models.
+
+These libraries read a category column by its codes, or its columns by position, and so predict
+wrongly, without an error, from a frame that differs from the training frame.
+"""
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from . import Refusal
+from .columns import DECLARE, Categories, is_category, make_numeric, select
+from .lightgbm_categories import CategoryLists
+
+Declared = Any  # the model's metadata: Categories by column name
+
+
+class UnstableCodes(Refusal):
+    """The model's code derives category codes from the rows that it is given."""
+
+
+def libraries_of(model: Any) -> set[str]:
+    return {str(base.__module__).split(".")[0] for base in type(model).__mro__}
+
+
+def stores_categories(booster: Any) -> bool:
+    """XGBoost does since 3.1, and then recodes its input itself."""
+    if not hasattr(booster, "get_categories"):
+        return False
+    trees = json.loads(booster.save_raw("json"))["learner"]["gradient_booster"]
+    return bool(trees.get("gbtree", trees).get("model", {}).get("cats", {}).get("enc"))
+
+
+class XGBoostFrames:
+    def __init__(self, booster: Any, declared: Declared, is_nested: bool = False) -> None:
+        self.has_names = booster.feature_names is not None
+        self.names = booster.feature_names or [f"f{i}" for i in range(booster.num_features())]
+        self.categorical = [name for name, kind in zip(self.names, booster.feature_types or [])
+                            if kind == "c"]
+        self.declared = declared
+        self.recodes = bool(self.categorical) and stores_categories(booster)
+        # A model that was trained on an array takes the codes themselves.
+        self.unknown = [name for name in self.categorical
+                        if name not in declared and self.has_names and not self.recodes]
+        self.takes_codes = False
+        if self.unknown and not is_nested:
+            raise self.not_stored(self.unknown[0])
+
+    @staticmethod
+    def not_stored(name: str) -> Refusal:
+        return Refusal(f"column '{name}' was a pandas category in training, and XGBoost before "
+                       f"3.1 does not store the categories: {DECLARE}")
+
+    def check_codes(self, frame: Any) -> Any:
+        """For frames that the model's own code made. Given one row, astype("category") finds at
+        most one category; loading.py provides that row."""
+        frame = frame.copy(deep=False)
+        for name in self.categorical:
+            if name not in frame or not is_category(frame[name]):
+                continue
+            if name in self.declared:
+                frame[name] = self.declared[name].encode(frame[name])
+            elif name in self.unknown and len(frame[name].cat.categories) <= 1:
+                raise UnstableCodes(
+                    f"the model computes the category codes of column '{name}' from the rows of "
+                    f"each request: convert it with a fixed CategoricalDtype, or {DECLARE}")
+        return frame
+
+    def prepare(self, frame: Any) -> Any:
+        frame = select(frame, self.names)
+        for name in self.categorical:
+            if name in self.declared:
+                frame[name] = self.declared[name].encode(frame[name])
+            elif self.recodes:
+                frame[name] = frame[name].convert_dtypes().astype("category")
+            elif name in self.unknown and not (is_category(frame[name]) or self.takes_codes):
+                raise self.not_stored(name)
+        make_numeric(frame, [name for name in self.categorical if is_category(frame[name])])
+        return self.check_codes(frame) if self.unknown else frame
+
+
+class LightGBMFrames:
+    def __init__(self, booster: Any, declared: Declared, is_ordered: bool) -> None:
+        self.names: list[str] = booster.feature_name()
+        self.is_ordered = is_ordered
+        stored = booster.pandas_categorical or []
+        by_feature = {name.replace(" ", "_"): known for name, known in declared.items()}
+        self.declared = {name: by_feature[name] for name in self.names if name in by_feature}
+        self.lists = CategoryLists(booster) if len(stored) > len(self.declared) else None
+        booster.pandas_categorical = None  # makes it use the codes of the prepared frame
+
+    def prepare(self, frame: Any) -> Any:
+        frame = select(frame, self.names, self.is_ordered)
+        categories: dict[str, Categories] = self.declared
+        if self.lists is not None:
+            categories = {**self.lists.assign(frame), **self.declared}
+        for name, known in categories.items():
+            frame[name] = known.encode(frame[name])
+        make_numeric(frame, categories)
+        return frame
+
+
+class CatBoostFrames:
+    def __init__(self, model: Any) -> None:
+        self.names: list[str] = model.feature_names_
+        self.categorical = [self.names[i] for i in model.get_cat_feature_indices()]
+        self.others = {*self.categorical, *(self.names[i] for i in (
+            *model.get_text_feature_indices(), *model.get_embedding_feature_indices()))}
+
+    def prepare(self, frame: Any) -> Any:
+        frame = select(frame, self.names)
+        for name in self.categorical:
+            if frame[name].isna().any():
+                raise Refusal(f"column '{name}' has a missing value, which CatBoost rejects in a "
+                              "categorical feature: send the placeholder used in training")
+            if frame[name].dtype.kind == "f":  # "7.0" and 7 are different categories
+                raise Refusal(f"column '{name}' has floating-point numbers, which CatBoost "
+                              "rejects in a categorical feature: send integers or strings (for a "
+                              "file, pass --column-type)")
+        make_numeric(frame, self.others)
+        return frame
+
+
+def xgboost_booster(model: Any) -> Any:
+    """None for other objects, and for the unfitted templates that meta-estimators keep."""
+    if "xgboost" not in libraries_of(model):
+        return None
+    return model if hasattr(model, "inplace_predict") else getattr(model, "_Booster", None)
+
+
+def frames_for(model: Any, declared: Declared, is_nested: bool, is_ordered: bool) -> Any:
+    """The object above that belongs to a fitted model; None for any other."""
+    libraries = libraries_of(model)
+    if xgboost_booster(model) is not None:
+        frames = XGBoostFrames(xgboost_booster(model), declared, is_nested)
+        # feature_types is how one passes the output of an OrdinalEncoder
+        frames.takes_codes = getattr(model, "feature_types", None) is not None
+        return frames
+    if "lightgbm" in libraries:
+        booster = model if hasattr(model, "model_to_string") else getattr(model, "_Booster", None)
+        return None if booster is None else LightGBMFrames(booster, declared, is_ordered)
+    if "catboost" in libraries and hasattr(model, "is_fitted") and model.is_fitted():
+        return CatBoostFrames(model)
+    return None

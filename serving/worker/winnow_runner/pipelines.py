@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Prepares frames for scikit-learn estimators.
+
+Fitted encoders and imputers record how their columns looked in training. An encoder takes 7 for
+another category than "7", and an imputer that looks for NaN does not fill None.
+"""
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from . import numpy, pandas
+from .columns import Categories, find_columns, select
+
+# Meta-estimators that pass all columns to the estimators in this attribute.
+DELEGATES = ("best_estimator_", "regressor_", "_preprocessor")
+ENSEMBLES = ("Voting", "Stacking", "MultiOutput", "OneVsRest")
+ENCODERS = ("OneHotEncoder", "OrdinalEncoder", "TargetEncoder")
+
+
+def chosen_names(names: list[str], selection: Any) -> list[str]:
+    """The columns of an entry of a ColumnTransformer."""
+    series = pandas.Series(names, index=names, dtype=object)
+    if isinstance(selection, slice):
+        keys = [selection.start, selection.stop]
+    else:
+        keys = selection = list(numpy.atleast_1d(numpy.array(selection, dtype=object)))
+    by_name = any(isinstance(key, str) for key in keys)
+    return list(series.loc[selection] if by_name else series.iloc[selection])
+
+
+def input_steps(estimator: Any, names: list[str]) -> Iterator[tuple[Any, list[str]]]:
+    """The steps that see the request's values, apart from imputation, with their columns."""
+    kind = type(estimator).__name__
+    yield estimator, names
+    if kind == "Pipeline":
+        for _, step in estimator.steps:
+            yield from input_steps(step, names)
+            if type(step).__name__ != "SimpleImputer":
+                break
+    elif kind == "ColumnTransformer":
+        for _, step, selection in estimator.transformers_:
+            yield from input_steps(step, chosen_names(names, selection))
+    elif kind == "FeatureUnion":
+        for _, step in estimator.transformer_list:
+            yield from input_steps(step, names)
+    elif kind == "CalibratedClassifierCV":
+        yield from input_steps(getattr(estimator.calibrated_classifiers_[0], "estimator", None),
+                               names)
+    else:
+        inner = [getattr(estimator, name, None) for name in DELEGATES]
+        for step in estimator.estimators_ if kind.startswith(ENSEMBLES) else inner:
+            if step is not None:
+                yield from input_steps(step, names)
+
+
+class PipelineFrames:
+    def __init__(self, estimator: Any, declared: dict[str, Categories]) -> None:
+        names = getattr(estimator, "feature_names_in_", None)
+        self.names: list[str] = [] if names is None else list(names)
+        self.declared = declared
+        self.categories: dict[str, Categories] = {}
+        self.missing: dict[str, list[Any]] = {}  # None or NaN, as far as the steps know them
+        for step, columns in input_steps(estimator, self.names) if self.names else []:
+            self.learn(step, columns)
+
+    def learn(self, step: Any, columns: list[str]) -> None:
+        kind = type(step).__name__
+        if kind == "SimpleImputer" and pandas.isna(step.missing_values):
+            for name in columns:
+                self.missing.setdefault(name, []).append(step.missing_values)
+        elif kind in ENCODERS and len(getattr(step, "categories_", [])) == len(columns):
+            for name, values in zip(columns, step.categories_):
+                is_missing = pandas.isna(values)
+                self.missing.setdefault(name, []).extend(values[is_missing])
+                self.categories[name] = Categories(name, values[~is_missing])
+
+    def restore(self, name: str, column: Any) -> Any:
+        known = self.categories.get(name)
+        if known is not None and known.dtype.categories.dtype.kind != "O":
+            # Numbers keep a numeric dtype, as in training.
+            if column.dtype.kind != "O":
+                return column
+            return known.respell(column).infer_objects()
+        if known is None and column.dtype.kind != "O":
+            return column
+        values = (column if known is None else known.respell(column)).to_numpy(object, copy=True)
+        is_missing = pandas.isna(values)
+        is_none = [value is None for value in self.missing[name]]
+        if any(is_none) and not all(is_none):  # two different categories
+            values[is_missing] = column.to_numpy(object)[is_missing]
+        else:
+            values[is_missing] = None if any(is_none) else numpy.nan
+        return pandas.Series(values, index=column.index, dtype=object)
+
+    def prepare(self, frame: Any) -> Any:
+        is_unnamed = frame.columns.dtype.kind == "i"
+        differs = self.names and frame.columns.tolist() != self.names
+        # A ColumnTransformer does without the columns that it drops, and reports others itself.
+        if differs and (is_unnamed or None not in find_columns(frame, self.names)):
+            frame = select(frame, self.names)
+        for name in frame.columns:
+            if name in self.declared:
+                frame[name] = self.declared[name].encode(frame[name])
+            elif name in self.missing:
+                column = frame[name]
+                restored = self.restore(name, column)
+                if restored is not column:
+                    frame[name] = restored
+        return frame
