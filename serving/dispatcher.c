@@ -88,41 +88,63 @@ send_work(struct dispatcher *dispatcher, uint64_t worker, const struct batch *ba
                    .rows = len > 1 ? strbuf_str(&dispatcher->rows) : rows,
                    .counts = dispatcher->counts.ptr,
                    .counts_len = len,
+                   .check = batch_check_of(batch),
                });
+}
+
+/* Passes on an effect that has a message for the user. */
+static void report(struct dispatcher *dispatcher,
+                   void (*callback)(void *ctx, uint32_t model, const char *text),
+                   const struct serving_effect *effect)
+{
+    if (callback != NULL) {
+        AUTO_FREE char *text = mem_strndup(effect->text.ptr, effect->text.len);
+        callback(dispatcher->ctx, effect->model, text);
+    }
 }
 
 static void act(struct dispatcher *dispatcher, const struct serving_effect *effect)
 {
+    const struct dispatcher_callbacks *cb = &dispatcher->cb;
+    if (dispatcher->closing && effect->kind >= SERVING_FX_RESPONSE) {
+        return;
+    }
     switch (effect->kind) {
     case SERVING_FX_WORK:
         send_work(dispatcher, effect->worker, effect->batch);
-        return;
+        break;
     case SERVING_FX_RESTART:
         send_word(dispatcher, effect->worker, LINK_RESTART);
-        return;
+        break;
     case SERVING_FX_BYE:
         send_word(dispatcher, effect->worker, LINK_BYE);
-        return;
-    case SERVING_FX_RESPONSE:
-    case SERVING_FX_READY:
-    case SERVING_FX_ERROR:
-    case SERVING_FX_IDLE:
-    case SERVING_FX_NR:
         break;
-    }
-    if (dispatcher->closing) {
-        return;
-    }
-    if (effect->kind == SERVING_FX_RESPONSE) {
-        dispatcher->cb.completed(dispatcher->ctx, effect->request, effect->code,
-                                 effect->text);
-    } else if (effect->kind == SERVING_FX_READY) {
-        dispatcher->cb.model_ready(dispatcher->ctx, effect->model, effect->workers);
-    } else if (effect->kind == SERVING_FX_ERROR) {
-        AUTO_FREE char *why = mem_strndup(effect->text.ptr, effect->text.len);
-        dispatcher->cb.model_error(dispatcher->ctx, effect->model, why);
-    } else {
-        dispatcher->cb.model_idle(dispatcher->ctx, effect->model);
+    case SERVING_FX_FINISH:
+        send_word(dispatcher, effect->worker, LINK_FINISH);
+        break;
+    case SERVING_FX_RESPONSE:
+        cb->completed(dispatcher->ctx, effect->request, effect->code, effect->text);
+        break;
+    case SERVING_FX_READY:
+        cb->model_ready(dispatcher->ctx, effect->model, effect->workers);
+        break;
+    case SERVING_FX_ERROR:
+        report(dispatcher, cb->model_error, effect);
+        break;
+    case SERVING_FX_IDLE:
+        cb->model_idle(dispatcher->ctx, effect->model);
+        break;
+    case SERVING_FX_NOTICE:
+        report(dispatcher, cb->notice, effect);
+        break;
+    case SERVING_FX_UNTRUSTED:
+        report(dispatcher, cb->untrusted, effect);
+        break;
+    case SERVING_FX_FINISHED:
+        cb->finished(dispatcher->ctx);
+        break;
+    case SERVING_FX_NR:
+        UNREACHABLE();
     }
 }
 
@@ -147,6 +169,8 @@ on_frame(struct dispatcher *dispatcher, uint64_t peer, const struct link_frame *
         .model = frame->model,
         .text = frame->text,
         .batch = frame->batch,
+        .verdict = frame->verdict,
+        .is_stray = frame->is_stray,
     };
     switch (frame->kind) {
     case LINK_HELLO:
@@ -154,6 +178,7 @@ on_frame(struct dispatcher *dispatcher, uint64_t peer, const struct link_frame *
         break;
     case LINK_READY:
         event.kind = SERVING_EV_READY;
+        event.is_outdated = frame->text[0] == '\0';
         break;
     case LINK_DONE:
         event.kind = SERVING_EV_DONE;
@@ -169,11 +194,13 @@ on_frame(struct dispatcher *dispatcher, uint64_t peer, const struct link_frame *
     case LINK_FAILED:
         event.kind = SERVING_EV_FAILED;
         break;
+    case LINK_FINISH:
+        event.kind = SERVING_EV_FINISH;
+        break;
     case LINK_BEAT:
     case LINK_WORK: /* not a worker's message, but a sign of life */
     case LINK_RESTART:
     case LINK_BYE:
-    case LINK_FINISH:
     case LINK_KIND_NR:
         event.kind = SERVING_EV_BEAT;
         break;
@@ -316,6 +343,8 @@ static struct serving *make_engine(const struct dispatcher_config *config)
         .chunk_bytes_max = LINK_BYTES_MAX,
         .head_bytes_max = LINK_HEAD_BYTES_MAX,
         .chunks_max = LINK_PARTS_MAX,
+        .batching = config->batching,
+        .is_table = config->is_table,
     };
     return serving_create(&limits);
 }
@@ -382,6 +411,22 @@ void dispatcher_add(struct dispatcher *dispatcher, uint32_t model, struct work *
     struct serving_request request = request_from(example);
     serving_add(dispatcher->serving, model, request.rows != NULL ? &request : NULL);
     mem_free(request.head);
+    dispatcher->due = true;
+}
+
+void dispatcher_refuse_outdated(struct dispatcher *dispatcher, uint32_t model)
+{
+    serving_refuse_outdated(dispatcher->serving, model);
+}
+
+const char *dispatcher_runtime(const struct dispatcher *dispatcher, uint32_t model)
+{
+    return serving_runtime(dispatcher->serving, model);
+}
+
+void dispatcher_finish(struct dispatcher *dispatcher)
+{
+    serving_finish(dispatcher->serving);
     dispatcher->due = true;
 }
 

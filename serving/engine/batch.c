@@ -44,6 +44,11 @@ const char *batch_head(const struct batch *batch)
     return head != NULL ? head : "";
 }
 
+enum batch_check_kind batch_check_of(const struct batch *batch)
+{
+    return batch->check;
+}
+
 size_t batch_len(const struct batch *batch)
 {
     return batch->len;
@@ -142,9 +147,33 @@ static struct worker *least_loaded(const struct version *version, size_t *idle_o
     return best;
 }
 
-static bool goes_alone(const struct version *version, const struct chunk *chunk)
+/* Whether the worker may get several requests in one batch. */
+static bool may_merge(const struct serving *serving, const struct worker *worker)
 {
-    return version->together != TOGETHER_YES || chunk->single || chunk->request->alone;
+    const struct serving_config *config = &serving->config;
+    if (config->batching != BATCHING_AUTO) {
+        return config->batching == BATCHING_ON;
+    }
+    return config->is_table
+           || (worker->version->verdict == BATCH_INDEPENDENT && !worker->is_outdated);
+}
+
+static bool goes_alone(const struct chunk *chunk)
+{
+    return chunk->single || chunk->request->alone;
+}
+
+static enum batch_check_kind check_for(const struct serving *serving,
+                                       const struct batch *batch)
+{
+    if (serving->config.batching != BATCHING_AUTO || batch->chunks[0]->request->alone) {
+        return BATCH_CHECK_NONE;
+    }
+    bool by_row = serving->config.is_table;
+    for (size_t i = 0; i < batch->len; i++) {
+        by_row = by_row || request_is_cut(batch->chunks[i]->request);
+    }
+    return by_row ? BATCH_CHECK_ROWS : BATCH_CHECK_REQUESTS;
 }
 
 static bool heads_equal(const struct request *a, const struct request *b)
@@ -166,13 +195,12 @@ static void pick(struct serving *serving,
     size_t rows = 0;
     size_t bytes = 0;
     size_t passed = 0;
-    chunks_max = goes_alone(version, first) ? 1 : chunks_max;
+    chunks_max = goes_alone(first) ? 1 : chunks_max;
     while (next != &waiting->head && picked->len < chunks_max && passed < PASSED_MAX) {
         struct chunk *chunk = container_of(next, struct chunk, waiting);
         next = next->next;
         if (chunk != first
-            && (goes_alone(version, chunk)
-                || rows + chunk->count > version->rows_at_once
+            && (goes_alone(chunk) || rows + chunk->count > version->rows_at_once
                 || bytes + chunk->rows.len > serving->config.chunk_bytes_max
                 || !heads_equal(chunk->request, first->request))) {
             passed++;
@@ -193,8 +221,9 @@ static bool is_held(struct serving *serving,
     const struct list *waiting = &serving->waiting;
     const struct chunk *first =
         container_of_const(waiting->head.next, struct chunk, waiting);
-    if (version->quickest_ns < CALL_NS || goes_alone(version, first)
-        || first->count > HELD_ROWS_MAX || waiting->len >= version->rows_at_once) {
+    if (version->quickest_ns < CALL_NS || goes_alone(first)
+        || !may_merge(serving, worker) || first->count > HELD_ROWS_MAX
+        || waiting->len >= version->rows_at_once) {
         return false;
     }
     if (worker->out_len > 0) {
@@ -226,7 +255,7 @@ void batches_send(struct serving *serving)
         /* Each of those that have nothing gets its share. */
         size_t share =
             idle < 2 ? serving->waiting.len : (serving->waiting.len - 1) / idle + 1;
-        size_t most = serving->config.chunks_max;
+        size_t most = may_merge(serving, worker) ? serving->config.chunks_max : 1;
         list_init(&picked);
         pick(serving, version, share < most ? share : most, &picked);
         struct batch *batch = batch_create(serving, BATCH_REQUESTS, picked.len);
@@ -234,6 +263,7 @@ void batches_send(struct serving *serving)
             list_remove(&picked, node);
             batch_add(batch, container_of(node, struct chunk, waiting));
         }
+        batch->check = check_for(serving, batch);
         batch_send(serving, worker, batch);
     }
 }

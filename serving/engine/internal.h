@@ -51,13 +51,12 @@ struct request {
 enum batch_kind {
     BATCH_REQUESTS,
     BATCH_EXAMPLE, /* the version's example, alone */
-    BATCH_TWICE,   /* the example with another request, to test whether batching changes
-                      predictions */
 };
 
 struct batch {
     uint64_t id;
     enum batch_kind kind;
+    enum batch_check_kind check;
     struct mono begun; /* when the worker could begin it */
     size_t rows, bytes;
     size_t completed; /* number of leading chunks that have a response */
@@ -69,8 +68,9 @@ enum worker_state {
     WORKER_LOADING,
     WORKER_TRYING, /* it is running the example */
     WORKER_READY,
-    WORKER_REFUSED, /* the example failed; lasts until the worker restarts */
-    WORKER_LEAVING  /* BYE was sent */
+    WORKER_REFUSED,   /* the example failed; lasts until the worker restarts */
+    WORKER_FINISHING, /* FINISH was sent */
+    WORKER_LEAVING    /* BYE was sent */
 };
 
 struct worker {
@@ -83,15 +83,8 @@ struct worker {
     struct mono free_since; /* of its last completed batch */
     struct mono heard;
     struct mono since; /* it is in its state */
-    char *response;    /* its own to the example; NULL: none yet */
-    size_t response_len;
+    bool is_outdated;
     char *where;
-};
-
-enum together {
-    TOGETHER_UNKNOWN,
-    TOGETHER_YES,
-    TOGETHER_NO
 };
 
 struct version {
@@ -100,10 +93,9 @@ struct version {
     struct list workers;
     size_t ready; /* of them */
     struct request *example;
-    struct request *beside; /* its first row, if there are more; else NULL */
-    bool learned; /* the example was a client's request, used only to determine
-                     `together` */
-    enum together together;
+    enum batch_verdict verdict; /* the most severe of its workers' */
+    char *runtime;              /* NULL: not reported */
+    bool refuses_outdated;
     size_t rows_at_once;             /* that a batch has, kept by batch_learn */
     int64_t quickest_ns, slowest_ns; /* batch, the latter lately; 0: none */
     int64_t latest_ns;
@@ -127,6 +119,7 @@ struct serving {
     size_t crowd;            /* open requests when the last batch completed */
     struct mono held_until;  /* latest time at which queued chunks are sent */
     uint64_t last_batch;
+    bool is_finishing;
     VEC(struct serving_effect) effects;
     size_t effects_taken;
     VEC(char *) texts; /* that effects of this step point to; owned */
@@ -135,6 +128,11 @@ struct serving {
 /* ---- serving.c ---- */
 
 void effect_add(struct serving *serving, const struct serving_effect *effect);
+/* An effect about a version. The text is borrowed. */
+void effect_report(struct serving *serving,
+                   enum serving_effect_kind kind,
+                   const struct version *version,
+                   const char *text);
 /* Takes a text that effects point to, until the next step. */
 void effect_keep(struct serving *serving, char *text);
 
@@ -151,6 +149,10 @@ void request_unref(struct request *request);
 static inline bool request_is_open(const struct request *request)
 {
     return list_node_is_linked(&request->open);
+}
+static inline bool request_is_cut(const struct request *request)
+{
+    return request->first.next != NULL;
 }
 /* Fails the request. version: whose statistics count it; may be NULL. */
 void request_fail(struct serving *serving,
@@ -194,6 +196,8 @@ int64_t batch_patience_ms(const struct serving *serving, const struct worker *wo
 void on_done(struct serving *serving,
              struct worker *worker,
              const struct serving_event *event);
+/* The worker's model printed a stray line during its first batch. */
+void batch_shifted(struct serving *serving, struct worker *worker);
 /* Withdraws the worker's batches. The one in progress gets `strikes`; why: the error
  * for requests that are rejected as a result. */
 void batches_lost(struct serving *serving,
@@ -219,14 +223,15 @@ void worker_restart(struct serving *serving,
                     const char *why);
 /* Finds silent ones, and those that take too long. */
 void workers_poll(struct serving *serving);
+/* Continues serving_finish. */
+void workers_finish(struct serving *serving);
 void worker_destroy(struct serving *serving, struct worker *worker);
 
 /* ---- version.c ---- */
 
 struct version *version_find(const struct serving *serving, uint32_t model);
-/* Takes a reference. */
-void version_set_example(struct version *version, struct request *example);
-void version_drop_example(struct version *version);
+/* Whether a request's rows may go to the model in several calls. NULL allowed. */
+bool version_may_cut(const struct serving *serving, const struct version *version);
 /* Detects versions that are ready to take over, and retired ones that are idle. */
 void versions_check(struct serving *serving);
 void version_destroy(struct version *version);

@@ -3,45 +3,8 @@
  *
  * A bad row can fail its whole batch, so a request is rejected only after it has
  * failed alone. A request that crashes the model must not crash every worker.
- * Batching is enabled only if the example gets the same response alone and
- * together with another request. */
+ * The workers check that batching does not change predictions, and report a verdict. */
 #include "serving/engine/internal.h"
-
-#include "serving/engine/agree.h"
-
-/* A client's request that a model without an example is tried with. */
-#define LEARN_BYTES_MAX ((size_t)64 * 1024)
-
-/* ---- the example ---- */
-
-static void response_keep(struct worker *worker, struct str text)
-{
-    mem_free(worker->response);
-    worker->response = mem_strndup(text.ptr, text.len);
-    worker->response_len = text.len;
-}
-
-static void try_twice(struct serving *serving, struct worker *worker)
-{
-    const struct version *version = worker->version;
-    struct request *beside =
-        version->beside != NULL ? version->beside : version->example;
-    struct batch *batch = batch_create(serving, BATCH_TWICE, 2);
-    batch_add(batch, &version->example->first);
-    batch_add(batch, &beside->first);
-    batch_send(serving, worker, batch);
-}
-
-/* The example has the response that it had alone; what is beside it has one. */
-static bool is_as_alone(const struct worker *worker,
-                        const struct chunk *chunk,
-                        const struct serving_response *got)
-{
-    return got->code == ERR_OK
-           && (chunk->request != worker->version->example
-               || responses_agree(got->text,
-                                  str_from_n(worker->response, worker->response_len)));
-}
 
 static void on_example(struct serving *serving,
                        struct worker *worker,
@@ -51,42 +14,26 @@ static void on_example(struct serving *serving,
         worker_set(serving, worker, WORKER_REFUSED);
         worker_error(serving, worker, "the model failed on its own input example",
                      got->text);
-        return;
-    }
-    response_keep(worker, got->text);
-}
-
-/* The batch with the example is done. */
-static void
-example_done(struct serving *serving, struct worker *worker, enum batch_kind kind)
-{
-    struct version *version = worker->version;
-    if (worker->state == WORKER_REFUSED) {
-        return;
-    }
-    if (kind == BATCH_TWICE && version->together == TOGETHER_UNKNOWN) {
-        version->together = TOGETHER_YES;
-    }
-    if (kind == BATCH_EXAMPLE && version->together == TOGETHER_UNKNOWN
-        && !version->example->alone) {
-        try_twice(serving, worker);
     } else if (worker->state == WORKER_TRYING) {
         worker_set(serving, worker, WORKER_READY);
     }
 }
 
-/* For a model without an input example, the first successful request becomes one. */
-static void learn(struct worker *worker, const struct chunk *chunk, struct str text)
+static void
+on_verdict(struct serving *serving, struct version *version, enum batch_verdict verdict)
 {
-    struct version *version = worker->version;
-    struct request *request = chunk->request;
-    if (version->together == TOGETHER_UNKNOWN && version->example == NULL
-        && !request->alone && request->first.next == NULL
-        && request->rows_len <= LEARN_BYTES_MAX) {
-        version_set_example(version, request);
-        version->learned = true;
-        response_keep(worker, text);
+    bool is_table = serving->config.is_table;
+    if (verdict <= version->verdict) {
+        return;
     }
+    if (is_table || version->verdict == BATCH_INDEPENDENT) {
+        bool is_fatal = is_table && verdict == BATCH_DEPENDENT;
+        effect_report(serving, is_fatal ? SERVING_FX_UNTRUSTED : SERVING_FX_NOTICE,
+                      version,
+                      batch_verdict_text(verdict, is_table ? BATCH_CHECK_ROWS
+                                                           : BATCH_CHECK_REQUESTS));
+    }
+    version->verdict = verdict;
 }
 
 /* ---- clients' requests ---- */
@@ -110,11 +57,17 @@ static void on_response(struct serving *serving,
     if (!request_is_open(chunk->request)) {
         return;
     }
-    if (got->code == ERR_OK) {
-        learn(worker, chunk, got->text);
+    bool is_dependent = worker->version->verdict == BATCH_DEPENDENT;
+    if (is_dependent && request_is_cut(chunk->request)) {
+        request_fail(serving, chunk->request, worker->version, STATS_TOOBIG,
+                     STR_LIT("the request or its response exceeds the maximum message "
+                             "size, and splitting it changes the predictions: send "
+                             "fewer rows"));
+    } else if (got->code == ERR_OK && (!is_dependent || batch->len == 1)) {
         chunk_completed(serving, worker->version, chunk, got->text);
     } else if (got->code == ERR_TOOBIG) {
-        if (worker->version->together == TOGETHER_NO || !chunk_halve(serving, chunk)) {
+        if (!version_may_cut(serving, worker->version)
+            || !chunk_halve(serving, chunk)) {
             request_fail(
                 serving, chunk->request, worker->version, STATS_TOOBIG,
                 STR_LIT("the model's response exceeds the maximum message size"));
@@ -140,11 +93,6 @@ static void on_one(struct serving *serving,
     case BATCH_EXAMPLE:
         on_example(serving, worker, got);
         break;
-    case BATCH_TWICE:
-        if (!is_as_alone(worker, chunk, got)) {
-            worker->version->together = TOGETHER_NO;
-        }
-        break;
     }
 }
 
@@ -161,23 +109,16 @@ void on_done(struct serving *serving,
                        "the worker sent more responses than there were requests");
         return;
     }
-    bool knew = worker->version->example != NULL;
+    on_verdict(serving, worker->version, event->verdict);
     serving->crowd = map_u64_len(&serving->by_id);
     for (size_t i = 0; i < event->responses_len; i++) {
         on_one(serving, worker, batch, &event->responses[i]);
     }
-    bool learned = !knew && worker->version->example != NULL;
     if (batch->completed < batch->len) {
         return;
     }
-    enum batch_kind kind = batch->kind;
     batch_learn(serving, worker->version, batch);
     batch_end(serving, worker);
-    if (kind != BATCH_REQUESTS) {
-        example_done(serving, worker, kind);
-    } else if (learned) {
-        try_twice(serving, worker);
-    }
 }
 
 /* ---- lost batches ---- */
@@ -203,17 +144,19 @@ static void chunk_lost(struct serving *serving,
     request_fail(serving, chunk->request, version, STATS_FATAL, str_from(text));
 }
 
-static void example_lost(struct version *version, unsigned strikes)
+/* As with a bad row, only a request that was alone fails. Its client is not shown the
+ * line, which may hold another client's data. */
+void batch_shifted(struct serving *serving, struct worker *worker)
 {
-    if (version->together != TOGETHER_UNKNOWN) {
-        return;
+    struct batch *batch = worker->out[0];
+    struct request *request = batch->chunks[0]->request;
+    for (size_t i = 0; batch->kind == BATCH_REQUESTS && i < batch->len; i++) {
+        batch->chunks[i]->single = true;
     }
-    if (strikes >= STRIKE_PROGRAM) {
-        version->together = TOGETHER_NO;
-    } else if (version->learned) {
-        /* the next request will do as well */
-        version_drop_example(version);
-        version->learned = false;
+    if (batch->len == 1 && request_is_open(request)) {
+        request_fail(serving, request, worker->version, STATS_BROKEN,
+                     STR_LIT("the model printed a line that is not a prediction; the "
+                             "server's log quotes it"));
     }
 }
 
@@ -229,9 +172,6 @@ void batches_lost(struct serving *serving,
         for (size_t k = batch->len;
              batch->kind == BATCH_REQUESTS && k > batch->completed; k--) {
             chunk_lost(serving, worker->version, batch->chunks[k - 1], own, why);
-        }
-        if (batch->kind == BATCH_TWICE) {
-            example_lost(worker->version, own);
         }
     }
     while (worker->out_len > 0) {

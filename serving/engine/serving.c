@@ -38,6 +38,16 @@ void effect_keep(struct serving *serving, char *text)
     vec_push(&serving->texts, text);
 }
 
+void effect_report(struct serving *serving,
+                   enum serving_effect_kind kind,
+                   const struct version *version,
+                   const char *text)
+{
+    effect_add(serving, &(struct serving_effect){ .kind = kind,
+                                                  .model = version->model,
+                                                  .text = str_from(text) });
+}
+
 bool serving_next(struct serving *serving, struct serving_effect *out)
 {
     if (serving->effects_taken == serving->effects.len) {
@@ -63,6 +73,11 @@ static void forget_all(struct serving *serving)
         struct list_node *node = list_first(&serving->open);
         request_drop(serving, container_of(node, struct request, open));
     }
+}
+
+void serving_finish(struct serving *serving)
+{
+    serving->is_finishing = true;
 }
 
 void serving_end(struct serving *serving)
@@ -126,7 +141,7 @@ enum err_code serving_submit(struct serving *serving,
                              struct err *err)
 {
     struct version *version = serving->current;
-    bool may_cut = version == NULL || version->together != TOGETHER_NO;
+    bool may_cut = version_may_cut(serving, version);
     struct request *request = NULL;
     enum err_code code = has_room(serving, sent->rows_len, err);
     if (code == ERR_OK) {
@@ -233,6 +248,9 @@ void serving_step(struct serving *serving, const struct serving_event *event)
     }
     expire(serving);
     workers_poll(serving);
+    if (serving->is_finishing) {
+        workers_finish(serving);
+    }
     versions_check(serving);
     batches_send(serving);
 }

@@ -23,6 +23,7 @@
 #include "base/err.h"
 #include "base/str.h"
 #include "base/times.h"
+#include "serving/engine/batching.h"
 #include "serving/engine/stats.h"
 
 /* No frame of a worker for so long: it is lost, or does not run. */
@@ -40,6 +41,8 @@ struct serving_config {
     size_t chunk_bytes_max; /* of rows in one message */
     size_t head_bytes_max;
     size_t chunks_max; /* in one message */
+    enum batching batching;
+    bool is_table; /* requests are arbitrary chunks of one table */
 };
 
 /* A request; head and rows are owned. */
@@ -59,16 +62,21 @@ void serving_destroy(struct serving *serving);
 /* ---- commands ---- */
 
 /* Accepts workers for a new version number. example: the warm-up request for each
- * worker, whose strings are taken. If it is NULL, the first real request is used to
- * test whether batching is safe. */
+ * worker, whose strings are taken. May be NULL. */
 void serving_add(struct serving *serving,
                  uint32_t model,
                  struct serving_request *example);
+/* Its workers must be of this release or later. */
+void serving_refuse_outdated(struct serving *serving, uint32_t model);
+/* What its workers reported with READY; "": nothing. Borrowed. */
+const char *serving_runtime(const struct serving *serving, uint32_t model);
 /* Requests go to its workers from now on. */
 void serving_use(struct serving *serving, uint32_t model);
 /* Retires the version: its workers exit after their current batches. */
 void serving_leave(struct serving *serving, uint32_t model);
 
+/* Sends FINISH to the active version's workers. No request may be open. */
+void serving_finish(struct serving *serving);
 /* Forgets all requests, and leaves all versions. */
 void serving_end(struct serving *serving);
 /* Whether all workers have gone. */
@@ -97,6 +105,7 @@ enum serving_event_kind {
     SERVING_EV_DONE,
     SERVING_EV_FAILED,
     SERVING_EV_BEAT,
+    SERVING_EV_FINISH,
     SERVING_EV_GONE, /* the worker's connection ended */
     SERVING_EV_TIME, /* serving_deadline has passed, or there is no more input */
     SERVING_EV_NR
@@ -113,11 +122,14 @@ struct serving_event {
     struct mono now;
     uint64_t worker;  /* its connection */
     uint32_t model;   /* HELLO */
-    const char *text; /* HELLO: where it runs; FAILED: why */
+    const char *text; /* HELLO: where it runs; READY: the runtime; FAILED: why */
     uint64_t batch;   /* DONE, FAILED */
     const struct serving_response
         *responses; /* DONE: to the next chunks of the batch */
     size_t responses_len;
+    enum batch_verdict verdict; /* DONE */
+    bool is_stray;              /* FAILED */
+    bool is_outdated;           /* READY: a released worker, which checks nothing */
 };
 
 void serving_step(struct serving *serving, const struct serving_event *event);
@@ -130,10 +142,15 @@ enum serving_effect_kind {
     SERVING_FX_WORK,    /* send a batch to `worker` */
     SERVING_FX_RESTART, /* frames of serving/link.h to `worker` */
     SERVING_FX_BYE,
-    SERVING_FX_RESPONSE, /* the one response to `request` */
-    SERVING_FX_READY,    /* `model` can take over with `workers` */
-    SERVING_FX_ERROR,    /* `text`: what is wrong with a worker of `model` */
-    SERVING_FX_IDLE,     /* `model` was left, and no worker of it has anything to do */
+    SERVING_FX_FINISH,
+    /* The rest are for the engine's owner. */
+    SERVING_FX_RESPONSE,  /* the one response to `request` */
+    SERVING_FX_READY,     /* `model` can take over with `workers` */
+    SERVING_FX_ERROR,     /* `text`: what is wrong with a worker of `model` */
+    SERVING_FX_IDLE,      /* `model` was left, and no worker of it has anything to do */
+    SERVING_FX_NOTICE,    /* `text`: a warning about `model` */
+    SERVING_FX_UNTRUSTED, /* `text`: why earlier responses for the table may be wrong */
+    SERVING_FX_FINISHED,  /* every worker has responded to FINISH, or is gone */
     SERVING_FX_NR
 };
 
@@ -145,7 +162,7 @@ struct serving_effect {
     const struct batch *batch; /* WORK */
     uint64_t request;
     enum err_code code; /* RESPONSE */
-    struct str text;    /* RESPONSE, ERROR */
+    struct str text;    /* RESPONSE, ERROR, NOTICE, UNTRUSTED */
     uint32_t model;
     size_t workers;
 };
@@ -156,6 +173,7 @@ bool serving_next(struct serving *serving, struct serving_effect *out);
 
 uint64_t batch_id(const struct batch *batch);
 const char *batch_head(const struct batch *batch);
+enum batch_check_kind batch_check_of(const struct batch *batch);
 size_t batch_len(const struct batch *batch);
 /* Rows of its i-th chunk, and their number. */
 struct str batch_rows(const struct batch *batch, size_t i, uint32_t *count_out);

@@ -17,46 +17,10 @@ struct version *version_find(const struct serving *serving, uint32_t model)
     return NULL;
 }
 
-/* A request made of the example's first row. A model that depends on all rows of a
- * call, for example to scale them, changes its predictions when this is added; it might
- * not if the whole example were repeated. */
-static struct request *first_row(const struct request *example)
+bool version_may_cut(const struct serving *serving, const struct version *version)
 {
-    struct str rows = example->first.rows;
-    size_t len = str_chr(rows, '\n');
-    if (example->count < 2 || len == rows.len) {
-        return NULL;
-    }
-    struct request *first = NULL;
-    struct serving_request request = {
-        .head = mem_strdup(example->head),
-        .rows = mem_strndup(rows.ptr, len + 1),
-        .rows_len = len + 1,
-        .count = 1,
-    };
-    const struct serving_config any = { .chunk_bytes_max = SIZE_MAX,
-                                        .head_bytes_max = SIZE_MAX };
-    enum err_code code = request_create(&any, &request, false, &first, NULL);
-    ASSERT(code == ERR_OK);
-    return first;
-}
-
-void version_set_example(struct version *version, struct request *example)
-{
-    ASSERT(version->example == NULL);
-    example->refs++;
-    version->example = example;
-    version->beside = first_row(example);
-}
-
-void version_drop_example(struct version *version)
-{
-    if (version->example != NULL) {
-        request_unref(mem_take(&version->example));
-    }
-    if (version->beside != NULL) {
-        request_unref(mem_take(&version->beside));
-    }
+    return serving->config.batching != BATCHING_OFF
+           && (version == NULL || version->verdict != BATCH_DEPENDENT);
 }
 
 void serving_add(struct serving *serving,
@@ -69,19 +33,33 @@ void serving_add(struct serving *serving,
     version->rows_at_once = ROWS_FIRST;
     list_init(&version->workers);
     list_add_tail(&serving->versions, &version->node);
-    /* One that is too large is none. */
-    struct request *request = NULL;
-    if (example != NULL
-        && request_create(&serving->config, example, false, &request, NULL) == ERR_OK) {
-        version_set_example(version, request);
-        request_unref(request);
+    if (example != NULL) {
+        IGNORE_ERR(
+            request_create(&serving->config, example, false, &version->example, NULL),
+            "an example that is too large is not used");
     }
+}
+
+void serving_refuse_outdated(struct serving *serving, uint32_t model)
+{
+    struct version *version = version_find(serving, model);
+    ASSERT(version != NULL);
+    version->refuses_outdated = true;
+}
+
+const char *serving_runtime(const struct serving *serving, uint32_t model)
+{
+    const struct version *version = version_find(serving, model);
+    return version != NULL && version->runtime != NULL ? version->runtime : "";
 }
 
 void version_destroy(struct version *version)
 {
     ASSERT(list_is_empty(&version->workers));
-    version_drop_example(version);
+    if (version->example != NULL) {
+        request_unref(version->example);
+    }
+    mem_free(version->runtime);
     mem_free(version);
 }
 

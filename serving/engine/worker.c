@@ -60,7 +60,6 @@ void worker_destroy(struct serving *serving, struct worker *worker)
     worker_set(serving, worker, WORKER_LEAVING);
     list_remove(&worker->version->workers, &worker->node);
     map_u64_del(&serving->workers, worker->id);
-    mem_free(worker->response);
     mem_free(worker->where);
     mem_free(worker);
 }
@@ -85,14 +84,33 @@ static void on_hello(struct serving *serving, const struct serving_event *event)
     map_u64_set(&serving->workers, worker->id, worker);
 }
 
-static void on_ready(struct serving *serving, struct worker *worker)
+static void on_ready(struct serving *serving,
+                     struct worker *worker,
+                     const struct serving_event *event)
 {
-    const struct version *version = worker->version;
+    struct version *version = worker->version;
     if (worker->state == WORKER_LEAVING) {
         return;
     }
     batches_lost(serving, worker, 0, "");
-    if (version->example == NULL || version->learned) {
+    worker->is_outdated = event->is_outdated;
+    if (worker->is_outdated && version->refuses_outdated) {
+        worker_set(serving, worker, WORKER_REFUSED);
+        worker_error(serving, worker,
+                     "this release of winnow may predict the model wrongly",
+                     STR_LIT("upgrade the agent"));
+        return;
+    }
+    if (worker->is_outdated && serving->config.is_table) {
+        effect_report(serving, SERVING_FX_NOTICE, version,
+                      "a worker runs an older release of winnow, which detects neither "
+                      "stray lines nor predictions that depend on other rows: upgrade "
+                      "its agent");
+    }
+    if (!worker->is_outdated && version->runtime == NULL) {
+        version->runtime = mem_strdup(event->text);
+    }
+    if (version->example == NULL) {
         worker_set(serving, worker, WORKER_READY);
         return;
     }
@@ -108,8 +126,19 @@ static void on_failed(struct serving *serving,
 {
     const char *why = event->text != NULL ? event->text : "";
     bool at_work = worker->out_len > 0 && worker->out[0]->id == event->batch;
-    worker_error(serving, worker, "the model process exited", str_from(why));
-    batches_lost(serving, worker, at_work ? STRIKE_PROGRAM : 0, why);
+    if (event->is_stray && serving->config.is_table) {
+        effect_report(serving, SERVING_FX_UNTRUSTED, worker->version, why);
+    } else {
+        worker_error(serving, worker,
+                     event->is_stray ? "restarting the model"
+                                     : "the model process exited",
+                     str_from(why));
+    }
+    if (at_work && event->is_stray) {
+        batch_shifted(serving, worker);
+    }
+    batches_lost(serving, worker, at_work && !event->is_stray ? STRIKE_PROGRAM : 0,
+                 why);
     if (worker->state != WORKER_LEAVING) {
         worker_set(serving, worker, WORKER_LOADING);
     }
@@ -127,13 +156,18 @@ void on_worker(struct serving *serving, const struct serving_event *event)
     worker->heard = serving->now;
     switch (event->kind) {
     case SERVING_EV_READY:
-        on_ready(serving, worker);
+        on_ready(serving, worker, event);
         break;
     case SERVING_EV_DONE:
         on_done(serving, worker, event);
         break;
     case SERVING_EV_FAILED:
         on_failed(serving, worker, event);
+        break;
+    case SERVING_EV_FINISH:
+        if (worker->state == WORKER_FINISHING) {
+            worker_set(serving, worker, WORKER_LOADING);
+        }
         break;
     case SERVING_EV_GONE:
         batches_lost(serving, worker, STRIKE_GONE, "the worker disconnected");
@@ -184,5 +218,27 @@ void workers_poll(struct serving *serving)
     void *value = NULL;
     while (map_u64_next(&serving->workers, &pos, NULL, &value)) {
         look(serving, value);
+    }
+}
+
+void workers_finish(struct serving *serving)
+{
+    size_t pos = 0;
+    void *value = NULL;
+    bool is_waiting = false;
+    while (map_u64_next(&serving->workers, &pos, NULL, &value)) {
+        struct worker *worker = value;
+        if (worker->state == WORKER_READY && worker->version == serving->current
+            && !worker->is_outdated) {
+            batches_lost(serving, worker, 0, "");
+            worker_set(serving, worker, WORKER_FINISHING);
+            effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_FINISH,
+                                                          .worker = worker->id });
+        }
+        is_waiting = is_waiting || worker->state == WORKER_FINISHING;
+    }
+    if (!is_waiting) {
+        serving->is_finishing = false;
+        effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_FINISHED });
     }
 }

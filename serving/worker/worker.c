@@ -21,6 +21,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "serving/link.h"
+#include "serving/worker/batch_check.h"
 #include "serving/worker/connection.h"
 #include "serving/worker/program.h"
 
@@ -59,8 +60,11 @@ struct worker {
     bool is_loaded;          /* and the model is loaded */
     bool is_open;            /* READY was sent on this connection and still holds */
     bool restarts;           /* the program was stopped on purpose */
+    bool is_finishing;       /* FINISH was received */
+    bool is_stray;           /* the program is ending over a stray line */
     int64_t pause_ms;        /* before the next start */
 
+    struct batch_check *check;
     bool is_busy;
     uint64_t batch; /* the batch in progress; 0: its response is not needed */
     uint64_t batch_rows;
@@ -98,24 +102,23 @@ static void say(struct worker *worker, const struct link_frame *frame)
 static void
 send_done(struct worker *worker, const struct link_response *responses, size_t n)
 {
-    size_t from = 0;
+    struct link_frame done = { .kind = LINK_DONE,
+                               .batch = worker->batch,
+                               .responses = responses,
+                               .verdict = batch_check_verdict(worker->check) };
     size_t bytes = 0;
     for (size_t i = 0; i < n; i++) {
-        if (i - from == LINK_PARTS_MAX
+        if (done.responses_len == LINK_PARTS_MAX
             || bytes + responses[i].text.len > LINK_BYTES_MAX) {
-            say(worker, &(struct link_frame){ .kind = LINK_DONE,
-                                              .batch = worker->batch,
-                                              .responses = responses + from,
-                                              .responses_len = i - from });
-            from = i;
+            say(worker, &done);
+            done.responses = responses + i;
+            done.responses_len = 0;
             bytes = 0;
         }
+        done.responses_len++;
         bytes += responses[i].text.len;
     }
-    say(worker, &(struct link_frame){ .kind = LINK_DONE,
-                                      .batch = worker->batch,
-                                      .responses = responses + from,
-                                      .responses_len = n - from });
+    say(worker, &done);
 }
 
 static void send_ready(struct worker *worker)
@@ -123,7 +126,8 @@ static void send_ready(struct worker *worker)
     if (worker->is_connected && worker->is_loaded && !worker->is_busy
         && !worker->is_open) {
         worker->is_open = true;
-        say(worker, &(struct link_frame){ .kind = LINK_READY });
+        say(worker, &(struct link_frame){ .kind = LINK_READY,
+                                          .text = program_runtime(worker->program) });
     }
 }
 
@@ -137,8 +141,7 @@ static void begin(struct worker *worker, const struct link_frame *work)
     for (size_t i = 0; i < work->counts_len; i++) {
         worker->batch_rows += work->counts[i];
     }
-    program_predict(worker->program, work->head, work->rows, work->counts,
-                    work->counts_len);
+    batch_check_predict(worker->check, worker->program, work);
 }
 
 static void forget_next(struct worker *worker)
@@ -182,6 +185,9 @@ count(struct worker *worker, const struct link_response *responses, size_t n)
 static void on_completed(void *ctx, const struct link_response *responses, size_t len)
 {
     struct worker *worker = ctx;
+    if (!batch_check_completed(worker->check, &responses, &len)) {
+        return;
+    }
     worker->is_busy = false;
     worker->pause_ms = PAUSE_MS_MIN;
     if (worker->batch != 0) {
@@ -202,6 +208,7 @@ static void on_loaded(void *ctx)
 {
     struct worker *worker = ctx;
     worker->is_loaded = true;
+    log_info("worker.ready", "runtime=\"%s\"", program_runtime(worker->program));
     send_ready(worker);
 }
 
@@ -213,7 +220,8 @@ static void start_later(struct worker *worker, const char *why)
              (long long)worker->pause_ms);
     say(worker, &(struct link_frame){ .kind = LINK_FAILED,
                                       .batch = worker->is_busy ? worker->batch : 0,
-                                      .text = why });
+                                      .text = why,
+                                      .is_stray = worker->is_stray });
     uv_timer_start(&worker->timers[TIMER_PAUSE], on_pause_over,
                    (uint64_t)worker->pause_ms, 0);
     worker->pause_ms *= 2;
@@ -222,19 +230,29 @@ static void start_later(struct worker *worker, const char *why)
     }
 }
 
+static void on_stray(void *ctx, const char *why)
+{
+    struct worker *worker = ctx;
+    UNUSED(why); /* on_ended gets it too */
+    worker->is_stray = true;
+}
+
 static void on_ended(void *ctx, const char *why);
 
 static void start_program(struct worker *worker)
 {
     struct err err = { 0 };
-    struct program_config config = {
-        .loop = &worker->loop,
-        .model = &worker->model,
-        .kind = program_kind(&worker->model),
-        .folder = worker->config->folder,
-        .cb = { .ready = on_loaded, .completed = on_completed, .ended = on_ended },
-        .ctx = worker
-    };
+    struct program_config config = { .loop = &worker->loop,
+                                     .model = &worker->model,
+                                     .kind = program_kind(&worker->model),
+                                     .folder = worker->config->folder,
+                                     .cb = { .ready = on_loaded,
+                                             .completed = on_completed,
+                                             .ended = on_ended,
+                                             .stray = on_stray },
+                                     .ctx = worker };
+    worker->is_stray = false;
+    worker->is_finishing = false;
     if (program_start(&config, &worker->program, &err) != ERR_OK) {
         start_later(worker, err.msg);
     }
@@ -255,7 +273,9 @@ static void on_ended(void *ctx, const char *why)
     if (worker->is_over) {
         return;
     }
-    if (restarts) {
+    if (worker->is_finishing && !worker->is_stray && !restarts) {
+        say(worker, &(struct link_frame){ .kind = LINK_FINISH });
+    } else if (restarts) {
         worker->is_busy = false;
         start_program(worker);
     } else {
@@ -273,6 +293,18 @@ static void restart(struct worker *worker)
         worker->is_loaded = false;
         program_end(worker->program);
     }
+}
+
+static void finish_program(struct worker *worker)
+{
+    if (!worker->is_loaded || worker->is_busy) {
+        say(worker, &(struct link_frame){ .kind = LINK_FINISH });
+        return;
+    }
+    forget_batches(worker);
+    worker->is_loaded = false;
+    worker->is_finishing = true;
+    program_finish(worker->program);
 }
 
 /* ---- the end ---- */
@@ -351,6 +383,8 @@ static void on_recv(void *ctx, const uint8_t *data, size_t len)
     link_release(hold);
     if (frame.kind == LINK_RESTART) {
         restart(worker);
+    } else if (frame.kind == LINK_FINISH) {
+        finish_program(worker);
     } else if (frame.kind == LINK_BYE) {
         finish(worker);
     }
@@ -452,7 +486,9 @@ enum err_code worker_run(const struct worker_config *config, struct err *err)
         code = read_model(config->folder, &worker.model, err);
     }
     if (code == ERR_OK) {
+        worker.check = batch_check_create();
         code = run(&worker, err);
+        batch_check_destroy(worker.check);
         report_counts(&worker);
     }
     mlmodel_fini(&worker.model);
