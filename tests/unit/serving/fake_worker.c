@@ -38,7 +38,7 @@ static void on_up(void *ctx, uint64_t peer)
     worker->dispatcher = peer;
     say(worker, &(struct link_frame){
                     .kind = LINK_HELLO, .model = worker->model, .text = "fake" });
-    say(worker, &(struct link_frame){ .kind = LINK_READY });
+    say(worker, &(struct link_frame){ .kind = LINK_READY, .text = "fake" });
 }
 
 static void on_down(void *ctx, uint64_t peer)
@@ -98,7 +98,7 @@ on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *u
         worker->fails = false;
         say(worker, &(struct link_frame){
                         .kind = LINK_FAILED, .batch = frame.batch, .text = "told to" });
-        say(worker, &(struct link_frame){ .kind = LINK_READY });
+        say(worker, &(struct link_frame){ .kind = LINK_READY, .text = "fake" });
     } else if (frame.kind == LINK_WORK) {
         response(worker, &frame);
     } else if (frame.kind == LINK_BYE) {

@@ -226,9 +226,9 @@ static void test_left(void **state)
     while (site->idle != 1 || !fake_worker_is_done(old)) {
         uv_run(&site->loop, UV_RUN_ONCE);
     }
-    assert_int_equal(fake_worker_completed(old), 3); /* its example */
+    assert_int_equal(fake_worker_completed(old), 1); /* its example */
     assert_int_equal(fake_worker_completed(site->workers[0]),
-                     4); /* … and the question */
+                     2); /* … and the question */
     fake_worker_end(old);
 }
 

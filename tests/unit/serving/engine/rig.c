@@ -9,7 +9,7 @@
 
 #define RESPONSES_MAX 64
 
-void rig_init(struct rig *rig)
+void rig_init(struct rig *rig, enum batching batching, bool is_table)
 {
     const struct serving_config config = {
         .open_max = 100,
@@ -18,6 +18,8 @@ void rig_init(struct rig *rig)
         .chunk_bytes_max = 40,
         .head_bytes_max = 100,
         .chunks_max = 16,
+        .batching = batching,
+        .is_table = is_table,
     };
     *rig = (struct rig){ .serving = serving_create(&config),
                          .now = mono_from_ms(1000000),
@@ -97,6 +99,18 @@ static void say(struct strbuf *said, const struct serving_effect *effect)
     case SERVING_FX_IDLE:
         strbuf_addf(said, "idle %u", effect->model);
         break;
+    case SERVING_FX_FINISH:
+        strbuf_addf(said, "finish %" PRIu64, effect->worker);
+        break;
+    case SERVING_FX_NOTICE:
+        strbuf_addf(said, "notice: %.*s", STR_ARG(str_head(effect->text, 19)));
+        break;
+    case SERVING_FX_UNTRUSTED:
+        strbuf_addf(said, "untrusted: %.*s", STR_ARG(effect->text));
+        break;
+    case SERVING_FX_FINISHED:
+        strbuf_adds(said, "finished");
+        break;
     case SERVING_FX_NR:
         UNREACHABLE();
     }
@@ -106,6 +120,9 @@ static const char *step(struct rig *rig, struct serving_event *event)
 {
     struct serving_effect effect;
     event->now = rig->now;
+    event->verdict = rig->verdict;
+    event->is_stray = rig->is_stray;
+    event->is_outdated = rig->is_outdated;
     serving_step(rig->serving, event);
     strbuf_reset(&rig->said);
     while (serving_next(rig->serving, &effect)) {

@@ -13,9 +13,12 @@ struct rig {
     struct serving *serving;
     struct mono now;
     struct strbuf said;
+    /* Copied into every event. */
+    enum batch_verdict verdict;
+    bool is_stray, is_outdated;
 };
 
-void rig_init(struct rig *rig);
+void rig_init(struct rig *rig, enum batching batching, bool is_table);
 void rig_fini(struct rig *rig);
 
 /* One row a line, "1\n2\n". */

@@ -402,6 +402,10 @@ static void act(struct world *world, const struct serving_effect *effect)
         break;
     case SERVING_FX_ERROR:
     case SERVING_FX_IDLE:
+    case SERVING_FX_FINISH:
+    case SERVING_FX_NOTICE:
+    case SERVING_FX_UNTRUSTED:
+    case SERVING_FX_FINISHED:
     case SERVING_FX_NR:
         break;
     }

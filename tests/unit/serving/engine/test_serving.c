@@ -11,7 +11,7 @@
 static int setup(void **state)
 {
     struct rig *rig = mem_alloc(sizeof *rig);
-    rig_init(rig);
+    rig_init(rig, BATCHING_AUTO, false);
     *state = rig;
     return 0;
 }
@@ -37,8 +37,9 @@ static void serve(struct rig *rig, uint64_t n)
         assert_non_null(strstr(said, " 0"));
         said = rig_done(rig, worker, batch, "[0]");
         if (worker == 1) {
-            assert_said(said, "work 1 #2 0|0");
-            assert_said(rig_done(rig, 1, 2, "[0]|[0]"), "");
+            assert_said(said, "");
+            assert_said(rig_event(rig, 1, SERVING_EV_READY), "work 1 #2 0");
+            assert_said(rig_done(rig, 1, 2, "[0]"), "");
         }
     }
     assert_non_null(strstr(rig_time(rig, 0), "ready 1 with "));
@@ -98,36 +99,91 @@ static void test_shares(void **state)
     assert_said(rig_time(rig, 0), "work 2 #8 5"); /* least rows */
 }
 
-/* A model whose answers depend on what is asked beside. */
-static void test_apart(void **state)
+/* No response of a batch is delivered once any worker has found a dependence. */
+static void test_dependent(void **state)
 {
     struct rig *rig = *state;
-    struct serving_request example = rig_request(0, "", "0\n");
-    serving_add(rig->serving, 1, &example);
-    serving_use(rig->serving, 1);
-    rig_hello(rig, 1, 1);
-    assert_said(rig_event(rig, 1, SERVING_EV_READY), "work 1 #1 0");
-    rig_done(rig, 1, 1, "[0.5]");
-    rig_done(rig, 1, 2, "[0.5]|[0.25]");
+    struct err err = { 0 };
+    serve(rig, 1);
     rig_submit(rig, 10, "1\n");
     rig_submit(rig, 11, "2\n");
-    assert_said(rig_time(rig, 0), "ready 1 with 1; work 1 #3 1; work 1 #4 2");
+    assert_said(rig_time(rig, 0), "work 1 #3 1|2");
+    rig->verdict = BATCH_DEPENDENT;
+    assert_said(rig_done(rig, 1, 3, "[-1]|[1]"), "notice: batching is now off");
+    rig_submit(rig, 12, "3\n");
+    rig_submit(rig, 13, "4\n");
+    assert_said(rig_time(rig, 0), "work 1 #4 2; work 1 #5 1");
+    assert_said(rig_done(rig, 1, 4, "[0]"), "answer 11 [0]");
+    assert_said(rig_time(rig, 0), "work 1 #6 3");
+    struct serving_request large =
+        rig_request(14, "", "12345678901234567890\n12345678901234567890\n");
+    assert_code(serving_submit(rig->serving, rig->now, &large, &err), ERR_TOOBIG);
 }
 
-/* Beside itself such an example says nothing, but beside one of its rows. */
-static void test_scaled(void **state)
+static void test_batching_off(void **state)
 {
     struct rig *rig = *state;
-    struct serving_request example = rig_request(0, "", "0\n1\n2\n");
-    serving_add(rig->serving, 1, &example);
-    rig_hello(rig, 1, 1);
-    rig_event(rig, 1, SERVING_EV_READY);
-    assert_said(rig_done(rig, 1, 1, "[-1, 0, 1]"), "work 1 #2 0,1,2|0");
-    rig_done(rig, 1, 2, "[-0.9, 0.3, 1.5]|[-0.9]");
-    serving_use(rig->serving, 1);
+    rig_fini(rig);
+    rig_init(rig, BATCHING_OFF, false);
+    serve(rig, 1);
+    rig_submit(rig, 10, "1\n2\n");
+    rig_submit(rig, 11, "3\n");
+    assert_said(rig_time(rig, 0), "work 1 #3 1,2; work 1 #4 3");
+    assert_non_null(strstr(rig_done(rig, 1, 3, "+"), "refuse 10 ERR_TOOBIG"));
+}
+
+/* A released worker checks nothing, so it gets no batches, and some models not at all.
+ */
+static void test_outdated(void **state)
+{
+    struct rig *rig = *state;
+    rig->is_outdated = true;
+    serve(rig, 1);
     rig_submit(rig, 10, "1\n");
     rig_submit(rig, 11, "2\n");
-    assert_said(rig_time(rig, 0), "ready 1 with 1; work 1 #3 1; work 1 #4 2");
+    assert_said(rig_time(rig, 0), "work 1 #3 1; work 1 #4 2");
+    serving_add(rig->serving, 2, NULL);
+    serving_refuse_outdated(rig->serving, 2);
+    rig_hello(rig, 2, 2);
+    assert_non_null(strstr(rig_event(rig, 2, SERVING_EV_READY), "upgrade the agent"));
+    assert_said(rig_time(rig, 0), "");
+}
+
+static void test_stray_line(void **state)
+{
+    struct rig *rig = *state;
+    serve(rig, 1);
+    rig_submit(rig, 10, "1\n");
+    rig_submit(rig, 11, "2\n");
+    rig_time(rig, 0);
+    rig->is_stray = true;
+    assert_said(rig_failed(rig, 1, 3, "'secret'"),
+                "trouble 1: here: restarting the model: 'secret'");
+    rig_event(rig, 1, SERVING_EV_READY);
+    rig_done(rig, 1, 4, "[0]");
+    assert_said(rig_time(rig, 0), "work 1 #5 1; work 1 #6 2");
+    assert_said(rig_done(rig, 1, 5, "[1]"), "answer 10 [1]");
+    const char *said =
+        strstr(rig_failed(rig, 1, 6, "'secret'"), "refuse 11 ERR_INTERNAL");
+    assert_non_null(said);
+    assert_null(strstr(said, "secret"));
+}
+
+static void test_finish(void **state)
+{
+    struct rig *rig = *state;
+    rig_fini(rig);
+    rig_init(rig, BATCHING_AUTO, true);
+    serve(rig, 2);
+    serving_finish(rig->serving);
+    const char *said = rig_time(rig, 0);
+    assert_true(strstr(said, "finish 1") != NULL && strstr(said, "finish 2") != NULL);
+    rig_event(rig, 1, SERVING_EV_FINISH);
+    assert_said(rig_time(rig, 0), "");
+    rig->is_stray = true;
+    assert_said(rig_failed(rig, 2, 0, "'bye'"), "untrusted: 'bye'");
+    assert_said(rig_time(rig, 0), "finished");
+    assert_said(rig_time(rig, 0), "");
 }
 
 /* Each call takes 10 ms: a full one is waited for, though not for long. */
@@ -141,8 +197,9 @@ static void test_crowd(void **state)
     rig_event(rig, 1, SERVING_EV_READY);
     rig_time(rig, 10);
     rig_done(rig, 1, 1, "[0]");
+    rig_event(rig, 1, SERVING_EV_READY);
     rig_time(rig, 10);
-    rig_done(rig, 1, 2, "[0]|[0]");
+    rig_done(rig, 1, 2, "[0]");
     rig_time(rig, 0);
     rig_submit(rig, 10, "1\n");
     assert_said(rig_time(rig, 0), "work 1 #3 1"); /* nobody else is there */
@@ -159,25 +216,6 @@ static void test_crowd(void **state)
     assert_said(rig_time(rig, 1), "");
     assert_true(serving_deadline(rig->serving).ns == mono_add_ms(rig->now, 4).ns);
     assert_said(rig_time(rig, 4), "work 1 #5 1");
-}
-
-/* Without an example the first good answer shows it. */
-static void test_learned(void **state)
-{
-    struct rig *rig = *state;
-    serving_add(rig->serving, 1, NULL);
-    serving_use(rig->serving, 1);
-    rig_hello(rig, 1, 1);
-    rig_event(rig, 1, SERVING_EV_READY);
-    for (uint64_t id = 10; id < 15; id++) {
-        rig_submit(rig, id, "1\n");
-    }
-    assert_said(rig_time(rig, 0), "ready 1 with 1; work 1 #1 1; work 1 #2 1");
-    assert_said(rig_done(rig, 1, 1, "[1]"), "answer 10 [1]; work 1 #3 1|1");
-    assert_said(rig_done(rig, 1, 2, "[1]"), "answer 11 [1]");
-    assert_said(rig_time(rig, 0), "work 1 #4 1");
-    assert_said(rig_done(rig, 1, 3, "[1]|[1]"), "");
-    assert_said(rig_time(rig, 0), "work 1 #5 1|1");
 }
 
 static void test_bad_neighbour(void **state)
@@ -427,9 +465,10 @@ int main(void)
 #define ONE(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
     const struct CMUnitTest tests[] = {
         ONE(test_together),      ONE(test_heads),
-        ONE(test_shares),        ONE(test_apart),
-        ONE(test_crowd),         ONE(test_scaled),
-        ONE(test_learned),       ONE(test_bad_neighbour),
+        ONE(test_shares),        ONE(test_dependent),
+        ONE(test_crowd),         ONE(test_batching_off),
+        ONE(test_outdated),      ONE(test_stray_line),
+        ONE(test_finish),        ONE(test_bad_neighbour),
         ONE(test_fatal_request), ONE(test_gone),
         ONE(test_silent),        ONE(test_away),
         ONE(test_hung),          ONE(test_time_limit),

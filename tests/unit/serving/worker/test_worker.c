@@ -213,8 +213,8 @@ static void requests_are_completed(void **unused)
         assert_int_equal(site.responses[i].code, ERR_OK);
         assert_string_equal(site.responses[i].text, wanted);
     }
-    /* with the model's example, alone and twice */
-    close_site(&site, "1003 1003 0\n");
+    /* with the model's example */
+    close_site(&site, "1001 1001 0\n");
 }
 
 /* The program starts again, and others hear nothing of it. */
