@@ -26,7 +26,7 @@ embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/runner_package.c" PREFIX runner_
 add_module(serving_worker worker)
 target_sources(serving_worker PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/runner.c"
   "${CMAKE_CURRENT_BINARY_DIR}/runner_package.c")
-target_link_libraries(serving_worker PUBLIC serving PkgConfig::uv PRIVATE base_sys ${CMAKE_DL_LIBS})
+target_link_libraries(serving_worker PUBLIC serving PkgConfig::uv PRIVATE base_sys m ${CMAKE_DL_LIBS})
 
 add_module(serving_deploy deploy)
 target_link_libraries(serving_deploy PUBLIC serving_worker project mlflow_registry)

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -33,6 +34,7 @@ struct subprocess {
     uv_timer_t timer;
     uv_pipe_t pipes[STREAMS]; /* by the program's descriptor */
     unsigned closing;         /* handles whose close callback is pending */
+    bool is_over;
     char buffer[READ_BYTES];
 };
 
@@ -86,6 +88,11 @@ static void drain(struct subprocess *self, const uv_pipe_t *pipe)
     } while (len > 0 || (len < 0 && errno == EINTR));
 }
 
+void subprocess_poll(struct subprocess *self)
+{
+    drain(self, &self->pipes[STDOUT_FILENO]);
+}
+
 /* ---- input ---- */
 
 struct queued_write {
@@ -126,7 +133,7 @@ void subprocess_write(struct subprocess *self, const struct str *parts, size_t l
     uv_buf_t bufs[PARTS_MAX] = { 0 };
     size_t all = 0;
     ASSERT(len <= PARTS_MAX);
-    if (self->closing > 0) {
+    if (uv_is_closing((uv_handle_t *)in)) {
         return;
     }
     for (size_t i = 0; i < len; i++) {
@@ -142,12 +149,22 @@ void subprocess_write(struct subprocess *self, const struct str *parts, size_t l
     }
 }
 
+bool subprocess_has_unread_input(const struct subprocess *self)
+{
+    const uv_pipe_t *in = &self->pipes[STDIN_FILENO];
+    int fd = -1;
+    int bytes = 0;
+    return in->write_queue_size > 0
+           || (uv_fileno((const uv_handle_t *)in, &fd) == 0
+               && ioctl(fd, FIONREAD, &bytes) == 0 && bytes > 0);
+}
+
 /* ---- termination ---- */
 
 static void on_closed(uv_handle_t *handle)
 {
     struct subprocess *self = handle->data;
-    if (--self->closing == 0) {
+    if (--self->closing == 0 && self->is_over) {
         self->config.on_end(self->config.ctx, &self->result);
         mem_free(self);
     }
@@ -155,14 +172,21 @@ static void on_closed(uv_handle_t *handle)
 
 static void close_handle(struct subprocess *self, uv_handle_t *handle)
 {
-    if (handle->loop != NULL) { /* the process has none before uv_spawn */
+    /* The process has no loop before uv_spawn. */
+    if (handle->loop != NULL && !uv_is_closing(handle)) {
         self->closing++;
         uv_close(handle, on_closed);
     }
 }
 
+void subprocess_close_input(struct subprocess *self)
+{
+    close_handle(self, (uv_handle_t *)&self->pipes[STDIN_FILENO]);
+}
+
 static void close_handles(struct subprocess *self)
 {
+    self->is_over = true;
     close_handle(self, (uv_handle_t *)&self->process);
     close_handle(self, (uv_handle_t *)&self->timer);
     for (size_t i = 0; i < STREAMS; i++) {
@@ -181,6 +205,11 @@ static void on_process_exit(uv_process_t *process, int64_t status, int signal)
     drain(self, &self->pipes[STDERR_FILENO]);
     drain(self, &self->pipes[STDOUT_FILENO]);
     close_handles(self);
+}
+
+int subprocess_pid(const struct subprocess *self)
+{
+    return self->process.pid;
 }
 
 void subprocess_kill(struct subprocess *self, int signal)

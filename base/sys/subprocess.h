@@ -50,6 +50,14 @@ const char *subprocess_start(const struct subprocess_config *config,
                              struct subprocess **out);
 /* Writes up to four parts to its stdin; what does not fit into the pipe is queued. */
 void subprocess_write(struct subprocess *self, const struct str *parts, size_t len);
+/* Whether it has yet to read some of what was written to its stdin. */
+bool subprocess_has_unread_input(const struct subprocess *self);
+/* Closes its stdin; queued bytes are lost. */
+void subprocess_close_input(struct subprocess *self);
+/* Delivers the stdout that has arrived, without waiting for the loop. Not from inside a
+ * callback. */
+void subprocess_poll(struct subprocess *self);
+int subprocess_pid(const struct subprocess *self);
 /* Does nothing once the program has exited. */
 void subprocess_kill(struct subprocess *self, int signal);
 

@@ -2,7 +2,7 @@
 /* curve.c – a model in C, without any library.
  *
  *   curve fit RATE TERMS   fits a polynomial to points and writes the file `weights`
- *   curve score            prints one prediction for each input line */
+ *   curve score            reads lines `ID,X` and prints `ID PREDICTION` for each */
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,10 +76,14 @@ static int answer(const double *weights, long terms)
         char *row = rows;
         len += (size_t)n;
         for (char *end; (end = memchr(row, '\n', len)) != NULL; row = end + 1) {
-            if (!is_head && row == end) {
-                puts("null"); /* a missing value is an empty cell */
-            } else if (!is_head) {
-                printf("%.9g\n", value(weights, terms, strtod(row, NULL)));
+            char *x = memchr(row, ',', (size_t)(end - row));
+            if (!is_head && x != NULL) {
+                *x++ = '\0'; /* `row` is now the id */
+                if (x == end) {
+                    printf("%s null\n", row); /* a missing value is an empty cell */
+                } else {
+                    printf("%s %.9g\n", row, value(weights, terms, strtod(x, NULL)));
+                }
             }
             is_head = false;
             len -= (size_t)(end + 1 - row);

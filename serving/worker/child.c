@@ -93,6 +93,16 @@ static void on_stdout(void *ctx, struct str bytes)
     }
 }
 
+struct str child_partial_line(const struct child *child)
+{
+    return strbuf_str(&child->text);
+}
+
+struct subprocess *child_process(const struct child *child)
+{
+    return child->process;
+}
+
 /* ---- its end ---- */
 
 static char *how_it_ended(const struct child *child,

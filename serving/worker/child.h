@@ -11,6 +11,7 @@
 #include "base/str.h"
 
 struct child;
+struct subprocess;
 struct uv_loop_s;
 
 struct child_config {
@@ -32,6 +33,10 @@ enum err_code child_start(const struct child_config *config,
                           struct err *err) MUST_USE;
 /* Sends the parts, one after the other. */
 void child_write(struct child *child, const struct str *parts, size_t len);
+/* Output that no newline has followed yet; borrowed. */
+struct str child_partial_line(const struct child *child);
+/* Valid until `ended` returns. */
+struct subprocess *child_process(const struct child *child);
 /* Kills it; no more lines are delivered. `why` is passed to `ended`. */
 void child_end(struct child *child, const char *why);
 

@@ -2,24 +2,74 @@
 /* command.c – runs a model that is the user's program: one line in and one line
  * out per row.
  *
+ *   loading ──► idle ──► predicting ──last line──► settling ──► idle ──► finishing
+ *
  * The process stays alive between requests. It reads the CSV header once, so a
- * different header restarts it. A surplus output line kills it, because lines
- * could no longer be matched to rows. */
+ * different header restarts it.
+ *
+ * With row ids, a line is a prediction only if it starts with the next row's id.
+ * Without them, lines can only be counted, and a stray one displaces the last
+ * prediction of its batch. So the responses are held (`settling`) until the process
+ * waits for input again. A line too many kills it. */
+#include <inttypes.h>
+#include <sched.h>
+#include <stdio.h>
 #include <string.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/num.h"
+#include "base/printable.h"
 #include "base/strbuf.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "base/sys/subprocess.h"
 #include "serving/model/request.h"
 #include "serving/worker/child.h"
+#include "serving/worker/idle_probe.h"
+#include "serving/worker/output_check.h"
 #include "serving/worker/program_ops.h"
 #include "serving/worker/responses.h"
+
+/* Longest waits for the process to become idle, and to exit at the end of its input. */
+#define LOADING_MS   2000
+#define SETTLING_MS  3000
+#define FINISHING_MS 3000
+/* It is usually idle microseconds after its last line, sooner than a timer can fire. */
+#define QUICK_POLLS   4
+#define QUICK_POLL_NS 10000
+/* Later polls are apart by this share of the time waited. */
+#define POLL_SHARE 8
+#define ID_COLUMN  "row_id,"
+#define ID_SIZE    40
+
+enum state {
+    STATE_LOADING,
+    STATE_IDLE,
+    STATE_PREDICTING,
+    STATE_SETTLING,
+    STATE_FINISHING,
+    STATE_ENDING /* it was killed, or has exited */
+};
 
 struct command {
     struct program program;
     struct child *child;
-    bool over;
+    enum state state;
+    struct mono since; /* the start of a wait */
+    struct idle_probe probe;
+    bool is_opaque; /* it never appears idle, so nothing waits for that */
+    struct line_shapes shapes;
+    char *stray; /* why it was killed; NULL: not over a stray line */
+
+    char id_prefix[ID_SIZE]; /* random, so that no other line starts with it */
+    uint64_t ids_sent, ids_received;
+    uint64_t ignored;     /* lines without an id */
+    struct strbuf tagged; /* rows with their ids */
+
     char *head;   /* of the last batch, parsed into the fields below */
     char *header; /* NULL: none */
     bool whole;   /* the request is a single line */
@@ -40,6 +90,235 @@ static struct command *command_of(struct program *program)
 static bool is_sent(const struct command *command)
 {
     return command->at < command->counts.len;
+}
+
+static const struct mlmodel *model_of(const struct command *command)
+{
+    return command->program.config.model;
+}
+
+static void kill_child(struct command *command, const char *why)
+{
+    if (command->state != STATE_ENDING) {
+        command->state = STATE_ENDING;
+        uv_timer_stop(&command->program.soon);
+        child_end(command->child, why);
+    }
+}
+
+static void start_timer(struct command *command, uv_timer_cb callback, int64_t ms)
+{
+    int rc = uv_timer_start(&command->program.soon, callback, (uint64_t)ms, 0);
+    ASSERT(rc == 0);
+}
+
+/* ---- stray lines ---- */
+
+static void add_quote(struct str line, struct strbuf *out)
+{
+    strbuf_addc(out, '\'');
+    printable_add(str_head(str_trim(line), LINE_QUOTE_BYTES), "", out);
+    strbuf_addc(out, '\'');
+}
+
+/* suspect: an earlier line that may be the real cause; empty: none. */
+static void fail_on_line(struct command *command,
+                         const char *what,
+                         struct str line,
+                         struct str suspect)
+{
+    const struct mlmodel *model = model_of(command);
+    AUTO_STRBUF struct strbuf why = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_addf(&why, "the model printed %s: ", what);
+    if (suspect.len > 0) {
+        add_quote(suspect, &why);
+        strbuf_adds(&why, " or ");
+    }
+    add_quote(line, &why);
+    if (model->row_ids) {
+        strbuf_adds(
+            &why, "; print the id, a space and the prediction for each row, in order");
+    } else {
+        strbuf_addf(&why, "; print logs to stderr, or use row ids (rows: id+%s)",
+                    model->csv ? "csv" : "json");
+    }
+    command->stray = strbuf_take(&why);
+    kill_child(command, command->stray);
+}
+
+/* Appends the line as a JSON value. */
+static void add_value(struct command *command, struct str line, struct strbuf *out)
+{
+    size_t from = out->len;
+    response_add_line(line, out);
+    line = str_trim(line);
+    if (out->len > from) {
+        line_shapes_add(&command->shapes, line,
+                        out->ptr[from] != '"' || str_starts(line, STR_LIT("\"")));
+    }
+}
+
+static void fail_on_surplus(struct command *command, struct str line)
+{
+    AUTO_STRBUF struct strbuf unused = STRBUF_INIT(SIZE_MAX / 2);
+    add_value(command, line, &unused);
+    struct str oddest = line_shapes_oddest(&command->shapes);
+    fail_on_line(command,
+                 command->head == NULL ? "a line before it received a row"
+                                       : "more lines than it received rows",
+                 line, str_starts(str_trim(line), oddest) ? STR_LIT("") : oddest);
+}
+
+/* Text without a newline would become part of the next prediction. */
+static void check_partial_line(struct command *command)
+{
+    struct str text = str_trim(child_partial_line(command->child));
+    if (command->state != STATE_ENDING && !model_of(command)->row_ids && text.len > 0) {
+        fail_on_surplus(command, text);
+    }
+}
+
+/* ---- waiting for the process ---- */
+
+static bool is_idle(struct command *command)
+{
+    return command->is_opaque
+           || (!subprocess_has_unread_input(child_process(command->child))
+               && idle_probe_is_idle(&command->probe));
+}
+
+static bool becomes_idle(struct command *command)
+{
+    for (int i = 0; i < QUICK_POLLS; i++) {
+        if (is_idle(command)) {
+            return true;
+        }
+        if (i == 0) {
+            sched_yield();
+        } else {
+            nanosleep(&(struct timespec){ .tv_nsec = QUICK_POLL_NS }, NULL);
+        }
+    }
+    return false;
+}
+
+static void deliver(struct command *command)
+{
+    const struct program_config *config = &command->program.config;
+    config->cb.completed(config->ctx, responses_list(&command->responses),
+                         command->responses.list.len);
+}
+
+static void on_poll(uv_timer_t *timer)
+{
+    struct command *command = command_of(timer->data);
+    const struct program_config *config = &command->program.config;
+    bool is_loading = command->state == STATE_LOADING;
+    int64_t waited_ms = mono_diff_ms(clock_mono(), command->since);
+    if (!(waited_ms == 0 ? becomes_idle(command) : is_idle(command))) {
+        if (waited_ms < (is_loading ? LOADING_MS : SETTLING_MS)) {
+            start_timer(command, on_poll, 1 + waited_ms / POLL_SHARE);
+            return;
+        }
+        /* Expect less of it, or every batch would take this long. */
+        command->is_opaque = !is_loading && !command->probe.reads_input;
+        idle_probe_reset(&command->probe);
+    }
+    subprocess_poll(child_process(command->child));
+    check_partial_line(command);
+    if (command->state == STATE_ENDING) {
+        return;
+    }
+    command->state = STATE_IDLE;
+    if (is_loading) {
+        config->cb.ready(config->ctx);
+    } else {
+        deliver(command);
+    }
+}
+
+static void await_idle(struct command *command, enum state state)
+{
+    command->state = state;
+    command->since = clock_mono();
+    start_timer(command, on_poll, 0);
+}
+
+/* ---- row ids ---- */
+
+static size_t
+format_id(const struct command *command, uint64_t row, char id[2 * ID_SIZE])
+{
+    size_t len = strlen(command->id_prefix);
+    memcpy(id, command->id_prefix, len);
+    return len + num_format_i64((int64_t)row, id + len);
+}
+
+static struct str add_ids(struct command *command, struct str rows)
+{
+    char id[2 * ID_SIZE];
+    strbuf_reset(&command->tagged);
+    while (rows.len > 0) {
+        size_t len = str_chr(rows, '\n') + 1;
+        strbuf_add(&command->tagged, id, format_id(command, ++command->ids_sent, id));
+        strbuf_addc(&command->tagged, model_of(command)->csv ? ',' : '\t');
+        strbuf_add_str(&command->tagged, str_sub(rows, 0, len));
+        rows = str_sub(rows, len, rows.len);
+    }
+    return strbuf_str(&command->tagged);
+}
+
+/* A program that ignores the ids would otherwise be waited for until the timeout. */
+static void on_no_ids(uv_timer_t *timer)
+{
+    struct command *command = command_of(timer->data);
+    bool is_done = is_idle(command) && command->probe.reads_input;
+    subprocess_poll(child_process(command->child));
+    if (command->state != STATE_PREDICTING || command->ids_received > 0) {
+        return;
+    }
+    if (is_done) {
+        fail_on_line(command, "only lines without a row id",
+                     line_shapes_oddest(&command->shapes), STR_LIT(""));
+    } else {
+        start_timer(command, on_no_ids, SETTLING_MS);
+    }
+}
+
+static void log_ignored(struct command *command, struct str line)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_add_str(&text, line);
+    strbuf_addc(&text, '\n');
+    IGNORE_ERR(fsx_write_all(STDERR_FILENO, text.ptr, text.len, NULL),
+               "nobody reads it");
+    if (command->state == STATE_PREDICTING && command->ids_received == 0
+        && ++command->ignored >= command->ids_sent) {
+        line_shapes_add(&command->shapes, line, false);
+        start_timer(command, on_no_ids, SETTLING_MS);
+    }
+}
+
+/* Removes the id from the next row's prediction; false: the line is something else. A
+ * space follows the id, unlike in the input, so an echoed row is never a prediction. */
+static bool take_id(struct command *command, struct str *line)
+{
+    char id[2 * ID_SIZE];
+    if (!str_starts(*line, str_from(command->id_prefix))) {
+        log_ignored(command, *line);
+        return false;
+    }
+    size_t len = format_id(command, command->ids_received + 1, id);
+    size_t space = str_chr(*line, ' ');
+    if (command->state != STATE_PREDICTING
+        || !str_eq(str_sub(*line, 0, space), str_from_n(id, len))) {
+        AUTO_FREE char *what = mem_printf("a line that does not start with '%s '", id);
+        fail_on_line(command, what, *line, STR_LIT(""));
+        return false;
+    }
+    command->ids_received++;
+    *line = str_sub(*line, space + 1, line->len);
+    return true;
 }
 
 /* ---- responses ---- */
@@ -63,30 +342,36 @@ static void add_line(struct command *command, struct str line)
     if (!command->whole) {
         strbuf_adds(text, command->rows == 0 ? "[" : ", ");
     }
-    response_add_line(line, text);
+    add_value(command, line, text);
     command->rows++;
 }
 
 static void on_line(void *ctx, struct str line)
 {
     struct command *command = ctx;
-    const struct program_config *config = &command->program.config;
-    AUTO_FREE char *why = NULL;
-    if (!is_sent(command)) {
-        why = mem_printf("it printed more lines than it received rows: '%.*s'",
-                         STR_ARG(str_head(line, 80)));
-    } else if (!str_is_utf8(line)) {
-        why = mem_strdup("its output is neither JSON nor UTF-8 text");
-    }
-    if (why != NULL) {
-        child_end(command->child, why);
+    const struct mlmodel *model = model_of(command);
+    if (model->row_ids && !take_id(command, &line)) {
         return;
     }
-    add_line(command, line);
-    close_requests(command);
-    if (!is_sent(command)) {
-        config->cb.completed(config->ctx, responses_list(&command->responses),
-                             command->responses.list.len);
+    if (command->state != STATE_PREDICTING) {
+        fail_on_surplus(command, line);
+    } else if (model->outputs != NULL && !output_fits(model->outputs, line)) {
+        fail_on_line(command, "a line that contradicts the signature's outputs", line,
+                     STR_LIT(""));
+    } else if (!str_is_utf8(line)) {
+        kill_child(command, "its output is neither JSON nor UTF-8 text");
+    } else {
+        add_line(command, line);
+        close_requests(command);
+    }
+    if (command->state != STATE_PREDICTING || is_sent(command)) {
+        return;
+    }
+    if (model->row_ids) {
+        command->state = STATE_IDLE;
+        deliver(command);
+    } else {
+        await_idle(command, STATE_SETTLING);
     }
 }
 
@@ -111,8 +396,12 @@ static void read_head(struct command *command, const char *head)
 static void send_rows(struct command *command, struct str rows)
 {
     bool is_new = command->header != NULL && command->read == NULL;
-    struct str parts[] = { str_from(is_new ? command->header : ""),
-                           str_from(is_new ? "\n" : ""), rows };
+    bool has_ids = model_of(command)->row_ids;
+    struct str parts[] = { str_from(is_new && has_ids ? ID_COLUMN : ""),
+                           str_from(is_new ? command->header : ""),
+                           str_from(is_new ? "\n" : ""),
+                           has_ids ? add_ids(command, rows) : rows };
+    command->state = STATE_PREDICTING;
     if (is_new) {
         command->read = mem_strdup(command->header);
     }
@@ -122,6 +411,9 @@ static void send_rows(struct command *command, struct str rows)
 static void command_predict(struct program *program, const struct batch *batch)
 {
     struct command *command = command_of(program);
+    if (command->state == STATE_ENDING) {
+        return; /* `ended` follows */
+    }
     read_head(command, batch->head);
     responses_reset(&command->responses);
     vec_reset(&command->counts);
@@ -134,7 +426,7 @@ static void command_predict(struct program *program, const struct batch *batch)
         && strcmp(command->header, command->read) != 0) {
         command->later = mem_strndup(batch->rows.ptr, batch->rows.len);
         command->later_len = batch->rows.len;
-        child_end(command->child, "restarting it for a request with different columns");
+        kill_child(command, "restarting it for a request with different columns");
     } else {
         send_rows(command, batch->rows);
     }
@@ -151,6 +443,8 @@ static void command_free(struct program *program)
     mem_free(command->header);
     mem_free(command->read);
     mem_free(command->later);
+    mem_free(command->stray);
+    strbuf_fini(&command->tagged);
     responses_fini(&command->responses);
     vec_fini(&command->counts);
     mem_free(command);
@@ -172,9 +466,22 @@ static bool submit_next(struct command *command, struct err *err)
 static void on_ended(void *ctx, const char *why)
 {
     struct command *command = ctx;
+    const struct program_config *config = &command->program.config;
     struct err err = { 0 };
-    bool again = command->later != NULL && !command->over;
+    if (command->state != STATE_PREDICTING) {
+        check_partial_line(command);
+    }
+    bool is_complete = command->state == STATE_SETTLING;
+    bool again = command->later != NULL;
+    command->state = STATE_ENDING;
+    idle_probe_reset(&command->probe);
+    if (is_complete) {
+        deliver(command);
+    } else if (command->stray != NULL && config->cb.stray != NULL) {
+        config->cb.stray(config->ctx, command->stray);
+    }
     if (!again || !submit_next(command, &err)) {
+        why = command->stray != NULL ? command->stray : why;
         program_is_over(&command->program, again ? err.msg : why);
     }
 }
@@ -191,18 +498,43 @@ static enum err_code start_child(struct command *command, struct err *err)
                                   .line = on_line,
                                   .ended = on_ended,
                                   .ctx = command };
-    return child_start(&child, &command->child, err);
+    enum err_code code = child_start(&child, &command->child, err);
+    if (code == ERR_OK) {
+        command->probe.pid = subprocess_pid(child_process(command->child));
+    }
+    return code;
 }
 
 static void command_end(struct program *program)
 {
     struct command *command = command_of(program);
-    command->over = true;
-    child_end(command->child, "it was stopped");
+    mem_free(mem_take(&command->later));
+    kill_child(command, "it was stopped");
+}
+
+static void on_finish_timeout(uv_timer_t *timer)
+{
+    struct command *command = command_of(timer->data);
+    check_partial_line(command);
+    command_end(timer->data);
+}
+
+/* Buffered output, too, comes out when the program exits. */
+static void command_finish(struct program *program)
+{
+    struct command *command = command_of(program);
+    if (command->state != STATE_IDLE || model_of(command)->row_ids) {
+        command_end(program);
+        return;
+    }
+    command->state = STATE_FINISHING;
+    subprocess_close_input(child_process(command->child));
+    start_timer(command, on_finish_timeout, FINISHING_MS);
 }
 
 static const struct program_ops command_ops = { .submit = command_predict,
                                                 .end = command_end,
+                                                .finish = command_finish,
                                                 .free = command_free };
 
 enum err_code command_start(const struct program_config *config,
@@ -210,11 +542,15 @@ enum err_code command_start(const struct program_config *config,
                             struct err *err)
 {
     struct command *command = mem_alloc(sizeof *command);
+    uint32_t random = 0;
+    clock_entropy(&random, sizeof random);
+    (void)snprintf(command->id_prefix, ID_SIZE, "r%08" PRIx32 "-", random);
+    strbuf_init(&command->tagged, SIZE_MAX / 2);
     responses_init(&command->responses);
     program_init(&command->program, config, &command_ops);
     enum err_code code = start_child(command, err);
     if (code == ERR_OK) {
-        program_is_ready(&command->program);
+        await_idle(command, STATE_LOADING);
         *out = &command->program;
     } else {
         program_was_nothing(&command->program);

@@ -9,7 +9,7 @@ from lab import equal, grid, main
 
 LOCAL = ("-q", "--http", "none")
 MLMODEL = """flavors:
-  command: {run: cat, rows: csv}
+  command: {run: sed -u 1d, rows: csv}
 signature:
   inputs: '[{"type": "long", "name": "x", "required": true}]'
 """

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "serving/worker/output_check.h"
 #include "tests/unit/serving/worker/asked.h"
 
 #define LINES "{\"form\":\"lines\"}"
@@ -104,23 +105,99 @@ static void says_how_it_ended(void **unused)
     assert_non_null(strstr(ends_over("read -r x; printf 'a\\377\\n'; cat"), "UTF-8"));
 }
 
-/* Nobody could tell any more which line belongs to which row. */
-static void a_line_too_many_is_the_end(void **unused)
+/* No response of the batch is delivered, and the stray line is the one quoted. */
+static void stray_lines_end_it(void **unused)
+{
+    static const char *const cases[][2] = {
+        { "echo hello; cat", "before it received a row: 'hello'" },
+        { "printf loading; cat", "before it received a row: 'loading'" },
+        { "read -r x; printf '1\\n2\\n'; cat", "than it received rows: '2'" },
+        { "read -r x; echo so slow; sleep 0.02; echo 2; cat", "'so slow' or '2'" },
+        { "read -r x; echo 2; sleep 0.02; echo late; cat", "rows: 'late';" },
+        { "cat | while read -r x; do echo 7; sleep 0.02; echo 2; done", "rows: '2';" },
+        { "read -r x; printf '2\\n50%%'; cat", "rows: '50%'" },
+    };
+    UNUSED(unused);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const char *why = ends_over(cases[i][0]);
+        if (strstr(why, cases[i][1]) == NULL) {
+            fail_msg("%s: %s", cases[i][0], why);
+        }
+    }
+}
+
+static void a_line_at_the_end_of_input_is_found(void **unused)
 {
     struct asked asked;
     UNUSED(unused);
-    open_command(&asked, "read -r x; printf '1\\n2\\n'; cat");
+    open_command(&asked, "cat; printf bye");
     assert_string_equal(asked_ask(&asked, LINES, "1\n", one), "[1]\n");
-    assert_non_null(
-        strstr(asked_wait_end(&asked), "more lines than it received rows: '2'"));
+    program_finish(asked.program);
+    assert_non_null(strstr(asked_wait_end(&asked), "'bye'"));
     close_command(&asked);
+}
+
+static void a_program_may_exit_after_its_last_line(void **unused)
+{
+    struct asked asked;
+    UNUSED(unused);
+    open_command(&asked, "read -r x; echo 5");
+    assert_string_equal(asked_ask(&asked, LINES, "1\n", one), "[5]\n");
+    assert_string_equal(asked_wait_end(&asked), "exit status 0");
+    close_command(&asked);
+}
+
+static void row_ids_make_other_lines_harmless(void **unused)
+{
+    struct asked asked;
+    static const uint32_t counts[] = { 2, 1, 0 };
+    UNUSED(unused);
+    open_command(&asked,
+                 "while read -r id x; do echo 9; [ $x = 0 ] || echo $id $x; done");
+    asked.model.row_ids = true;
+    assert_string_equal(asked_ask(&asked, LINES, "1\n2\n3\n", counts), "[1, 2]\n[3]\n");
+    assert_string_equal(asked_ask(&asked, LINES, "0\n5\n6\n", counts), "");
+    assert_non_null(strstr(asked_wait_end(&asked), "-4 ': 'r"));
+    close_command(&asked);
+}
+
+static void lines_are_compared_with_the_outputs(void **unused)
+{
+    static const char real[] = "[{\"type\":\"double\"}]";
+    static const char pair[] = "[{\"name\":\"a\",\"type\":\"string\"},"
+                               "{\"name\":\"p\",\"type\":\"long\"}]";
+    static const char tensor[] = "[{\"type\":\"tensor\",\"tensor-spec\":"
+                                 "{\"dtype\":\"float32\",\"shape\":[-1,2]}}]";
+    static const struct {
+        const char *outputs, *line;
+        bool fits;
+    } cases[] = {
+        { real, ".5", true },          { real, "NA", true },
+        { real, "-inf\r", true },      { real, "loading", false },
+        { real, "{\"a\":1}", false },  { pair, "{\"p\":3,\"a\":\"x\"}", true },
+        { pair, "[\"x\",3]", true },   { pair, "x, 3", true },
+        { pair, "x,3.5", false },      { pair, "{\"level\":\"info\"}", false },
+        { pair, "so slow", false },    { tensor, "[0.5, 1e-3]", true },
+        { tensor, "[INFO] 1", false },
+    };
+    UNUSED(unused);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AUTO_JSON json_t *json = json_loads(cases[i].outputs, 0, NULL);
+        struct signature *outputs = NULL;
+        struct err err = { 0 };
+        assert_ok(signature_read(json, NULL, &outputs, &err), &err);
+        if (output_fits(outputs, str_from(cases[i].line)) != cases[i].fits) {
+            fail_msg("%s", cases[i].line);
+        }
+        signature_destroy(outputs);
+    }
 }
 
 static void what_hangs_is_ended(void **unused)
 {
     struct asked asked;
     UNUSED(unused);
-    open_command(&asked, "trap '' TERM; sleep 1000 & wait; wait");
+    open_command(&asked, "trap '' TERM; read -r x; sleep 1000 & wait; wait");
     program_predict(asked.program, LINES, STR_LIT("1\n"), one, 1);
     uv_run(&asked.loop, UV_RUN_NOWAIT);
     close_command(&asked);
@@ -129,9 +206,16 @@ static void what_hangs_is_ended(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(each_row_has_its_line), TEST(what_is_asked_whole_has_one_answer),
-        TEST(csv_has_its_header),    TEST(long_batches_pass),
-        TEST(says_how_it_ended),     TEST(a_line_too_many_is_the_end),
+        TEST(each_row_has_its_line),
+        TEST(what_is_asked_whole_has_one_answer),
+        TEST(csv_has_its_header),
+        TEST(long_batches_pass),
+        TEST(says_how_it_ended),
+        TEST(stray_lines_end_it),
+        TEST(a_line_at_the_end_of_input_is_found),
+        TEST(a_program_may_exit_after_its_last_line),
+        TEST(row_ids_make_other_lines_harmless),
+        TEST(lines_are_compared_with_the_outputs),
         TEST(what_hangs_is_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
