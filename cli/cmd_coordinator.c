@@ -22,6 +22,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/http/http_thread.h"
 #include "coordinator/launch/pool_setup.h"
+#include "coordinator/local_cluster/takeover.h"
 #include "proto/keys.h"
 
 #define LISTEN_DEFAULT "tcp://127.0.0.1:5570"
@@ -238,7 +239,7 @@ static enum err_code serve_open(struct serve *serve,
     opt_size_bytes(&r, OPT_LOG_LIMIT, &config.log_limit_bytes);
     opt_duration_ms(&r, OPT_LOG_AGE, &config.log_age_ms);
     opt_u32(&r, OPT_USER_SLOTS, 1, &config.user_slots);
-    return r.code == ERR_OK ? coordinator_create(&config, &serve->coordinator, err)
+    return r.code == ERR_OK ? takeover_reclaim(&config, &serve->coordinator, err)
                             : r.code;
 }
 

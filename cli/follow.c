@@ -41,9 +41,11 @@ struct follow {
     const struct where *where;
     const char *id;
     uint64_t total;
+    int64_t outage_ms;
     struct progress *progress;
     struct look *look; /* NULL: not connected */
     bool lost;         /* the lost connection was reported */
+    struct mono lost_at;
 };
 
 /* Polls once and shows the progress. */
@@ -80,6 +82,7 @@ static void follow_lost(struct follow *follow, const struct err *err)
     progress_clear(follow->progress);
     if (!follow->lost) {
         output_say("%s; trying again", err->msg);
+        follow->lost_at = clock_mono();
     }
     follow->lost = true;
     look_close(follow->look);
@@ -98,6 +101,13 @@ static enum err_code follow_all(struct follow *follow, struct err *err)
         } else if (code != ERR_OK || done) {
             return code;
         }
+        if (follow->lost
+            && mono_diff_ms(clock_mono(), follow->lost_at) >= follow->outage_ms) {
+            return err_set(err, ERR_CLOSED,
+                           "the coordinator has been unreachable for %lld s: restart "
+                           "it, then run this command again",
+                           (long long)(follow->outage_ms / MS_PER_S));
+        }
         IGNORE_ERR(nanosleep(&pause, NULL), "a signal ends the program");
     }
 }
@@ -108,11 +118,23 @@ enum err_code follow_sweep(const struct where *where,
                            bool quiet,
                            struct err *err)
 {
+    return follow_sweep_within(where, id, total, quiet, INT64_MAX, err);
+}
+
+enum err_code follow_sweep_within(const struct where *where,
+                                  const char *id,
+                                  uint64_t total,
+                                  bool quiet,
+                                  int64_t outage_ms,
+                                  struct err *err)
+{
     struct progress progress;
     progress_init(&progress, quiet);
-    struct follow follow = {
-        .where = where, .id = id, .total = total, .progress = &progress
-    };
+    struct follow follow = { .where = where,
+                             .id = id,
+                             .total = total,
+                             .outage_ms = outage_ms,
+                             .progress = &progress };
     enum err_code code = follow_all(&follow, err);
     look_close(follow.look);
     progress_clear(&progress);

@@ -18,5 +18,12 @@ enum err_code follow_sweep(const struct where *where,
                            uint64_t total,
                            bool quiet,
                            struct err *err) MUST_USE;
+/* As follow_sweep, but ERR_CLOSED once no coordinator has responded for `outage_ms`. */
+enum err_code follow_sweep_within(const struct where *where,
+                                  const char *id,
+                                  uint64_t total,
+                                  bool quiet,
+                                  int64_t outage_ms,
+                                  struct err *err) MUST_USE;
 
 #endif

@@ -35,6 +35,7 @@
 #include "coordinator/launch/local_pool.h"
 #include "coordinator/launch/pool_setup.h"
 #include "coordinator/local_cluster/local_cluster.h"
+#include "coordinator/local_cluster/takeover.h"
 #include "coordinator/reports/live_warnings.h"
 #include "coordinator/reports/stop_warning.h"
 #include "project/keep_project.h"
@@ -508,7 +509,7 @@ static enum err_code make_coordinator(struct local *local,
             ? local_pool_prepare(&local->pool, local->config->listen, &config, err)
             : ERR_OK;
     if (code == ERR_OK) {
-        code = coordinator_create(&config, &local->cluster.coordinator, err);
+        code = takeover_reclaim(&config, &local->cluster.coordinator, err);
     }
     return code;
 }

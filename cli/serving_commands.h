@@ -52,7 +52,7 @@
 #define SERVE_COMMAND \
     { .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1, \
       .options = OPTS(TARGET, OPT_HTTP, OPT_HTTP_TOKEN_FILE, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV, \
-                      OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
+                      OPT_BATCH, OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" } }, \
       .summary = "Serve a model over HTTP for online inference", \
       .text = "The API is that of MLflow's scoring server: POST /invocations returns\n" \
@@ -61,8 +61,9 @@
               "MODEL is a registered model, such as digits@champion, digits/3 or\n" \
               "models:/digits/3, or a directory with an MLmodel file. The workers are trials of\n" \
               "a sweep named `serve-MODEL`. They run on the coordinator's agents, or in this\n" \
-              "process if no coordinator is running. When an alias moves, the new version takes\n" \
-              "over once it has predicted its input example, without failing any request.\n", \
+              "process if no coordinator is running or it exits. When an alias moves, the new\n" \
+              "version takes over once it has predicted its input example, without failing any\n" \
+              "request.\n", \
       .example = "  winnow serve digits@champion\n" \
                  "  winnow serve digits@champion --http 0.0.0.0:5001 --http-token-file token \\\n" \
                  "               --replicas 4\n" \
@@ -93,7 +94,7 @@
       .summary = "Evaluate a model inside a trial of `winnow models check`" }
 
 #define WORKER_COMMAND \
-    { .name = "worker", .fn = cmd_worker, .hidden = true, .args = "TOKEN MODEL", .args_min = 2, \
+    { .name = "worker", .fn = cmd_worker, .hidden = true, .args = "DISPATCHER MODEL", .args_min = 2, \
       .args_max = 2, \
       .summary = "Run a model worker inside a trial of `winnow serve`" }
 /* clang-format on */

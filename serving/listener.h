@@ -31,7 +31,7 @@ enum err_code listener_open(const struct listener_config *config,
                             struct listener **out,
                             struct err *err) MUST_USE;
 
-/* The token that workers connect with; borrowed. */
+/* Workers connect with this token, or with its public part (admission.h); borrowed. */
 const char *listener_token(const struct listener *listener);
 
 /* Takes data. It is dropped if the worker is disconnected or not reading. */

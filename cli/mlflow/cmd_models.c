@@ -11,12 +11,42 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/sys/fsx.h"
 #include "cli/io/where_options.h"
 #include "cli/mlflow/models.h"
 #include "mlflow/registry/model_add.h"
+#include "mlflow/registry/model_files.h"
+#include "store/store.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
+
+/* Creates a missing home if what is added can exist without one: files or a URI. A
+ * mistyped path leaves nothing behind. */
+static enum err_code create_home(const struct models *models, struct err *err)
+{
+    AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    const struct where *where = &models->where;
+    const char *from = models->args[1];
+    const char *path = model_path(from) != NULL ? model_path(from) : from;
+    bool is_files = model_path(from) != NULL || fsx_exists(from);
+    bool is_uri = strstr(from, "://") != NULL;
+    struct store *store = NULL;
+    if (where->connect != NULL || models->args_len > 2 || (!is_files && !is_uri)
+        || where_check_home(where, NULL) != ERR_NOTFOUND) {
+        return ERR_OK;
+    }
+    if ((is_files && model_files_find(path, where->warn, &files, err) != ERR_OK)
+        || where_prepare_home(where, err) != ERR_OK
+        || fsx_mkdirs(where->home, 0700, err) != ERR_OK) {
+        return err->code;
+    }
+    enum err_code code = store_open(where->home, &store, err);
+    if (code == ERR_OK) {
+        store_close(store);
+    }
+    return code == ERR_LOCKED ? ERR_OK : code; /* another command was faster */
+}
 
 static enum err_code models_add(struct models *models, struct err *err)
 {
@@ -336,6 +366,7 @@ static enum err_code run_word(struct models *models, struct err *err)
     }
     if (check_word(word, opts, err) != ERR_OK
         || output_format_get(opts, &models->format, err) != ERR_OK
+        || (word->fn == models_add && create_home(models, err) != ERR_OK)
         || look_open(&models->where, &models->look, err) != ERR_OK) {
         return err->code;
     }

@@ -1,36 +1,63 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cluster.c – pings the coordinator, or starts a local cluster from the options. */
+/* cluster.c – attaches to the coordinator, or starts a local cluster from the options.
+ */
 #include "cli/serve/cluster.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
+#include "coordinator/local_cluster/takeover.h"
 #include "proto/transport.h"
+#include "serving/deploy/workers.h"
 
-static enum err_code start_local(struct cluster *cluster,
+/* A home is locked without responding while its coordinator starts or exits. */
+#define LOCKED_MS      20000
+#define LOCKED_POLL_MS 50
+/* Enough for both versions of a check. */
+#define SPARE_SLOTS 2u
+
+static enum err_code read_config(struct cluster *cluster,
                                  const struct opts *opts,
                                  const struct where *where,
+                                 struct local_cluster_config *out,
                                  struct err *err)
 {
-    AUTO_FREE char *home = NULL;
-    AUTO_FREE char *cache_dir = NULL;
-    struct local_cluster_config config = { .http = opts->values[cluster->web] };
-    if (offer_read(opts, &config.offer, err) != ERR_OK
-        || where_cache(opts, &cache_dir, &config.cache_bytes_max, err) != ERR_OK
+    out->http = opts->values[cluster->web];
+    if (offer_read(opts, &out->offer, err) != ERR_OK
+        || where_cache(opts, &cluster->cache_dir, &out->cache_bytes_max, err) != ERR_OK
         || where_prepare_home(where, err) != ERR_OK
         || fsx_mkdirs(where->home, 0700, err) != ERR_OK
-        || fsx_real_path(where->home, &home, err) != ERR_OK) {
+        || fsx_real_path(where->home, &cluster->home, err) != ERR_OK) {
         return err->code;
     }
-    config.home = home;
-    config.cache_dir = cache_dir;
-    if (config.offer.slots == 0) {
-        config.offer.slots = cluster->slots;
+    out->home = cluster->home;
+    out->cache_dir = cluster->cache_dir;
+    return ERR_OK;
+}
+
+/* Sets cluster->thread, or else *ping_out. */
+static enum err_code ping_or_start(struct cluster *cluster,
+                                   const struct where *where,
+                                   struct local_cluster_config config,
+                                   json_t **ping_out,
+                                   struct err *err)
+{
+    struct mono deadline = mono_add_ms(clock_mono(), LOCKED_MS);
+    config.offer.slots = config.offer.slots > 0 ? config.offer.slots : cluster->slots;
+    for (;;) {
+        enum err_code code = where_request(where, "ping", NULL, ping_out, err);
+        if (code == ERR_CLOSED && where->connect == NULL) {
+            code = cluster_thread_start(&config, output_say, &cluster->thread, err);
+        }
+        if (code != ERR_LOCKED || !mono_before(clock_mono(), deadline)) {
+            return code;
+        }
+        clock_sleep_ms(LOCKED_POLL_MS);
     }
-    return cluster_thread_start(&config, output_say, &cluster->thread, err);
 }
 
 static bool is_remote(const char *endpoint)
@@ -44,14 +71,30 @@ enum err_code cluster_open(struct cluster *cluster,
                            struct err *err)
 {
     AUTO_JSON json_t *ping = NULL;
-    enum err_code code = where_request(where, "ping", NULL, &ping, err);
-    if (code == ERR_CLOSED && where->connect == NULL) {
-        return start_local(cluster, opts, where, err);
-    }
+    struct takeover_config config = {
+        .where = where,
+        .spare_slots = opt_given(opts, OPT_REPLICAS) ? cluster->slots : SPARE_SLOTS,
+        .started = workers_end_orphans,
+    };
+    enum err_code code = where->connect == NULL
+                             ? read_config(cluster, opts, where, &config.cluster, err)
+                             : ERR_OK;
     if (code == ERR_OK) {
-        offer_warn_unused(opts, cluster->web);
+        code = ping_or_start(cluster, where, config.cluster, &ping, err);
     }
-    cluster->is_remote =
-        is_remote(where->connect) || is_remote(json_str(ping, "listen"));
+    if (code == ERR_OK && cluster->thread == NULL) {
+        offer_warn_unused(opts, cluster->web);
+        cluster->is_remote =
+            is_remote(where->connect) || is_remote(json_str(ping, "listen"));
+        cluster->takeover = takeover_start(&config);
+    }
     return code;
+}
+
+void cluster_close(struct cluster *cluster)
+{
+    takeover_stop(cluster->takeover);
+    cluster_thread_stop(cluster->thread);
+    mem_free(cluster->home);
+    mem_free(cluster->cache_dir);
 }

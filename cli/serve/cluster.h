@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cluster.h – finds the coordinator that runs the trials of `serve`, `score` and
- * `models check`. If none is running in the home, starts a local cluster. */
+ * `models check`. If none is running in the home, or it exits, starts a local cluster.
+ */
 #ifndef CLI_SERVE_CLUSTER_H
 #define CLI_SERVE_CLUSTER_H
 
@@ -17,12 +18,18 @@ struct cluster {
     uint32_t slots;                /* the default of --slots */
     enum opt_id web;               /* the option with the web page's address */
     bool is_remote;                /* agents may be on other machines */
-    struct cluster_thread *thread; /* NULL: none was started; cluster_thread_stop */
+    struct cluster_thread *thread; /* NULL: another process has the coordinator */
+    struct takeover *takeover;     /* watches that one */
+    char *home;
+    char *cache_dir;
 };
 
+/* `opts` and `where` are borrowed until cluster_close. */
 enum err_code cluster_open(struct cluster *cluster,
                            const struct opts *opts,
                            const struct where *where,
                            struct err *err) MUST_USE;
+/* Also after an error, or without cluster_open. */
+void cluster_close(struct cluster *cluster);
 
 #endif

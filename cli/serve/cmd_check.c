@@ -12,6 +12,7 @@
 #include "cli/io/output.h"
 #include "cli/serve/cluster.h"
 #include "serving/check/check.h"
+#include "serving/deploy/workers.h"
 
 /* Both versions are evaluated concurrently. */
 #define SLOTS 2
@@ -131,7 +132,8 @@ struct waiter {
 static enum err_code wait_for_sweep(void *ctx, const char *sweep, struct err *err)
 {
     const struct waiter *waiter = ctx;
-    return follow_sweep(&waiter->where, sweep, 1, waiter->quiet, err);
+    return follow_sweep_within(&waiter->where, sweep, 1, waiter->quiet,
+                               WORKERS_OUTAGE_MS, err);
 }
 
 static enum err_code
@@ -151,8 +153,9 @@ run_check(struct check *check, const struct opts *opts, struct err *err)
     code =
         code == ERR_OK ? cluster_open(&cluster, opts, check->config.where, err) : code;
     code = code == ERR_OK ? check_evaluate(check, cluster.is_remote, err) : code;
-    cluster_thread_stop(cluster.thread);
-    return code == ERR_OK ? check_record(check, err) : code;
+    code = code == ERR_OK ? check_record(check, err) : code;
+    cluster_close(&cluster);
+    return code;
 }
 
 int cmd_check(const struct opts *opts)

@@ -178,7 +178,7 @@ int cmd_score(const struct opts *opts)
     enum err_code code = read_options(&score, &config, &err);
     code = code == ERR_OK ? scorer_open(&config, &score.scorer, &err) : code;
     int status = code == ERR_OK ? score_run(&score, config.input) : output_fail(&err);
-    cluster_thread_stop(score.cluster.thread);
+    cluster_close(&score.cluster);
     scorer_destroy(score.scorer);
     int closed = uv_loop_close(&score.loop);
     ASSERT(closed == 0);

@@ -74,9 +74,15 @@ announce(const struct serve *serve, const struct served_version *served, size_t 
     IGNORE_ERR(output_flush(&out) != 0, "it serves all the same");
 }
 
-static void on_used(void *ctx, const struct served_version *served, size_t workers)
+static void on_used(void *ctx,
+                    const struct served_version *served,
+                    size_t workers,
+                    const char *runtime)
 {
     struct serve *serve = ctx;
+    if (runtime[0] != '\0' && !opt_given(serve->opts, OPT_QUIET)) {
+        output_say("runtime: %s", runtime);
+    }
     if (!serve->announced) {
         serve->announced = true;
         announce(serve, served, workers);
@@ -141,6 +147,9 @@ read_options(struct serve *serve, struct model_server_config *out, struct err *e
     if (r.code == ERR_OK && out->versions.replicas > REPLICAS_MAX) {
         return err_set(err, ERR_USAGE, "--replicas must be at most %u", REPLICAS_MAX);
     }
+    if (r.code == ERR_OK) {
+        r.code = batching_parse(opts->values[OPT_BATCH], &out->batching, err);
+    }
     enum err_code code =
         r.code == ERR_OK ? http_token_read(opts, &serve->token, err) : r.code;
     out->token = serve->token;
@@ -187,7 +196,7 @@ int cmd_serve(const struct opts *opts)
     ASSERT(open == 0);
     int closed = uv_loop_close(&serve.loop);
     ASSERT(closed == 0);
-    cluster_thread_stop(serve.cluster.thread);
+    cluster_close(&serve.cluster);
     model_server_destroy(serve.server);
     mem_free(serve.token);
     return serve.status;

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "base/num.h"
 #include "cli/io/cmd.h"
 #include "cli/io/output.h"
+#include "serving/admission.h"
 #include "serving/worker/worker.h"
 
 static void print_counts(uint64_t completed, uint64_t rows, uint64_t errors)
@@ -18,27 +20,32 @@ static void print_counts(uint64_t completed, uint64_t rows, uint64_t errors)
     IGNORE_ERR(fflush(stdout), "nobody reads it any more");
 }
 
-/* `-` means the trial's parameter `token`, because other users of the machine can read
- * command lines but not the environment. */
-static const char *find_token(const char *word)
+/* The word is the dispatcher's address, or `-` for the trial's parameter `token`, which
+ * earlier releases need. */
+static enum err_code find_token(const char *word, char **out, struct err *err)
 {
+    if (admission_is_address(word)) {
+        return admission_token(word, out, err);
+    }
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): one thread */
     const char *token = strcmp(word, "-") == 0 ? getenv("WINNOW_PARAM_TOKEN") : word;
-    return token != NULL ? token : "";
+    *out = mem_strdup(token != NULL ? token : "");
+    return ERR_OK;
 }
 
 int cmd_worker(const struct opts *opts)
 {
     struct err err = { 0 };
     uint64_t number = 0;
-    struct worker_config config = { .token = find_token(opts->args[0]),
-                                    .folder = ".",
-                                    .counted = print_counts };
+    AUTO_FREE char *token = NULL;
+    struct worker_config config = { .folder = ".", .counted = print_counts };
     enum err_code code = num_parse_u64(str_from(opts->args[1]), &number);
     if (code != ERR_OK || u32_from_u64(number, &config.model) != ERR_OK) {
         err_set(&err, ERR_USAGE, "invalid model number '%s'", opts->args[1]);
         return output_fail(&err);
     }
-    code = worker_run(&config, &err);
+    code = find_token(opts->args[0], &token, &err);
+    config.token = token;
+    code = code == ERR_OK ? worker_run(&config, &err) : code;
     return code == ERR_OK ? 0 : output_fail(&err);
 }

@@ -34,6 +34,9 @@
 #define LOOK_CONNECT_MS 3000
 /* A copy of a shared home is checked for being outdated this often. */
 #define LOOK_REFRESH_MS 1000
+/* A home is locked without responding while its coordinator starts or exits. */
+#define LOCKED_MS      5000
+#define LOCKED_POLL_MS 50
 
 struct look {
     bool is_shared;      /* opened by a shared home, whose coordinator may move */
@@ -321,6 +324,24 @@ char *where_user(void)
     return user_name(getuid());
 }
 
+/* Through the coordinator, or else in the store. */
+static enum err_code
+track_once(const struct where *where, json_t *args, json_t **out, struct err *err)
+{
+    AUTO_FREE char *text = NULL;
+    struct client *client = NULL;
+    enum err_code code = where_open_client(where, &client, err);
+    if (code == ERR_CLOSED && where->connect == NULL) {
+        code = coordinator_offline_track(where->home, args, &text, err);
+        return code == ERR_OK ? answer_parse(str_from(text), out, err) : code;
+    }
+    if (code == ERR_OK) {
+        code = client_request(client, "track", args, out, err);
+    }
+    client_close(client);
+    return code;
+}
+
 enum err_code where_track(const struct where *where,
                           enum endpoint_id id,
                           json_t *request,
@@ -329,23 +350,14 @@ enum err_code where_track(const struct where *where,
 {
     AUTO_JSON json_t *args = track_args(id, request);
     AUTO_FREE char *user = where_user();
-    AUTO_FREE char *text = NULL;
-    bool has_home = where->connect == NULL;
+    struct mono deadline = mono_add_ms(clock_mono(), LOCKED_MS);
     json_put_str(args, "user", user);
-    enum err_code code = has_home ? where_check_home(where, err) : ERR_OK;
-    if (code != ERR_OK) {
-        return code;
+    enum err_code code = where->connect == NULL ? where_check_home(where, err) : ERR_OK;
+    code = code == ERR_OK ? track_once(where, args, out, err) : code;
+    while (code == ERR_LOCKED && mono_before(clock_mono(), deadline)) {
+        clock_sleep_ms(LOCKED_POLL_MS);
+        code = track_once(where, args, out, err);
     }
-    struct client *client = NULL;
-    code = where_open_client(where, &client, err);
-    if (code == ERR_CLOSED && has_home) {
-        code = coordinator_offline_track(where->home, args, &text, err);
-        return code == ERR_OK ? answer_parse(str_from(text), out, err) : code;
-    }
-    if (code == ERR_OK) {
-        code = client_request(client, "track", args, out, err);
-    }
-    client_close(client);
     return code;
 }
 

@@ -17,8 +17,8 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/internal_sweep.h"
-#include "project/project_send.h"
 #include "project/spec_file.h"
+#include "serving/deploy/workers.h"
 
 /* Beside the model's own files. */
 #define DATA_FOLDER    "winnow-check"
@@ -114,7 +114,7 @@ enum err_code check_trial_begin(const struct where *where,
         || spec_file_from_text(strbuf_cstr(&text), "the evaluation", project, &file,
                                err)
                != ERR_OK
-        || project_submit(where, &file, &response, err) != ERR_OK) {
+        || workers_submit(where, &file, &response, err) != ERR_OK) {
         return err->code;
     }
     out->sweep = mem_strdup(json_text(response, "id"));

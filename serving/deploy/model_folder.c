@@ -201,23 +201,50 @@ static const char *path_below(const char *path, const char *top)
                               : path;
 }
 
-static enum err_code fetch_all(struct look *look,
-                               const struct artifact_place *place,
-                               const char *to,
-                               struct err *err)
+/* *files_out stays NULL for a source that is not stored in the home. */
+static enum err_code list_files(struct look *look,
+                                const struct source *source,
+                                json_t **files_out,
+                                struct blob_hash *hash_out,
+                                struct err *err)
 {
+    struct artifact_place place;
+    if (model_path(source->uri) != NULL
+        || artifact_place_of_uri(source->uri, &place, NULL) != ERR_OK) {
+        blob_of_bytes(source->uri, strlen(source->uri), hash_out);
+        return ERR_OK;
+    }
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *files = NULL;
-    AUTO_FREE char *run = mem_strndup(place->run.ptr, place->run.len);
+    AUTO_FREE char *run = mem_strndup(place.run.ptr, place.run.len);
     json_put_str(args, "run", run);
-    json_put_str(args, "path", place->path);
-    enum err_code code = look_query(look, "artifacts", args, &files, err);
-    if (code == ERR_OK && json_array_size(files) == 0) {
+    json_put_str(args, "path", place.path);
+    enum err_code code = look_query(look, "artifacts", args, files_out, err);
+    if (code == ERR_OK && json_array_size(*files_out) == 0) {
         code = err_set(
             err, ERR_NOTFOUND,
             "the model's files are missing: run '%.60s' has no artifact '%.100s'", run,
-            place->path);
+            place.path);
     }
+    struct blob_sum *sum = blob_sum_create();
+    for (size_t i = 0; i < json_array_size(*files_out); i++) {
+        const json_t *file = json_array_get(*files_out, i);
+        const char *path = json_text(file, "path");
+        const char *hash = json_text(file, "hash");
+        blob_sum_add(sum, path, strlen(path) + 1);
+        blob_sum_add(sum, hash, strlen(hash) + 1);
+    }
+    blob_sum_end(sum, hash_out);
+    blob_sum_destroy(sum);
+    return code;
+}
+
+static enum err_code fetch_all(struct look *look,
+                               const struct artifact_place *place,
+                               const json_t *files,
+                               const char *to,
+                               struct err *err)
+{
+    enum err_code code = ERR_OK;
     for (size_t i = 0; i < json_array_size(files) && code == ERR_OK; i++) {
         const json_t *file = json_array_get(files, i);
         const char *path = json_text(file, "path");
@@ -310,10 +337,12 @@ open_path(const char *path, struct model_folder *folder, struct err *err)
     if (stat(path, &status) != 0) {
         return err_set_errno(err, errno, "no model at '%s'", path);
     }
-    if (S_ISDIR(status.st_mode)) {
-        return fsx_real_path(path, &folder->path, err);
+    enum err_code code = fsx_real_path(path, &folder->origin, err);
+    if (code != ERR_OK || S_ISDIR(status.st_mode)) {
+        folder->path = mem_strdup(folder->origin);
+        return code;
     }
-    enum err_code code = project_make_scratch(&folder->scratch, err);
+    code = project_make_scratch(&folder->scratch, err);
     if (code == ERR_OK) {
         folder->path = mem_strdup(folder->scratch);
         code = take_native(path, folder->path, err);
@@ -323,6 +352,7 @@ open_path(const char *path, struct model_folder *folder, struct err *err)
 
 static enum err_code open_place(struct look *look,
                                 const struct artifact_place *place,
+                                const json_t *files,
                                 struct model_folder *folder,
                                 struct err *err)
 {
@@ -331,7 +361,7 @@ static enum err_code open_place(struct look *look,
         return code;
     }
     folder->path = mem_strdup(folder->scratch);
-    return fetch_all(look, place, folder->path, err);
+    return fetch_all(look, place, files, folder->path, err);
 }
 
 static enum err_code open_source(struct look *look,
@@ -343,11 +373,20 @@ static enum err_code open_source(struct look *look,
     const char *path = model_path(source->uri);
     folder->name = mem_take(&source->name);
     folder->version = source->version;
+    AUTO_JSON json_t *files = NULL;
+    struct blob_hash hash;
+    enum err_code code = list_files(look, source, &files, &hash, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (source->version > 0) {
+        folder->files = hash;
+    }
     if (path != NULL) {
         return open_path(path, folder, err);
     }
     return artifact_place_of_uri(source->uri, &place, NULL) == ERR_OK
-               ? open_place(look, &place, folder, err)
+               ? open_place(look, &place, files, folder, err)
                : err_set(err, ERR_UNSUPPORTED,
                          "cannot read model files from '%.120s': download them and "
                          "pass the directory",
@@ -388,6 +427,9 @@ enum err_code model_folder_open(const struct where *where,
     struct model_folder folder = { .name = NULL };
     enum err_code code = path != NULL ? open_path(path, &folder, err)
                                       : open_named(where, text, &folder, err);
+    if (folder.origin == NULL) {
+        folder.origin = mem_strdup(text);
+    }
     if (code == ERR_OK) {
         code = complete(text, where->warn, &folder, err);
     }
@@ -402,29 +444,35 @@ enum err_code model_folder_open(const struct where *where,
     return ERR_OK;
 }
 
-enum err_code model_folder_version(const struct where *where,
-                                   const char *text,
-                                   int64_t *version_out,
-                                   struct err *err)
+bool model_identity_eq(const struct model_identity *a, const struct model_identity *b)
+{
+    return a->version == b->version && blob_hash_eq(&a->files, &b->files);
+}
+
+enum err_code model_folder_identify(const struct where *where,
+                                    const char *text,
+                                    struct model_identity *out,
+                                    struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
-    AUTO_MODEL struct model_ref ref = { .model = NULL };
+    AUTO_SOURCE struct source source = { .uri = NULL };
+    AUTO_JSON json_t *files = NULL;
     bool has_version = model_path(text) == NULL
                        && strncmp(text, RUNS, strlen(RUNS)) != 0
                        && strncmp(text, MODELS "m-", strlen(MODELS "m-")) != 0;
-    *version_out = 0;
+    *out = (struct model_identity){ .version = 0 };
     if (!has_version) {
         return ERR_OK;
     }
     enum err_code code = look_open(where, &look, err);
     if (code == ERR_OK) {
-        code = model_find_version(look, text, &ref, err);
+        code = find_source(look, text, &source, err);
     }
     if (is_path(text, code)) {
         return ERR_OK;
     }
-    *version_out = ref.version;
-    return code;
+    out->version = source.version;
+    return code == ERR_OK ? list_files(look, &source, &files, &out->files, err) : code;
 }
 
 void model_folder_close(struct model_folder *folder)
@@ -433,6 +481,7 @@ void model_folder_close(struct model_folder *folder)
         IGNORE_ERR(fsx_remove_tree(folder->scratch, NULL), "the system removes it");
     }
     mem_free(folder->name);
+    mem_free(folder->origin);
     mem_free(folder->path);
     mem_free(folder->scratch);
     mlmodel_fini(&folder->model);

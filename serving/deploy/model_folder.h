@@ -9,14 +9,25 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "coordinator/client/where.h"
+#include "project/package/blob.h"
 #include "serving/model/mlmodel.h"
+
+/* A version's number alone does not identify it: after a model is deleted, its name and
+ * numbers can be used again. Zero for what is not a registered version. */
+struct model_identity {
+    int64_t version;
+    struct blob_hash files; /* of their names and contents; or of an external URI */
+};
+bool model_identity_eq(const struct model_identity *a, const struct model_identity *b);
 
 /* All owned. */
 struct model_folder {
     char *name; /* of the registered model; NULL: a directory that is not registered */
-    int64_t version; /* 0: none */
-    char *path;      /* absolute */
-    char *scratch;   /* removed in the end; NULL: the directory is the user's own */
+    int64_t version;        /* 0: none */
+    struct blob_hash files; /* as in model_identity */
+    char *origin;           /* the user's file or directory, or else the reference */
+    char *path;             /* absolute */
+    char *scratch; /* removed in the end; NULL: the directory is the user's own */
     struct mlmodel model;
 };
 
@@ -26,11 +37,11 @@ enum err_code model_folder_open(const struct where *where,
                                 const char *text,
                                 struct model_folder *out,
                                 struct err *err) MUST_USE;
-/* Which version the text means now, without fetching it; 0 for a directory. */
-enum err_code model_folder_version(const struct where *where,
-                                   const char *text,
-                                   int64_t *version_out,
-                                   struct err *err) MUST_USE;
+/* What the text means now, without fetching it. */
+enum err_code model_folder_identify(const struct where *where,
+                                    const char *text,
+                                    struct model_identity *out,
+                                    struct err *err) MUST_USE;
 void model_folder_close(struct model_folder *folder);
 #define AUTO_MODEL_FOLDER CLEANUP(model_folder_close)
 

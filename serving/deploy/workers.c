@@ -15,15 +15,27 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/sys/clock.h"
 #include "base/sys/process.h"
+#include "base/text.h"
 #include "core/internal_sweep.h"
 #include "project/project_send.h"
 #include "project/project_source.h"
-#include "project/spec_file.h"
+#include "serving/admission.h"
 
 #define TAG_OWNER "winnow.serve.asker"
-/* Finished worker sweeps that are kept for troubleshooting. */
-#define OVER_MAX 8u
+#define TAG_BATCH "winnow.serve.batch"
+/* Finished sweeps that are kept for their logs: of one model and command, and of all
+ * directories with the same name. docs/guides/serving.md states both. */
+#define KEPT_PER_MODEL 10u
+#define KEPT_PER_NAME  100u
+/* The end of a worker's log that is searched for its key. */
+#define LOG_TAIL_BYTES 8192
+/* The error of a worker of the first release that is given an address. */
+#define NEEDS_TOKEN_TEXT "this is no token to join with"
+/* Longer than a takeover needs, and short enough to delay Ctrl-C by. */
+#define SUBMIT_MS      10000
+#define SUBMIT_POLL_MS 100
 /* Lost machines are retried practically forever. A worker that exits cannot work, so it
  * is retried only a few times. */
 #define RETRIES_LOST   1000
@@ -40,6 +52,25 @@ enum err_code workers_listen(struct dispatcher_config *config,
     config->listen = is_remote ? "tcp://*:*" : "tcp://127.0.0.1:*";
     config->dir = *scratch_out;
     return code == ERR_OK ? dispatcher_create(config, out, err) : code;
+}
+
+void workers_expect(struct dispatcher *dispatcher,
+                    uint32_t number,
+                    const struct mlmodel *model,
+                    struct work *example)
+{
+    dispatcher_add(dispatcher, number, example);
+    if (model->data[MODEL_XGBOOST] != NULL || model->data[MODEL_LIGHTGBM] != NULL
+        || model->data[MODEL_CATBOOST] != NULL) {
+        dispatcher_refuse_outdated(dispatcher, number);
+    }
+}
+
+size_t workers_connected(const struct dispatcher *dispatcher, uint32_t number)
+{
+    struct model_stats stats;
+    return dispatcher_stats(dispatcher, number, &stats) ? stats.workers + stats.loading
+                                                        : 0;
 }
 
 /* ---- the owning process ---------------------------------------------------------- */
@@ -81,10 +112,8 @@ static char *sweep_name(const struct model_folder *folder)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                 "0123456789._-";
-    const char *slash = strrchr(folder->path, '/');
-    const char *name = folder->name != NULL ? folder->name
-                       : slash != NULL      ? slash + 1
-                                            : folder->path;
+    const char *name =
+        folder->name != NULL ? folder->name : text_base_name(folder->origin);
     AUTO_FREE char *text = mem_printf(INTERNAL_SERVE_PREFIX "%s", name);
     size_t len = strlen(text);
     for (size_t i = strspn(text, plain); i < len; i += strspn(text + i, plain)) {
@@ -99,63 +128,52 @@ static void add_text(struct strbuf *out, const char *before, const char *text)
     json_emit_str(str_from(text), out);
 }
 
-/* The token is a parameter because other users can read command lines but not the
- * environment. */
-static void write_file(const struct workers_config *config, struct strbuf *out)
+/* "digits/7", or a path. */
+static char *model_label(const struct model_folder *folder)
 {
-    const struct model_folder *folder = config->folder;
-    AUTO_FREE char *name = sweep_name(folder);
+    return folder->name != NULL
+               ? mem_printf("%s/%lld", folder->name, (long long)folder->version)
+               : mem_strdup(folder->origin);
+}
+
+/* A stored token is a parameter, because other users can read command lines but not the
+ * environment. The `on_log` rule keeps an old agent from being quarantined. */
+static void write_file(const struct workers *workers, struct strbuf *out)
+{
+    const struct workers_config *config = &workers->config;
+    AUTO_FREE char *name = sweep_name(config->folder);
     AUTO_FREE char *owner = owner_name();
-    AUTO_FREE char *served =
-        folder->name != NULL
-            ? mem_printf("%s/%lld", folder->name, (long long)folder->version)
-            : mem_strdup(folder->path);
+    AUTO_FREE char *served = model_label(config->folder);
+    AUTO_FREE char *address = admission_address(config->token);
     strbuf_addf(out, "# Workers of a model that is served, written by winnow.\n"
                      "sweep: 1\n");
     add_text(out, "name: ", name);
+    add_text(out, INTERNAL_SERVE_COMMAND, workers->stores_token ? "-" : address);
     strbuf_addf(out,
-                INTERNAL_SERVE_COMMAND "\"-\", \"%" PRIu32 "\"]\n"
-                                       "project: {package: %s, copy: false, env: %s}\n"
-                                       "objective: {metric: answered, goal: max}\n",
+                ", \"%" PRIu32 "\"]\n"
+                "project: {package: %s, copy: false, env: %s}\n"
+                "objective: {metric: answered, goal: max}\n",
                 config->model, config->is_remote ? "true" : "false",
                 config->env != NULL ? config->env : "auto");
     strbuf_addf(out, "space:\n  replica: {int: [1, %" PRIu32 "]}\n", config->replicas);
-    add_text(out, "  token: {choice: [", config->token);
+    if (workers->stores_token) {
+        add_text(out, "  token: {choice: [", config->token);
+        strbuf_adds(out, "]}\n");
+    }
     strbuf_addf(out,
-                "]}\n"
                 "search: {sampler: grid}\n"
                 "budget: {failures: {max: 100%%, first: 1}}\n"
+                "on_log: [{match: " NEEDS_TOKEN_TEXT ", do: no-retry}]\n"
                 "run:\n"
                 "  resources: {cpus: 0}\n"
                 "  retry: {failed: %d, lost: %d, preempted: %d, oom: %d}\n",
                 RETRIES_FAILED, RETRIES_LOST, RETRIES_LOST, RETRIES_FAILED);
     add_text(out, "tags: {" WORKERS_TAG_MODEL ": ", served);
     add_text(out, ", " TAG_OWNER ": ", owner);
-    strbuf_adds(out, "}\n");
+    strbuf_adds(out, config->is_batch ? ", " TAG_BATCH ": \"true\"}\n" : "}\n");
 }
 
-enum err_code workers_begin(const struct where *where,
-                            const struct workers_config *config,
-                            char **sweep_out,
-                            struct err *err)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
-    AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
-    AUTO_JSON json_t *response = NULL;
-    const char *id = NULL;
-    write_file(config, &text);
-    if (spec_file_from_text(strbuf_cstr(&text), "workers of the model",
-                            config->folder->path, &file, err)
-            != ERR_OK
-        || project_submit(where, &file, &response, err) != ERR_OK
-        || json_get_str(response, "id", "", &id, err) != ERR_OK) {
-        return err->code;
-    }
-    *sweep_out = mem_strdup(id);
-    return ERR_OK;
-}
-
-/* ---- afterwards ------------------------------------------------------------------ */
+/* ---- earlier sweeps -------------------------------------------------------------- */
 
 static enum err_code
 show(const struct where *where, const char *sweep, json_t **out, struct err *err)
@@ -164,13 +182,191 @@ show(const struct where *where, const char *sweep, json_t **out, struct err *err
     return where_request(where, "show", args, out, err);
 }
 
-enum err_code
-workers_check(const struct where *where, const char *sweep, struct err *err)
+/* The tags of a row of `ls`; NULL unless it is a sweep of workers. */
+static json_t *read_tags(const struct where *where, const json_t *sweep)
 {
     AUTO_JSON json_t *found = NULL;
-    enum err_code code = show(where, sweep, &found, err);
-    if (code != ERR_OK || strcmp(json_text(found, "state"), "running") == 0) {
-        return code;
+    if (!str_starts(str_from(json_text(sweep, "name")), STR_LIT(INTERNAL_SERVE_PREFIX))
+        || show(where, json_text(sweep, "id"), &found, NULL) != ERR_OK) {
+        return NULL;
+    }
+    json_t *tags = json_object_get(found, "tags");
+    return json_str(tags, TAG_OWNER) != NULL ? json_incref(tags) : NULL;
+}
+
+static bool is_over(const json_t *sweep)
+{
+    return json_object_get(sweep, "end_time") != NULL;
+}
+
+/* Also without a coordinator, or the next one would start the workers again. */
+static void stop_sweep(const struct where *where, const char *sweep)
+{
+    AUTO_JSON json_t *response = NULL;
+    const struct ev_steer stop = { .verb = STEER_STOP,
+                                   .sweep = sweep,
+                                   .cause = "not served any more" };
+    IGNORE_ERR(where_steer(where, &stop, NULL, &response, NULL),
+               "it is over already, or its workers exit without a dispatcher");
+}
+
+static void end_orphans(const struct where *where, const json_t *sweeps)
+{
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const json_t *sweep = json_array_get(sweeps, i);
+        AUTO_JSON json_t *tags = is_over(sweep) ? NULL : read_tags(where, sweep);
+        if (tags != NULL && owner_is_gone(json_text(tags, TAG_OWNER))) {
+            stop_sweep(where, json_text(sweep, "id"));
+        }
+    }
+}
+
+void workers_end_orphans(const struct where *where)
+{
+    AUTO_JSON json_t *sweeps = NULL;
+    if (where_request(where, "ls", NULL, &sweeps, NULL) == ERR_OK) {
+        end_orphans(where, sweeps);
+    }
+}
+
+/* All versions of a registered model count as one model. */
+static bool is_same_model(const struct model_folder *folder, const char *label)
+{
+    if (folder->name == NULL) {
+        return strcmp(label, folder->origin) == 0;
+    }
+    return text_has_head(label, folder->name, '/');
+}
+
+/* Makes room for one more sweep of this model and command. `sweeps` is newest first. */
+static void remove_oldest(const struct workers_config *config, const json_t *sweeps)
+{
+    AUTO_FREE char *name = sweep_name(config->folder);
+    size_t of_model = 0;
+    size_t of_name = 0;
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const json_t *sweep = json_array_get(sweeps, i);
+        bool is_candidate =
+            is_over(sweep) && strcmp(json_text(sweep, "name"), name) == 0;
+        AUTO_JSON json_t *tags = is_candidate ? read_tags(config->where, sweep) : NULL;
+        if (tags == NULL || (json_str(tags, TAG_BATCH) != NULL) != config->is_batch) {
+            continue;
+        }
+        if ((is_same_model(config->folder, json_text(tags, WORKERS_TAG_MODEL))
+             && ++of_model >= KEPT_PER_MODEL)
+            || ++of_name >= KEPT_PER_NAME) {
+            AUTO_JSON json_t *args = json_object_with("run", json_text(sweep, "id"));
+            IGNORE_ERR(where_request(config->where, "remove", args, NULL, NULL),
+                       "the next command tries again");
+        }
+    }
+}
+
+/* ---- starting -------------------------------------------------------------------- */
+
+enum err_code workers_submit(const struct where *where,
+                             const struct spec_file *file,
+                             json_t **response_out,
+                             struct err *err)
+{
+    struct mono deadline = mono_add_ms(clock_mono(), SUBMIT_MS);
+    enum err_code code = project_submit(where, file, response_out, err);
+    while (code == ERR_CLOSED && mono_before(clock_mono(), deadline)) {
+        clock_sleep_ms(SUBMIT_POLL_MS);
+        if (where_request(where, "ping", NULL, NULL, NULL) == ERR_OK) {
+            code = project_submit(where, file, response_out, err);
+        }
+    }
+    return code;
+}
+
+enum err_code workers_begin(struct workers *workers, struct err *err)
+{
+    const struct workers_config *config = &workers->config;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
+    AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
+    AUTO_JSON json_t *sweeps = NULL;
+    AUTO_JSON json_t *response = NULL;
+    const char *id = NULL;
+    if (where_request(config->where, "ls", NULL, &sweeps, NULL) == ERR_OK) {
+        end_orphans(config->where, sweeps);
+        remove_oldest(config, sweeps);
+    }
+    write_file(workers, &text);
+    if (spec_file_from_text(strbuf_cstr(&text), "workers of the model",
+                            config->folder->path, &file, err)
+            != ERR_OK
+        || workers_submit(config->where, &file, &response, err) != ERR_OK
+        || json_get_str(response, "id", "", &id, err) != ERR_OK) {
+        return err->code;
+    }
+    mem_free(workers->sweep);
+    workers->sweep = mem_strdup(id);
+    workers->seen = clock_mono();
+    return ERR_OK;
+}
+
+/* ---- monitoring ------------------------------------------------------------------ */
+
+/* Admits the workers that wait. True if one of them needs a stored token instead. */
+static bool admit_workers(const struct workers *workers)
+{
+    const struct where *where = workers->config.where;
+    AUTO_JSON json_t *args = json_object_with("sweep", workers->sweep);
+    AUTO_JSON json_t *logs = NULL;
+    struct err err = { 0 };
+    bool needs_token = false;
+    json_put_i64(args, "bytes", LOG_TAIL_BYTES);
+    json_put_bool(args, "end", true);
+    IGNORE_ERR(where_request(where, "logs", args, &logs, NULL), "the next check tries");
+    for (size_t i = 0; i < json_array_size(logs); i++) {
+        const json_t *log = json_array_get(logs, i);
+        const char *text = json_text(log, "data");
+        if (json_flag(log, "ended")) {
+            needs_token = needs_token || strstr(text, NEEDS_TOKEN_TEXT) != NULL;
+        } else if (admission_grant(text, workers->config.keys_dir, &err) != ERR_OK) {
+            where->warn("cannot admit a worker: %s", err.msg);
+        }
+    }
+    return needs_token;
+}
+
+/* A cluster must keep working while its agents are upgraded. */
+static enum err_code restart_with_token(struct workers *workers, struct err *err)
+{
+    const struct where *where = workers->config.where;
+    where->warn("an agent is outdated and needs the workers' token as a parameter of "
+                "their sweep, where readers of the home see it; upgrade the agent");
+    stop_sweep(where, workers->sweep);
+    workers->stores_token = true;
+    return workers_begin(workers, err);
+}
+
+enum err_code workers_check(struct workers *workers, size_t connected, struct err *err)
+{
+    AUTO_JSON json_t *found = NULL;
+    struct err cause = { 0 };
+    enum err_code code = show(workers->config.where, workers->sweep, &found, &cause);
+    if (code == ERR_NOTFOUND) {
+        return err_set(err, code, "the sweep of the workers was deleted");
+    }
+    if (code == ERR_OK || connected > 0) {
+        workers->seen = clock_mono();
+    }
+    if (code != ERR_OK) {
+        return mono_diff_ms(clock_mono(), workers->seen) < WORKERS_OUTAGE_MS
+                   ? ERR_OK
+                   : err_set(err, ERR_CLOSED,
+                             "no worker is left, and the coordinator has been "
+                             "unreachable for %d s (%s): restart it",
+                             (int)(WORKERS_OUTAGE_MS / MS_PER_S), cause.msg);
+    }
+    if (!workers->stores_token && connected < workers->config.replicas
+        && admit_workers(workers)) {
+        return restart_with_token(workers, err);
+    }
+    if (strcmp(json_text(found, "state"), "running") == 0) {
+        return ERR_OK;
     }
     const json_t *failure = json_object_get(found, "failure");
     return err_set(err, ERR_STATE, "%s",
@@ -178,60 +374,25 @@ workers_check(const struct where *where, const char *sweep, struct err *err)
                                    : json_text(found, "cause"));
 }
 
-enum err_code
-workers_recover(const struct where *where, const char *sweep, struct err *err)
+void workers_recover(const struct workers *workers)
 {
+    const struct where *where = workers->config.where;
     AUTO_JSON json_t *found = NULL;
-    AUTO_JSON json_t *args = json_object();
-    enum err_code code = show(where, sweep, &found, err);
-    const json_t *trials = json_object_get(found, "trials");
-    json_put_str(args, "sweep", sweep);
+    AUTO_JSON json_t *args = json_object_with("sweep", workers->sweep);
     json_put_str(args, "cause", "the model is served");
-    if (code == ERR_OK && json_int(trials, "failed") > 0) {
-        code = where_request(where, "retry", args, NULL, err);
+    IGNORE_ERR(show(where, workers->sweep, &found, NULL), "workers_check reports it");
+    if (json_int(json_object_get(found, "trials"), "failed") > 0) {
+        IGNORE_ERR(where_request(where, "retry", args, NULL, NULL), "as above");
     }
-    if (code == ERR_OK && strcmp(json_text(found, "state"), "paused") == 0) {
-        return where_request(where, "resume", args, NULL, err);
+    if (strcmp(json_text(found, "state"), "paused") == 0) {
+        IGNORE_ERR(where_request(where, "resume", args, NULL, NULL), "as above");
     }
-    return code == ERR_OK ? workers_check(where, sweep, err) : code;
 }
 
-void workers_end(const struct where *where, const char *sweep)
+void workers_end(struct workers *workers)
 {
-    AUTO_JSON json_t *args = json_object_with("sweep", sweep);
-    json_put_str(args, "cause", "not served any more");
-    IGNORE_ERR(where_request(where, "stop", args, NULL, NULL),
-               "it is over already, or its workers see themselves that nobody asks");
-}
-
-static void remove_sweep(const struct where *where, const char *sweep)
-{
-    AUTO_JSON json_t *args = json_object_with("run", sweep);
-    IGNORE_ERR(where_request(where, "remove", args, NULL, NULL), "the next one tries");
-}
-
-void workers_clear(const struct where *where)
-{
-    AUTO_JSON json_t *sweeps = NULL;
-    size_t over = 0;
-    if (where_request(where, "ls", NULL, &sweeps, NULL) != ERR_OK) {
-        return;
+    if (workers->sweep != NULL) {
+        stop_sweep(workers->config.where, workers->sweep);
     }
-    for (size_t i = 0; i < json_array_size(sweeps); i++) { /* newest first */
-        const json_t *sweep = json_array_get(sweeps, i);
-        const char *id = json_text(sweep, "id");
-        AUTO_JSON json_t *found = NULL;
-        if (!str_starts(str_from(json_text(sweep, "name")),
-                        STR_LIT(INTERNAL_SERVE_PREFIX))
-            || show(where, id, &found, NULL) != ERR_OK) {
-            continue;
-        }
-        const char *owner = json_text(json_object_get(found, "tags"), TAG_OWNER);
-        bool is_over = json_object_get(sweep, "end_time") != NULL;
-        if (owner[0] != '\0' && !is_over && owner_is_gone(owner)) {
-            workers_end(where, id);
-        } else if (owner[0] != '\0' && is_over && ++over > OVER_MAX) {
-            remove_sweep(where, id);
-        }
-    }
+    mem_free(mem_take(&workers->sweep));
 }

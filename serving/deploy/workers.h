@@ -10,6 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "coordinator/client/where.h"
+#include "project/spec_file.h"
 #include "serving/deploy/model_folder.h"
 #include "serving/dispatcher.h"
 
@@ -25,32 +26,58 @@ enum err_code workers_listen(struct dispatcher_config *config,
                              struct dispatcher **out,
                              struct err *err) MUST_USE;
 
+/* dispatcher_add, without old workers for models that they would predict wrongly. */
+void workers_expect(struct dispatcher *dispatcher,
+                    uint32_t number,
+                    const struct mlmodel *model,
+                    struct work *example);
+/* How many are connected to the dispatcher, ready or not. */
+size_t workers_connected(const struct dispatcher *dispatcher, uint32_t number);
+
+/* A command that cannot continue without a coordinator waits this long for one. */
+#define WORKERS_OUTAGE_MS ((int64_t)60000)
+
+/* All borrowed until workers_end. */
 struct workers_config {
+    const struct where *where;
     const struct model_folder *folder;
-    const char *token; /* dispatcher_token */
-    uint32_t model;    /* its number there */
+    const char *token;    /* dispatcher_token */
+    const char *keys_dir; /* the dispatcher's directory */
+    uint32_t model;       /* its number there */
     uint32_t replicas;
     const char *env; /* `project.env` of the sweep file; NULL: the model's own */
     bool is_remote;  /* agents elsewhere need the directory sent */
+    bool is_batch;   /* of `score`, whose logs do not displace those of servers */
 };
 
-/* Submits the sweep; its id is owned. A coordinator must be running. Until
- * this process ends it is watched by its number: see workers_clear. */
-enum err_code workers_begin(const struct where *where,
-                            const struct workers_config *config,
-                            char **sweep_out,
-                            struct err *err) MUST_USE;
-/* ERR_STATE with the reason if the sweep has stopped because workers cannot start or
- * none is left. */
+/* Zeroed, with `config` filled in. One thread at a time. */
+struct workers {
+    struct workers_config config;
+    char *sweep;       /* its id; owned; NULL: none. workers_check may replace it */
+    bool stores_token; /* an agent is too old to do without */
+    struct mono seen;  /* the coordinator's last response */
+};
+
+/* project_submit that waits for a coordinator which is being replaced. */
+enum err_code workers_submit(const struct where *where,
+                             const struct spec_file *file,
+                             json_t **response_out,
+                             struct err *err) MUST_USE;
+
+/* Submits the sweep, after ending orphans and removing the model's oldest sweeps. */
+enum err_code workers_begin(struct workers *workers, struct err *err) MUST_USE;
+/* Admits workers (serving/admission.h), so call it often while fewer than all are
+ * `connected`.
+ *   ERR_STATE     the sweep has stopped: workers cannot start, or none is left
+ *   ERR_NOTFOUND  the sweep was deleted
+ *   ERR_CLOSED    no worker, and no coordinator for WORKERS_OUTAGE_MS */
 enum err_code
-workers_check(const struct where *where, const char *sweep, struct err *err) MUST_USE;
-/* As workers_check, but first retries failed workers and resumes a paused sweep. */
-enum err_code
-workers_recover(const struct where *where, const char *sweep, struct err *err) MUST_USE;
-/* Ends what still runs. */
-void workers_end(const struct where *where, const char *sweep);
-/* Stops workers whose owning process on this machine has died, and removes all but the
- * latest finished worker sweeps. */
-void workers_clear(const struct where *where);
+workers_check(struct workers *workers, size_t connected, struct err *err) MUST_USE;
+/* Retries failed workers and resumes a paused sweep. */
+void workers_recover(const struct workers *workers);
+/* Stops the sweep, if there is one, and frees its id. */
+void workers_end(struct workers *workers);
+/* Stops workers whose owning process on this machine has died. */
+void workers_end_orphans(const struct where *where);
 
 #endif

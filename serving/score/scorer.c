@@ -22,6 +22,10 @@
 #define TICK_MS 100
 /* Interval between checks that the workers can start at all. */
 #define CHECK_TICKS 20u
+/* The same while workers are missing, which may be waiting to be admitted. */
+#define ADMIT_TICKS 4u
+/* Time without any worker after which the user is told where to find the reason. */
+#define NO_WORKER_TICKS 100u
 /* Worker failures after which a model that has never been ready is given up. */
 #define FAILURES_MAX 3u
 /* Generous, because it only has to catch a model that hangs. */
@@ -45,7 +49,9 @@ struct scorer {
     uint32_t ticks;
     struct dispatcher *dispatcher;
     struct pipeline *pipeline;
-    char *sweep;
+    struct workers workers;
+    size_t connected; /* at the last check */
+    uint32_t warn_at; /* the tick of the warning that there is no worker */
     uv_work_t check;
     bool checking;
     struct err check_err;
@@ -84,9 +90,7 @@ void scorer_interrupt(struct scorer *score)
 
 void scorer_stop_workers(struct scorer *score)
 {
-    if (score->sweep != NULL) {
-        workers_end(score->config.where, score->sweep);
-    }
+    workers_end(&score->workers);
 }
 
 void scorer_destroy(struct scorer *score)
@@ -103,7 +107,6 @@ void scorer_destroy(struct scorer *score)
     }
     mem_free(score->scratch);
     mem_free(score->error);
-    mem_free(score->sweep);
     mem_free(score->model);
     mem_free(score->restart_reason);
     mem_free(score);
@@ -157,7 +160,7 @@ static void check_workers(uv_work_t *work)
 {
     struct scorer *score = container_of(work, struct scorer, check);
     score->check_err = (struct err){ 0 };
-    IGNORE_ERR(workers_check(score->config.where, score->sweep, &score->check_err),
+    IGNORE_ERR(workers_check(&score->workers, score->connected, &score->check_err),
                "on_checked looks");
 }
 
@@ -166,9 +169,18 @@ static void on_checked(uv_work_t *work, int status)
     struct scorer *score = container_of(work, struct scorer, check);
     UNUSED(status);
     score->checking = false;
-    /* Other errors are ignored: the coordinator may be restarting. */
-    if (score->check_err.code == ERR_STATE && !score->ending) {
+    if (score->ending) {
+        return;
+    }
+    if (score->check_err.code != ERR_OK) {
         pipeline_fail(score->pipeline, ERR_STATE, score->check_err.msg);
+    } else if (score->connected > 0) {
+        score->warn_at = score->ticks + NO_WORKER_TICKS;
+    } else if (score->ticks >= score->warn_at) {
+        AUTO_FREE char *why = mem_printf(
+            "no worker has started, see winnow explain %.8s", score->workers.sweep);
+        score->warn_at = UINT32_MAX;
+        score->config.cb.worker_error(score->config.ctx, why);
     }
 }
 
@@ -181,7 +193,11 @@ static void on_tick(uv_timer_t *timer)
     if (score->ready) {
         score->config.cb.progress(score->config.ctx, pipeline_stats(score->pipeline));
     }
-    if (++score->ticks % CHECK_TICKS == 0 && !score->checking) {
+    size_t connected = workers_connected(score->dispatcher, MODEL);
+    uint32_t interval = connected < score->config.replicas ? ADMIT_TICKS : CHECK_TICKS;
+    if (++score->ticks % interval == 0 && !score->checking
+        && score->workers.sweep != NULL) {
+        score->connected = connected;
         score->checking = true;
         int rc =
             uv_queue_work(score->config.loop, &score->check, check_workers, on_checked);
@@ -277,17 +293,20 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
 static enum err_code
 begin_workers(struct scorer *score, bool is_remote, struct err *err)
 {
-    const struct workers_config workers = { .folder = &score->folder,
-                                            .token =
-                                                dispatcher_token(score->dispatcher),
-                                            .model = MODEL,
-                                            .replicas = score->config.replicas,
-                                            .env = score->config.env,
-                                            .is_remote = is_remote };
+    score->workers.config =
+        (struct workers_config){ .where = score->config.where,
+                                 .folder = &score->folder,
+                                 .token = dispatcher_token(score->dispatcher),
+                                 .keys_dir = score->scratch,
+                                 .model = MODEL,
+                                 .replicas = score->config.replicas,
+                                 .env = score->config.env,
+                                 .is_remote = is_remote,
+                                 .is_batch = true };
+    score->warn_at = NO_WORKER_TICKS;
     struct work nothing = { .count = 0 };
-    dispatcher_add(score->dispatcher, MODEL, &nothing);
-    workers_clear(score->config.where);
-    return workers_begin(score->config.where, &workers, &score->sweep, err);
+    workers_expect(score->dispatcher, MODEL, &score->folder.model, &nothing);
+    return workers_begin(&score->workers, err);
 }
 
 enum err_code scorer_start(struct scorer *score, bool is_remote, struct err *err)

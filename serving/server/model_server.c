@@ -39,6 +39,12 @@ static void on_error(void *ctx, uint32_t model, const char *why)
     version_manager_error(server->manager, model, why);
 }
 
+static void on_notice(void *ctx, uint32_t model, const char *text)
+{
+    struct model_server *server = ctx;
+    version_manager_notice(server->manager, model, text);
+}
+
 static void on_idle(void *ctx, uint32_t model)
 {
     struct model_server *server = ctx;
@@ -69,16 +75,19 @@ model_server_start(struct model_server *server, bool is_remote, struct err *err)
         .loop = server->config.versions.loop,
         .address = server->config.address,
         .time_limit_ms = server->config.time_limit_ms,
+        .batching = server->config.batching,
         .cb = { .completed = on_completed,
                 .model_ready = on_ready,
                 .model_error = on_error,
-                .model_idle = on_idle },
+                .model_idle = on_idle,
+                .notice = on_notice },
         .ctx = server,
     };
     enum err_code code =
         workers_listen(&config, is_remote, &server->scratch, &dispatcher, err);
     if (code == ERR_OK) {
         server->config.versions.is_remote = is_remote;
+        server->config.versions.keys_dir = server->scratch;
         server->manager = version_manager_create(&server->config.versions, dispatcher);
         service_start(server->service, server->manager, dispatcher);
     }

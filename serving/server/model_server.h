@@ -18,6 +18,7 @@ struct model_server_config {
     const char *token;     /* required of clients; NULL: only this user has access */
     const char *address;   /* as in dispatcher_config */
     int64_t time_limit_ms; /* per request; 0: the default */
+    enum batching batching;
     void (*closed)(void *ctx); /* gets versions.ctx */
 };
 

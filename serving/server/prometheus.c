@@ -143,6 +143,21 @@ static const struct {
     { "latency_seconds", "histogram", "latency of successful requests", add_latency },
 };
 
+/* A version can be started twice, but Prometheus rejects duplicate series. The active
+ * one counts, else the latest. */
+static bool is_duplicate(const struct version_manager *manager, size_t at)
+{
+    const struct served_version *served = version_manager_at(manager, at);
+    const struct served_version *other = NULL;
+    for (size_t i = 0; (other = version_manager_at(manager, i)) != NULL; i++) {
+        if (served->state != SERVED_ACTIVE && (i > at || other->state == SERVED_ACTIVE)
+            && str_eq_c(str_from(other->label), served->label)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void prometheus_add(const struct version_manager *manager,
                     const struct dispatcher *dispatcher,
                     struct strbuf *out)
@@ -153,7 +168,8 @@ void prometheus_add(const struct version_manager *manager,
                     metrics[i].name, metrics[i].help, metrics[i].name, metrics[i].type);
         for (size_t at = 0; (served = version_manager_at(manager, at)) != NULL; at++) {
             struct model_stats stats = { 0 };
-            if (dispatcher_stats(dispatcher, served->model, &stats)) {
+            if (!is_duplicate(manager, at)
+                && dispatcher_stats(dispatcher, served->model, &stats)) {
                 metrics[i].add(metrics[i].name, served, &stats, out);
             }
         }

@@ -226,9 +226,19 @@ static void on_invocations(struct service *service, struct http_request *request
     }
 }
 
+/* Without a worker, requests are still queued, but a load balancer should prefer
+ * another server. */
 static void on_health(struct service *service, struct http_request *request)
 {
-    respond_text(service, http_request_id(request), 200, "application/json", "\n");
+    uint64_t id = http_request_id(request);
+    const struct served_version *served = version_manager_active(service->manager);
+    struct model_stats stats;
+    if (dispatcher_stats(service->dispatcher, served->model, &stats)
+        && stats.workers > 0) {
+        respond_text(service, id, 200, "application/json", "\n");
+    } else {
+        respond_failed(service, id, ERR_AGAIN, STR_LIT("no worker is ready"));
+    }
 }
 
 static void on_version(struct service *service, struct http_request *request)

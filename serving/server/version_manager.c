@@ -18,7 +18,6 @@
 #include "base/owned.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
-#include "serving/deploy/workers.h"
 #include "serving/model/request.h"
 #include "serving/server/run_report.h"
 #include "serving/worker/program.h"
@@ -53,11 +52,11 @@ struct job {
     uv_work_t work;
     enum job_kind kind;
     struct served_version *served;
-    bool recovers; /* CHECK: the version is active, so failed workers are retried */
+    bool recovers;    /* CHECK: the version is active, so failed workers are retried */
+    size_t connected; /* CHECK: its workers */
     struct work example;
     struct run_report report;
-    char *sweep;
-    int64_t version;
+    struct model_identity identity;
     enum err_code code;
     struct err err;
 };
@@ -70,7 +69,7 @@ struct version_manager {
     struct served_version *used;
     struct job job;
     uint32_t model_last;
-    int64_t version_tried; /* the one that was meant last; -1: none */
+    struct model_identity tried; /* the one that was meant last; version -1: none */
     uint32_t ticks;
     uint32_t retry_at; /* at which a version that failed is tried again */
     uint32_t failures; /* before any version became active */
@@ -120,7 +119,6 @@ static void served_version_destroy(struct served_version *served)
     mem_free(served->label);
     mem_free(served->example);
     mem_free(served->error);
-    mem_free(served->sweep);
     mem_free(served);
 }
 
@@ -252,23 +250,25 @@ static void do_open(struct version_manager *manager, struct job *job)
 static void do_begin(struct version_manager *manager, struct job *job)
 {
     const struct version_manager_config *config = &manager->config;
-    const struct workers_config workers = { .folder = &job->served->folder,
-                                            .token =
-                                                dispatcher_token(manager->dispatcher),
-                                            .model = job->served->model,
-                                            .replicas = config->replicas,
-                                            .env = config->env,
-                                            .is_remote = config->is_remote };
-    workers_clear(config->where);
-    job->code = workers_begin(config->where, &workers, &job->sweep, &job->err);
+    struct served_version *served = job->served;
+    served->workers.config =
+        (struct workers_config){ .where = config->where,
+                                 .folder = &served->folder,
+                                 .token = dispatcher_token(manager->dispatcher),
+                                 .keys_dir = config->keys_dir,
+                                 .model = served->model,
+                                 .replicas = config->replicas,
+                                 .env = config->env,
+                                 .is_remote = config->is_remote };
+    job->code = workers_begin(&served->workers, &job->err);
 }
 
-static void do_end(struct version_manager *manager, struct job *job)
+static void do_check(struct job *job)
 {
-    if (job->served->sweep != NULL) {
-        workers_end(manager->config.where, job->served->sweep);
+    if (job->recovers) {
+        workers_recover(&job->served->workers);
     }
-    model_folder_close(&job->served->folder);
+    job->code = workers_check(&job->served->workers, job->connected, &job->err);
 }
 
 static void job_run(uv_work_t *work)
@@ -278,8 +278,8 @@ static void job_run(uv_work_t *work)
     const struct where *where = manager->config.where;
     switch (job->kind) {
     case JOB_POLL:
-        job->code =
-            model_folder_version(where, manager->config.text, &job->version, &job->err);
+        job->code = model_folder_identify(where, manager->config.text, &job->identity,
+                                          &job->err);
         break;
     case JOB_OPEN:
         do_open(manager, job);
@@ -288,15 +288,14 @@ static void job_run(uv_work_t *work)
         do_begin(manager, job);
         break;
     case JOB_CHECK:
-        job->code = job->recovers
-                        ? workers_recover(where, job->served->sweep, &job->err)
-                        : workers_check(where, job->served->sweep, &job->err);
+        do_check(job);
         break;
     case JOB_REPORT:
-        run_report_write(&job->report, where, job->served->sweep);
+        run_report_write(&job->report, where, job->served->workers.sweep);
         break;
     case JOB_END:
-        do_end(manager, job);
+        workers_end(&job->served->workers);
+        model_folder_close(&job->served->folder);
         break;
     case JOB_NONE:
         UNREACHABLE();
@@ -304,6 +303,17 @@ static void job_run(uv_work_t *work)
 }
 
 /* ---- job results ----------------------------------------------------------------- */
+
+static bool is_active(const struct version_manager *manager,
+                      const struct model_identity *identity)
+{
+    if (manager->used == NULL) {
+        return false;
+    }
+    const struct model_folder *folder = &manager->used->folder;
+    const struct model_identity active = { folder->version, folder->files };
+    return model_identity_eq(&active, identity);
+}
 
 /* The alias may have moved back to the active version. */
 static void polled(struct version_manager *manager, const struct job *job)
@@ -314,16 +324,15 @@ static void polled(struct version_manager *manager, const struct job *job)
         return;
     }
     mem_free(mem_take(&manager->said));
-    if (job->version == manager->version_tried) {
+    if (model_identity_eq(&job->identity, &manager->tried)) {
         return;
     }
     if (coming != NULL && is_coming(coming)) {
         coming->state = SERVED_OVER;
         dispatcher_retire(manager->dispatcher, coming->model);
     }
-    manager->version_tried = job->version;
-    manager->open_due =
-        manager->used == NULL || manager->used->folder.version != job->version;
+    manager->tried = job->identity;
+    manager->open_due = !is_active(manager, &job->identity);
 }
 
 static void opened(struct version_manager *manager, struct job *job)
@@ -343,22 +352,23 @@ static void opened(struct version_manager *manager, struct job *job)
         served->state = SERVED_OVER;
         work_fini(&job->example);
     } else {
-        dispatcher_add(manager->dispatcher, served->model, &job->example);
+        workers_expect(manager->dispatcher, served->model, &served->folder.model,
+                       &job->example);
         served->begin_due = true;
     }
 }
 
-/* Its workers may be ready already. */
+/* Its workers may be ready already. The active version is never given up: the next
+ * check tries again. */
 static void begun(struct version_manager *manager, struct job *job)
 {
     struct served_version *served = job->served;
-    if (job->code != ERR_OK) {
+    if (job->code != ERR_OK && served == manager->used) {
+        manager->config.warn("cannot start the workers of %s: %s", served->label,
+                             job->err.msg);
+    } else if (job->code != ERR_OK) {
         give_up(manager, served, &job->err);
-        return;
-    }
-    mem_free(served->sweep);
-    served->sweep = mem_take(&job->sweep);
-    if (served->state == SERVED_OPENED) {
+    } else if (served->state == SERVED_OPENED) {
         served->state = SERVED_STARTING;
     }
 }
@@ -369,13 +379,13 @@ static void begun(struct version_manager *manager, struct job *job)
 static void warn_no_worker(struct version_manager *manager,
                            struct served_version *served)
 {
-    struct model_stats stats;
-    if (!dispatcher_stats(manager->dispatcher, served->model, &stats)
-        || stats.loading > 0 || stats.workers > 0 || served->error != NULL) {
+    if (!served->is_full_check
+        || workers_connected(manager->dispatcher, served->model) > 0
+        || served->error != NULL) {
         return;
     }
     served->error = mem_printf("no worker has started, see winnow explain %.8s%s",
-                               served->sweep, manager->config.where_options);
+                               served->workers.sweep, manager->config.where_options);
     warn_still_serving(manager, served->label, served->error);
 }
 
@@ -386,10 +396,10 @@ static void checked(struct version_manager *manager, const struct job *job)
     if (job->code == ERR_OK && is_coming(served) && !manager->closing) {
         warn_no_worker(manager, served);
     }
-    if ((job->code != ERR_STATE && job->code != ERR_NOTFOUND) || manager->closing) {
-        return; /* the coordinator may be restarting */
+    if (job->code == ERR_OK || manager->closing) {
+        return;
     }
-    if (served == manager->used) {
+    if (served == manager->used && job->code != ERR_CLOSED && job->recovers) {
         manager->config.warn("the workers of %s have exited (%s); restarting them",
                              served->label, job->err.msg);
         served->begin_due = true;
@@ -436,9 +446,11 @@ static void start(struct version_manager *manager,
                   struct served_version *served)
 {
     struct job *job = &manager->job;
-    *job = (struct job){ .kind = kind,
-                         .served = served,
-                         .recovers = served != NULL && served->state == SERVED_ACTIVE };
+    *job = (struct job){ .kind = kind, .served = served };
+    if (kind == JOB_CHECK) {
+        job->recovers = served->state == SERVED_ACTIVE && served->is_full_check;
+        job->connected = workers_connected(manager->dispatcher, served->model);
+    }
     if (kind == JOB_REPORT) {
         run_report_take(&job->report, manager->dispatcher, served);
     }
@@ -457,7 +469,8 @@ static bool is_due(bool *flag)
 /* The next job for one version. */
 static enum job_kind due_for(struct served_version *served)
 {
-    if (served->sweep != NULL && is_due(&served->report_due)) {
+    bool has_sweep = served->workers.sweep != NULL;
+    if (has_sweep && is_due(&served->report_due)) {
         return JOB_REPORT;
     }
     if (is_to_end(served)) {
@@ -466,7 +479,7 @@ static enum job_kind due_for(struct served_version *served)
     if (served->state != SERVED_OVER && is_due(&served->begin_due)) {
         return JOB_BEGIN;
     }
-    return served->sweep != NULL && is_due(&served->check_due) ? JOB_CHECK : JOB_NONE;
+    return has_sweep && is_due(&served->check_due) ? JOB_CHECK : JOB_NONE;
 }
 
 static void on_timer_closed(uv_handle_t *handle)
@@ -544,12 +557,16 @@ static void on_tick(uv_timer_t *timer)
     manager->ticks++;
     manager->poll_due = true;
     if (manager->retry_at == manager->ticks) {
-        manager->version_tried = -1;
+        manager->tried.version = -1;
     }
     for (size_t i = 0; i < manager->versions.len; i++) {
         struct served_version *served = manager->versions.ptr[i];
         bool works = served == manager->used || is_coming(served);
-        served->check_due = works && manager->ticks % CHECK_TICKS == 0;
+        /* Missing workers may be waiting to be admitted. */
+        bool lacks_workers = workers_connected(manager->dispatcher, served->model)
+                             < manager->config.replicas;
+        served->is_full_check = manager->ticks % CHECK_TICKS == 0;
+        served->check_due = works && (served->is_full_check || lacks_workers);
         served->report_due = served->report_due
                              || (works && manager->ticks % REPORT_TICKS == 0
                                  && has_new_stats(manager, served));
@@ -577,7 +594,8 @@ void version_manager_ready(struct version_manager *manager,
         before->state = SERVED_RETIRED;
         dispatcher_retire(manager->dispatcher, before->model);
     }
-    manager->config.cb.used(manager->config.ctx, served, workers);
+    manager->config.cb.used(manager->config.ctx, served, workers,
+                            dispatcher_runtime(manager->dispatcher, model));
 }
 
 /* Each of its workers may have some, and again and again. */
@@ -614,6 +632,16 @@ void version_manager_error(struct version_manager *manager,
     }
 }
 
+void version_manager_notice(struct version_manager *manager,
+                            uint32_t model,
+                            const char *text)
+{
+    const struct served_version *served = find(manager, model);
+    if (served != NULL) {
+        manager->config.warn("%s: %s", served->label, text);
+    }
+}
+
 void version_manager_idle(struct version_manager *manager, uint32_t model)
 {
     struct served_version *served = find(manager, model);
@@ -633,7 +661,7 @@ version_manager_create(const struct version_manager_config *config,
     struct version_manager *manager = mem_alloc(sizeof *manager);
     manager->config = *config;
     manager->dispatcher = dispatcher;
-    manager->version_tried = -1;
+    manager->tried.version = -1;
     int rc = uv_timer_init(config->loop, &manager->timer);
     ASSERT(rc == 0);
     manager->timer.data = manager;

@@ -11,7 +11,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "coordinator/client/where.h"
-#include "serving/deploy/model_folder.h"
+#include "serving/deploy/workers.h"
 #include "serving/dispatcher.h"
 
 struct version_manager;
@@ -30,22 +30,26 @@ enum served_state {
 struct served_version {
     uint32_t model; /* its number at the dispatcher */
     enum served_state state;
-    char *label;   /* "digits/7", or a directory */
-    char *example; /* an example request body; NULL: none */
-    char *error;   /* the latest error; cleared when it becomes active */
-    char *sweep;   /* of its workers; NULL: none */
+    char *label;            /* "digits/7", or a directory */
+    char *example;          /* an example request body; NULL: none */
+    char *error;            /* the latest error; cleared when it becomes active */
+    struct workers workers; /* a running job may change it */
     struct model_folder folder;
     enum model_kind kind;
     uint32_t readers; /* threads that still use the directory */
     /* Private to the version manager. */
     uint64_t reported;    /* requests that were written down */
     uint32_t quiet_until; /* no warnings about it before this tick */
+    bool is_full_check;   /* it also retries failed workers, and may warn */
     bool begin_due, check_due, report_due;
 };
 
 struct version_manager_callbacks {
-    /* This version has become the active one. */
-    void (*used)(void *ctx, const struct served_version *served, size_t workers);
+    /* This version has become the active one. runtime: dispatcher_runtime. */
+    void (*used)(void *ctx,
+                 const struct served_version *served,
+                 size_t workers,
+                 const char *runtime);
     /* The first version failed, so there is nothing to serve. */
     void (*failed)(void *ctx, const struct err *err);
 };
@@ -57,13 +61,14 @@ struct version_manager_config {
     uint32_t replicas;
     const char *env; /* as in workers.h */
     bool is_remote;
+    const char *keys_dir;      /* the dispatcher's directory */
     const char *where_options; /* appended to the commands that messages suggest */
     warn_fn *warn;
     struct version_manager_callbacks cb;
     void *ctx;
 };
 
-/* Starts polling the registry. Forward the dispatcher's callbacks to the three
+/* Starts polling the registry. Forward the dispatcher's callbacks to the four
  * functions below. */
 struct version_manager *
 version_manager_create(const struct version_manager_config *config,
@@ -75,6 +80,9 @@ void version_manager_error(struct version_manager *manager,
                            uint32_t model,
                            const char *why);
 void version_manager_idle(struct version_manager *manager, uint32_t model);
+void version_manager_notice(struct version_manager *manager,
+                            uint32_t model,
+                            const char *text);
 
 /* The active version; NULL: none yet. */
 struct served_version *version_manager_active(struct version_manager *manager);

@@ -10,9 +10,12 @@
 #include "base/mem.h"
 #include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
+#include "serving/admission.h"
 
 /* Time after which the next address is tried. */
 #define PLACE_MS 3000
+/* Time after which an address that rejected the key is tried again. */
+#define ADMISSION_MS 400
 /* Send buffer: two batches of the maximum size. */
 #define BACKLOG_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define LINGER_MS         1000
@@ -24,7 +27,8 @@ struct connection {
     struct zmq_hub *hub;
     struct transport *transport; /* NULL: none */
     bool is_unix;
-    uint64_t peer; /* 0: not connected */
+    bool is_rejected; /* by the last address, which is therefore the right one */
+    uint64_t peer;    /* 0: not connected */
     uv_timer_t timer;
 };
 
@@ -83,6 +87,8 @@ static void on_no_response(uv_timer_t *timer)
         transport_close(connection->transport, NULL, NULL);
         connection->transport = NULL;
     }
+    connection->place -= connection->is_rejected ? 1 : 0;
+    connection->is_rejected = false;
     if (connect_tcp(connection, &err) != ERR_OK) {
         connection->config.error(connection->config.ctx, &err);
     }
@@ -123,6 +129,11 @@ static void on_error(void *ctx, enum err_code code, const char *text)
     struct connection *connection = ctx;
     struct err err = { 0 };
     err_set(&err, code, "%s", text);
+    if (code == ERR_DENIED && !connection->is_unix) {
+        admission_request(&connection->token);
+        connection->is_rejected = true;
+        uv_timer_start(&connection->timer, on_no_response, ADMISSION_MS, PLACE_MS);
+    }
     connection->config.error(connection->config.ctx, &err);
 }
 

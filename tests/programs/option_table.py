@@ -323,6 +323,7 @@ MODELS = [
            "Authorization", until="/invocations", then="show serve-model"),
     Effect(f"{SERVE} --web 127.0.0.1:0 [--quiet]", "!watch it at", until="/invocations"),
     Error(f"{SERVE} [--web <taken>]", "in use"),
+    Error(f"{SERVE} --web none [--batch sometimes]", "--batch"),
     TestedIn("serve [--timeout]", "serving/test_serve.py:folder"),
     Effect(f"{SCORE} rows.csv [--output out.csv] [--quiet]", "files:.* out.csv", "!scored 2 rows",
            then=files),

@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Model commands outlive the coordinator that they attached to, and leave only logs behind."""
+
+import http.client
+import json
+import os
+import signal
+
+from lab import equal, grid, main, wait_for
+
+MLMODEL = """flavors:
+  command: {run: exec sh model.sh, rows: csv}
+signature:
+  inputs: '[{"name": "x", "type": "double"}]'
+"""
+# It predicts one number, and cannot start while the file `hold` exists.
+SCRIPT = """echo loaded {name} >&2
+touch '{lab}/{name}.started'
+while [ -e '{lab}/{name}.hold' ]; do sleep 0.05; done
+while read -r row; do echo {value}; done
+"""
+NO_WEB = ("--http", "none")
+TAKES_OVER = "taking over"
+
+
+def model(lab, name, value=1, held=False):
+    lab.write(f"{name}/MLmodel", MLMODEL)
+    lab.write(f"{name}/model.sh", SCRIPT.format(name=name, value=value, lab=lab.folder))
+    lab.write("rows.csv", "x,y\n1,1\n2,1\n")
+    if held:
+        lab.write(f"{name}.hold", "")
+    return f"./{name}"
+
+
+def wait_started(lab, name):
+    wait_for(f"the model {name}", lambda: os.path.exists(lab.path(f"{name}.started")))
+
+
+def serve(lab, what, *args):
+    process = lab.start("serve", what, "--http", "127.0.0.1:0", "--web", "none", *args)
+    return process, int(process.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
+
+
+def request(port, method, path, body=None):
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    connection.request(method, path, body, {"Content-Type": "application/json"})
+    response = connection.getresponse()
+    return response.status, response.read().decode()
+
+
+def predict(port):
+    status, text = request(port, "POST", "/invocations", '{"inputs": {"x": [1]}}')
+    equal(status, 200, text)
+    return json.loads(text)["predictions"][0]
+
+
+def start_run(lab):
+    """A sweep that holds the home until the file `end` exists."""
+    script = f"echo >>starts; until [ -e '{lab.path('end')}' ]; do sleep 0.05; done; echo value=1"
+    before = len(lab.lines("starts"))
+    run = lab.start("run", lab.write("s.yaml", grid("s", 1, 1, script)), "--slots", "4",
+                    "--cpus", "4", *NO_WEB)
+    wait_for("the trial", lambda: len(lab.lines("starts")) > before)
+    return run
+
+
+def several_attached(lab):
+    """The run finishes under a server, a score and a check, which then outlive each other."""
+    lab.winnow("models", "add", "m", model(lab, "checked", held=True))
+    run = start_run(lab)
+    server, port = serve(lab, model(lab, "served", 7))
+    score = lab.start("score", model(lab, "scored", 5, held=True), "rows.csv", "--replicas", "1",
+                      *NO_WEB)
+    check = lab.start("models", "check", "m/1", "--data", "rows.csv", "-o", "json", *NO_WEB)
+    wait_started(lab, "scored")
+    wait_started(lab, "checked")
+    lab.write("end", "")
+    equal(run.wait(), 0)
+    equal(predict(port), 7)
+    os.remove(lab.path("scored.hold"))
+    equal(score.wait(), 0)
+    equal(score.out().splitlines()[1:], ["1,1,5", "2,1,5"])
+    os.remove(lab.path("checked.hold"))
+    equal(check.wait(), 0)
+    equal(json.loads(check.out())["metrics"]["rows"], 2)
+    server.wait_err(TAKES_OVER)
+    equal(predict(port), 7)
+    equal(server.end(), 0)
+    equal([sweep["name"] for sweep in lab.json("ls") if sweep["state"] == "running"], [])
+
+
+def killed_and_back(lab):
+    """The interrupted sweep does not run in the server, which gives the home back."""
+    run = start_run(lab)
+    server, port = serve(lab, model(lab, "served"))
+    run.kill()
+    server.wait_err(TAKES_OVER)
+    equal(predict(port), 1)
+    equal((lab.state("s"), len(lab.lines("starts"))), ("paused", 1))
+    run = start_run(lab)
+    server.wait_err("handing the home over")
+    equal(predict(port), 1)
+
+    # A holder that is killed leaves the sweep to the next coordinator too.
+    run.kill()
+    server.wait_err(rf"(?s){TAKES_OVER}.*{TAKES_OVER}")
+    server.kill()
+    lab.coordinator()
+    equal(lab.state("s"), "running")
+
+
+def ping_and_connect(lab):
+    """With --connect nobody takes over. /ping follows the workers, not the coordinator."""
+    coordinator, endpoint = lab.coordinator()
+    agent = lab.agent(endpoint, "a")
+    server, port = serve(lab, model(lab, "served"), "--connect", endpoint)
+    coordinator.kill()
+    server.wait_err("lost the coordinator: .*trying again")
+    equal(request(port, "GET", "/ping")[0], 200)
+    agent.kill()
+    wait_for("503", lambda: request(port, "GET", "/ping")[0] == 503)
+    equal(request(port, "GET", "/health")[0], 503)
+    lab.coordinator(endpoint)
+    lab.agent(endpoint, "a")
+    server.wait_err("the coordinator is back")
+    wait_for("200", lambda: request(port, "GET", "/ping")[0] == 200)
+    equal(predict(port), 1)
+    assert TAKES_OVER not in server.err(), server.err()
+
+
+def registered_again(lab):
+    """m/1 is replaced between two polls of the server."""
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a", "--slots", "2")
+    lab.winnow("models", "add", "m", model(lab, "same", 1))
+    server, port = serve(lab, "m/1", "--connect", endpoint)
+    equal(predict(port), 1)
+    server.signal(signal.SIGSTOP)
+    lab.winnow("models", "rm", "m")
+    lab.winnow("models", "add", "m", model(lab, "same", 2))
+    server.signal(signal.SIGCONT)
+    server.wait_err("now serving m/1")
+    equal(predict(port), 2)
+    series = [line.rsplit(" ", 1)[0] for line in request(port, "GET", "/metrics")[1].splitlines()
+              if not line.startswith("#")]
+    equal(len(series), len(set(series)))
+    equal([trial["params"] for trial in lab.json("trials", "serve-m")], [{"replica": 1}])
+
+
+def outdated_worker(lab):
+    """A worker of the first release exits with this error unless it gets a token."""
+    path = model(lab, "old")
+    lab.write("old/model.sh", """[ -n "$WINNOW_PARAM_TOKEN" ] || {
+    echo 'winnow: this is no token to join with' >/proc/$PPID/fd/2
+    kill -9 $PPID
+    exit
+}
+while read -r row; do echo 3; done
+""")
+    result = lab.winnow("score", path, "rows.csv", "--replicas", "1", *NO_WEB)
+    equal(result.out.splitlines()[1:], ["1,1,3", "2,1,3"])
+    assert "an agent is outdated" in result.err, str(result)
+
+
+def logs_are_kept(lab):
+    """Scoring displaces neither the logs of other models nor those of its model's servers."""
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a")
+    server, _ = serve(lab, model(lab, "busy"))
+    equal(server.end(), 0)
+    served = lab.json("show", "serve-busy")["id"]
+    lab.winnow("score", model(lab, "quiet"), "rows.csv", "--replicas", "1")
+    for _ in range(11):
+        lab.winnow("score", "./busy", "rows.csv", "--replicas", "1")
+        wait_for("the workers to exit", lambda: all("end_time" in s for s in lab.json("ls")))
+    assert "loaded quiet" in lab.winnow("logs", "serve-quiet").out
+    assert "loaded busy" in lab.winnow("logs", served).out
+    equal(sum(sweep["name"] == "serve-busy" for sweep in lab.json("ls")), 1 + 10)
+
+
+def first_model(lab):
+    """`models add` creates the home, but not for a mistake."""
+    lab.fails("models", "add", "m", "./missing", says="missing")
+    lab.fails("models", "add", "m", "last/3", says="no winnow home")
+    assert not os.path.exists(lab.home)
+    lab.winnow("models", "add", "m", model(lab, "first"))
+    equal(lab.winnow("score", "m/1", "rows.csv", *NO_WEB).out.splitlines()[1], "1,1,1")
+
+
+main(several_attached, killed_and_back, ping_and_connect, registered_again, outdated_worker,
+     logs_are_kept, first_model)
