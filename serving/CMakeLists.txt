@@ -33,6 +33,6 @@ target_link_libraries(serving_deploy PUBLIC serving_worker project mlflow_regist
 add_module(serving_server server)
 target_link_libraries(serving_server PUBLIC serving_deploy http)
 add_module(serving_score score)
-target_link_libraries(serving_score PUBLIC serving_deploy)
+target_link_libraries(serving_score PUBLIC serving_deploy PRIVATE PkgConfig::zlib)
 add_module(serving_check check)
 target_link_libraries(serving_check PUBLIC serving_score serving_measure)

@@ -12,6 +12,7 @@
 #include "cli/io/output.h"
 #include "cli/serve/cluster.h"
 #include "cli/serve/score_progress.h"
+#include "serving/score/output_name.h"
 #include "serving/score/scorer.h"
 
 #define EXIT_INTERRUPTED 130
@@ -41,6 +42,13 @@ static void on_worker_error(void *ctx, const char *why)
     output_say("%s: %s", scorer_status(score->scorer).model, why);
 }
 
+static void on_warning(void *ctx, const char *text)
+{
+    struct score *score = ctx;
+    progress_clear(&score->progress.line);
+    output_say("warning: %s", text);
+}
+
 static void on_finished(void *ctx, const struct err *err)
 {
     struct score *score = ctx;
@@ -55,30 +63,6 @@ static void on_signal(void *ctx, enum end_level level)
     UNUSED(level);
     score->interrupted = true;
     scorer_interrupt(score->scorer);
-}
-
-static enum err_code
-read_output(const struct opts *opts, enum reader_output *out, struct err *err)
-{
-    static const struct {
-        const char *name;
-        enum reader_output output;
-    } formats[] = { { "csv", READER_CSV },     { "tsv", READER_TSV },
-                    { "tab", READER_TSV },     { "jsonl", READER_JSON },
-                    { "ndjson", READER_JSON }, { "json", READER_JSON } };
-    const char *path = opts->values[OPT_OUTPUT];
-    const char *dot = path != NULL ? strrchr(path, '.') : NULL;
-    const char *said = opts->values[OPT_FORMAT];
-    const char *name = said != NULL ? said : dot != NULL ? dot + 1 : "";
-    for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
-        if (strcmp(name, formats[i].name) == 0) {
-            *out = formats[i].output;
-            return ERR_OK;
-        }
-    }
-    return said == NULL ? ERR_OK
-                        : err_set(err, ERR_USAGE,
-                                  "--format is '%s', expected csv, tsv or jsonl", said);
 }
 
 static enum err_code
@@ -98,12 +82,13 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
         .address = opts->values[OPT_ADDRESS],
         .cb = { .progress = on_progress,
                 .worker_error = on_worker_error,
+                .warning = on_warning,
                 .finished = on_finished },
         .ctx = score,
     };
     opt_u32(&r, OPT_REPLICAS, 1, &out->replicas);
     opt_duration_ms(&r, OPT_TIMEOUT, &out->time_limit_ms);
-    return r.code == ERR_OK ? read_output(opts, &out->format, err) : r.code;
+    return r.code == ERR_OK ? output_name_format(out->output, opts->values[OPT_FORMAT], &out->format, err) : r.code;
 }
 
 static void print_start(const char *why, unsigned long long rows)

@@ -112,9 +112,37 @@ enum err_code chunk_set_response(
     return code;
 }
 
+/* Appends the message without the location in "row 1: …", "column 'x', row 1: …",
+ * "row 1, column 'x': …" or "row 1 is …". */
+static void add_without_row(struct str why, struct strbuf *out)
+{
+    static const struct {
+        const char *text;
+        const char *replacement;
+        bool is_prefix;
+    } forms[] = { { "row 1: ", "", true },
+                  { "row 1, ", "", true },
+                  { "row 1 ", "the row ", true },
+                  { ", row 1: ", ": ", false } };
+    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+        struct str text = str_from(forms[i].text);
+        size_t at = str_find(why, text);
+        if (at < why.len && (at == 0 || !forms[i].is_prefix)) {
+            strbuf_add_str(out, str_sub(why, 0, at));
+            strbuf_adds(out, forms[i].replacement);
+            why = str_sub(why, at + text.len, why.len);
+            break;
+        }
+    }
+    strbuf_add_str(out, why);
+}
+
 void chunk_reject(struct chunk *chunk, size_t row, enum err_code code, struct str why)
 {
-    reply(chunk, row, (struct reply){ code, keep(chunk, why) });
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(LINES_BYTES_MAX);
+    /* An empty error cell would look like success. */
+    add_without_row(why.len > 0 ? why : STR_LIT("the model rejected the row"), &text);
+    reply(chunk, row, (struct reply){ code, keep(chunk, strbuf_str(&text)) });
 }
 
 bool chunk_is_complete(const struct chunk *chunk)

@@ -69,7 +69,8 @@ enum err_code chunk_set_response(struct chunk *chunk,
                                  size_t to,
                                  struct str response,
                                  struct err *err) MUST_USE;
-/* The row is refused. */
+/* Stores the error of a request that held only this row. The request's own "row 1" is
+ * removed from the message, since it is not the row's number in the input. */
 void chunk_reject(struct chunk *chunk, size_t row, enum err_code code, struct str why);
 /* Every row has its reply. */
 bool chunk_is_complete(const struct chunk *chunk);

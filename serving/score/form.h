@@ -17,8 +17,9 @@ struct form {
 /* Whether the text is a number as JSON has them. */
 bool form_is_number(struct str text);
 
-/* A value of JSON, or nothing when that is broken: of a model nothing is believed. */
-void form_add_value(const struct form *form, struct str json, struct strbuf *out);
+/* Appends a JSON value, which may contain Python's NaN and Infinity. Numbers keep all
+ * their digits. False: the text is not JSON, and a missing value was appended. */
+bool form_add_value(const struct form *form, struct str json, struct strbuf *out);
 /* A string. */
 void form_add_text(const struct form *form, struct str text, struct strbuf *out);
 /* Appends what precedes a value: its key, or the separator. `out` holds the row so far,

@@ -20,11 +20,12 @@ static void add_mark_line(const struct journal_mark *mark, struct strbuf *out)
 {
     strbuf_addf(out,
                 "{\"rows\":%llu,\"line\":%llu,\"text\":%llu,\"hash\":\"%s\","
-                "\"bytes\":%llu}\n",
+                "\"bytes\":%llu,\"failed\":%llu,\"crc\":%u,\"uncompressed\":%llu}\n",
                 (unsigned long long)mark->place.rows,
                 (unsigned long long)mark->place.line,
                 (unsigned long long)mark->place.text, mark->place.hash.hex,
-                (unsigned long long)mark->bytes);
+                (unsigned long long)mark->bytes, (unsigned long long)mark->failed,
+ (unsigned)mark->gzip.crc, (unsigned long long)mark->gzip.bytes);
 }
 
 static bool read_mark(const json_t *line, struct journal_mark *out)
@@ -34,6 +35,9 @@ static bool read_mark(const json_t *line, struct journal_mark *out)
     out->place.line = (uint64_t)json_read_i64(&r, "line");
     out->place.text = (uint64_t)json_read_i64(&r, "text");
     out->bytes = (uint64_t)json_read_i64(&r, "bytes");
+    out->failed = (uint64_t)json_read_i64(&r, "failed");
+    out->gzip.crc = (uint32_t)json_read_i64(&r, "crc");
+    out->gzip.bytes = (uint64_t)json_read_i64(&r, "uncompressed");
     struct str hash = str_from(json_read_str(&r, "hash"));
     return blob_hash_parse(hash, &out->place.hash) && json_reader_end(&r) == ERR_OK;
 }
@@ -78,7 +82,8 @@ enum err_code journal_open(const char *path, struct journal *out, struct err *er
     return code;
 }
 
-/* Writes the file again, as the struct has it. */
+/* Writes the file again, and syncs it so that old checkpoints cannot survive a power
+ * failure and describe new output. */
 static enum err_code rewrite(struct journal *journal, struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JOURNAL_BYTES_MAX);
@@ -90,7 +95,10 @@ static enum err_code rewrite(struct journal *journal, struct err *err)
     if (ftruncate(journal->fd, 0) != 0 || lseek(journal->fd, 0, SEEK_SET) != 0) {
         return err_set_errno(err, errno, "cannot write '%s'", journal->path);
     }
-    return fsx_write_all(journal->fd, text.ptr, text.len, err);
+    enum err_code code = fsx_write_all(journal->fd, text.ptr, text.len, err);
+    return code == ERR_OK && fdatasync(journal->fd) != 0
+               ? err_set_errno(err, errno, "cannot write '%s'", journal->path)
+               : code;
 }
 
 enum err_code journal_begin(struct journal *journal, json_t *head, struct err *err)

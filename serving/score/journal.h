@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* journal.h – records the progress of an unfinished output in a file next to it.
  *
- * The first line describes the model and format. Each later line is a checkpoint:
+ * The first line holds all settings that affect the output. Each later line is a checkpoint:
  * a position in the input, and the output bytes for it that are on disk. Blocking;
  * one thread at a time. */
 #ifndef SERVING_SCORE_JOURNAL_H
@@ -14,10 +14,13 @@
 #include "base/json.h"
 #include "base/vec.h"
 #include "serving/score/chunk.h"
+#include "serving/score/gzip_output.h"
 
 struct journal_mark {
     struct place place;
-    uint64_t bytes; /* of the output */
+    uint64_t bytes;          /* of the output */
+    uint64_t failed;         /* rows in it that have an error */
+    struct gzip_output gzip; /* zeroed if the output is not compressed */
 };
 
 struct journal {
@@ -39,7 +42,7 @@ journal_cut(struct journal *journal, size_t len, struct err *err) MUST_USE;
 enum err_code journal_add(struct journal *journal,
                           const struct journal_mark *mark,
                           struct err *err) MUST_USE;
-/* Removes the journal of a finished output. */
+/* Removes the file; it stays open. */
 void journal_remove(struct journal *journal);
 void journal_close(struct journal *journal);
 

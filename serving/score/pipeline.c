@@ -5,7 +5,8 @@
  *     writer ◄──thread── the first, once complete ◄──responses──┘
  *
  * Reader and writer each run on the thread pool, one chunk at a time. A rejected
- * request is bisected until the bad row is found. */
+ * request is bisected until the bad row is found. A row that timed out may only have
+ * waited behind a slow one, so it is retried with no other request open. */
 #include "serving/score/pipeline.h"
 
 #include <uv.h>
@@ -28,6 +29,7 @@ struct request {
     size_t from;
     size_t to;
     struct mono sent_at;
+    bool is_isolated; /* no other request is open while it is */
 };
 
 /* A job on the thread pool, and its result. */
@@ -49,7 +51,9 @@ struct pipeline {
     VEC(struct chunk *) chunks; /* in order */
     struct map_u64 requests;    /* by their number; owned */
     uint64_t last_request;
+    uint64_t isolated_request; /* the latest one with is_isolated */
     VEC(struct request) again; /* halves of rejected requests, to be submitted */
+    VEC(struct request) timed_out; /* single rows, to be retried in isolation */
     size_t rows;               /* in all chunks */
     size_t bytes;              /* their memory */
     struct job reading;
@@ -118,17 +122,18 @@ static void refused(struct pipeline *pipeline,
                     struct str why)
 {
     size_t half = request->from + (request->to - request->from) / 2;
-    if (half == request->from) {
+    if (half > request->from) {
+        struct request first = { .chunk = request->chunk, .from = request->from, .to = half };
+        struct request second = { .chunk = request->chunk, .from = half, .to = request->to };
+        vec_push(&pipeline->again, second);
+        vec_push(&pipeline->again, first);
+    } else if (code == ERR_TIMEOUT && !request->is_isolated) {
+        vec_push(&pipeline->timed_out, *request);
+    } else {
         chunk_reject(request->chunk, request->from, code, why);
-        pipeline->stats.refused++;
         /* Rows after a rejected one are not written. */
         pipeline->read_all = pipeline->read_all || !pipeline->config.errors;
-        return;
     }
-    struct request first = { request->chunk, request->from, half, { 0 } };
-    struct request second = { request->chunk, half, request->to, { 0 } };
-    vec_push(&pipeline->again, second);
-    vec_push(&pipeline->again, first);
 }
 
 /* Takes work. */
@@ -152,10 +157,44 @@ submit(struct pipeline *pipeline, const struct request *request, struct work *wo
     }
 }
 
+/* Takes the timed-out row that comes first in the input, since the writer waits for it.
+ */
+static struct request take_timed_out(struct pipeline *pipeline)
+{
+    const struct request *all = pipeline->timed_out.ptr;
+    size_t first = 0;
+    for (size_t i = 1; i < pipeline->timed_out.len; i++) {
+        if (all[i].chunk->begin.rows + all[i].from
+            < all[first].chunk->begin.rows + all[first].from) {
+            first = i;
+        }
+    }
+    struct request request = all[first];
+    vec_remove_at(&pipeline->timed_out, first);
+    request.is_isolated = true;
+    return request;
+}
+
+/* False: no retry is due. */
+static bool next_retry(struct pipeline *pipeline, struct request *out)
+{
+    if (pipeline->again.len > 0) {
+        *out = vec_pop(&pipeline->again);
+        return true;
+    }
+    if (pipeline->timed_out.len > 0 && map_u64_len(&pipeline->requests) == 0
+        && !pipeline->reading.busy) {
+        *out = take_timed_out(pipeline);
+        pipeline->isolated_request = pipeline->last_request + 1;
+        return true;
+    }
+    return false;
+}
+
 static void submit_retries(struct pipeline *pipeline)
 {
-    while (pipeline->again.len > 0 && pipeline->code == ERR_OK) {
-        struct request request = vec_pop(&pipeline->again);
+    struct request request;
+    while (pipeline->code == ERR_OK && next_retry(pipeline, &request)) {
         struct work work = { 0 };
         struct err err = { 0 };
         enum err_code code = make_request(pipeline, request.chunk, request.from,
@@ -220,7 +259,7 @@ static void on_read(uv_work_t *work, int status)
         work_fini(&job->request);
         chunk_destroy(chunk);
     } else if (chunk != NULL) {
-        struct request all = { chunk, 0, chunk_rows(chunk), { 0 } };
+        struct request all = { .chunk = chunk, .to = chunk_rows(chunk) };
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&pipeline->chunks, chunk);
         pipeline->rows += chunk_rows(chunk);
@@ -248,7 +287,9 @@ run(struct pipeline *pipeline, struct job *job, uv_work_cb work, uv_after_work_c
 static void read_if_due(struct pipeline *pipeline)
 {
     size_t rows = pace_chunk(&pipeline->pace, pipeline->rows);
-    if (!pipeline->read_all && !pipeline->reading.busy && rows > 0
+    bool isolating = pipeline->timed_out.len > 0
+                     || map_u64_get(&pipeline->requests, pipeline->isolated_request) != NULL;
+    if (!pipeline->read_all && !pipeline->reading.busy && !isolating && rows > 0
         && pipeline->bytes < OPEN_BYTES_MAX) {
         pipeline->reading.rows = rows;
         run(pipeline, &pipeline->reading, read_chunk, on_read);
@@ -280,6 +321,7 @@ static void on_written(uv_work_t *work, int status)
         return;
     } else {
         pipeline->stats.rows = chunk->end.rows;
+        pipeline->stats.refused = writer_failed_rows(pipeline->config.writer);
         pipeline->stats.bytes = chunk->end.text;
     }
     if (chunk != NULL) {
@@ -330,6 +372,7 @@ struct pipeline *pipeline_create(const struct pipeline_config *config)
     struct pipeline *pipeline = mem_alloc(sizeof *pipeline);
     pipeline->config = *config;
     pipeline->stats.rows = writer_rows(config->writer);
+    pipeline->stats.refused = writer_failed_rows(config->writer);
     pace_init(&pipeline->pace, config->workers);
     return pipeline;
 }
@@ -348,6 +391,7 @@ void pipeline_destroy(struct pipeline *pipeline)
     map_u64_destroy_all(&pipeline->requests, mem_free);
     vec_destroy_all(&pipeline->chunks, chunk_destroy);
     vec_fini(&pipeline->again);
+    vec_fini(&pipeline->timed_out);
     mem_free(pipeline);
 }
 

@@ -46,7 +46,7 @@ void pipeline_fail(struct pipeline *pipeline, enum err_code code, const char *wh
 
 struct pipeline_stats {
     uint64_t rows;    /* written, by earlier processes too */
-    uint64_t refused; /* by this one */
+    uint64_t refused; /* rows with an error among them */
     uint64_t bytes;   /* of input that these rows took */
 };
 struct pipeline_stats pipeline_stats(const struct pipeline *pipeline);

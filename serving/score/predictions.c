@@ -4,11 +4,10 @@
 #include "serving/score/predictions.h"
 
 #include "base/json_reader.h"
+#include "base/json_view.h"
 #include "base/mem.h"
 
 #define VALUE_BYTES_MAX ((size_t)256 * 1024 * 1024)
-
-static const struct json_limits limits = { VALUE_BYTES_MAX, JSON_DEPTH_MAX };
 
 void predictions_fini(struct predictions *predictions)
 {
@@ -40,9 +39,9 @@ static void add_column(struct predictions *out,
                        const char *name,
                        const char *member)
 {
-    struct column column = { .name = free_name(out, input, name),
-                             .sent = mem_strdup(member) };
-    vec_push(&out->columns.list, column);
+    AUTO_FREE char *unique = free_name(out, input, name);
+    row_columns_add(&out->columns, str_from(unique));
+    out->columns.list.ptr[out->columns.list.len - 1].sent = mem_strdup(member);
 }
 
 static const struct reply *first_good(const struct chunk *chunk)
@@ -55,22 +54,38 @@ static const struct reply *first_good(const struct chunk *chunk)
     return NULL;
 }
 
+bool predictions_exist(const struct chunk *chunk)
+{
+    return first_good(chunk) != NULL;
+}
+
+/* False: the text is not a JSON object. */
+static bool fields_of(struct str json, struct json_items *out)
+{
+    if (!str_starts(json, STR_LIT("{")) || json_view_check(json, &json, NULL) != ERR_OK) {
+        return false;
+    }
+    *out = json_items(json);
+    return true;
+}
+
 void predictions_find(struct predictions *out,
                       const struct chunk *chunk,
                       const struct row_columns *input,
                       bool errors)
 {
     const struct reply *reply = first_good(chunk);
-    AUTO_JSON json_t *value = NULL;
-    const char *member = NULL;
-    json_t *unused = NULL;
-    bool is_object = reply != NULL && str_starts(reply->text, STR_LIT("{"))
-                     && json_parse_within(reply->text, &limits, &value, NULL) == ERR_OK;
-    json_object_foreach(value, member, unused)
-    {
+    AUTO_STRBUF struct strbuf buffer = STRBUF_INIT(VALUE_BYTES_MAX);
+    struct json_items fields;
+    struct str key;
+    struct str value;
+    bool is_object = reply != NULL && fields_of(reply->text, &fields);
+    while (is_object && json_items_next(&fields, &key, &value)) {
+        struct str name = json_view_string(key, &buffer);
+        AUTO_FREE char *member = mem_strndup(name.ptr, name.len);
         add_column(out, input, member, member);
     }
-    if (!is_object || out->columns.list.len == 0) {
+    if (out->columns.list.len == 0) {
         add_column(out, input, "prediction", NULL);
     }
     out->error = errors ? free_name(out, input, "error") : NULL;
@@ -128,62 +143,63 @@ void predictions_titles(const struct predictions *predictions,
     }
 }
 
-/* `value`: of the column; NULL: there is none. */
-static void add_value(const struct form *form,
-                      const struct column *column,
-                      const json_t *value,
-                      struct strbuf *out)
+/* The column of a field, or the number of columns. Fields usually keep their order, so
+ * the search starts at `from`. */
+static size_t column_of(const struct row_columns *columns, struct str name, size_t from)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(VALUE_BYTES_MAX);
-    form_add_next(form, str_from(column->name), out);
-    strbuf_adds(&text, value == NULL ? "null" : "");
-    if (value != NULL) {
-        json_emit(value, &text, false);
-    }
-    form_add_value(form, strbuf_str(&text), out);
-}
-
-/* Why the response does not fit the columns; NULL: it does. Owned. */
-static char *misfit_of(const struct predictions *predictions, json_t *value)
-{
-    const char *member = NULL;
-    json_t *unused = NULL;
-    if (!json_is_object(value)) {
-        return mem_strdup("the prediction is not an object, unlike the first one");
-    }
-    json_object_foreach(value, member, unused)
-    {
-        bool known = false;
-        for (size_t i = 0; i < predictions->columns.list.len && !known; i++) {
-            known = str_eq_c(str_from(member), predictions->columns.list.ptr[i].sent);
-        }
-        if (!known) {
-            return mem_printf(
-                "the prediction has a field '%s' that the first one lacks", member);
+    for (size_t i = 0; i < columns->list.len; i++) {
+        size_t at = (from + i) % columns->list.len;
+        if (str_eq_c(name, columns->list.ptr[at].sent)) {
+            return at;
         }
     }
-    return NULL;
+    return columns->list.len;
 }
 
-/* The fields of an object as columns; gives why they do not fit, or NULL. */
-static char *add_members(const struct predictions *predictions,
-                         const struct form *form,
-                         const struct reply *reply,
-                         struct strbuf *out)
+/* Stores each field of the object in `values`, at the index of its column. */
+static enum err_code match_fields(const struct row_columns *columns,
+                                  struct str object,
+                                  struct str *values,
+                                  struct err *err)
 {
-    AUTO_JSON json_t *object = NULL;
-    char *misfit = NULL;
-    if (reply->code == ERR_OK) {
-        /* Invalid JSON counts as not being an object. */
-        IGNORE_ERR(json_parse_within(reply->text, &limits, &object, NULL), "see above");
-        misfit = misfit_of(predictions, object);
+    AUTO_STRBUF struct strbuf buffer = STRBUF_INIT(VALUE_BYTES_MAX);
+    struct json_items fields;
+    struct str key;
+    struct str value;
+    if (!fields_of(object, &fields)) {
+        return err_set(err, ERR_CORRUPT,
+                       "the prediction is not an object, unlike the first one");
     }
-    for (size_t i = 0; i < predictions->columns.list.len; i++) {
-        const struct column *column = &predictions->columns.list.ptr[i];
-        const json_t *value = json_object_get(object, column->sent);
-        add_value(form, column, misfit == NULL ? value : NULL, out);
+    for (size_t at = 0; json_items_next(&fields, &key, &value); at++) {
+        struct str name = json_view_string(key, &buffer);
+        at = column_of(columns, name, at);
+        if (at == columns->list.len) {
+            return err_set(err, ERR_CORRUPT,
+                           "the prediction has a field '%.*s' that the first one lacks",
+                           STR_ARG(name));
+        }
+        values[at] = value;
     }
-    return misfit;
+    return ERR_OK;
+}
+
+/* Appends an object's fields, one per column. */
+static enum err_code add_fields(const struct row_columns *columns,
+                                const struct form *form,
+                                const struct reply *reply,
+                                struct strbuf *out,
+                                struct err *err)
+{
+    AUTO_FREE struct str *values = mem_alloc_array(columns->list.len, sizeof *values);
+    enum err_code code = reply->code == ERR_OK
+                             ? match_fields(columns, reply->text, values, err)
+                             : reply->code;
+    for (size_t i = 0; i < columns->list.len; i++) {
+        bool has_value = code == ERR_OK && values[i].len > 0;
+        form_add_next(form, str_from(columns->list.ptr[i].name), out);
+        form_add_value(form, has_value ? values[i] : STR_LIT("null"), out);
+    }
+    return code;
 }
 
 enum err_code predictions_add(const struct predictions *predictions,
@@ -193,25 +209,26 @@ enum err_code predictions_add(const struct predictions *predictions,
                               struct err *err)
 {
     const struct column *first = &predictions->columns.list.ptr[0];
-    AUTO_FREE char *misfit = NULL;
+    enum err_code code = reply->code;
+    if (code != ERR_OK) {
+        err_set(err, code, "%.*s", STR_ARG(reply->text));
+    }
     if (first->sent != NULL) {
-        misfit = add_members(predictions, form, reply, out);
+        code = add_fields(&predictions->columns, form, reply, out, err);
     } else {
         form_add_next(form, str_from(first->name), out);
-        form_add_value(form, reply->code == ERR_OK ? reply->text : STR_LIT("null"),
-                       out);
-    }
-    if (misfit != NULL && predictions->error == NULL) {
-        return err_set(err, ERR_CORRUPT, "%s", misfit);
-    }
-    if (predictions->error != NULL) {
-        struct str why = reply->code != ERR_OK ? reply->text : str_from(misfit);
-        form_add_next(form, str_from(predictions->error), out);
-        if (why.len > 0) {
-            form_add_text(form, why, out);
-        } else if (form->json) {
-            strbuf_adds(out, "null");
+        if (!form_add_value(form, code == ERR_OK ? reply->text : STR_LIT("null"), out)) {
+            code = err_set(err, ERR_CORRUPT, "the prediction is not valid JSON");
         }
     }
-    return ERR_OK;
+    if (predictions->error != NULL) {
+        form_add_next(form, str_from(predictions->error), out);
+        if (code == ERR_OK) {
+            strbuf_adds(out, form->json ? "null" : "");
+        } else {
+            form_add_text(form, reply->code != ERR_OK ? reply->text : str_from(err->msg),
+                          out);
+        }
+    }
+    return code;
 }

@@ -19,6 +19,8 @@ struct predictions {
 };
 void predictions_fini(struct predictions *predictions);
 
+/* Whether any row of the chunk was successful. */
+bool predictions_exist(const struct chunk *chunk);
 /* Derives the columns from the chunk's first successful prediction. Names that the
  * input already has get a number. */
 void predictions_find(struct predictions *out,
@@ -35,8 +37,9 @@ enum err_code predictions_load(struct predictions *out,
 void predictions_titles(const struct predictions *predictions,
                         const struct form *form,
                         struct strbuf *out);
-/* Appends a row's prediction. ERR_CORRUPT: it does not fit the columns, and there is no
- * error column. */
+/* Appends the cells of a row's prediction and error. Fails if the row was rejected, or
+ * with ERR_CORRUPT if its prediction does not fit the columns; the error column, if
+ * there is one, then holds the message. */
 enum err_code predictions_add(const struct predictions *predictions,
                               const struct form *form,
                               const struct reply *reply,

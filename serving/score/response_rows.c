@@ -5,13 +5,16 @@
  * List items are not parsed here; they are validated once, when they are written. */
 #include "serving/score/response_rows.h"
 
-#include "base/json.h"
 #include "base/json_view.h"
 #include "base/strbuf.h"
 
 #define RESPONSE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
-static const struct json_limits limits = { RESPONSE_BYTES_MAX, JSON_DEPTH_MAX };
+/* A field of an object of columns. */
+struct response_column {
+    struct str key; /* with its quotes */
+    struct json_items values;
+};
 
 /* Appends the items of a list; false if its brackets do not match. */
 static bool split_list(struct str json, struct response_rows *out)
@@ -30,32 +33,30 @@ static bool split_list(struct str json, struct response_rows *out)
     return true;
 }
 
-/* Whether each member is a list with a value for each row. */
-static bool has_columns(json_t *object, size_t rows)
+static bool is_list_of(struct str json, size_t rows)
 {
-    const char *name = NULL;
-    json_t *column = NULL;
-    bool all = json_object_size(object) > 0;
-    json_object_foreach(object, name, column)
-    {
-        all = all && json_is_array(column) && json_array_size(column) == rows;
+    if (json_view_kind(json) != JSON_VIEW_ARRAY) {
+        return false;
     }
-    return all;
+    struct json_items items = json_items(json);
+    struct str item;
+    size_t len = 0;
+    while (json_items_next(&items, NULL, &item)) {
+        len++;
+    }
+    return len == rows;
 }
 
-/* Writes a row of the columns as an object. */
-static void add_row(json_t *columns, size_t row, struct strbuf *out)
+/* Writes the next value of each column, as one object. */
+static void add_row(struct response_column *columns, size_t len, struct strbuf *out)
 {
-    const char *name = NULL;
-    json_t *column = NULL;
-    char before = '{';
-    json_object_foreach(columns, name, column)
-    {
-        strbuf_addc(out, before);
-        json_emit_str(str_from(name), out);
+    for (size_t i = 0; i < len; i++) {
+        struct str value = { 0 };
+        (void)json_items_next(&columns[i].values, NULL, &value);
+        strbuf_addc(out, i == 0 ? '{' : ',');
+        strbuf_add_str(out, columns[i].key);
         strbuf_addc(out, ':');
-        json_emit(json_array_get(column, row), out, false);
-        before = ',';
+        strbuf_add_str(out, value);
     }
     strbuf_addc(out, '}');
 }
@@ -63,16 +64,28 @@ static void add_row(json_t *columns, size_t row, struct strbuf *out)
 /* False: it is no object of columns. */
 static bool split_columns(struct str json, size_t rows, struct response_rows *out)
 {
-    AUTO_JSON json_t *columns = NULL;
+    AUTO_VEC VEC(struct response_column) columns = { 0 };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(RESPONSE_BYTES_MAX);
     AUTO_VEC VEC(size_t) ends = { 0 };
-    if (json_parse_within(json, &limits, &columns, NULL) != ERR_OK
-        || !has_columns(columns, rows)) {
+    struct str key;
+    struct str list;
+    if (json_view_check(json, &json, NULL) != ERR_OK) {
         return false;
     }
+    struct json_items fields = json_items(json);
+    while (json_items_next(&fields, &key, &list)) {
+        if (!is_list_of(list, rows)) {
+            return false;
+        }
+        struct response_column column = { key, json_items(list) };
+        vec_push(&columns, column);
+    }
     for (size_t row = 0; row < rows; row++) {
-        add_row(columns, row, &text);
+        add_row(columns.ptr, columns.len, &text);
         vec_push(&ends, text.len);
+    }
+    if (columns.len == 0 || text.toobig) {
+        return false;
     }
     out->text = strbuf_take(&text);
     for (size_t row = 0, at = 0; row < rows; at = ends.ptr[row++]) {
@@ -91,7 +104,9 @@ enum err_code response_split(struct str response,
     char first = (char)(json.len > 0 ? json.ptr[0] : '\0');
     bool good = first == '[' ? split_list(json, out) && out->values.len == rows
                              : first == '{' && split_columns(json, rows, out);
-    if (!good && rows == 1 && first != '\0') {
+    /* An empty list means that the model dropped the row. */
+    bool is_empty = first == '\0' || (first == '[' && out->values.len == 0);
+    if (!good && rows == 1 && !is_empty) {
         vec_reset(&out->values);
         vec_push(&out->values, json);
         good = true;

@@ -12,8 +12,8 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "project/package/seal.h"
 #include "serving/deploy/workers.h"
+#include "serving/score/model_hash.h"
 #include "serving/worker/program.h"
 
 /* The number of the dispatcher's only version. */
@@ -39,7 +39,7 @@
 struct scorer {
     struct scorer_config config;
     struct model_folder folder;
-    char *model; /* identifies it in messages and in the journal */
+    char *model; /* its name in messages */
     char *restart_reason;
     atomic_bool stop;
     struct reader *reader;
@@ -224,21 +224,38 @@ static uint32_t replicas_for(const struct where *where)
     return slots < 1 ? 1 : slots < REPLICAS_MAX ? (uint32_t)slots : REPLICAS_MAX;
 }
 
-/* A registered version is immutable; a directory is identified by its hash. */
 static enum err_code open_model(struct scorer *score, struct err *err)
 {
     struct model_folder *folder = &score->folder;
-    struct blob_hash seal;
-    uint64_t bytes = 0;
     enum err_code code =
         model_folder_open(score->config.where, score->config.model, folder, err);
     if (code == ERR_OK && folder->version > 0) {
         score->model = mem_printf("%s/%lld", folder->name, (long long)folder->version);
     } else if (code == ERR_OK) {
-        code = package_seal(folder->path, &seal, &bytes, err);
-        score->model = mem_printf("%s (%.8s)", folder->path, seal.hex);
+        score->model = mem_strdup(score->config.model);
     }
     return code;
+}
+
+/* A name does not identify a model: a version can be deleted and registered again. */
+static enum err_code open_output(struct scorer *score, struct err *err)
+{
+    const struct scorer_config *config = &score->config;
+    struct blob_hash hash;
+    struct err cause = { 0 };
+    bool is_hashed = config->output != NULL && strcmp(config->output, "-") != 0
+                     && model_hash(score->folder.path, config->output, &hash, &cause) == ERR_OK;
+    const struct writer_config output = { .path = config->output,
+                                          .model = score->model,
+                                          .model_hash = is_hashed ? hash.hex : NULL,
+                                          .env = config->env,
+                                          .errors = config->keep_going };
+    if (cause.code != ERR_OK) {
+        err_wrap(&cause, "this run cannot be resumed, because hashing the model failed");
+        config->cb.warning(config->ctx, cause.msg);
+    }
+    return writer_open(&output, score->reader, &score->writer, &score->restart_reason,
+                       err);
 }
 
 static enum err_code open_files(struct scorer *score, struct err *err)
@@ -246,16 +263,19 @@ static enum err_code open_files(struct scorer *score, struct err *err)
     const struct reader_config input = { .path = score->config.input,
                                          .output = score->config.format,
                                          .signature = score->folder.model.signature,
-                                         .stop = &score->stop };
-    const struct writer_config output = { .path = score->config.output,
-                                          .model = score->model,
-                                          .errors = score->config.keep_going };
+                                         .options = score->config.table,
+.stop = &score->stop };
     enum err_code code = reader_open(&input, &score->reader, err);
-    if (code == ERR_OK) {
-        code = writer_open(&output, score->reader, &score->writer,
-                           &score->restart_reason, err);
+    if (code != ERR_OK) {
+        return code;
     }
-    return code;
+    struct str warnings = str_from(reader_warnings(score->reader));
+    struct str line;
+    while (str_split_next(&warnings, '\n', &line) && line.len > 0) {
+        AUTO_FREE char *text = mem_strndup(line.ptr, line.len);
+        score->config.cb.warning(score->config.ctx, text);
+    }
+    return open_output(score, err);
 }
 
 enum err_code

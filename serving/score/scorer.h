@@ -17,6 +17,8 @@ struct scorer_callbacks {
     void (*progress)(void *ctx, struct pipeline_stats done);
     /* A worker failed and is restarting. */
     void (*worker_error)(void *ctx, const char *why);
+    /* For the user, also in quiet mode. May be called from scorer_open. */
+    void (*warning)(void *ctx, const char *text);
     /* Once. err->code is ERR_OK if the output is complete. */
     void (*finished)(void *ctx, const struct err *err);
 };
@@ -28,6 +30,7 @@ struct scorer_config {
     const char *model;  /* as model_folder_open takes it */
     const char *input;  /* "-": standard input */
     const char *output; /* as in writer_config */
+    struct table_options table; /* how the input is read */
     enum reader_output format;
     bool keep_going;       /* write an error for a rejected row instead of stopping */
     uint32_t replicas;     /* 0: one per slot */
@@ -40,7 +43,7 @@ struct scorer_config {
 
 /* Strings are borrowed from the scorer. */
 struct scorer_status {
-    const char *model; /* "digits/7", or a directory with its hash */
+    const char *model; /* "digits/7", or a path */
     uint32_t replicas;
     uint64_t input_bytes;       /* 0: unknown */
     const char *restart_reason; /* why earlier output was discarded; NULL: none was */

@@ -111,7 +111,7 @@ static void score(struct run *run, const char *in, const char *out, bool errors)
                                       .ended = on_ended,
                                       .ctx = run };
     struct reader_config input = { .path = in, .output = READER_CSV, .stop = &stop };
-    struct writer_config output = { out, "m/1", errors };
+    struct writer_config output = { .path = out, .model = "m/1", .errors = errors };
     assert_ok(reader_open(&input, &config.reader, &err), &err);
     assert_ok(writer_open(&output, config.reader, &config.writer, &why, &err), &err);
     assert_null(why);
