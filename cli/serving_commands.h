@@ -71,7 +71,8 @@
 
 #define SCORE_COMMAND \
     { .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2, \
-      .options = OPTS(TARGET, OPT_OUTPUT, OPT_FORMAT, OPT_KEEP_GOING, OPT_REPLICAS, OPT_TIMEOUT, \
+      .options = OPTS(TARGET, OPT_OUTPUT, OPT_FORMAT, OPT_PARAMS, OPT_BATCH, OPT_KEEP_GOING, \
+                      TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, \
                       OPT_ENV, OPT_HTTP, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_OUTPUT, "output file (default: stdout)", "FILE" }, \
                 { OPT_FORMAT, "output format: csv, tsv or jsonl" }, \
@@ -81,11 +82,12 @@
       .text = "FILE is a CSV or TSV table or JSON lines; - or no FILE reads stdin. The output\n" \
               "has the input columns followed by `prediction`, or by one column per field if\n" \
               "predictions are objects. Its format is that of its extension (.csv, .tsv,\n" \
-              ".jsonl) or of --format.\n\n" \
+              ".jsonl) or of --format. If its name ends in .gz, it is compressed.\n\n" \
               "MODEL and the workers are as for `winnow serve`, with one worker per slot by\n" \
               "default. The output file appears only when it is complete. After Ctrl-C, a crash\n" \
               "or fixing an invalid row, the same command resumes where it stopped.\n", \
       .example = "  winnow score digits@champion rows.csv -o out.csv\n" \
+                 "  winnow score ./model rows.csv --params '{\"output_margin\": true}' -o out.csv.gz\n" \
                  "  zcat rows.jsonl.gz | winnow score ./model --keep-going >out.jsonl\n" }
 
 #define EVALUATE_COMMAND \

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "cli/end_signals.h"
 #include "cli/io/output.h"
+#include "cli/io/table_options.h"
 #include "cli/serve/cluster.h"
 #include "cli/serve/score_progress.h"
 #include "serving/score/output_name.h"
@@ -40,6 +41,14 @@ static void on_worker_error(void *ctx, const char *why)
     struct score *score = ctx;
     progress_clear(&score->progress.line);
     output_say("%s: %s", scorer_status(score->scorer).model, why);
+}
+
+static void on_runtime(void *ctx, const char *text)
+{
+    const struct score *score = ctx;
+    if (!opt_given(score->opts, OPT_QUIET)) {
+        output_say("runtime: %s", text);
+    }
 }
 
 static void on_warning(void *ctx, const char *text)
@@ -77,10 +86,12 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
         .model = opts->args[0],
         .input = opts->args_len > 1 ? opts->args[1] : "-",
         .output = opts->values[OPT_OUTPUT],
+        .params = opts->values[OPT_PARAMS],
         .keep_going = opt_given(opts, OPT_KEEP_GOING),
         .env = opts->values[OPT_ENV],
         .address = opts->values[OPT_ADDRESS],
-        .cb = { .progress = on_progress,
+        .cb = { .runtime = on_runtime,
+                .progress = on_progress,
                 .worker_error = on_worker_error,
                 .warning = on_warning,
                 .finished = on_finished },
@@ -88,7 +99,13 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
     };
     opt_u32(&r, OPT_REPLICAS, 1, &out->replicas);
     opt_duration_ms(&r, OPT_TIMEOUT, &out->time_limit_ms);
-    return r.code == ERR_OK ? output_name_format(out->output, opts->values[OPT_FORMAT], &out->format, err) : r.code;
+    enum err_code code = r.code;
+    code = code == ERR_OK ? table_options_from_args(opts, &out->table, err) : code;
+    code = code == ERR_OK ? batching_parse(opts->values[OPT_BATCH], &out->batching, err)
+                          : code;
+    return code == ERR_OK ? output_name_format(out->output, opts->values[OPT_FORMAT],
+                                               &out->format, err)
+                          : code;
 }
 
 static void print_start(const char *why, unsigned long long rows)
@@ -110,7 +127,10 @@ static int print_result(const struct score *score)
     unsigned long long rows = stats.rows;
     if (score->err.code != ERR_OK) {
         int status = score->interrupted ? EXIT_INTERRUPTED : output_fail(&score->err);
-        if (rows > 0) {
+        if (scorer_status(score->scorer).is_untrusted && rows > 0) {
+            output_say("the %llu rows scored so far may be wrong%s", rows,
+                       resumes ? ", and were discarded" : "; do not use them");
+        } else if (rows > 0) {
             output_say("%llu rows were scored%s", rows, next);
         }
         return status;

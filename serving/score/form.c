@@ -102,7 +102,8 @@ void form_add_text(const struct form *form, struct str text, struct strbuf *out)
 static void add_compact(struct str json, struct strbuf *out)
 {
     AUTO_JSON json_t *value = NULL;
-    /* Python escapes all non-ASCII characters; emitting them again makes them legible. */
+    /* Python escapes all non-ASCII characters; emitting them again makes them legible.
+     */
     if (str_chr(json, '\\') < json.len
         && json_parse_within(json, &limits, &value, NULL) == ERR_OK) {
         json_emit(value, out, false);

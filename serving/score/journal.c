@@ -25,7 +25,7 @@ static void add_mark_line(const struct journal_mark *mark, struct strbuf *out)
                 (unsigned long long)mark->place.line,
                 (unsigned long long)mark->place.text, mark->place.hash.hex,
                 (unsigned long long)mark->bytes, (unsigned long long)mark->failed,
- (unsigned)mark->gzip.crc, (unsigned long long)mark->gzip.bytes);
+                (unsigned)mark->gzip.crc, (unsigned long long)mark->gzip.bytes);
 }
 
 static bool read_mark(const json_t *line, struct journal_mark *out)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* journal.h – records the progress of an unfinished output in a file next to it.
  *
- * The first line holds all settings that affect the output. Each later line is a checkpoint:
- * a position in the input, and the output bytes for it that are on disk. Blocking;
- * one thread at a time. */
+ * The first line holds all settings that affect the output. Each later line is a
+ * checkpoint: a position in the input, and the output bytes for it that are on disk.
+ * Blocking; one thread at a time. */
 #ifndef SERVING_SCORE_JOURNAL_H
 #define SERVING_SCORE_JOURNAL_H
 

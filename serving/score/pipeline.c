@@ -51,15 +51,17 @@ struct pipeline {
     VEC(struct chunk *) chunks; /* in order */
     struct map_u64 requests;    /* by their number; owned */
     uint64_t last_request;
-    uint64_t isolated_request; /* the latest one with is_isolated */
-    VEC(struct request) again; /* halves of rejected requests, to be submitted */
+    uint64_t isolated_request;     /* the latest one with is_isolated */
+    VEC(struct request) again;     /* parts of chunks, to be submitted */
     VEC(struct request) timed_out; /* single rows, to be retried in isolation */
-    size_t rows;               /* in all chunks */
-    size_t bytes;              /* their memory */
+    size_t rows;                   /* in all chunks */
+    size_t bytes;                  /* their memory */
     struct job reading;
     struct job writing;
     bool read_all;
-    enum err_code code; /* not ERR_OK: it ends */
+    bool finishing;      /* dispatcher_finish was called */
+    bool model_finished; /* and has completed */
+    enum err_code code;  /* not ERR_OK: it ends */
     struct err err;
     bool ended;
     struct pipeline_stats stats;
@@ -104,6 +106,10 @@ static enum err_code make_request(const struct pipeline *pipeline,
 {
     AUTO_STRBUF struct strbuf body = STRBUF_INIT(BODY_BYTES_MAX);
     const char *type = reader_request(pipeline->config.reader, chunk, from, to, &body);
+    if (pipeline->config.params != NULL && !body.toobig) {
+        strbuf_truncate(&body, body.len - 1); /* the closing brace */
+        strbuf_addf(&body, ",\"params\":%s}", pipeline->config.params);
+    }
     return request_read(pipeline->config.model, pipeline->config.kind, type,
                         strbuf_str(&body), out, err);
 }
@@ -123,8 +129,12 @@ static void refused(struct pipeline *pipeline,
 {
     size_t half = request->from + (request->to - request->from) / 2;
     if (half > request->from) {
-        struct request first = { .chunk = request->chunk, .from = request->from, .to = half };
-        struct request second = { .chunk = request->chunk, .from = half, .to = request->to };
+        struct request first = { .chunk = request->chunk,
+                                 .from = request->from,
+                                 .to = half };
+        struct request second = { .chunk = request->chunk,
+                                  .from = half,
+                                  .to = request->to };
         vec_push(&pipeline->again, second);
         vec_push(&pipeline->again, first);
     } else if (code == ERR_TIMEOUT && !request->is_isolated) {
@@ -241,9 +251,18 @@ static void read_chunk(uv_work_t *work)
     struct pipeline *pipeline = work->data;
     struct job *job = &pipeline->reading;
     job->code = reader_next(pipeline->config.reader, job->rows, &job->chunk, &job->err);
-    if (job->code == ERR_OK && job->chunk != NULL) {
+    if (job->code == ERR_OK && job->chunk != NULL && !pipeline->config.is_unbatched) {
         job->refused = make_request(pipeline, job->chunk, 0, chunk_rows(job->chunk),
                                     &job->request, &job->err);
+    }
+}
+
+/* Queues a request for each row; the first row ends up on top. */
+static void queue_rows(struct pipeline *pipeline, struct chunk *chunk)
+{
+    for (size_t to = chunk_rows(chunk); to > 0; to--) {
+        struct request row = { .chunk = chunk, .from = to - 1, .to = to };
+        vec_push(&pipeline->again, row);
     }
 }
 
@@ -264,7 +283,9 @@ static void on_read(uv_work_t *work, int status)
         vec_push(&pipeline->chunks, chunk);
         pipeline->rows += chunk_rows(chunk);
         pipeline->bytes += chunk_bytes(chunk);
-        if (job->refused == ERR_OK) {
+        if (pipeline->config.is_unbatched) {
+            queue_rows(pipeline, chunk);
+        } else if (job->refused == ERR_OK) {
             submit(pipeline, &all, &job->request);
         } else {
             refused(pipeline, &all, job->refused, str_from(job->err.msg));
@@ -287,8 +308,9 @@ run(struct pipeline *pipeline, struct job *job, uv_work_cb work, uv_after_work_c
 static void read_if_due(struct pipeline *pipeline)
 {
     size_t rows = pace_chunk(&pipeline->pace, pipeline->rows);
-    bool isolating = pipeline->timed_out.len > 0
-                     || map_u64_get(&pipeline->requests, pipeline->isolated_request) != NULL;
+    bool isolating =
+        pipeline->timed_out.len > 0
+        || map_u64_get(&pipeline->requests, pipeline->isolated_request) != NULL;
     if (!pipeline->read_all && !pipeline->reading.busy && !isolating && rows > 0
         && pipeline->bytes < OPEN_BYTES_MAX) {
         pipeline->reading.rows = rows;
@@ -344,6 +366,13 @@ static void write_if_due(struct pipeline *pipeline)
         pipeline->writing.chunk = pipeline->chunks.ptr[0];
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_remove_at(&pipeline->chunks, 0);
+    } else if (!pipeline->model_finished) {
+        /* A surplus line of the model may yet invalidate all rows. */
+        if (!pipeline->finishing) {
+            pipeline->finishing = true;
+            dispatcher_finish(pipeline->dispatcher);
+        }
+        return;
     } else if (pipeline->reading.code != ERR_OK) {
         fail(pipeline,
              &pipeline->reading.err); /* all rows before the bad one are written */
@@ -380,6 +409,12 @@ struct pipeline *pipeline_create(const struct pipeline_config *config)
 void pipeline_begin(struct pipeline *pipeline, struct dispatcher *dispatcher)
 {
     pipeline->dispatcher = dispatcher;
+    pump(pipeline);
+}
+
+void pipeline_model_finished(struct pipeline *pipeline)
+{
+    pipeline->model_finished = true;
     pump(pipeline);
 }
 

@@ -22,7 +22,9 @@ struct pipeline_config {
     struct writer *writer;
     const struct mlmodel *model;
     enum model_kind kind; /* how the model is run */
+    const char *params;   /* a JSON object; NULL: none */
     size_t workers;
+    bool is_unbatched; /* each row is a request of its own */
     bool errors;       /* a refused row does not end the pipeline */
     atomic_bool *stop; /* set when it ends: the reader's */
     /* Once: the output is whole, or why it is not. */
@@ -41,6 +43,9 @@ void pipeline_completed(struct pipeline *pipeline,
                         uint64_t number,
                         enum err_code code,
                         struct str text);
+/* For dispatcher_callbacks: the model's processes have exited without a surplus line.
+ */
+void pipeline_model_finished(struct pipeline *pipeline);
 /* Ends it with this error, once nothing reads or writes any more. */
 void pipeline_fail(struct pipeline *pipeline, enum err_code code, const char *why);
 

@@ -62,7 +62,8 @@ bool predictions_exist(const struct chunk *chunk)
 /* False: the text is not a JSON object. */
 static bool fields_of(struct str json, struct json_items *out)
 {
-    if (!str_starts(json, STR_LIT("{")) || json_view_check(json, &json, NULL) != ERR_OK) {
+    if (!str_starts(json, STR_LIT("{"))
+        || json_view_check(json, &json, NULL) != ERR_OK) {
         return false;
     }
     *out = json_items(json);
@@ -217,7 +218,8 @@ enum err_code predictions_add(const struct predictions *predictions,
         code = add_fields(&predictions->columns, form, reply, out, err);
     } else {
         form_add_next(form, str_from(first->name), out);
-        if (!form_add_value(form, code == ERR_OK ? reply->text : STR_LIT("null"), out)) {
+        if (!form_add_value(form, code == ERR_OK ? reply->text : STR_LIT("null"),
+                            out)) {
             code = err_set(err, ERR_CORRUPT, "the prediction is not valid JSON");
         }
     }
@@ -226,8 +228,8 @@ enum err_code predictions_add(const struct predictions *predictions,
         if (code == ERR_OK) {
             strbuf_adds(out, form->json ? "null" : "");
         } else {
-            form_add_text(form, reply->code != ERR_OK ? reply->text : str_from(err->msg),
-                          out);
+            form_add_text(
+                form, reply->code != ERR_OK ? reply->text : str_from(err->msg), out);
         }
     }
     return code;

@@ -10,9 +10,11 @@
 
 #include "base/assert.h"
 #include "base/json_reader.h"
+#include "base/json_view.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "serving/deploy/workers.h"
+#include "serving/model/request.h"
 #include "serving/score/model_hash.h"
 #include "serving/worker/program.h"
 
@@ -39,7 +41,8 @@
 struct scorer {
     struct scorer_config config;
     struct model_folder folder;
-    char *model; /* its name in messages */
+    char *model;  /* its name in messages */
+    char *params; /* without white space */
     char *restart_reason;
     atomic_bool stop;
     struct reader *reader;
@@ -59,6 +62,7 @@ struct scorer {
     uint32_t failures;
     bool ready;
     bool ending;
+    bool is_untrusted;
     struct err err;
 };
 
@@ -75,7 +79,9 @@ static void on_ended(void *ctx, enum err_code code, const char *why)
 {
     struct scorer *score = ctx;
     score->ending = true;
-    if (code != ERR_OK) {
+    if (score->is_untrusted) {
+        writer_discard(score->writer);
+    } else if (code != ERR_OK) {
         IGNORE_ERR(err_set(&score->err, code, "%s", why), "passed to `finished`");
     }
     dispatcher_close(score->dispatcher, on_dispatcher_closed, score);
@@ -108,6 +114,7 @@ void scorer_destroy(struct scorer *score)
     mem_free(score->scratch);
     mem_free(score->error);
     mem_free(score->model);
+    mem_free(score->params);
     mem_free(score->restart_reason);
     mem_free(score);
 }
@@ -126,6 +133,10 @@ static void on_ready(void *ctx, uint32_t model, size_t workers)
     struct scorer *score = ctx;
     UNUSED(workers);
     score->ready = true;
+    const char *runtime = dispatcher_runtime(score->dispatcher, model);
+    if (runtime[0] != '\0') {
+        score->config.cb.runtime(score->config.ctx, runtime);
+    }
     dispatcher_activate(score->dispatcher, model);
     pipeline_begin(score->pipeline, score->dispatcher);
 }
@@ -152,6 +163,31 @@ static void on_idle(void *ctx, uint32_t model)
 {
     UNUSED(ctx);
     UNUSED(model);
+}
+
+static void on_notice(void *ctx, uint32_t model, const char *text)
+{
+    struct scorer *score = ctx;
+    UNUSED(model);
+    score->config.cb.warning(score->config.ctx, text);
+}
+
+/* Where the wrong predictions begin is unknown, so on_ended discards all of them. */
+static void on_untrusted(void *ctx, uint32_t model, const char *why)
+{
+    struct scorer *score = ctx;
+    UNUSED(model);
+    if (!score->ending && !score->is_untrusted) {
+        score->is_untrusted = true;
+        pipeline_fail(score->pipeline, err_set(&score->err, ERR_CORRUPT, "%s", why),
+                      why);
+    }
+}
+
+static void on_model_finished(void *ctx)
+{
+    struct scorer *score = ctx;
+    pipeline_model_finished(score->pipeline);
 }
 
 /* ---- meanwhile ------------------------------------------------------------------- */
@@ -237,21 +273,41 @@ static enum err_code open_model(struct scorer *score, struct err *err)
     return code;
 }
 
+static enum err_code read_params(struct scorer *score, struct err *err)
+{
+    if (score->config.params == NULL) {
+        return ERR_OK;
+    }
+    struct str json = str_from(score->config.params);
+    AUTO_STRBUF struct strbuf compact = STRBUF_INIT(2 * json.len);
+    if (request_check_params(&score->folder.model, json, err) != ERR_OK) {
+        return err_wrap(err, "--params");
+    }
+    json_view_copy(json, STR_LIT("1e999"), &compact);
+    score->params = strbuf_take(&compact);
+    return ERR_OK;
+}
+
 /* A name does not identify a model: a version can be deleted and registered again. */
 static enum err_code open_output(struct scorer *score, struct err *err)
 {
     const struct scorer_config *config = &score->config;
     struct blob_hash hash;
     struct err cause = { 0 };
-    bool is_hashed = config->output != NULL && strcmp(config->output, "-") != 0
-                     && model_hash(score->folder.path, config->output, &hash, &cause) == ERR_OK;
+    bool is_hashed =
+        config->output != NULL && strcmp(config->output, "-") != 0
+        && model_hash(score->folder.path, config->output, &hash, &cause) == ERR_OK;
     const struct writer_config output = { .path = config->output,
                                           .model = score->model,
                                           .model_hash = is_hashed ? hash.hex : NULL,
+                                          .params = score->params,
                                           .env = config->env,
+                                          .is_unbatched =
+                                              config->batching == BATCHING_OFF,
                                           .errors = config->keep_going };
     if (cause.code != ERR_OK) {
-        err_wrap(&cause, "this run cannot be resumed, because hashing the model failed");
+        err_wrap(&cause,
+                 "this run cannot be resumed, because hashing the model failed");
         config->cb.warning(config->ctx, cause.msg);
     }
     return writer_open(&output, score->reader, &score->writer, &score->restart_reason,
@@ -264,7 +320,7 @@ static enum err_code open_files(struct scorer *score, struct err *err)
                                          .output = score->config.format,
                                          .signature = score->folder.model.signature,
                                          .options = score->config.table,
-.stop = &score->stop };
+                                         .stop = &score->stop };
     enum err_code code = reader_open(&input, &score->reader, err);
     if (code != ERR_OK) {
         return code;
@@ -285,6 +341,7 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
     score->config = *config;
     atomic_init(&score->stop, false);
     enum err_code code = open_model(score, err);
+    code = code == ERR_OK ? read_params(score, err) : code;
     code = code == ERR_OK ? open_files(score, err) : code;
     if (code != ERR_OK) {
         scorer_destroy(score);
@@ -299,7 +356,9 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
         .writer = score->writer,
         .model = &score->folder.model,
         .kind = program_kind(&score->folder.model),
+        .params = score->params,
         .workers = score->config.replicas,
+        .is_unbatched = config->batching == BATCHING_OFF,
         .errors = config->keep_going,
         .stop = &score->stop,
         .ended = on_ended,
@@ -339,10 +398,15 @@ enum err_code scorer_start(struct scorer *score, bool is_remote, struct err *err
         .waiting_max = WAITING_MAX,
         .waiting_bytes_max = WAITING_BYTES_MAX,
         .time_limit_ms = time_limit_ms > 0 ? time_limit_ms : TIME_LIMIT_MS,
+        .batching = score->config.batching,
+        .is_table = true,
         .cb = { .completed = on_completed,
                 .model_ready = on_ready,
                 .model_error = on_error,
-                .model_idle = on_idle },
+                .model_idle = on_idle,
+                .notice = on_notice,
+                .untrusted = on_untrusted,
+                .finished = on_model_finished },
         .ctx = score,
     };
     enum err_code code =
@@ -367,5 +431,6 @@ struct scorer_status scorer_status(const struct scorer *score)
                                    .replicas = score->config.replicas,
                                    .input_bytes = reader_size(score->reader),
                                    .restart_reason = score->restart_reason,
+                                   .is_untrusted = score->is_untrusted,
                                    .done = pipeline_stats(score->pipeline) };
 }

@@ -13,6 +13,8 @@
 #include "serving/score/pipeline.h"
 
 struct scorer_callbacks {
+    /* Once, when a worker is ready: how the model is run, as "NAME: reason". */
+    void (*runtime)(void *ctx, const char *text);
     /* Ten times a second, once a worker is ready. */
     void (*progress)(void *ctx, struct pipeline_stats done);
     /* A worker failed and is restarting. */
@@ -27,11 +29,13 @@ struct scorer_callbacks {
 struct scorer_config {
     struct uv_loop_s *loop;
     const struct where *where;
-    const char *model;  /* as model_folder_open takes it */
-    const char *input;  /* "-": standard input */
-    const char *output; /* as in writer_config */
+    const char *model;          /* as model_folder_open takes it */
+    const char *input;          /* "-": standard input */
+    const char *output;         /* as in writer_config */
     struct table_options table; /* how the input is read */
     enum reader_output format;
+    const char *params; /* the model's, as a JSON object; NULL: none */
+    enum batching batching;
     bool keep_going;       /* write an error for a rejected row instead of stopping */
     uint32_t replicas;     /* 0: one per slot */
     int64_t time_limit_ms; /* per request; 0: the default */
@@ -47,6 +51,7 @@ struct scorer_status {
     uint32_t replicas;
     uint64_t input_bytes;       /* 0: unknown */
     const char *restart_reason; /* why earlier output was discarded; NULL: none was */
+    bool is_untrusted; /* all predictions so far may be wrong, and were discarded */
     struct pipeline_stats done;
 };
 

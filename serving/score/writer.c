@@ -41,7 +41,7 @@ struct writer {
     bool is_gzip;
     struct journal journal;
     struct predictions predictions;
-    bool begun; /* the columns are known, and their names written */
+    bool begun;        /* the columns are known, and their names written */
     struct lines held; /* until then: the cells, then the error, of each rejected row */
     struct journal_mark done;
     struct journal_mark marked;
@@ -91,8 +91,8 @@ static json_t *about(const struct writer *writer, const struct writer_config *co
     const struct form *form = reader_form(writer->reader);
     AUTO_STRBUF struct strbuf titles = STRBUF_INIT(TEXT_BYTES_MAX);
     AUTO_FREE char *format =
-        mem_printf("%s %c%c%s", form->json ? "jsonl" : "table", form->sep, form->decimal,
-                   writer->is_gzip ? " gzip" : "");
+        mem_printf("%s %c%c%s", form->json ? "jsonl" : "table", form->sep,
+                   form->decimal, writer->is_gzip ? " gzip" : "");
     AUTO_STRBUF struct strbuf reading = STRBUF_INIT(TEXT_BYTES_MAX);
     json_t *about = json_object();
     reader_describe(writer->reader, &reading);
@@ -121,12 +121,13 @@ static char *difference(const json_t *head, const json_t *now)
         { "errors", "was written with a different setting of --keep-going" },
         { "format", "has a different format" },
         { "columns", "has different columns" },
-{ "reading", "was read with different column types or table options" },
+        { "reading", "was read with different column types or table options" },
     };
     const json_t *then = json_object_get(head, "about");
     const char *hash = json_str(now, "model_hash");
     if (json_int(head, "version") != JOURNAL_VERSION) {
-        return mem_strdup("the partial output was written by another version of winnow");
+        return mem_strdup(
+            "the partial output was written by another version of winnow");
     }
     if (hash == NULL || json_str(then, "model_hash") == NULL) {
         return mem_strdup("the model of the partial output cannot be identified");
@@ -134,7 +135,8 @@ static char *difference(const json_t *head, const json_t *now)
     if (strcmp(hash, json_text(then, "model_hash")) != 0) {
         return mem_printf("the partial output was written by a different model (%s, "
                           "content hash %.8s, now %.8s)",
-                          json_text(head, "model"), json_text(then, "model_hash"), hash);
+                          json_text(head, "model"), json_text(then, "model_hash"),
+                          hash);
     }
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
         const json_t *before = json_object_get(then, settings[i].key);
@@ -261,9 +263,9 @@ enum err_code writer_open(const struct writer_config *config,
     *writer = (struct writer){ .reader = reader,
                                .target = target_of(config->path),
                                .fd = -1,
-.model = mem_strdup(config->model),
-.errors = config->errors,
-.is_gzip = output_name_is_gzip(config->path),
+                               .model = mem_strdup(config->model),
+                               .errors = config->errors,
+                               .is_gzip = output_name_is_gzip(config->path),
                                .journal = { .fd = -1 },
                                .marked_at = clock_mono(),
                                .text = STRBUF_INIT(TEXT_BYTES_MAX) };

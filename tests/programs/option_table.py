@@ -331,6 +331,12 @@ MODELS = [
     Effect(f"{SCORE} rows.csv --slots 2 --cpus 2 [--replicas 1]", r"!replica: .*\b2\]",
            then="show serve-model"),
     Effect(f"{SCORE} bad.csv [--keep-going]", "1 of 2 rows failed"),
+    Error(f"{SCORE} rows.csv [--decimal x]", "point or comma"),
+    Error(f"{SCORE} rows.csv [--delimiter xyz]", "--delimiter"),
+    Effect(f"{SCORE} rows.csv --format jsonl [--column-type y=string]", '"y":"1"'),
+    Effect(f"{SCORE} rows.csv --format jsonl [--na 0]", '"y":null'),
+    TestedIn("score [--params]", "serving/test_score_output.py:params"),
+    TestedIn("score [--batch]", "serving/test_score_output.py:batch_off"),
     Error(f"{SCORE} rows.csv [--timeout 0s]", "--timeout is '0s'"),
 ]
 

@@ -75,7 +75,9 @@ score(struct run *run, const char *from, const char *to, struct err *err)
                                    .signature =
                                        run->text_column != NULL ? &signature : NULL,
                                    .stop = &never };
-    struct writer_config output = { .path = to, .model = "m", .model_hash = run->model, .errors = run->errors };
+    struct writer_config output = {
+        .path = to, .model = "m", .model_hash = run->model, .errors = run->errors
+    };
     struct reader *reader = NULL;
     struct writer *writer = NULL;
     run->rows = run->rows > 0 ? run->rows : 2;
@@ -286,7 +288,9 @@ static void test_goes_on(void **state)
         { 1000, "m/1", 300, "" },
         { 500, "m/1", 300, "" },
         { 200, "m/1", 0, "the input has changed after row 0" },
-        { 1000, "m/2", 0, "the partial output was written by a different model (m, content hash m/1, now m/2)" },
+        { 1000, "m/2", 0,
+          "the partial output was written by a different model (m, content hash m/1, "
+          "now m/2)" },
     };
     AUTO_TMPDIR struct tmpdir dir;
     UNUSED(state);

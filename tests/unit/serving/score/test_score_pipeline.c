@@ -28,6 +28,8 @@ struct dispatcher {
     VEC(struct sent) open;
     struct rng rng;
     size_t open_rows_max;
+    size_t request_rows_max;
+    bool finishing;
 };
 
 enum err_code dispatcher_submit(struct dispatcher *dispatcher,
@@ -38,6 +40,9 @@ enum err_code dispatcher_submit(struct dispatcher *dispatcher,
     struct sent sent = { request, *work };
     size_t rows = 0;
     UNUSED(err);
+    if (work->count > dispatcher->request_rows_max) {
+        dispatcher->request_rows_max = work->count;
+    }
     *work = (struct work){ 0 };
     vec_push(&dispatcher->open, sent);
     for (size_t i = 0; i < dispatcher->open.len; i++) {
@@ -48,6 +53,26 @@ enum err_code dispatcher_submit(struct dispatcher *dispatcher,
     return ERR_OK;
 }
 
+void dispatcher_finish(struct dispatcher *dispatcher)
+{
+    assert_int_equal(dispatcher->open.len, 0);
+    dispatcher->finishing = true;
+}
+
+/* A row with `slow` times out, and so does all that is open at that time. */
+static void time_out_all(struct dispatcher *dispatcher, struct sent *slow)
+{
+    size_t len = dispatcher->open.len;
+    vec_push(&dispatcher->open, *slow);
+    for (size_t i = 0; i <= len; i++) {
+        struct sent sent = dispatcher->open.ptr[0];
+        vec_remove_at(&dispatcher->open, 0);
+        pipeline_completed(dispatcher->pipeline, sent.request, ERR_TIMEOUT,
+                           STR_LIT("timed out"));
+        work_fini(&sent.work);
+    }
+}
+
 /* The number in each row and half; rows with `bad` spoil the question. */
 static void response(struct dispatcher *dispatcher, struct sent *sent)
 {
@@ -55,6 +80,10 @@ static void response(struct dispatcher *dispatcher, struct sent *sent)
     struct str rest = { sent->work.rows, sent->work.rows_len };
     struct str line;
     bool bad = str_find(rest, STR_LIT("bad")) < rest.len;
+    if (str_find(rest, STR_LIT("slow")) < rest.len) {
+        time_out_all(dispatcher, sent);
+        return;
+    }
     while (str_split_next(&rest, '\n', &line) && line.len > 0) {
         size_t at = strcspn(line.ptr, "0123456789");
         size_t len = strspn(line.ptr + at, "0123456789");
@@ -75,6 +104,9 @@ static void on_idle(uv_idle_t *idle)
         struct sent sent = dispatcher->open.ptr[at];
         vec_remove_at(&dispatcher->open, at);
         response(dispatcher, &sent);
+    } else if (dispatcher->finishing) {
+        dispatcher->finishing = false;
+        pipeline_model_finished(dispatcher->pipeline);
     }
 }
 
@@ -82,6 +114,7 @@ static void on_idle(uv_idle_t *idle)
 
 struct run {
     struct dispatcher dispatcher;
+    bool is_unbatched;
     enum err_code code;
     char why[ERR_MSG_SIZE];
     struct pipeline_stats stats;
@@ -106,6 +139,7 @@ static void score(struct run *run, const char *in, const char *out, bool errors)
                                       .model = &model,
                                       .kind = MODEL_COMMAND,
                                       .workers = 2,
+                                      .is_unbatched = run->is_unbatched,
                                       .errors = errors,
                                       .stop = &stop,
                                       .ended = on_ended,
@@ -184,9 +218,31 @@ static void test_ends_at_a_bad_row(void **state)
     assert_true(fsx_exists(tmpdir_path(&dir, "out.part")));
 }
 
+static void test_timeout_names_the_slow_row(void **state)
+{
+    AUTO_TMPDIR struct tmpdir dir;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
+    UNUSED(state);
+    tmpdir_init(&dir);
+    strbuf_adds(&text, "a,b\n");
+    for (size_t i = 0; i < 200; i++) {
+        strbuf_addf(&text, "%zu,%s\n", i, i == 57 ? "slow" : "x");
+    }
+    const char *in = tmpdir_write(&dir, "in", strbuf_cstr(&text));
+    struct run stopping = { .is_unbatched = true };
+    score(&stopping, in, tmpdir_path(&dir, "first"), false);
+    assert_string_equal(stopping.why, "row 58, line 59: timed out");
+    assert_int_equal(stopping.dispatcher.request_rows_max, 1);
+    struct run continuing = { .is_unbatched = false };
+    score(&continuing, in, tmpdir_path(&dir, "second"), true);
+    assert_int_equal(continuing.stats.rows, 200);
+    assert_int_equal(continuing.stats.refused, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(test_all_rows_in_order),
-                                        TEST(test_ends_at_a_bad_row) };
+                                        TEST(test_ends_at_a_bad_row),
+                                        TEST(test_timeout_names_the_slow_row) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

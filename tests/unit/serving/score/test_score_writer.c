@@ -26,7 +26,8 @@ struct run {
     struct err why; /* earlier output was not resumed */
 };
 
-static bool add_rows(const struct run *run, struct reader *reader, struct writer *writer)
+static bool
+add_rows(const struct run *run, struct reader *reader, struct writer *writer)
 {
     struct err err = { 0 };
     for (uint64_t row = writer_rows(writer);; row++) {
@@ -108,22 +109,27 @@ static void test_names(void **state)
         const char *path;
         const char *format;
         enum reader_output output;
-    } accepted[] = { { NULL, NULL, READER_SAME },        { "OUT.TSV", NULL, READER_TSV },
-                     { "a.jsonl.gz", NULL, READER_JSON }, { "a.gz", NULL, READER_SAME },
-                     { "a.xlsx/b", NULL, READER_SAME },  { "zip", NULL, READER_SAME },
-                     { "a.csv", "jsonl", READER_JSON } };
+    } accepted[] = {
+        { NULL, NULL, READER_SAME },         { "OUT.TSV", NULL, READER_TSV },
+        { "a.jsonl.gz", NULL, READER_JSON }, { "a.gz", NULL, READER_SAME },
+        { "a.xlsx/b", NULL, READER_SAME },   { "zip", NULL, READER_SAME },
+        { "a.csv", "jsonl", READER_JSON }
+    };
     static const char *const refused[] = { "a.xlsx", "a.Parquet", "a.parquet.gz",
                                            "a.csv.zst", "a.tar.gz" };
     enum reader_output output = READER_CSV;
     UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(accepted); i++) {
         assert_int_equal(
-            output_name_format(accepted[i].path, accepted[i].format, &output, NULL), ERR_OK);
+            output_name_format(accepted[i].path, accepted[i].format, &output, NULL),
+            ERR_OK);
         assert_int_equal(output, accepted[i].output);
     }
     for (size_t i = 0; i < ARRAY_LEN(refused); i++) {
-        assert_int_equal(output_name_format(refused[i], NULL, &output, NULL), ERR_USAGE);
-        assert_int_equal(output_name_format(refused[i], "csv", &output, NULL), ERR_USAGE);
+        assert_int_equal(output_name_format(refused[i], NULL, &output, NULL),
+                         ERR_USAGE);
+        assert_int_equal(output_name_format(refused[i], "csv", &output, NULL),
+                         ERR_USAGE);
     }
 }
 
@@ -172,12 +178,14 @@ static void test_responses(void **state)
 /* Rejected rows at the start neither decide the columns nor call themselves row 1. */
 static void test_errors_and_fields(void **state)
 {
-    static const char *const predictions[] = { "!column 'x', row 1: too low",
-                                               "!row 1 is short",
-                                               "{\"p\": NaN, \"id\": 18446744073709551617}",
-                                               "{\"id\": 2, \"p\": -0.5}",
-                                               "7",
-                                               "!row 12 of the weights" };
+    static const char *const predictions[] = {
+        "!column 'x', row 1: too low",
+        "!row 1 is short",
+        "{\"p\": NaN, \"id\": 18446744073709551617}",
+        "{\"id\": 2, \"p\": -0.5}",
+        "7",
+        "!row 12 of the weights"
+    };
     AUTO_TMPDIR struct tmpdir dir;
     struct run run = { .config = { .errors = true }, .predictions = predictions };
     UNUSED(state);

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow score`: parameters, output formats, errors, and what a resumed output may contain."""
+
+import gzip
+import json
+import os
+
+from lab import equal, main
+
+MLMODEL = """flavors:
+  command: {run: python3 model.py}
+signature:
+  inputs: '[{"name": "x", "type": "double", "required": false}]'
+  params: '[{"name": "add", "type": "long", "default": 0, "shape": null}]'
+"""
+MODEL = """import json, sys
+for line in sys.stdin:
+    row = json.loads(line)
+    print(json.dumps(FACTOR * (row["x"] or 0) + row["add"]), flush=True)
+"""
+ROWS = 100
+
+
+def make_model(lab, factor=2, tail=""):
+    lab.write("model/MLmodel", MLMODEL)
+    lab.write("model/model.py", MODEL.replace("FACTOR", str(factor)) + tail)
+
+
+def score(lab, *args, model="./model", status=0):
+    return lab.winnow("score", model, "rows.csv", "--http", "none", "--replicas", "1", *args,
+                      status=status)
+
+
+def write_rows(lab, last):
+    lab.write("rows.csv", "x\n" + "".join(f"{i}\n" for i in range(ROWS - 1)) + f"{last}\n")
+
+
+def stop_at_last_row(lab, *args, model="./model"):
+    """Leaves a partial output, and an input that can be scored. Returns stderr."""
+    write_rows(lab, "many")
+    err = score(lab, *args, model=model, status=2).err
+    assert f'row {ROWS}, line {ROWS + 1}: column "x": ' in err and "row 1:" not in err, err
+    write_rows(lab, ROWS - 1)
+    return err
+
+
+def predictions(lab, name):
+    with gzip.open(lab.path(name), "rt") as lines:
+        return [json.loads(line)["prediction"] for line in lines]
+
+
+def outputs(lab):
+    return [name for name in os.listdir(lab.folder) if name.startswith("out.")]
+
+
+def params(lab):
+    make_model(lab)
+    output = ("-o", "out.jsonl.gz")
+    stop_at_last_row(lab, *output, "--params", '{"add": 1}')
+    for wrong in ('{"ad": 1}', '{"add": "one"}', "add=1", "[1]"):
+        lab.fails("score", "./model", "rows.csv", *output, "--params", wrong, says="--params")
+    assert "resuming after row" in score(lab, *output, "--params", '{"add":1}').err
+    equal(predictions(lab, "out.jsonl.gz"), [2 * i + 1 for i in range(ROWS)])
+    stop_at_last_row(lab, *output, "--params", '{"add": 1}')
+    assert "different --params" in score(lab, *output).err
+    equal(predictions(lab, "out.jsonl.gz"), [2 * i for i in range(ROWS)])
+
+
+def version_registered_again(lab):
+    """The content identifies a model, and its name does not."""
+    make_model(lab)
+    stop_at_last_row(lab, "-o", "out.jsonl.gz")
+    lab.winnow("models", "add", "m", "./model")
+    assert "resuming after row" in stop_at_last_row(lab, "-o", "out.jsonl.gz", model="m/1")
+    make_model(lab, factor=3)
+    lab.winnow("models", "rm", "m")
+    lab.winnow("models", "add", "m", "./model")
+    assert "a different model" in score(lab, "-o", "out.jsonl.gz", model="m/1").err
+    equal(predictions(lab, "out.jsonl.gz"), [3 * i for i in range(ROWS)])
+
+
+def batch_off(lab):
+    """Numbers stay numbers, and an empty row is a row."""
+    make_model(lab)
+    lab.write("rows.csv", "id;x\n=a;-2,25\n;\n")
+    equal(score(lab, "--batch", "off").out, 'id;x;prediction\n\'=a;"-2,25";"-4,5"\n;;0\n')
+    lab.fails("score", "./model", "rows.csv", "--batch", "no", says="--batch")
+
+
+def surplus_line(lab):
+    """A line that shows only at the end discards the output."""
+    make_model(lab, tail="print(12345)\n")
+    write_rows(lab, 0)
+    assert "12345" in score(lab, "-o", "out.csv", status=1).err
+    equal(outputs(lab), [])
+
+
+def unsupported_format(lab):
+    lab.fails("score", "./model", "rows.csv", "-o", "out.xlsx", says=["out.xlsx", ".csv"])
+    equal(outputs(lab), [])
+
+
+main(params, version_registered_again, batch_off, surplus_line, unsupported_format)
