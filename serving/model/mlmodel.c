@@ -374,7 +374,11 @@ static void read_library(const struct yaml_node *root, struct mlmodel *out)
         text_or(unknown_key(python), unknown_key(part_of(map, flavours[kind].name))));
     /* MLflow always adds versions, and a handwritten file needs no python_function.
      * Homes hold files that earlier releases generated, so there is no marker. */
-    out->is_single_file = python != NULL && python->len == 2 && out->release == NULL
+    const char *class_name = text_or(out->class_name, "CatBoost");
+    bool is_generic = strcmp(class_name, "CatBoost") == 0
+                      || str_ends(str_from(class_name), STR_LIT(".Booster"));
+    out->is_single_file = is_generic && python != NULL && python->len == 2
+                          && out->release == NULL
                           && yaml_get(root, "mlflow_version") == NULL
                           && yaml_get(root, "signature") == NULL;
 }

@@ -11,16 +11,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/json.h"
-#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/plain_text.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
+#include "serving/model/booster_input.h"
 #include "serving/worker/library_ops.h"
 #include "serving/worker/program_ops.h"
 #include "serving/worker/responses.h"
+
+#define FILE_BYTES_MAX ((size_t)16 * 1024 * 1024 * 1024)
 
 static const struct library_ops *ops_of(enum model_kind kind)
 {
@@ -33,7 +37,7 @@ static const struct library_ops *ops_of(enum model_kind kind)
 
 struct wanted {
     const struct library_ops *ops;
-    const char *release; /* that wrote the model; NULL: unknown */
+    int64_t version; /* as in struct booster */
 };
 
 /* It stays loaded: its threads may not survive more. NULL: it is not there, or cannot
@@ -41,10 +45,8 @@ struct wanted {
 static void *open_library(const struct wanted *wanted, const char *path)
 {
     void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
-    bool is_good = library != NULL
-                   && (wanted->ops->reads == NULL || wanted->release == NULL
-                       || wanted->ops->reads(library, wanted->release));
-    return is_good ? library : NULL;
+    return library != NULL && wanted->ops->reads(library, wanted->version) ? library
+                                                                           : NULL;
 }
 
 /* The environment of the python that PATH names: "/opt/env", owned; NULL: none. */
@@ -78,9 +80,9 @@ static void *open_of_pip(const struct wanted *wanted, const char *environment)
     return library;
 }
 
-static void *find_library(const struct library_ops *ops, const char *release)
+static void *find_library(const struct library_ops *ops, int64_t version)
 {
-    struct wanted wanted = { ops, release };
+    struct wanted wanted = { ops, version };
     AUTO_FREE char *environment = find_environment();
     void *library = NULL;
     if (environment != NULL) {
@@ -110,17 +112,31 @@ enum err_code library_functions(void *library,
     return ERR_OK;
 }
 
-/* Files of before `model_class` hold plain boosters. */
-static const char *class_of(const struct mlmodel *model)
+/* ---- whether it applies ---- */
+
+static enum err_code check_signature(const struct mlmodel *model, struct err *err)
 {
-    return model->class_name != NULL ? model->class_name : "core.Booster";
+    const struct library_ops *ops = ops_of(mlmodel_library(model));
+    const struct signature *signature = model->signature;
+    for (size_t i = 0; signature != NULL && i < signature->params_len; i++) {
+        const struct field *param = &signature->params[i];
+        const struct library_param *known = ops->params;
+        while (known->name != NULL && strcmp(known->name, param->name) != 0) {
+            known++;
+        }
+        if (known->name == NULL || known->type != param->type) {
+            return err_set(err, ERR_UNSUPPORTED, "the parameter '%s' needs Python",
+                           param->name);
+        }
+    }
+    return booster_check_inputs(model, err);
 }
 
-bool library_is_here(const struct mlmodel *model, enum model_kind kind)
+bool library_is_here(const struct mlmodel *model)
 {
-    const struct library_ops *ops = ops_of(kind);
-    return ops != NULL && model->data[kind] != NULL && ops->knows(class_of(model))
-           && find_library(ops, model->release) != NULL;
+    return booster_check_loader(model, NULL) == ERR_OK
+           && check_signature(model, NULL) == ERR_OK
+           && find_library(ops_of(mlmodel_library(model)), 0) != NULL;
 }
 
 /* ---- rows ---- */
@@ -133,10 +149,11 @@ struct library {
     bool is_busy;
     bool is_over;
 
-    char *head;         /* of the last batch, parsed into the fields below */
-    json_t *form;       /* owns the names */
-    const char **names; /* of its columns; NULL: none */
-    size_t names_len;
+    struct booster booster;
+
+    char *head;   /* of the last batch, parsed into the fields below */
+    json_t *form; /* owns the names in `input` */
+    struct booster_input input;
     struct err head_err; /* why requests with this head are rejected */
 
     char *rows; /* of the batch, with a NUL after them */
@@ -149,44 +166,12 @@ static struct library *library_of(struct program *program)
     return container_of(program, struct library, program);
 }
 
-static bool is_number_type(const char *type)
-{
-    static const char *const types[] = { "boolean", "integer", "long", "float",
-                                         "double" };
-    return text_is_one_of(type, types, ARRAY_LEN(types));
-}
-
-/* Names of the columns, if each has one and holds numbers. */
-static enum err_code read_columns(struct library *library, struct err *err)
-{
-    const json_t *columns = json_object_get(library->form, "columns");
-    size_t len = json_array_size(columns);
-    library->names = mem_alloc_array(len, sizeof *library->names);
-    library->names_len = len;
-    for (size_t i = 0; i < len; i++) {
-        const json_t *column = json_array_get(columns, i);
-        const char *type = json_str(column, "type");
-        library->names[i] = json_str(column, "name");
-        if (type != NULL && !is_number_type(type)) {
-            return err_set(err, ERR_USAGE,
-                           "the model expects numbers, but column %zu is %s", i + 1,
-                           type);
-        }
-        if (library->names[i] == NULL) {
-            library->names_len = 0;
-        }
-    }
-    return ERR_OK;
-}
-
 static void forget_head(struct library *library)
 {
     mem_free(library->head);
-    mem_free((void *)library->names);
+    booster_input_fini(&library->input);
     json_decref(library->form);
     library->head = NULL;
-    library->names = NULL;
-    library->names_len = 0;
     library->form = NULL;
     library->head_err = (struct err){ 0 };
 }
@@ -199,82 +184,11 @@ static void read_head(struct library *library, const char *head)
     }
     forget_head(library);
     library->head = mem_strdup(head);
-    if (json_parse(head, strlen(head), &library->form, err) != ERR_OK) {
-        return;
+    if (json_parse(head, strlen(head), &library->form, err) == ERR_OK) {
+        IGNORE_ERR(
+            booster_input_init(&library->input, &library->booster, library->form, err),
+            "each response reports it");
     }
-    const char *form = json_str(library->form, "form");
-    if (form != NULL && strcmp(form, "columns") == 0) {
-        IGNORE_ERR(read_columns(library, err), "each answer says it");
-    } else if (form == NULL || strcmp(form, "tensor") != 0) {
-        err_set(err, ERR_USAGE, "the model expects rows of numbers");
-    }
-}
-
-/* Parses a number, true, false or null, and advances *at. strtod reads 1e999 as
- * infinity, as intended. */
-static bool read_cell(const char **at, double *out)
-{
-    static const struct {
-        const char *word;
-        double value;
-    } words[] = { { "null", NAN }, { "true", 1 }, { "false", 0 } };
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        size_t len = strlen(words[i].word);
-        if (strncmp(*at, words[i].word, len) == 0) {
-            *at += len;
-            *out = words[i].value;
-            return true;
-        }
-    }
-    char *end = NULL;
-    *out = strtod(*at, &end);
-    bool good = end != *at;
-    *at = end;
-    return good;
-}
-
-static const char *skip_space(const char *at)
-{
-    return at + strspn(at, " \t\r");
-}
-
-typedef VEC(double) doubles;
-
-/* One line: a list of cells. */
-static bool read_row(const char **at, doubles *cells)
-{
-    const char *here = skip_space(*at);
-    bool good = *here == '[';
-    while (good && *here != ']') {
-        double cell = 0;
-        here = skip_space(here + 1);
-        good = read_cell(&here, &cell);
-        vec_push(cells, cell);
-        here = skip_space(here);
-        good = good && (*here == ',' || *here == ']');
-    }
-    *at = good ? here + strcspn(here, "\n") + 1 : here;
-    return good;
-}
-
-static enum err_code
-read_table(const struct library *library, struct table *out, struct err *err)
-{
-    const char *at = library->rows;
-    doubles cells = { 0 };
-    out->names = library->names_len > 0 ? library->names : NULL;
-    for (size_t i = 0; i < out->rows; i++) {
-        size_t before = cells.len;
-        bool good = read_row(&at, &cells);
-        out->columns = i == 0 ? cells.len : out->columns;
-        if (!good || cells.len - before != out->columns) {
-            vec_fini(&cells);
-            return err_set(err, ERR_USAGE, "row %zu is not a list of %s", i + 1,
-                           good ? "as many numbers as the first one" : "numbers");
-        }
-    }
-    out->cells = cells.ptr;
-    return ERR_OK;
 }
 
 /* ---- responses ---- */
@@ -298,6 +212,10 @@ static void print_value(double value, bool is_whole, struct strbuf *out)
 static void print_row(const struct scores *scores, size_t row, struct strbuf *out)
 {
     ASSERT(scores->values != NULL);
+    if (scores->labels != NULL) {
+        strbuf_adds(out, scores->labels[(size_t)scores->values[row]]);
+        return;
+    }
     if (scores->width == 0) {
         print_value(scores->values[row], scores->is_whole, out);
         return;
@@ -328,16 +246,18 @@ static void print_responses(struct library *library, const struct scores *scores
 static void on_work(uv_work_t *work)
 {
     struct library *library = container_of(work, struct library, work);
-    struct table table = { 0 };
+    AUTO_FREE double *cells = NULL;
+    struct table table = { .params = json_object_get(library->form, "params") };
     struct scores scores = { 0 };
     struct err err = library->head_err;
     for (size_t i = 0; i < library->counts.len; i++) {
         table.rows += library->counts.ptr[i];
     }
-    scores.rows = table.rows;
     enum err_code code = err.code;
     if (code == ERR_OK) {
-        code = read_table(library, &table, &err);
+        code = booster_input_read(&library->input, library->rows, table.rows, &cells,
+                                  &err);
+        table.cells = cells;
     }
     if (code == ERR_OK && table.rows > 0) {
         code = library->ops->predict(library->model, &table, &scores, &err);
@@ -348,7 +268,6 @@ static void on_work(uv_work_t *work)
     for (size_t i = 0; code != ERR_OK && i < library->counts.len; i++) {
         responses_reject(&library->responses, code, err.msg);
     }
-    mem_free(table.cells);
     mem_free(scores.values);
 }
 
@@ -403,6 +322,7 @@ static void library_free(struct program *program)
         library->ops->close(library->model);
     }
     forget_head(library);
+    booster_fini(&library->booster);
     vec_fini(&library->counts);
     responses_fini(&library->responses);
     mem_free(library);
@@ -412,27 +332,89 @@ static const struct program_ops library_program_ops = { .submit = library_predic
                                                         .end = library_end,
                                                         .free = library_free };
 
+/* Undoes what editors and git do to text files: a byte-order mark, UTF-16 and CRLF.
+ * LightGBM finds its trees by their offsets, and aborts if they have moved. */
+static enum err_code read_file(const char *path, struct strbuf *out, struct err *err)
+{
+    enum err_code code = fsx_read_file(path, out, err);
+    if (code != ERR_OK || booster_is_legacy_xgboost(strbuf_str(out))) {
+        return code;
+    }
+    if (plain_text(out) != ERR_OK) {
+        return err_set(err, ERR_CORRUPT, "the file is not valid UTF-16");
+    }
+    struct str text = strbuf_str(out);
+    bool is_json = !str_starts(text, STR_LIT("{L")) && str_at(str_trim(text), 0) == '{';
+    if (is_json || str_starts(text, STR_LIT("tree\r\n"))) {
+        size_t len = 0;
+        for (size_t i = 0; i < out->len; i++) {
+            /* XGBoost recognises JSON by its first two characters. */
+            char c = out->ptr[i];
+            out->ptr[len] = c;
+            len += c == '\r' || (is_json && len < 2 && ascii_is_space(c)) ? 0u : 1u;
+        }
+        strbuf_truncate(out, len);
+    }
+    return ERR_OK;
+}
+
+/* The file is read first, since some models must be refused on the Python path too. */
+static enum err_code load_model(struct library *library, struct err *err)
+{
+    const struct program_config *config = &library->program.config;
+    const struct mlmodel *model = config->model;
+    const struct library_ops *ops = library->ops;
+    const char *name = model->data[mlmodel_library(model)];
+    AUTO_FREE char *path = fsx_path_join(config->folder, name);
+    AUTO_STRBUF struct strbuf file = STRBUF_INIT(FILE_BYTES_MAX);
+    enum err_code code = read_file(path, &file, err);
+    if (code == ERR_OK) {
+        code = booster_read(model, strbuf_str(&file), &library->booster, err);
+    }
+    if (code == ERR_OK) {
+        code = check_signature(model, err);
+    }
+    if (code != ERR_OK) {
+        return code == ERR_UNSUPPORTED ? code : err_wrap(err, "'%.40s'", name);
+    }
+    void *found = find_library(ops, library->booster.version);
+    if (found == NULL) {
+        return err_set(err, ERR_UNSUPPORTED,
+                       find_library(ops, 0) == NULL ? "%s is not installed"
+                                                    : "%s is older than the file",
+                       ops->name);
+    }
+    code = ops->open(found, strbuf_str(&file), &library->booster, &library->model, err);
+    /* Python's package may bring a library that can load it. */
+    return code == ERR_OK
+               ? code
+               : err_set(err, ERR_UNSUPPORTED, "%s: %s", ops->name, err->msg);
+}
+
 enum err_code library_start(const struct program_config *config,
                             struct program **out,
                             struct err *err)
 {
-    const struct mlmodel *model = config->model;
+    enum err_code code = booster_check_loader(config->model, err);
+    if (code != ERR_OK) {
+        return code;
+    }
     struct library *library = mem_alloc(sizeof *library);
-    AUTO_FREE char *file = fsx_path_join(config->folder, model->data[config->kind]);
-    library->ops = ops_of(config->kind);
+    library->ops = ops_of(mlmodel_library(config->model));
     responses_init(&library->responses);
     program_init(&library->program, config, &library_program_ops);
-    void *found =
-        library->ops != NULL ? find_library(library->ops, model->release) : NULL;
-    enum err_code code =
-        found != NULL
-            ? library->ops->open(found, file, class_of(model), &library->model, err)
-            : err_set(err, ERR_UNSUPPORTED, "no library for '%s' is installed", file);
-    if (code == ERR_OK) {
-        program_is_ready(&library->program);
-        *out = &library->program;
-    } else {
+    code = load_model(library, err);
+    if (code != ERR_OK) {
         program_was_nothing(&library->program);
+        return code;
     }
-    return code;
+    struct strbuf runtime = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_addf(&runtime, "%s: the model is fully supported without Python (",
+                library->ops->name);
+    booster_describe(&library->booster, &runtime);
+    strbuf_addc(&runtime, ')');
+    library->program.runtime = strbuf_take(&runtime);
+    program_is_ready(&library->program);
+    *out = &library->program;
+    return ERR_OK;
 }

@@ -11,37 +11,44 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/json.h"
 #include "base/str.h"
+#include "serving/model/booster.h"
 
-/* Rows as numbers, what is missing as NaN. */
+/* The input: a value for each of the booster's features. */
 struct table {
-    double *cells; /* row by row */
+    const double *cells; /* row by row, with NaN for missing values */
     size_t rows;
-    size_t columns;
-    const char *const *names; /* of the columns; NULL: they have none */
+    const json_t *params; /* values of the signature's parameters; NULL: none */
 };
 
-/* The model's raw output for the rows. */
+/* The model's output for the rows. */
 struct scores {
-    double *values; /* row by row */
-    size_t rows;
-    size_t width;  /* values of a row; 0: one, that is no list */
-    bool is_whole; /* they are labels: 1 and not 1.0 */
+    double *values;      /* row by row */
+    size_t width;        /* values of a row; 0: one, that is no list */
+    bool is_whole;       /* they are labels: 1 and not 1.0 */
+    char *const *labels; /* JSON for each value, which is an index; NULL: none */
+};
+
+/* A parameter of the library's `predict` that is implemented here. */
+struct library_param {
+    const char *name;
+    enum field_type type;
 };
 
 struct library_ops {
-    const char *const
-        *names;        /* how the file is called, the best one first; NULL ends */
-    const char *place; /* in an environment's site-packages, when pip made it */
-    /* Whether it predicts exactly as Python does for this `model_class`. */
-    bool (*knows)(const char *class_name);
-    /* Whether it can read files of this release; older libraries may misread them.
-     * NULL: the library detects that itself. */
-    bool (*reads)(void *library, const char *release);
-    /* `library` is of dlopen and stays open. *out is for `close`. */
+    const char *name;         /* in program_runtime() */
+    const char *const *names; /* of its file, the best one first; NULL ends */
+    const char *place;        /* in an environment's site-packages, when pip made it */
+    const struct library_param *params; /* a NULL name ends */
+    /* Whether it is recent enough, since older libraries may misread a file. version:
+     * as in struct booster. */
+    bool (*reads)(void *library, int64_t version);
+    /* `library` is of dlopen and stays open. The file is followed by a NUL. `booster`
+     * outlives *out, which is for `close`. */
     enum err_code (*open)(void *library,
-                          const char *file,
-                          const char *class_name,
+                          struct str file,
+                          const struct booster *booster,
                           void **out,
                           struct err *err);
     void (*close)(void *model);

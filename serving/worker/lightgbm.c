@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdint.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "serving/worker/library_ops.h"
@@ -11,14 +12,14 @@
 /* As in LightGBM/c_api.h. */
 #define CELLS_ARE_DOUBLE 1
 #define ROW_BY_ROW       1
-#define ALL_ITERATIONS   (-1)
+#define PREDICT_NORMAL   0
+#define PREDICT_RAW      1
 
 struct functions {
     const char *(*error)(void);
-    int (*load)(const char *file, int *iterations, void **booster);
+    int (*load)(const char *text, int *iterations, void **booster);
     int (*free)(void *booster);
     int (*classes)(void *booster, int *len);
-    int (*features)(void *booster, int *len);
     int (*predict)(void *booster,
                    const void *cells,
                    int type,
@@ -34,9 +35,8 @@ struct functions {
 };
 
 static const char *const function_names[] = {
-    "LGBM_GetLastError",         "LGBM_BoosterCreateFromModelfile",
-    "LGBM_BoosterFree",          "LGBM_BoosterGetNumClasses",
-    "LGBM_BoosterGetNumFeature", "LGBM_BoosterPredictForMat",
+    "LGBM_GetLastError",         "LGBM_BoosterLoadModelFromString", "LGBM_BoosterFree",
+    "LGBM_BoosterGetNumClasses", "LGBM_BoosterPredictForMat",
 };
 static_assert(sizeof(struct functions) == sizeof function_names, "one name a member");
 
@@ -47,9 +47,14 @@ struct lightgbm {
     int features;
 };
 
-static bool lightgbm_knows(const char *class_name)
+/* There is no function for the version. Releases before 3.2, which lack this one, would
+ * ignore linear leaves. */
+static bool lightgbm_reads(void *library, int64_t version)
 {
-    return str_ends(str_from(class_name), STR_LIT(".Booster"));
+    static const char *const names[] = { "LGBM_BoosterGetLinear" };
+    void *function = NULL;
+    return version == 0
+           || library_functions(library, names, 1, &function, NULL) == ERR_OK;
 }
 
 static void lightgbm_close(void *model)
@@ -62,20 +67,19 @@ static void lightgbm_close(void *model)
 }
 
 static enum err_code lightgbm_open(void *library,
-                                   const char *file,
-                                   const char *class_name,
+                                   struct str file,
+                                   const struct booster *booster,
                                    void **out,
                                    struct err *err)
 {
     struct lightgbm *self = mem_alloc(sizeof *self);
     int iterations = 0;
-    UNUSED(class_name);
+    self->features = (int)booster->features.len;
     enum err_code code = library_functions(library, function_names,
                                            ARRAY_LEN(function_names), &self->f, err);
     if (code == ERR_OK
-        && (self->f.load(file, &iterations, &self->booster) != 0
-            || self->f.classes(self->booster, &self->classes) != 0
-            || self->f.features(self->booster, &self->features) != 0)) {
+        && (self->f.load(file.ptr, &iterations, &self->booster) != 0
+            || self->f.classes(self->booster, &self->classes) != 0)) {
         code = err_set(err, ERR_USAGE, "cannot load the model: %s", self->f.error());
     }
     if (code != ERR_OK) {
@@ -95,18 +99,23 @@ static enum err_code lightgbm_predict(void *model,
     size_t classes = (size_t)self->classes;
     int rows = 0;
     int64_t len = 0;
-    if (table->columns != (size_t)self->features) {
-        return err_set(err, ERR_USAGE, "the model expects %d columns, but got %zu",
-                       self->features, table->columns);
-    }
-    enum err_code code = int_from_size(table->rows, &rows);
-    if (code != ERR_OK) {
+    int start = 0;
+    int iterations = 0; /* all */
+    int kind = json_flag(table->params, "raw_score") ? PREDICT_RAW : PREDICT_NORMAL;
+    if (int_from_size(table->rows, &rows) != ERR_OK) {
         return err_set(err, ERR_TOOBIG, "too many rows in one request");
+    }
+    if (int_from_i64(json_int(table->params, "start_iteration"), &start) != ERR_OK
+        || int_from_i64(json_int(table->params, "num_iteration"), &iterations)
+               != ERR_OK) {
+        return err_set(
+            err, ERR_USAGE,
+            "the parameter 'start_iteration' or 'num_iteration' is too large");
     }
     out->values = mem_alloc_array(table->rows * classes, sizeof(double));
     out->width = classes > 1 ? classes : 0;
     if (self->f.predict(self->booster, table->cells, CELLS_ARE_DOUBLE, rows,
-                        self->features, ROW_BY_ROW, 0, 0, ALL_ITERATIONS, "", &len,
+                        self->features, ROW_BY_ROW, kind, start, iterations, "", &len,
                         out->values)
         != 0) {
         return err_set(err, ERR_USAGE, "the model rejected these rows: %s",
@@ -117,9 +126,18 @@ static enum err_code lightgbm_predict(void *model,
 
 static const char *const lightgbm_names[] = { "lib_lightgbm.so", NULL };
 
-const struct library_ops lightgbm_ops = { .names = lightgbm_names,
+static const struct library_param lightgbm_params[] = {
+    { "raw_score", FIELD_BOOLEAN },
+    { "start_iteration", FIELD_INTEGER },
+    { "num_iteration", FIELD_INTEGER },
+    { NULL, FIELD_ANY },
+};
+
+const struct library_ops lightgbm_ops = { .name = "lib_lightgbm",
+                                          .names = lightgbm_names,
                                           .place = "lightgbm/lib",
-                                          .knows = lightgbm_knows,
+                                          .params = lightgbm_params,
+                                          .reads = lightgbm_reads,
                                           .open = lightgbm_open,
                                           .close = lightgbm_close,
                                           .predict = lightgbm_predict };

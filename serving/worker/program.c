@@ -40,12 +40,17 @@ static void on_over(uv_handle_t *handle)
     }
     mem_free(program->why);
     mem_free(program->runtime);
+    mem_free(program->fallback);
     program->ops->free(program);
 }
 
 void program_is_over(struct program *program, const char *why)
 {
-    program->why = mem_strdup(why);
+    /* If Python cannot load it either, the user needs both reasons. */
+    bool has_two =
+        program->fallback != NULL && str_starts(str_from(why), STR_LIT("cannot "));
+    program->why = has_two ? mem_printf("%s, and Python %s", program->fallback, why)
+                           : mem_strdup(why);
     uv_close((uv_handle_t *)&program->soon, on_over);
 }
 
@@ -61,12 +66,7 @@ enum model_kind program_kind(const struct mlmodel *model)
     if (model->has[MODEL_COMMAND]) {
         return MODEL_COMMAND;
     }
-    for (enum model_kind kind = MODEL_XGBOOST; kind < MODEL_KIND_NR; kind++) {
-        if (model->has[kind] && library_is_here(model, kind)) {
-            return kind;
-        }
-    }
-    return MODEL_PYTHON;
+    return library_is_here(model) ? mlmodel_library(model) : MODEL_PYTHON;
 }
 
 static enum err_code start_python(const struct program_config *config,
@@ -79,6 +79,9 @@ static enum err_code start_python(const struct program_config *config,
     enum err_code code = python_start(&python, out, err);
     if (code == ERR_OK) {
         (*out)->runtime = mem_printf("python: %s", reason);
+        enum model_kind library = mlmodel_library(config->model);
+        bool has_library = library == MODEL_XGBOOST || library == MODEL_LIGHTGBM;
+        (*out)->fallback = has_library ? mem_strdup(reason) : NULL;
     }
     return code;
 }
@@ -94,15 +97,12 @@ enum err_code program_start(const struct program_config *config,
         }
         return code;
     }
-    if (config->kind == MODEL_PYTHON) {
-        return start_python(config, "no C library reads this model", out, err);
-    }
     struct err why = { 0 };
-    if (library_start(config, out, &why) == ERR_OK) {
-        (*out)->runtime = mem_strdup("C library: it is installed");
-        return ERR_OK;
+    enum err_code code = library_start(config, out, &why);
+    if (code == ERR_UNSUPPORTED) {
+        return start_python(config, why.msg, out, err);
     }
-    return start_python(config, why.msg, out, err);
+    return code == ERR_OK ? code : err_set(err, code, "%s", why.msg);
 }
 
 const char *program_runtime(const struct program *program)

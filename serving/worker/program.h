@@ -41,8 +41,8 @@ struct program_config {
     void *ctx;
 };
 
-/* Chooses how to run a model here: its command, an installed C library, or else Python.
- */
+/* The kind to write rows for: a command, an installed C library, or else Python. If the
+ * model's file rules out the library, program_start runs Python with the same rows. */
 enum model_kind program_kind(const struct mlmodel *model);
 
 /* Starts to load it. */

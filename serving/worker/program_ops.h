@@ -31,6 +31,7 @@ struct program {
     struct program_config config;
     uv_timer_t soon; /* defers callbacks to the loop */
     char *runtime;   /* program_runtime() */
+    char *fallback;  /* why Python runs a model of a C library; NULL: it does not */
     char *why;       /* it ended */
 };
 
@@ -44,8 +45,8 @@ void program_is_over(struct program *program, const char *why);
 /* Frees a program that failed to start, without callbacks. */
 void program_was_nothing(struct program *program);
 
-/* Whether a C library for this model is installed and predicts as MLflow does. */
-bool library_is_here(const struct mlmodel *model, enum model_kind kind);
+/* Whether a C library is installed that supports the model, as far as MLmodel shows. */
+bool library_is_here(const struct mlmodel *model);
 
 enum err_code command_start(const struct program_config *config,
                             struct program **out,
@@ -53,6 +54,7 @@ enum err_code command_start(const struct program_config *config,
 enum err_code python_start(const struct program_config *config,
                            struct program **out,
                            struct err *err) MUST_USE;
+/* ERR_UNSUPPORTED: Python must run the model. err must not be NULL. */
 enum err_code library_start(const struct program_config *config,
                             struct program **out,
                             struct err *err) MUST_USE;
