@@ -132,11 +132,27 @@ static enum err_code check_signature(const struct mlmodel *model, struct err *er
     return booster_check_inputs(model, err);
 }
 
+/* The XGBoost release that MLmodel records, as a version of struct booster; 0: none. */
+static int64_t logged_version(const struct mlmodel *model)
+{
+    struct str rest = str_from(model->has[MODEL_XGBOOST] ? model->release : NULL);
+    struct str part;
+    int64_t version = 0;
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t number = 0;
+        bool ok =
+            str_split_next(&rest, '.', &part) && num_parse_u64(part, &number) == ERR_OK;
+        version = version * 100 + (ok && number < 100 ? (int64_t)number : 0);
+    }
+    return version;
+}
+
 bool library_is_here(const struct mlmodel *model)
 {
     return booster_check_loader(model, NULL) == ERR_OK
            && check_signature(model, NULL) == ERR_OK
-           && find_library(ops_of(mlmodel_library(model)), 0) != NULL;
+           && find_library(ops_of(mlmodel_library(model)), logged_version(model))
+                  != NULL;
 }
 
 /* ---- rows ---- */
@@ -377,7 +393,9 @@ static enum err_code load_model(struct library *library, struct err *err)
     if (code != ERR_OK) {
         return code == ERR_UNSUPPORTED ? code : err_wrap(err, "'%.40s'", name);
     }
-    void *found = find_library(ops, library->booster.version);
+    int64_t logged = logged_version(model);
+    int64_t needed = library->booster.version;
+    void *found = find_library(ops, logged > needed ? logged : needed);
     if (found == NULL) {
         return err_set(err, ERR_UNSUPPORTED,
                        find_library(ops, 0) == NULL ? "%s is not installed"

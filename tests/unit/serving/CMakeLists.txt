@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 add_unit_test(serving_mlmodel test_mlmodel.c LIBS serving_model)
+add_unit_test(serving_booster test_booster.c LIBS serving_model base_sys)
+target_compile_definitions(test_serving_booster PRIVATE
+  "MODELS=\"${PROJECT_SOURCE_DIR}/tests/fixtures/models\"")
 add_unit_test(serving_request test_request.c LIBS serving_model base_sys)
 target_compile_definitions(test_serving_request PRIVATE
   "REQUESTS=\"${PROJECT_SOURCE_DIR}/tests/fixtures/serving\"")

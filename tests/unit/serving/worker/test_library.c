@@ -122,12 +122,13 @@ static void refuses_what_it_cannot_read(void **unused)
         const char *rows;
         const char *says;
     } cases[] = {
-        { HEAD, "[1, \"red\", 2]\n", "row 1 is not a list of numbers" },
-        { "{\"form\":\"columns\",\"columns\":[{\"name\":\"a\",\"type\":\"string\"}]}",
-          "[\"x\"]\n", "column 1 is string" },
-        { "{\"form\":\"columns\",\"columns\":[{\"name\":\"b\"},{\"name\":\"a\"},"
+        { HEAD, "[1, \"red\", 2]\n", "column 'b', row 1: the model expects a number" },
+        { "{\"form\":\"columns\",\"columns\":[{\"name\":\"b\"},{\"name\":\"x\"},"
           "{\"name\":\"c\"}]}",
-          "[1, 2, 3]\n", "the model expects column 1 to be 'a', but got 'b'" },
+          "[1, 2, 3]\n", "the model's column 'a' is missing" },
+        { "{\"form\":\"tensor\"}", "[1, 2]\n", "expects 3 columns, but got 2" },
+        { "{\"form\":\"tensor\",\"params\":{\"iteration_range\":[3,1]}}", "[1, 2, 3]\n",
+          "'iteration_range' must be" },
         { "{\"form\":\"values\"}", "7\n", "expects rows of numbers" },
     };
     static const uint32_t one[] = { 1, 0 };
@@ -148,11 +149,98 @@ static void refuses_what_it_cannot_read(void **unused)
     mlmodel_fini(&asked.model);
 }
 
+/* Two stumps on x < 0.5, with the leaves -1 or 1, and 4 or -4. A missing x goes right.
+ */
+#define STUMP(id, leaves)                                                              \
+    "{\"id\":" id ",\"base_weights\":[0.0,0.0,0.0],\"default_left\":[0,0,0],"          \
+    "\"left_children\":[1,-1,-1],\"right_children\":[2,-1,-1],"                        \
+    "\"parents\":[2147483647,0,0],\"loss_changes\":[1.0,0.0,0.0],"                     \
+    "\"sum_hessian\":[2.0,1.0,1.0],\"split_indices\":[1,0,0],"                         \
+    "\"split_conditions\":[0.5," leaves "],\"tree_param\":{\"num_deleted\":\"0\","     \
+    "\"num_feature\":\"2\",\"num_nodes\":\"3\",\"size_leaf_vector\":\"0\"}}"
+#define STUMPS                                                                         \
+    "\xEF\xBB\xBF{\r\n "                                                               \
+    "\"version\":[1,7,4],\"learner\":{\"feature_names\":[\"w\",\"x\"],"                \
+    "\"attributes\":{\"best_iteration\":\"0\",\"scikit_learn\":"                       \
+    "\"{\\\"_estimator_type\\\":\\\"classifier\\\"%s}\"},"                             \
+    "\"gradient_booster\":{\"name\":\"gbtree\",\"model\":{\"gbtree_model_param\":"     \
+    "{\"num_trees\":\"2\"},\"tree_info\":[0,0],\"trees\":[" STUMP(                     \
+        "0", "-1.0,1.0") "," STUMP("1",                                                \
+                                   "4.0,-4.0") "]}},"                                  \
+                                               "\"learner_model_param\":{\"base_"      \
+                                               "score\":\"0.5\",\"num_class\":\"0\","  \
+                                               "\"num_feature\":\"2\"},\"objective\":" \
+                                               "{\"name\":\"binary:logistic\","        \
+                                               "\"reg_loss_param\":{\"scale_pos_"      \
+                                               "weight\":\"1\"}}}}"
+
+/* The MLmodel is the one that the first release generated for every XGBoost file. */
+static void applies_the_class_of_a_single_file(void **unused)
+{
+    static const char mlmodel[] =
+        "flavors:\n  python_function: {loader_module: mlflow.xgboost, data: m.bin}\n"
+        "  xgboost: {data: m.bin, model_class: xgboost.core.Booster}\n";
+    static const struct {
+        const char *fields;
+        const char *params;
+        const char *wanted;
+    } cases[] = {
+        { "", "", "[0, 1]" },
+        { "", "\"output_margin\":true", "[-1.0, 1.0]" },
+        { "", "\"output_margin\":true,\"iteration_range\":[0,2]", "[3.0, -3.0]" },
+        { ",\\\"missing\\\":0", "", "[1, 1]" },
+        { ",\\\"_le\\\":{\\\"classes_\\\":[\\\"no\\\",\\\"yes\\\"]}", "",
+          "[\"no\", \"yes\"]" },
+    };
+    static const uint32_t two[] = { 2, 0 };
+    AUTO_TMPDIR struct tmpdir dir;
+    UNUSED(unused);
+    tmpdir_init(&dir);
+    tmpdir_write(&dir, MLMODEL_FILE, mlmodel);
+    bool is_here = true;
+    for (size_t i = 0; i < ARRAY_LEN(cases) && is_here; i++) {
+        struct asked asked;
+        AUTO_FREE char *file = mem_printf(STUMPS, cases[i].fields);
+        AUTO_FREE char *head =
+            mem_printf("{\"form\":\"columns\",\"columns\":[{\"name\":\"x\"},{\"name\":"
+                       "\"w\"}],\"params\":{%s}}",
+                       cases[i].params);
+        tmpdir_write(&dir, "m.bin", file);
+        is_here = parse_model(&asked, dir.path) == MODEL_XGBOOST;
+        if (is_here) {
+            asked_open(&asked, dir.path, MODEL_XGBOOST);
+            assert_non_null(strstr(program_runtime(asked.program), "best iteration 0"));
+            compare(file, asked_ask(&asked, head, "[0,1]\n[1,0]\n", two),
+                    str_from(cases[i].wanted));
+            asked_close(&asked);
+        }
+        mlmodel_fini(&asked.model);
+    }
+    if (!is_here) {
+        tmpdir_fini(&dir);
+        skip();
+    }
+}
+
+static void leaves_unknown_parameters_to_python(void **unused)
+{
+    static const char text[] =
+        "flavors: {xgboost: {data: m.json}}\n"
+        "signature: {params: [{name: pred_leaf, type: boolean, default: false}]}\n";
+    AUTO_MLMODEL struct mlmodel model = { .run = NULL };
+    struct err err = { 0 };
+    UNUSED(unused);
+    assert_ok(mlmodel_parse(str_from(text), MLMODEL_FILE, &model, &err), &err);
+    assert_int_equal(program_kind(&model), MODEL_PYTHON);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(responses_as_mlflow_does),
         TEST(refuses_what_it_cannot_read),
+        TEST(applies_the_class_of_a_single_file),
+        TEST(leaves_unknown_parameters_to_python),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
