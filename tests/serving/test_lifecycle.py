@@ -9,7 +9,7 @@ import signal
 from lab import equal, grid, main, wait_for
 
 MLMODEL = """flavors:
-  command: {run: exec sh model.sh, rows: csv}
+  command: {run: exec sh model.sh, rows: json}
 signature:
   inputs: '[{"name": "x", "type": "double"}]'
 """

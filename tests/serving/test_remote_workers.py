@@ -10,7 +10,7 @@ hosts.enter()
 from lab import equal, main, wait_for  # noqa: E402
 
 MLMODEL = """flavors:
-  command: {run: 'while read -r row; do echo 4; done', rows: csv}
+  command: {run: 'while read -r row; do echo 4; done', rows: json}
 signature:
   inputs: '[{"name": "x", "type": "double"}]'
 """
