@@ -5,10 +5,12 @@
 #define CLI_SERVING_COMMANDS_H
 
 #include "cli/io/cmd.h"
+#include "cli/io/table_options.h"
 
+#define EVALUATE_OPTIONS OPT_TASK, OPT_POS_LABEL, OPT_PARAMS, OPT_BATCH, TABLE_OPTIONS
 #define CHECK_OPTIONS                                                                  \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
-        OPT_QUIET
+        OPT_QUIET, EVALUATE_OPTIONS
 
 /* clang-format off */
 #define MODELS_COMMAND \
@@ -40,6 +42,9 @@
               "model, such as s3://…; without PATH, the run must have exactly one MLflow model.\n" \
               "DIR contains an MLmodel file, or is an XGBoost, LightGBM or CatBoost model file.\n" \
               "An ambiguous argument is read as a run; write ./DIR for the directory.\n\n" \
+              "The metrics of check are accuracy, balanced_accuracy, f1, precision, recall,\n" \
+              "roc_auc, average_precision and log_loss, or rmse, mae and r2, and always rows\n" \
+              "and rejected.\n\n" \
               "--filter and --order-by accept name and tags.KEY, and for versions also run_id,\n" \
               "source_path and version_number.\n", \
       .example = "  winnow models add digits last/17 model -m 'more trees'\n" \
@@ -92,7 +97,7 @@
 
 #define EVALUATE_COMMAND \
     { .name = "evaluate", .fn = cmd_evaluate, .hidden = true, .args = "FILE COLUMN", .args_min = 2, \
-      .args_max = 2, \
+      .args_max = 2, .options = OPTS(OPT_TO, EVALUATE_OPTIONS), \
       .summary = "Evaluate a model inside a trial of `winnow models check`" }
 
 #define WORKER_COMMAND \

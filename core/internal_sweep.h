@@ -14,6 +14,8 @@
 #define INTERNAL_SERVE_COMMAND "\ncommand: [winnow, worker, "
 #define INTERNAL_CHECK_NAME    "check"
 #define INTERNAL_CHECK_COMMAND "\ncommand: [winnow, evaluate, "
+/* An evaluation that keeps its predictions, which older agents cannot do. */
+#define INTERNAL_CHECK_RESULTS INTERNAL_CHECK_COMMAND "--to, "
 
 /* `text` is the sweep's file. */
 bool internal_sweep_matches(const char *name, const char *text);

@@ -185,6 +185,10 @@
     X(DATA, "data", 0, "FILE", "labelled evaluation data, as a table or JSON lines")   \
     X(LABEL, "label", 0, "COLUMN",                                                     \
       "label column (default: the column that is not a model input)")                  \
+    X(TASK, "task", 0, "TASK",                                                         \
+      "classification or regression (default: from --require and predictions)")        \
+    X(POS_LABEL, "pos-label", 0, "CLASS",                                              \
+      "positive class for precision and recall (default: 1, true or yes)")             \
     X(AGAINST, "against", 0, "VERSION",                                                \
       "alias or version to compare with on the same rows")                             \
     X(REQUIRE, "require", 0, "EXPR",                                                   \

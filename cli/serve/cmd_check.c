@@ -8,8 +8,10 @@
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
+#include "cli/serve/check_options.h"
 #include "cli/serve/cluster.h"
 #include "serving/check/check.h"
 #include "serving/deploy/workers.h"
@@ -17,25 +19,31 @@
 /* Both versions are evaluated concurrently. */
 #define SLOTS 2
 
-static char *side_name(const struct side *side)
+/* Why the task was chosen; owned. */
+static char *task_reason(const struct check *check)
 {
-    return mem_printf("%s/%lld", side->ref.name, (long long)side->ref.version);
+    if (check->report.task_reason != NULL) {
+        return mem_strdup(check->report.task_reason);
+    }
+    if (check->task_metric < METRIC_NR) {
+        return mem_printf("--require names %s", metric_name(check->task_metric));
+    }
+    return mem_strdup(check->config.options->measure.task != TASK_ANY ? "--task"
+                                                                      : "--pos-label");
 }
 
 /* ---- for people ---- */
 
 static void print_metrics(const struct check *check, struct strbuf *out)
 {
-    AUTO_FREE char *own = side_name(&check->own);
-    AUTO_FREE char *other =
-        check->other_name != NULL ? side_name(&check->other) : mem_strdup("");
+    const char *other = check->other_name != NULL ? check->other.name : "";
     const struct output_column columns[] = { { "metric", "metric", OUTPUT_TEXT },
-                                             { "own", own, OUTPUT_TEXT },
+                                             { "own", check->own.name, OUTPUT_TEXT },
                                              { "other", other, OUTPUT_TEXT } };
     AUTO_JSON json_t *rows = json_array();
     for (enum metric i = 0; i < METRIC_NR; i++) {
-        double values[] = { check->own.metrics.values[i],
-                            check->other_name != NULL ? check->other.metrics.values[i]
+        double values[] = { check->own.metrics->values[i],
+                            check->other_name != NULL ? check->other.metrics->values[i]
                                                       : (double)NAN };
         json_t *row = json_object_with("metric", metric_name(i));
         if (!isnan(values[0])) {
@@ -53,11 +61,56 @@ static void print_metrics(const struct check *check, struct strbuf *out)
     output_rows(rows, columns, ARRAY_LEN(columns), OUTPUT_TABLE, output_width(), out);
 }
 
+/* What was inferred, so that a wrong guess is noticed. */
+static void print_task(const struct check *check, struct strbuf *out)
+{
+    const struct measure_report *report = &check->report;
+    AUTO_FREE char *reason = task_reason(check);
+    strbuf_addf(out, "\ntask: %s (%s)\n", task_name(report->task), reason);
+    if (report->task == TASK_CLASSIFICATION) {
+        strbuf_addf(out, "%s predicts %s\n", check->own.name, check->own.form);
+        if (check->other_name != NULL) {
+            strbuf_addf(out, "%s predicts %s\n", check->other.name, check->other.form);
+        }
+        strbuf_adds(out, "positive class: ");
+        if (report->pos_label != NULL) {
+            printable_add(str_from(report->pos_label), "", out);
+            strbuf_adds(out, " (f1 is the macro average over all classes)\n");
+        } else {
+            strbuf_adds(out,
+                        report->is_macro
+                            ? "none (macro averages over the classes)\n"
+                            : "unknown (for precision and recall, pass --pos-label)\n");
+        }
+    }
+    if ((double)report->measured_rows < check->own.metrics->values[METRIC_ROWS]) {
+        strbuf_addf(out, "measured rows: %zu (%s)\n", report->measured_rows,
+                    check->other_name != NULL ? "those that neither version rejects"
+                                              : "without the rejected ones");
+    }
+}
+
+static void print_notes(const struct check *check, bool quiet)
+{
+    const json_t *warnings = check->report.warnings;
+    const char *runtime = json_text(check->own.summary, "runtime");
+    const char *other = json_text(check->other.summary, "runtime");
+    if (!quiet) {
+        output_say("runtime: %s", runtime);
+    }
+    if (!quiet && check->other_name != NULL && strcmp(runtime, other) != 0) {
+        output_say("runtime of %s: %s", check->other.name, other);
+    }
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        output_say("%s", json_string_value(json_array_get(warnings, i)));
+    }
+}
+
 static void print_alias(const struct check *check, struct strbuf *out)
 {
-    AUTO_FREE char *own = side_name(&check->own);
     if (check->moved) {
-        strbuf_addf(out, "%s is now %s@%s\n", own, check->own.ref.name, check->alias);
+        strbuf_addf(out, "%s is now %s@%s\n", check->own.name, check->own.ref.name,
+                    check->alias);
     } else if (check->alias != NULL) {
         strbuf_addf(out, "%s@%s was not moved\n", check->own.ref.name, check->alias);
     }
@@ -66,6 +119,7 @@ static void print_alias(const struct check *check, struct strbuf *out)
 static void print_text(const struct check *check, struct strbuf *out)
 {
     print_metrics(check, out);
+    print_task(check, out);
     if (check->conditions.len > 0) {
         strbuf_addc(out, '\n');
     }
@@ -87,11 +141,13 @@ static json_t *side_object(const struct side *side)
     json_put_i64(object, "version", side->ref.version);
     json_put_str(object, "run_id", side->run);
     for (enum metric i = 0; i < METRIC_NR; i++) {
-        if (!isnan(side->metrics.values[i])) {
-            json_put_f64(metrics, metric_name(i), side->metrics.values[i]);
+        if (!isnan(side->metrics->values[i])) {
+            json_put_f64(metrics, metric_name(i), side->metrics->values[i]);
         }
     }
     json_put(object, "metrics", metrics);
+    json_put_str(object, "predictions", side->form);
+    json_copy_member(side->summary, "runtime", object, "runtime");
     return object;
 }
 
@@ -118,6 +174,16 @@ print_object(const struct check *check, enum output_format format, struct strbuf
     if (check->alias != NULL) {
         json_put_str(object, "alias", check->alias);
         json_put_bool(object, "moved", check->moved);
+    }
+    AUTO_FREE char *reason = task_reason(check);
+    json_put_str(object, "task", task_name(check->report.task));
+    json_put_str(object, "task_reason", reason);
+    if (check->report.pos_label != NULL) {
+        json_put(object, "pos_label", json_utf8(check->report.pos_label));
+    }
+    json_put_i64(object, "measured_rows", (int64_t)check->report.measured_rows);
+    if (json_array_size(check->report.warnings) > 0) {
+        json_put(object, "warnings", json_incref(check->report.warnings));
     }
     output_object(object, format, out);
 }
@@ -161,6 +227,8 @@ run_check(struct check *check, const struct opts *opts, struct err *err)
 int cmd_check(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_JSON json_t *forwarded = check_options_forward(opts);
+    struct evaluate_options options = { .params = NULL };
     const char *requirements[OPT_REPEATS_MAX] = { NULL };
     struct waiter waiter = { .quiet = opt_given(opts, OPT_QUIET) };
     struct check check = { .config = { .where = &waiter.where,
@@ -171,18 +239,23 @@ int cmd_check(const struct opts *opts)
                                        .label = opts->values[OPT_LABEL],
                                        .env = opts->values[OPT_ENV],
                                        .requirements = requirements,
-                                       .requirements_len = opts->repeats_len,
+                                       .options = &options,
+                                       .forwarded = forwarded,
                                        .wait = wait_for_sweep,
                                        .ctx = &waiter } };
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     where_resolve(opts, &waiter.where);
     for (size_t i = 0; i < opts->repeats_len; i++) {
-        requirements[i] = opts->repeats[i].value;
+        if (opts->repeats[i].id == OPT_REQUIRE) {
+            requirements[check.config.requirements_len++] = opts->repeats[i].value;
+        }
     }
     enum err_code code = output_format_get(opts, &format, &err);
+    code = code == ERR_OK ? check_options_read(opts, &options, &err) : code;
+    code = code == ERR_OK ? run_check(&check, opts, &err) : code;
     if (code == ERR_OK) {
-        code = run_check(&check, opts, &err);
+        print_notes(&check, opt_given(opts, OPT_QUIET));
     }
     if (code == ERR_OK && format == OUTPUT_TABLE) {
         print_text(&check, &out);

@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "serving/check/evaluate.h"
+#include "cli/serve/check_options.h"
 
 static int print_metrics(const struct metrics *metrics)
 {
@@ -24,29 +24,27 @@ static int print_metrics(const struct metrics *metrics)
     return output_flush(&out);
 }
 
-static void print_rejected(size_t line, const char *why)
-{
-    AUTO_FREE char *text = mem_printf("line %zu is rejected: %s\n", line, why);
-    output_chatter(text);
-}
-
 int cmd_evaluate(const struct opts *opts)
 {
     AUTO_MODEL_FOLDER struct model_folder folder = { .name = NULL };
-    struct held_out *file = NULL;
+    struct evaluate_options options = { .params = NULL };
+    const struct evaluate_config config = { .folder = &folder,
+                                            .data = opts->args[0],
+                                            .label = opts->args[1],
+                                            .options = &options,
+                                            .results = opts->values[OPT_TO],
+                                            .log = output_say };
     struct metrics metrics;
     struct where where;
     struct err err = { 0 };
     where_resolve(opts, &where);
-    enum err_code code = model_folder_open(&where, ".", &folder, &err);
+    enum err_code code = check_options_read(opts, &options, &err);
     if (code == ERR_OK) {
-        code = held_out_open(opts->args[0], folder.model.signature, opts->args[1],
-                             &file, &err);
+        code = model_folder_open(&where, ".", &folder, &err);
     }
     if (code == ERR_OK) {
-        code = evaluate(&folder, file, print_rejected, &metrics, &err);
+        code = evaluate(&config, &metrics, &err);
     }
-    held_out_close(file);
     if (code == ERR_OK) {
         return print_metrics(&metrics);
     }

@@ -6,10 +6,13 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "mlflow/registry/check_tags.h"
 #include "serving/check/held_out.h"
+#include "serving/check/result_files.h"
+#include "serving/model/request.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -20,6 +23,8 @@ static void side_fini(struct side *side)
     json_decref(side->version);
     model_ref_fini(&side->ref);
     mem_free(side->run);
+    mem_free(side->name);
+    json_decref(side->summary);
 }
 
 void check_fini(struct check *check)
@@ -31,6 +36,7 @@ void check_fini(struct check *check)
     side_fini(&check->own);
     side_fini(&check->other);
     mem_free(check->label);
+    measure_report_fini(&check->report);
 }
 
 /* ---- versions and requirements ---- */
@@ -41,6 +47,8 @@ find_side(struct look *look, const char *text, struct side *side, struct err *er
     AUTO_JSON json_t *response = NULL;
     enum err_code code = model_find_version(look, text, &side->ref, err);
     if (code == ERR_OK) {
+        side->name =
+            mem_printf("%s/%lld", side->ref.name, (long long)side->ref.version);
         AUTO_JSON json_t *request = model_ref_args(&side->ref);
         code = look_track(look, EP_VERSION_GET, request, &response, err);
     }
@@ -111,6 +119,51 @@ static enum err_code read_requirements(struct check *check, struct err *err)
     return require(check, usual, err);
 }
 
+static bool is_required(const struct check *check, enum metric metric)
+{
+    bool found = false;
+    for (size_t i = 0; i < check->conditions.len; i++) {
+        found = found || requirement_uses(check->conditions.ptr[i].requirement, metric);
+    }
+    return found;
+}
+
+/* --task, the required metrics and --pos-label must agree on the task. */
+static enum err_code choose_task(struct check *check, struct err *err)
+{
+    struct measure_options *measure = &check->measure;
+    *measure = check->config.options->measure;
+    check->task_metric = METRIC_NR;
+    for (enum metric i = 0; i < METRIC_NR; i++) {
+        enum task task = metric_task(i);
+        if (task == TASK_ANY || task == measure->task || !is_required(check, i)) {
+            continue;
+        }
+        if (measure->task != TASK_ANY) {
+            return err_set(
+                err, ERR_USAGE,
+                "--require names %s, a metric of %s, but %s implies %s: run a "
+                "separate check for each task",
+                metric_name(i), task_name(task),
+                check->task_metric < METRIC_NR ? metric_name(check->task_metric)
+                                               : "--task",
+                task_name(measure->task));
+        }
+        measure->task = task;
+        check->task_metric = i;
+    }
+    if (measure->pos_label == NULL) {
+        return ERR_OK;
+    }
+    if (measure->task == TASK_REGRESSION) {
+        return err_set(
+            err, ERR_USAGE,
+            "--pos-label applies to classification, but the task is regression");
+    }
+    measure->task = TASK_CLASSIFICATION;
+    return ERR_OK;
+}
+
 static enum err_code find_versions(struct check *check, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -127,37 +180,59 @@ static enum err_code find_versions(struct check *check, struct err *err)
 static enum err_code
 open_folder(struct check *check, struct side *side, struct err *err)
 {
-    AUTO_FREE char *name =
-        mem_printf("%s/%lld", side->ref.name, (long long)side->ref.version);
-    return model_folder_open(check->config.where, name, &side->folder, err);
+    const char *params = check->config.options->params;
+    enum err_code code =
+        model_folder_open(check->config.where, side->name, &side->folder, err);
+    if (code == ERR_OK && params != NULL
+        && request_check_params(&side->folder.model, str_from(params), err) != ERR_OK) {
+        return err_wrap(err, "--params does not fit %s", side->name);
+    }
+    return code;
 }
 
 /* Finds the label column and hashes the file. */
 static enum err_code read_data(struct check *check, struct err *err)
 {
-    struct held_out *file = NULL;
+    AUTO_HELD_OUT struct held_out file = { .reader = NULL };
     uint64_t size = 0;
     enum err_code code =
         held_out_open(check->data.path, check->own.folder.model.signature,
-                      check->config.label, &file, err);
+                      &check->config.options->table, check->config.label, &file, err);
     if (code == ERR_OK) {
-        check->label = mem_strdup(held_out_label(file));
+        check->label = mem_strdup(file.label);
         check->data.label = check->label;
         code = blob_of_file(check->data.path, &check->data.hash, &size, err);
     }
-    held_out_close(file);
     return code;
+}
+
+/* The baseline is evaluated only if its last evaluation cannot be reused. */
+static enum err_code prepare_other(struct check *check, struct err *err)
+{
+    struct side *other = &check->other;
+    const char *run = version_tag(other->version, CHECK_TAG_RUN);
+    if (other->ref.model == NULL) {
+        return ERR_OK;
+    }
+    if (check_trial_cached(check->config.where, run, &check->data)) {
+        other->run = mem_strdup(run);
+        return ERR_OK;
+    }
+    return open_folder(check, other, err);
 }
 
 enum err_code check_prepare(struct check *check, struct err *err)
 {
     check->data.path = check->config.data;
+    check->data.options = check->config.forwarded;
     check->alias = check->config.alias;
     if (find_versions(check, err) != ERR_OK || read_requirements(check, err) != ERR_OK
-        || open_folder(check, &check->own, err) != ERR_OK) {
+        || choose_task(check, err) != ERR_OK
+        || open_folder(check, &check->own, err) != ERR_OK
+        || read_data(check, err) != ERR_OK) {
         return err->code;
     }
-    return read_data(check, err);
+    return prepare_other(check, err);
 }
 
 static enum err_code
@@ -165,24 +240,10 @@ begin(struct check *check, bool is_remote, struct side *side, struct err *err)
 {
     const struct check_trial_config config = { .folder = &side->folder,
                                                .data = &check->data,
+                                               .measure = &check->measure,
                                                .env = check->config.env,
                                                .is_remote = is_remote };
     return check_trial_begin(check->config.where, &config, &side->trial, err);
-}
-
-static enum err_code begin_other(struct check *check, bool is_remote, struct err *err)
-{
-    struct side *other = &check->other;
-    const char *run = version_tag(other->version, CHECK_TAG_RUN);
-    if (other->ref.model == NULL) {
-        return ERR_OK;
-    }
-    if (check_trial_cached(check->config.where, run, &check->data, &other->metrics)) {
-        other->run = mem_strdup(run);
-        return ERR_OK;
-    }
-    enum err_code code = open_folder(check, other, err);
-    return code == ERR_OK ? begin(check, is_remote, other, err) : code;
 }
 
 static enum err_code end(struct check *check, struct side *side, struct err *err)
@@ -194,22 +255,66 @@ static enum err_code end(struct check *check, struct side *side, struct err *err
     enum err_code code =
         check->config.wait(check->config.ctx, side->trial.sweep, &cause);
     if (code == ERR_OK) {
-        code =
-            check_trial_end(check->config.where, &side->trial, &side->metrics, &cause);
+        code = check_trial_end(check->config.where, &side->trial, &cause);
     }
     if (code != ERR_OK) {
-        return err_set(err, code, "%s/%lld cannot be evaluated: %s", side->ref.name,
-                       (long long)side->ref.version, cause.msg);
+        return err_set(err, code, "%s cannot be evaluated: %s", side->name, cause.msg);
     }
     side->run = mem_strdup(side->trial.run);
     return ERR_OK;
 }
 
+/* Adds a trial's warnings, except those that the other trial has too. */
+static void add_warnings(const struct side *side, json_t *all)
+{
+    const json_t *warnings = json_object_get(side->summary, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        json_t *warning = json_array_get(warnings, i);
+        bool is_new = json_is_string(warning);
+        for (size_t k = 0; k < json_array_size(all); k++) {
+            is_new = is_new && !json_equal(warning, json_array_get(all, k));
+        }
+        if (is_new) {
+            json_push(all, json_incref(warning));
+        }
+    }
+}
+
+static enum err_code compute_metrics(struct check *check, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    struct side *sides[] = { &check->own, &check->other };
+    const char *names[] = { check->own.name, check->other.name };
+    size_t len = check->other_name != NULL ? 2 : 1;
+    struct measure *measure = measure_create(names, len);
+    enum err_code code = look_open(check->config.where, &look, err);
+    for (size_t i = 0; i < len && code == ERR_OK; i++) {
+        code =
+            result_files_read(look, sides[i]->run, measure, i, &sides[i]->summary, err);
+        if (code != ERR_OK) {
+            err_wrap(err, "%s cannot be evaluated", names[i]);
+        }
+    }
+    if (code == ERR_OK) {
+        code = measure_end(measure, &check->measure, &check->report, err);
+        if (code == ERR_INVALID && check->task_metric < METRIC_NR) {
+            err_wrap(err, "%s was not measured", metric_name(check->task_metric));
+        }
+    }
+    for (size_t i = 0; i < len && code == ERR_OK; i++) {
+        sides[i]->metrics = &check->report.versions[i].metrics;
+        sides[i]->form = check->report.versions[i].form;
+        add_warnings(sides[i], check->report.warnings);
+    }
+    measure_destroy(measure);
+    return code;
+}
+
 enum err_code check_evaluate(struct check *check, bool is_remote, struct err *err)
 {
     enum err_code code = begin(check, is_remote, &check->own, err);
-    if (code == ERR_OK) {
-        code = begin_other(check, is_remote, err);
+    if (code == ERR_OK && check->other.folder.path != NULL) {
+        code = begin(check, is_remote, &check->other, err);
     }
     if (code == ERR_OK) {
         code = end(check, &check->own, err);
@@ -217,7 +322,7 @@ enum err_code check_evaluate(struct check *check, bool is_remote, struct err *er
     if (code == ERR_OK) {
         code = end(check, &check->other, err);
     }
-    return code;
+    return code == ERR_OK ? compute_metrics(check, err) : code;
 }
 
 /* ---- keeping ---- */
@@ -236,7 +341,7 @@ static enum err_code set_tag(const struct check *check,
                        err);
 }
 
-/* Short numbers: the run has them whole. */
+/* Rounded, for people. */
 static void add_metrics(const struct metrics *metrics, struct strbuf *out)
 {
     for (enum metric i = 0; i < METRIC_NR; i++) {
@@ -257,7 +362,7 @@ keep(const struct check *check, const struct side *side, struct err *err)
     if (side->trial.sweep == NULL) {
         return ERR_OK;
     }
-    add_metrics(&side->metrics, &metrics);
+    add_metrics(side->metrics, &metrics);
     enum err_code code = set_tag(check, side, CHECK_TAG_DATA,
                                  slash != NULL ? slash + 1 : check->data.path, err);
     if (code == ERR_OK) {
@@ -289,13 +394,12 @@ static char *check_result(const struct check *check)
 
 static enum err_code judge(struct check *check, struct err *err)
 {
-    const struct metrics *other =
-        check->other_name != NULL ? &check->other.metrics : NULL;
     check->passed = check->conditions.len > 0;
     for (size_t i = 0; i < check->conditions.len; i++) {
         struct condition *condition = &check->conditions.ptr[i];
-        enum err_code code = requirement_holds(
-            condition->requirement, &check->own.metrics, other, &condition->holds, err);
+        enum err_code code =
+            requirement_holds(condition->requirement, check->own.metrics,
+                              check->other.metrics, &condition->holds, err);
         if (code != ERR_OK) {
             return code;
         }

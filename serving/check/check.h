@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "mlflow/registry/model_ref.h"
 #include "serving/check/check_trial.h"
+#include "serving/check/evaluate.h"
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/require.h"
 
@@ -20,9 +21,12 @@ struct side {
     struct model_ref ref; /* without a model: there is none */
     json_t *version;      /* as model-versions/get gives it; owned */
     struct model_folder folder;
-    struct check_trial trial; /* without a sweep: an earlier one counts */
-    char *run;                /* owned */
-    struct metrics metrics;
+    struct check_trial trial;      /* without a sweep: an earlier one counts */
+    char *run;                     /* owned */
+    char *name;                    /* "digits/7"; owned */
+    json_t *summary;               /* evaluation.json of result_files.h; owned */
+    const struct metrics *metrics; /* in the report */
+    const char *form;              /* likewise */
 };
 
 /* A requirement and its result. */
@@ -41,6 +45,8 @@ struct check_config {
     const char *data;  /* path of the labelled rows */
     const char *label; /* NULL: the column that the model does not read */
     const char *env;   /* as in check_trial.h */
+    const struct evaluate_options *options;
+    const json_t *forwarded; /* `options` of struct check_data */
     const char *const *requirements;
     size_t requirements_len;
     /* Blocks until the sweep has stopped running. */
@@ -55,7 +61,10 @@ struct check {
     const char *other_name; /* how requirements call it; NULL: there is none */
     const char *alias;      /* to be given when all holds; NULL: none */
     struct check_data data;
-    char *label; /* for it; owned */
+    char *label;                    /* for it; owned */
+    struct measure_options measure; /* with the task that the requirements imply */
+    enum metric task_metric;        /* the metric that implies it; METRIC_NR: none */
+    struct measure_report report;   /* its warnings include those of the trials */
     VEC(struct condition) conditions;
     bool passed; /* all of them hold, and there are some */
     bool moved;  /* the alias is given now */
@@ -64,8 +73,8 @@ struct check {
 /* Resolves the versions, parses the requirements and opens the data, so that mistakes
  * are found before a trial starts. */
 enum err_code check_prepare(struct check *check, struct err *err) MUST_USE;
-/* Runs the evaluations as trials, which needs a running coordinator. is_remote: its
- * agents may be on other machines. */
+/* Runs the evaluations as trials, which needs a running coordinator, and computes the
+ * metrics. is_remote: its agents may be on other machines. */
 enum err_code
 check_evaluate(struct check *check, bool is_remote, struct err *err) MUST_USE;
 /* Tags the versions with their results, applies the requirements and moves the alias.

@@ -2,13 +2,12 @@
 /* check_trial.c – writes the sweep file of an evaluation and reads its run.
  *
  * The project is a copy of the model's directory, with the data in winnow-check/.
- * The model, data hash and label are parameters of the run, so that a later check
- * can reuse the result. */
+ * The model, data hash, label and options are parameters of the run, so that a later
+ * check can reuse the result. */
 #include "serving/check/check_trial.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <math.h>
 #include <string.h>
 
 #include "base/json.h"
@@ -18,11 +17,13 @@
 #include "base/text.h"
 #include "core/internal_sweep.h"
 #include "project/spec_file.h"
+#include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
 
 /* Beside the model's own files. */
 #define DATA_FOLDER    "winnow-check"
-#define FILE_BYTES_MAX ((size_t)64 * 1024)
+#define OPTION_PARAM   "option%zu"
+#define FILE_BYTES_MAX ((size_t)1024 * 1024)
 
 void check_trial_fini(struct check_trial *trial)
 {
@@ -77,16 +78,32 @@ static void add_param(struct strbuf *out, const char *name, const char *value)
     strbuf_adds(out, "]}\n");
 }
 
+/* Values are parameters, because braces in the command itself would be placeholders. */
+static void add_command(const struct check_trial_config *config, struct strbuf *out)
+{
+    strbuf_adds(out, INTERNAL_CHECK_RESULTS "'{artifacts}', ");
+    if (config->measure->task != TASK_ANY) {
+        strbuf_addf(out, "--task=%s, ", task_name(config->measure->task));
+    }
+    if (config->measure->pos_label != NULL) {
+        strbuf_adds(out, "'--pos-label={pos_label}', ");
+    }
+    for (size_t i = 0; i < json_array_size(config->data->options); i++) {
+        strbuf_addf(out, "'{" OPTION_PARAM "}', ", i);
+    }
+    strbuf_adds(out, "'--', '" DATA_FOLDER "/{data}', '{label}']\n");
+}
+
 static void write_file(const struct check_trial_config *config, struct strbuf *out)
 {
     const struct model_folder *folder = config->folder;
     AUTO_FREE char *model =
         mem_printf("%s/%lld", folder->name, (long long)folder->version);
+    strbuf_adds(out, "# The evaluation of a model's version, written by winnow.\n"
+                     "sweep: 1\n"
+                     "name: " INTERNAL_CHECK_NAME);
+    add_command(config, out);
     strbuf_addf(out,
-                "# The evaluation of a model's version, written by winnow.\n"
-                "sweep: 1\n"
-                "name: " INTERNAL_CHECK_NAME INTERNAL_CHECK_COMMAND "'" DATA_FOLDER
-                "/{data}', '{label}']\n"
                 "project: {package: %s, copy: false, env: %s}\n"
                 "objective: {metric: rows, goal: max}\n"
                 "search: {sampler: grid}\n"
@@ -97,6 +114,34 @@ static void write_file(const struct check_trial_config *config, struct strbuf *o
     add_param(out, "data", text_base_name(config->data->path));
     add_param(out, "label", config->data->label);
     add_param(out, "sha256", config->data->hash.hex);
+    if (config->measure->pos_label != NULL) {
+        add_param(out, "pos_label", config->measure->pos_label);
+    }
+    for (size_t i = 0; i < json_array_size(config->data->options); i++) {
+        AUTO_FREE char *name = mem_printf(OPTION_PARAM, i);
+        add_param(out, name,
+                  json_string_value(json_array_get(config->data->options, i)));
+    }
+}
+
+/* The check would wait for ever if only outdated agents are connected. */
+static enum err_code
+check_agents(const struct where *where, const char *sweep, struct err *err)
+{
+    AUTO_JSON json_t *state = NULL;
+    IGNORE_ERR(where_explain(where, sweep, NULL, &state, NULL), "the check waits then");
+    const json_t *reason = json_array_get(json_object_get(state, "reasons"), 0);
+    if (strcmp(json_text(reason, "code"), "outdated") != 0) {
+        return ERR_OK;
+    }
+    AUTO_JSON json_t *response = NULL;
+    const struct ev_steer stop = { .verb = STEER_STOP,
+                                   .sweep = sweep,
+                                   .cause = "the agents are outdated" };
+    IGNORE_ERR(where_steer(where, &stop, NULL, &response, NULL),
+               "it stays queued then");
+    return err_set(err, ERR_STATE, "cannot start the evaluation: %s; %s",
+                   json_text(reason, "text"), json_text(reason, "change"));
 }
 
 enum err_code check_trial_begin(const struct where *where,
@@ -109,6 +154,9 @@ enum err_code check_trial_begin(const struct where *where,
     AUTO_FREE char *project = NULL;
     AUTO_JSON json_t *response = NULL;
     write_file(config, &text);
+    if (text.toobig) {
+        return err_set(err, ERR_TOOBIG, "the options of the check exceed 1 MiB");
+    }
     if (project_make_scratch(&out->scratch, err) != ERR_OK
         || make_project(config, out->scratch, &project, err) != ERR_OK
         || spec_file_from_text(strbuf_cstr(&text), "the evaluation", project, &file,
@@ -118,20 +166,10 @@ enum err_code check_trial_begin(const struct where *where,
         return err->code;
     }
     out->sweep = mem_strdup(json_text(response, "id"));
-    return ERR_OK;
+    return check_agents(where, out->sweep, err);
 }
 
 /* ---- results ---- */
-
-static void read_metrics(const json_t *found, struct metrics *out)
-{
-    for (enum metric i = 0; i < METRIC_NR; i++) {
-        const json_t *value = json_object_get(found, metric_name(i));
-        if (json_f64_value(value, &out->values[i]) != ERR_OK) {
-            out->values[i] = (double)NAN;
-        }
-    }
-}
 
 /* Why its only trial has failed. */
 static enum err_code read_failure(struct look *look, const char *sweep, struct err *err)
@@ -146,10 +184,8 @@ static enum err_code read_failure(struct look *look, const char *sweep, struct e
                          words[0] != '\0' ? words : json_text(first, "cause"), sweep);
 }
 
-enum err_code check_trial_end(const struct where *where,
-                              struct check_trial *trial,
-                              struct metrics *out,
-                              struct err *err)
+enum err_code
+check_trial_end(const struct where *where, struct check_trial *trial, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
@@ -162,14 +198,25 @@ enum err_code check_trial_end(const struct where *where,
         return read_failure(look, trial->sweep, err);
     }
     trial->run = mem_strdup(json_text(found, "run_id"));
-    read_metrics(json_object_get(found, "metrics"), out);
     return ERR_OK;
+}
+
+static bool has_options(const json_t *params, const json_t *options)
+{
+    /* Beyond the last option, both must be absent. */
+    for (size_t i = 0; i <= json_array_size(options); i++) {
+        AUTO_FREE char *name = mem_printf(OPTION_PARAM, i);
+        const char *option = json_string_value(json_array_get(options, i));
+        if (!str_eq_c(str_from(option), json_text(params, name))) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool check_trial_cached(const struct where *where,
                         const char *run,
-                        const struct check_data *data,
-                        struct metrics *out)
+                        const struct check_data *data)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
@@ -178,8 +225,8 @@ bool check_trial_cached(const struct where *where,
         return false;
     }
     const json_t *params = json_object_get(found, "params");
-    read_metrics(json_object_get(found, "metrics"), out);
     return strcmp(json_text(found, "state"), "finished") == 0
            && strcmp(json_text(params, "sha256"), data->hash.hex) == 0
-           && strcmp(json_text(params, "label"), data->label) == 0;
+           && strcmp(json_text(params, "label"), data->label) == 0
+           && has_options(params, data->options) && result_files_exist(look, run);
 }

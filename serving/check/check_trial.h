@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check_trial.h – runs the evaluation of a version as a trial, so that it uses an
- * agent and the model's environment and leaves a run with a log and metrics.
- * Blocking. */
+ * agent and the model's environment and leaves a run with a log, metrics and
+ * the predictions. Blocking. */
 #ifndef SERVING_CHECK_CHECK_TRIAL_H
 #define SERVING_CHECK_CHECK_TRIAL_H
 
@@ -14,11 +14,12 @@
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/measure.h"
 
-/* The labelled evaluation data. */
+/* Everything besides the model that decides the predictions. */
 struct check_data {
     const char *path;
     struct blob_hash hash;
-    const char *label; /* the column */
+    const char *label;     /* the column */
+    const json_t *options; /* "--name=value", for `winnow evaluate` */
 };
 
 /* All owned. */
@@ -32,27 +33,26 @@ void check_trial_fini(struct check_trial *trial);
 struct check_trial_config {
     const struct model_folder *folder;
     const struct check_data *data;
+    const struct measure_options *measure; /* for the run's own metrics */
     const char *env; /* `project.env` of its sweep; NULL: the model's own */
     bool is_remote;  /* agents elsewhere need the files sent */
 };
 
-/* Submits the sweep. A coordinator must be running. */
+/* Submits the sweep. A coordinator must be running. ERR_STATE: all its agents are too
+ * old. */
 enum err_code check_trial_begin(const struct where *where,
                                 const struct check_trial_config *config,
                                 struct check_trial *out,
                                 struct err *err) MUST_USE;
-/* Reads the metrics once the sweep has stopped. ERR_STATE with the last error line if
+/* Finds the run once the sweep has stopped. ERR_STATE with the last error line if
  * the trial failed. */
 enum err_code check_trial_end(const struct where *where,
                               struct check_trial *trial,
-                              struct metrics *out,
                               struct err *err) MUST_USE;
 
-/* Reads the metrics of an earlier evaluation. False if it is gone or used other data.
- */
+/* Whether an earlier evaluation still has its results, and used the same data. */
 bool check_trial_cached(const struct where *where,
                         const char *run,
-                        const struct check_data *data,
-                        struct metrics *out);
+                        const struct check_data *data);
 
 #endif

@@ -9,11 +9,17 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/num.h"
+#include "base/sys/fsx.h"
+#include "serving/check/held_out.h"
+#include "serving/check/result_files.h"
 #include "serving/model/request.h"
-#include "serving/score/response_rows.h"
+#include "serving/worker/batch_check.h"
 #include "serving/worker/program.h"
 
-#define REQUEST_BYTES_MAX     ((size_t)1024 * 1024 * 1024)
+/* Rows per request: models predict many rows nearly as fast as one. */
+#define CHUNK_ROWS_MAX        1000
+#define TEXT_BYTES_MAX        ((size_t)1024 * 1024 * 1024)
 #define REJECTED_REPORTED_MAX 10
 /* The evaluation fails after this many crashes of the model process. */
 #define ENDS_MAX 50
@@ -24,22 +30,23 @@ struct range {
 };
 
 struct evaluation {
-    const struct model_folder *folder;
+    const struct evaluate_config *config;
     enum model_kind kind;
-    struct held_out *file;
-    evaluate_rejected_fn report;
+    struct held_out file;
     struct measure *measure;
+    int results_fd;  /* -1: none */
+    json_t *summary; /* evaluation.json */
     uv_loop_t loop;
     struct program *program;
+    struct batch_check *batch_check;
     bool is_ready;
     size_t ends; /* crashes of the model process */
-    struct held_rows rows;
+    struct chunk *chunk;
     VEC(struct range) left; /* ranges still to be submitted, as a stack */
     struct range sent;
     struct work work; /* the request in flight */
     bool over;
     uint64_t rejected;
-    char *first;     /* why the first row is rejected; owned; NULL: none is */
     struct err *err; /* why it failed */
     enum err_code code;
 };
@@ -48,48 +55,80 @@ static void end(struct evaluation *e, enum err_code code)
 {
     e->code = code;
     e->over = true;
-    program_end(e->program);
+    (code == ERR_OK ? program_finish : program_end)(e->program);
+}
+
+static void add_warning(struct evaluation *e, struct str text)
+{
+    AUTO_FREE char *line = mem_strndup(text.ptr, text.len);
+    e->config->log("%s", line);
+    json_push(json_object_get(e->summary, "warnings"), json_utf8(line));
 }
 
 /* ---- responses ---- */
 
-static void report_rejected(struct evaluation *e, size_t row, const char *why)
+/* Integers beyond 64 bits, which jansson refuses, are kept as strings. */
+static json_t *parse_label(struct str text)
 {
-    if (e->rejected++ < REJECTED_REPORTED_MAX) {
-        e->report(e->rows.at.ptr[row], why);
+    json_t *label = NULL;
+    if (json_parse(text.ptr, text.len, &label, NULL) == ERR_OK) {
+        return label;
     }
-    if (e->first == NULL) {
-        e->first = mem_printf("line %zu: %s", e->rows.at.ptr[row], why);
+    AUTO_FREE char *digits = mem_strndup(text.ptr, text.len);
+    double number = 0.0;
+    return num_parse_f64(text, &number) == ERR_OK ? json_utf8(digits) : json_null();
+}
+
+static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
+{
+    const struct reply *reply = &e->chunk->replies[at];
+    AUTO_JSON json_t *label = parse_label(reader_label(e->file.reader, at));
+    AUTO_JSON json_t *prediction = NULL;
+    struct err why = { 0 };
+    struct err cause = { 0 };
+    if (reply->code != ERR_OK) {
+        err_set(&why, reply->code, "%.*s", STR_ARG(reply->text));
+    } else if (json_parse(reply->text.ptr, reply->text.len, &prediction, NULL)
+               != ERR_OK) {
+        err_set(&why, ERR_INVALID, "the prediction is not finite or not JSON: %.*s",
+                STR_ARG(str_head(reply->text, 80)));
+    }
+    const struct measure_row row = { .line = e->chunk->at.ptr[at],
+                                     .label = label,
+                                     .prediction = prediction,
+                                     .error = why.msg };
+    result_files_format_row(&row, results);
+    if (measure_add(e->measure, 0, &row, &cause) != ERR_OK
+        && e->rejected++ < REJECTED_REPORTED_MAX) {
+        e->config->log("line %zu is rejected: %s", row.line, cause.msg);
     }
 }
 
-static void refuse(struct evaluation *e, struct range range, const char *why)
+static enum err_code record_chunk(struct evaluation *e)
 {
-    size_t middle = range.from + (range.to - range.from) / 2;
-    if (middle == range.from) {
-        measure_reject(e->measure);
-        report_rejected(e, range.from, why);
+    AUTO_STRBUF struct strbuf results = STRBUF_INIT(TEXT_BYTES_MAX);
+    for (size_t i = 0; i < chunk_rows(e->chunk); i++) {
+        record_row(e, i, &results);
+    }
+    chunk_destroy(mem_take(&e->chunk));
+    if (results.toobig) {
+        return err_set(e->err, ERR_TOOBIG, "the predictions are too large to evaluate");
+    }
+    return e->results_fd >= 0
+               ? fsx_write_all(e->results_fd, results.ptr, results.len, e->err)
+               : ERR_OK;
+}
+
+static void refuse(struct evaluation *e, struct str why)
+{
+    size_t middle = e->sent.from + (e->sent.to - e->sent.from) / 2;
+    if (middle == e->sent.from) {
+        chunk_reject(e->chunk, middle, ERR_INVALID, why);
         return;
     }
-    struct range halves[] = { { middle, range.to }, { range.from, middle } };
+    struct range halves[] = { { middle, e->sent.to }, { e->sent.from, middle } };
     vec_push(&e->left, halves[0]);
     vec_push(&e->left, halves[1]);
-}
-
-static void measure_row(struct evaluation *e, size_t row, struct str response)
-{
-    AUTO_JSON json_t *value = NULL;
-    struct err err = { 0 };
-    enum err_code code = json_parse(response.ptr, response.len, &value, &err);
-    if (code != ERR_OK) {
-        measure_reject(e->measure);
-    } else {
-        code =
-            measure_add(e->measure, json_array_get(e->rows.labels, row), value, &err);
-    }
-    if (code != ERR_OK) {
-        report_rejected(e, row, err.msg);
-    }
 }
 
 static void submit_next(struct evaluation *e);
@@ -97,23 +136,21 @@ static void submit_next(struct evaluation *e);
 static void on_completed(void *ctx, const struct link_response *responses, size_t len)
 {
     struct evaluation *e = ctx;
-    struct range sent = e->sent;
-    struct response_rows rows = { .text = NULL };
-    ASSERT(len == 1);
-    work_fini(&e->work);
-    if (responses[0].code != ERR_OK) {
-        AUTO_FREE char *why = mem_strndup(responses[0].text.ptr, responses[0].text.len);
-        refuse(e, sent, why);
-        submit_next(e);
+    enum err_code code = ERR_OK;
+    if (e->over || !batch_check_completed(e->batch_check, &responses, &len)) {
         return;
     }
-    enum err_code code =
-        response_split(responses[0].text, sent.to - sent.from, &rows, e->err);
-    for (size_t i = 0; code == ERR_OK && i < rows.values.len; i++) {
-        measure_row(e, sent.from + i, rows.values.ptr[i]);
+    ASSERT(len == 1);
+    work_fini(&e->work);
+    if (batch_check_verdict(e->batch_check) == BATCH_DEPENDENT) {
+        code = err_set(e->err, ERR_STATE, "%s",
+                       batch_verdict_text(BATCH_DEPENDENT, BATCH_CHECK_ROWS));
+    } else if (responses[0].code != ERR_OK) {
+        refuse(e, responses[0].text);
+    } else {
+        code = chunk_set_response(e->chunk, e->sent.from, e->sent.to, responses[0].text,
+                                  e->err);
     }
-    vec_fini(&rows.values);
-    mem_free(rows.text);
     if (code == ERR_OK) {
         submit_next(e);
     } else {
@@ -123,47 +160,63 @@ static void on_completed(void *ctx, const struct link_response *responses, size_
 
 /* ---- requests ---- */
 
-static enum err_code
-read_request(struct evaluation *e, struct range range, struct err *err)
+static enum err_code read_request(struct evaluation *e, struct err *err)
 {
-    AUTO_STRBUF struct strbuf body = STRBUF_INIT(REQUEST_BYTES_MAX);
-    strbuf_adds(&body, "{\"dataframe_records\":[");
-    for (size_t i = range.from; i < range.to; i++) {
-        strbuf_adds(&body, i > range.from ? "," : "");
-        strbuf_add_str(&body, lines_between(&e->rows.sent, i, i + 1));
+    AUTO_STRBUF struct strbuf body = STRBUF_INIT(TEXT_BYTES_MAX);
+    const char *params = e->config->options->params;
+    const char *type =
+        reader_request(e->file.reader, e->chunk, e->sent.from, e->sent.to, &body);
+    if (params != NULL) {
+        strbuf_truncate(&body, body.len - 1);
+        strbuf_addf(&body, ",\"params\":%s}", params);
     }
-    strbuf_adds(&body, "]}");
-    return request_read(&e->folder->model, e->kind, "application/json",
-                        strbuf_str(&body), &e->work, err);
+    return request_read(&e->config->folder->model, e->kind, type, strbuf_str(&body),
+                        &e->work, err);
 }
 
-static enum err_code next_rows(struct evaluation *e)
+static enum err_code next_chunk(struct evaluation *e)
 {
-    enum err_code code = held_out_next(e->file, &e->rows, e->err);
-    struct range all = { 0, e->rows.at.len };
-    if (code == ERR_OK && all.to > 0) {
+    size_t rows = e->config->options->batching == BATCHING_OFF ? 1 : CHUNK_ROWS_MAX;
+    enum err_code code = e->chunk != NULL ? record_chunk(e) : ERR_OK;
+    if (code == ERR_OK) {
+        code = reader_next(e->file.reader, rows, &e->chunk, e->err);
+    }
+    if (code == ERR_OK && e->chunk != NULL) {
+        struct range all = { 0, chunk_rows(e->chunk) };
         vec_push(&e->left, all);
     }
     return code;
+}
+
+static void predict(struct evaluation *e)
+{
+    const struct link_frame work = {
+        .head = e->work.head,
+        .rows = { e->work.rows, e->work.rows_len },
+        .counts = &e->work.count,
+        .counts_len = 1,
+        .check = e->config->options->batching == BATCHING_AUTO ? BATCH_CHECK_ROWS
+                                                               : BATCH_CHECK_NONE,
+    };
+    batch_check_predict(e->batch_check, e->program, &work);
 }
 
 /* Submits the next request, or finishes. */
 static void submit_next(struct evaluation *e)
 {
     for (;;) {
-        enum err_code code = e->left.len == 0 ? next_rows(e) : ERR_OK;
+        enum err_code code = e->left.len == 0 ? next_chunk(e) : ERR_OK;
         if (code != ERR_OK || e->left.len == 0) {
             end(e, code);
             return;
         }
         struct err err = { 0 };
         e->sent = vec_pop(&e->left);
-        if (read_request(e, e->sent, &err) == ERR_OK) {
-            struct str rows = { e->work.rows, e->work.rows_len };
-            program_predict(e->program, e->work.head, rows, &e->work.count, 1);
+        if (read_request(e, &err) == ERR_OK) {
+            predict(e);
             return;
         }
-        refuse(e, e->sent, err.msg);
+        refuse(e, str_from(err.msg));
     }
 }
 
@@ -173,7 +226,18 @@ static void on_ready(void *ctx)
 {
     struct evaluation *e = ctx;
     e->is_ready = true;
+    json_put(e->summary, "runtime", json_utf8(program_runtime(e->program)));
     submit_next(e);
+}
+
+/* Earlier predictions may belong to other rows, so none of them is measured. */
+static void on_stray(void *ctx, const char *why)
+{
+    struct evaluation *e = ctx;
+    if (e->code == ERR_OK) {
+        e->code = err_set(e->err, ERR_STATE, "%s", why);
+    }
+    e->over = true;
 }
 
 static void on_ended(void *ctx, const char *why);
@@ -182,11 +246,14 @@ static enum err_code start_program(struct evaluation *e)
 {
     struct program_config config = {
         .loop = &e->loop,
-        .model = &e->folder->model,
+        .model = &e->config->folder->model,
         .kind = e->kind,
-        .folder = e->folder->path,
-        .cb = { .ready = on_ready, .completed = on_completed, .ended = on_ended },
-        .ctx = e
+        .folder = e->config->folder->path,
+        .cb = { .ready = on_ready,
+                .completed = on_completed,
+                .ended = on_ended,
+                .stray = on_stray },
+        .ctx = e,
     };
     e->is_ready = false;
     return program_start(&config, &e->program, e->err);
@@ -200,7 +267,7 @@ static void on_ended(void *ctx, const char *why)
     }
     if (e->is_ready && ++e->ends < ENDS_MAX) {
         work_fini(&e->work);
-        refuse(e, e->sent, why);
+        refuse(e, str_from(why));
         e->code = start_program(e);
     } else {
         e->code = err_set(e->err, ERR_STATE, "%s", why);
@@ -219,28 +286,66 @@ static enum err_code run_program(struct evaluation *e)
     return e->code;
 }
 
-enum err_code evaluate(const struct model_folder *folder,
-                       struct held_out *file,
-                       evaluate_rejected_fn rejected,
-                       struct metrics *out,
-                       struct err *err)
+/* ---- the evaluation ---- */
+
+static enum err_code open_files(struct evaluation *e)
 {
-    struct evaluation e = { .folder = folder,
-                            .kind = program_kind(&folder->model),
-                            .file = file,
-                            .report = rejected,
-                            .measure = measure_create(),
-                            .err = err };
-    enum err_code code = run_program(&e);
-    if (code == ERR_OK) {
-        struct err cause = { 0 };
-        code = measure_end(e.measure, out, &cause);
-        err_set(err, code, "%s%s%s", cause.msg, e.first != NULL ? "; " : "",
-                e.first != NULL ? e.first : "");
+    const struct evaluate_config *config = e->config;
+    enum err_code code =
+        held_out_open(config->data, config->folder->model.signature,
+                      &config->options->table, config->label, &e->file, e->err);
+    return code == ERR_OK && config->results != NULL
+               ? result_files_create(config->results, &e->results_fd, e->err)
+               : code;
+}
+
+static enum err_code finish(struct evaluation *e, struct metrics *out)
+{
+    const struct evaluate_config *config = e->config;
+    AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+    struct str rest = str_from(reader_warnings(e->file.reader));
+    struct str line;
+    while (str_split_next(&rest, '\n', &line) && line.len > 0) {
+        add_warning(e, line);
     }
-    mem_free(e.first);
+    if (batch_check_verdict(e->batch_check) == BATCH_UNVERIFIABLE) {
+        add_warning(e,
+                    str_from(batch_verdict_text(BATCH_UNVERIFIABLE, BATCH_CHECK_ROWS)));
+    }
+    enum err_code code =
+        measure_end(e->measure, &config->options->measure, &report, e->err);
+    *out = report.versions[0].metrics;
+    if (config->results == NULL || code == ERR_STATE) {
+        return code;
+    }
+    if (code != ERR_OK) {
+        /* The check decides, because the other version may settle the task. */
+        config->log("%s", e->err->msg);
+    }
+    return result_files_finish(config->results, e->summary, e->err);
+}
+
+enum err_code
+evaluate(const struct evaluate_config *config, struct metrics *out, struct err *err)
+{
+    static const char *const names[] = { "the model" };
+    struct evaluation e = { .config = config,
+                            .kind = program_kind(&config->folder->model),
+                            .measure = measure_create(names, ARRAY_LEN(names)),
+                            .results_fd = -1,
+                            .summary = json_object(),
+                            .batch_check = batch_check_create(),
+                            .err = err };
+    json_put(e.summary, "warnings", json_array());
+    enum err_code code = open_files(&e);
+    code = code == ERR_OK ? run_program(&e) : code;
+    code = code == ERR_OK ? finish(&e, out) : code;
+    batch_check_destroy(e.batch_check);
+    json_decref(e.summary);
+    fsx_fd_cleanup(&e.results_fd);
     measure_destroy(e.measure);
-    held_rows_fini(&e.rows);
+    chunk_destroy(e.chunk);
+    held_out_close(&e.file);
     vec_fini(&e.left);
     work_fini(&e.work);
     return code;

@@ -1,21 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* evaluate.h – computes a model's metrics on labelled rows. Blocking. */
+/* evaluate.h – runs a model on labelled rows, inside the trial of a check. Blocking. */
 #ifndef SERVING_CHECK_EVALUATE_H
 #define SERVING_CHECK_EVALUATE_H
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "serving/check/held_out.h"
+#include "base/warn.h"
+#include "core/table/options.h"
 #include "serving/deploy/model_folder.h"
+#include "serving/engine/batching.h"
 #include "serving/measure/measure.h"
 
-typedef void (*evaluate_rejected_fn)(size_t line, const char *why);
+/* The options that a check passes on to its trials. Strings are borrowed. */
+struct evaluate_options {
+    struct measure_options measure;
+    struct table_options table;
+    const char *params; /* a JSON object; NULL: none */
+    enum batching batching;
+};
 
-/* Reads the file to its end. Rows that the model rejects are counted, and the first few
- * are passed to `rejected`. Any other failure of the model is an error. */
-enum err_code evaluate(const struct model_folder *folder,
-                       struct held_out *file,
-                       evaluate_rejected_fn rejected,
+/* All borrowed. */
+struct evaluate_config {
+    const struct model_folder *folder;
+    const char *data;  /* path of the rows */
+    const char *label; /* their label column */
+    const struct evaluate_options *options;
+    const char *results; /* directory for result_files.h; NULL: only the metrics */
+    warn_fn *log;
+};
+
+/* Rows without a label and rows that the model rejects are counted, and the first few
+ * are logged. Any other failure of the model is an error. */
+enum err_code evaluate(const struct evaluate_config *config,
                        struct metrics *out,
                        struct err *err) MUST_USE;
 

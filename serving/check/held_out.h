@@ -1,42 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* held_out.h – reads a file of labelled rows in chunks. Blocking. */
+/* held_out.h – opens a file of labelled rows with the reader of `winnow score`, and
+ * chooses its label column. Blocking. */
 #ifndef SERVING_CHECK_HELD_OUT_H
 #define SERVING_CHECK_HELD_OUT_H
 
-#include <stddef.h>
+#include "serving/score/reader.h"
 
-#include "base/compiler.h"
-#include "base/err.h"
-#include "base/json.h"
-#include "base/vec.h"
-#include "serving/model/signature.h"
-#include "serving/score/chunk.h"
+struct held_out {
+    struct reader *reader; /* leaves the label out of requests */
+    const char *label;     /* the column; borrowed from the reader */
+    atomic_bool stop;      /* never set */
+};
 
-struct held_out;
-
-/* label: the column; NULL: the one that the model does not read. signature: NULL: none.
- * Errors name the columns that are there. */
+/* label: NULL: the column that the model does not read. Errors name the file's columns.
+ * Close `out` also after an error. */
 enum err_code held_out_open(const char *path,
                             const struct signature *signature,
+                            const struct table_options *options,
                             const char *label,
-                            struct held_out **out,
+                            struct held_out *out,
                             struct err *err) MUST_USE;
-/* NULL allowed. */
+/* Zeroed structs are allowed. */
 void held_out_close(struct held_out *file);
-/* The column's name; borrowed. */
-const char *held_out_label(const struct held_out *file);
-
-/* Zeroed: no rows. */
-struct held_rows {
-    struct lines sent; /* an object of JSON each, without its label */
-    json_t *labels;    /* a list of texts, numbers and booleans; owned */
-    VEC(size_t) at;    /* the line of the file in which each begins */
-};
-void held_rows_fini(struct held_rows *rows);
-
-/* Replaces the rows by the next ones; without any the file is over. ERR_INVALID with
- * the line: a row without a label. */
-enum err_code
-held_out_next(struct held_out *file, struct held_rows *rows, struct err *err) MUST_USE;
+#define AUTO_HELD_OUT CLEANUP(held_out_close)
 
 #endif

@@ -2,6 +2,8 @@
 /* label_value.c – normalises, interns and sorts labels and predictions. */
 #include "serving/measure/label_value.h"
 
+#include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -9,6 +11,10 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/owned.h"
+#include "base/printable.h"
+
+/* Characters of a string in a message. */
+#define QUOTE_CHARS_MAX 16
 
 void label_value_texts_fini(struct label_value_texts *texts)
 {
@@ -68,6 +74,61 @@ bool label_value_eq(struct label_value a, struct label_value b)
     return a.text == b.text && (a.text != NULL || a.number == b.number);
 }
 
+char *label_value_print(struct label_value value)
+{
+    char number[NUM_TEXT_SIZE];
+    num_format_f64(value.number, number);
+    return mem_strdup(value.text != NULL ? value.text : number);
+}
+
+struct label_quote label_value_quote(struct label_value value)
+{
+    struct label_quote quote = { "" };
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(sizeof quote.text);
+    if (value.text == NULL) {
+        num_format_f64_about(value.number, quote.text);
+        return quote;
+    }
+    struct str head = str_head(str_from(value.text), QUOTE_CHARS_MAX);
+    printable_add(head, "", &text);
+    IGNORE_ERR(snprintf(quote.text, sizeof quote.text, "'%.64s%s'", strbuf_cstr(&text),
+                        value.text[head.len] != '\0' ? "…" : ""),
+               "it fits");
+    return quote;
+}
+
+bool label_value_is_text(struct label_value value)
+{
+    return value.text != NULL;
+}
+
+bool label_value_is_fraction(struct label_value value)
+{
+    return value.text == NULL && value.number != nearbyint(value.number);
+}
+
+bool label_value_is_no_probability(struct label_value value)
+{
+    return value.text != NULL || value.number < 0.0 || value.number > 1.0;
+}
+
+size_t
+label_value_find(const struct label_value *list, size_t len, label_value_test_fn *test)
+{
+    size_t i = 0;
+    while (i < len && !test(list[i])) {
+        i++;
+    }
+    return i;
+}
+
+bool label_value_any(const struct label_value *list,
+                     size_t len,
+                     label_value_test_fn *test)
+{
+    return label_value_find(list, len, test) < len;
+}
+
 void label_value_set_add(struct label_value_set *set,
                          const struct label_value *list,
                          size_t len)
@@ -100,6 +161,42 @@ size_t label_value_set_find(const struct label_value_set *set, struct label_valu
                            : bsearch(&value, set->list.ptr, set->list.len,
                                      sizeof *set->list.ptr, compare);
     return found != NULL ? (size_t)(found - set->list.ptr) : set->list.len;
+}
+
+bool label_value_set_has(const struct label_value_set *set, struct label_value value)
+{
+    return label_value_set_find(set, value) < set->list.len;
+}
+
+bool label_value_set_as_binary(const struct label_value_set *set,
+                               struct label_value_texts *texts,
+                               struct label_value pair_out[2])
+{
+    static const char *const pairs[][2] = {
+        { "0", "1" }, { "-1", "1" }, { "no", "yes" }, { "negative", "positive" }
+    };
+    for (size_t i = 0; i < ARRAY_LEN(pairs) && set->list.len <= 2; i++) {
+        size_t matched = 0;
+        for (size_t side = 0; side < 2; side++) {
+            struct label_value usual = label_value_text(texts, pairs[i][side]);
+            bool found = false;
+            pair_out[side] = usual;
+            for (size_t k = 0; k < set->list.len; k++) {
+                struct label_value value = set->list.ptr[k];
+                if (label_value_eq(value, usual)
+                    || (value.text != NULL
+                        && strcasecmp(value.text, pairs[i][side]) == 0)) {
+                    pair_out[side] = value;
+                    found = true;
+                }
+            }
+            matched += found;
+        }
+        if (matched == set->list.len) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void label_value_set_fini(struct label_value_set *set)

@@ -1,60 +1,58 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* measure.c – collects labels and predictions. The kind of task is inferred at the
- * end, from all of them:
- *
- *   predictions                           labels              metrics
- *   a probability per class               any                 classification, log loss
- *   one number in 0..1, not all integers  0 and 1             classification, log loss
- *   strings, integers                     strings, integers   classification
- *   other numbers                         numbers             regression */
+/* measure.c – collects labels and predictions, and drops the rows that any version
+ * rejects: otherwise a version would gain by rejecting the hard rows. */
 #include "serving/measure/measure.h"
 
 #include <math.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "serving/measure/label_value.h"
+#include "base/owned.h"
+#include "serving/measure/measure_internal.h"
 #include "serving/measure/metrics.h"
 
-/* Up to this many distinct integers may be classes even if written as 3.0. */
-#define CLASSES_IN_REALS_MAX 20
-/* How far the probabilities of a row may be from 1 together: models round. */
-#define SHARES_OFF_MAX 0.01
+/* How far the sum of a row's probabilities may be from 1: models round. */
+#define SUM_TOLERANCE     0.01
+#define WARNING_BYTES_MAX 1024
 
-struct measure {
-    struct label_value_texts texts;
-    VEC(struct label_value) labels;
-    VEC(struct label_value) predictions; /* one a label, unless there are shares */
-    VEC(double) shares;                  /* `columns` a label */
-    size_t columns;                      /* 0: no probabilities */
-    VEC(char *) names; /* of the columns, owned; empty: the columns are unnamed */
-    bool reals;        /* some number is not written as an integer */
-    size_t rejected;
-};
-
-static const char *const names[METRIC_NR] = {
-#define METRIC_TEXT(id, name) name,
-    METRIC_TABLE(METRIC_TEXT)
-#undef METRIC_TEXT
+static const struct {
+    const char *name;
+    enum task task;
+} metric_rows[METRIC_NR] = {
+#define METRIC_ROW(id, name, task) { name, TASK_##task },
+    METRIC_TABLE(METRIC_ROW)
+#undef METRIC_ROW
 };
 
 const char *metric_name(enum metric metric)
 {
     ASSERT(metric < METRIC_NR);
-    return names[metric];
+    return metric_rows[metric].name;
 }
 
-struct measure *measure_create(void)
+enum task metric_task(enum metric metric)
 {
-    return mem_alloc(sizeof(struct measure));
+    ASSERT(metric < METRIC_NR);
+    return metric_rows[metric].task;
 }
 
-static void forget_columns(struct measure *measure)
+struct measure *measure_create(const char *const *names, size_t len)
 {
-    while (measure->names.len > 0) {
-        mem_free(vec_pop(&measure->names));
+    ASSERT(len > 0 && len <= MEASURE_VERSIONS_MAX);
+    struct measure *measure = mem_alloc(sizeof *measure);
+    measure->versions_len = len;
+    for (size_t i = 0; i < len; i++) {
+        measure->versions[i].name = names[i];
     }
-    measure->columns = 0;
+    return measure;
+}
+
+static void forget_columns(struct predictions *version)
+{
+    while (version->names.len > 0) {
+        mem_free(vec_pop(&version->names));
+    }
+    version->columns = 0;
 }
 
 void measure_destroy(struct measure *measure)
@@ -62,13 +60,42 @@ void measure_destroy(struct measure *measure)
     if (measure == NULL) {
         return;
     }
-    forget_columns(measure);
-    vec_fini(&measure->names);
+    for (size_t i = 0; i < measure->versions_len; i++) {
+        struct predictions *version = &measure->versions[i];
+        forget_columns(version);
+        vec_fini(&version->names);
+        vec_fini(&version->accepted);
+        vec_fini(&version->values);
+        vec_fini(&version->probabilities);
+        mem_free(version->first_failure);
+    }
+    map_str_destroy_all(&measure->spellings, mem_free);
+    mem_free(measure->merged);
+    vec_fini(&measure->rows);
     vec_fini(&measure->labels);
-    vec_fini(&measure->predictions);
-    vec_fini(&measure->shares);
+    vec_fini(&measure->lines);
+    label_value_set_fini(&measure->classes);
     label_value_texts_fini(&measure->texts);
     mem_free(measure);
+}
+
+void measure_report_fini(struct measure_report *report)
+{
+    for (size_t i = 0; i < MEASURE_VERSIONS_MAX; i++) {
+        mem_free(report->versions[i].form);
+    }
+    mem_free(report->pos_label);
+    json_decref(report->warnings);
+}
+
+void measure_warn(struct measure_report *report, const char *fmt, ...)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(WARNING_BYTES_MAX);
+    va_list args;
+    va_start(args, fmt);
+    strbuf_addv(&text, fmt, args);
+    va_end(args);
+    json_push(report->warnings, json_utf8(strbuf_cstr(&text)));
 }
 
 /* ---- rows ---- */
@@ -84,245 +111,288 @@ static json_t *unpack(json_t *prediction)
                : prediction;
 }
 
-/* The first response decides what all have. */
-static void set_columns(struct measure *measure, json_t *prediction)
+static void set_columns(struct predictions *version, json_t *prediction)
 {
     const char *name = NULL;
     json_t *value = NULL;
-    measure->columns = json_is_array(prediction) ? json_array_size(prediction)
-                                                 : json_object_size(prediction);
+    version->columns = json_array_size(prediction) + json_object_size(prediction);
     json_object_foreach(prediction, name, value)
     {
         char *copy = mem_strdup(name);
-        vec_push(&measure->names, copy);
+        vec_push(&version->names, copy);
     }
 }
 
-/* Appends the probabilities of a row; false: the response is something else. */
-static bool add_shares(struct measure *measure, const json_t *prediction)
+/* False: the prediction is not a probability per column. */
+static bool add_probabilities(struct predictions *version, const json_t *prediction)
 {
-    size_t before = measure->shares.len;
+    size_t before = version->probabilities.len;
     size_t size = json_array_size(prediction) + json_object_size(prediction);
     double sum = 0.0;
-    bool good = size == measure->columns;
-    for (size_t i = 0; i < measure->columns && good; i++) {
-        const json_t *value = measure->names.len > 0
-                                  ? json_object_get(prediction, measure->names.ptr[i])
+    bool good = size == version->columns;
+    for (size_t i = 0; i < version->columns && good; i++) {
+        const json_t *value = version->names.len > 0
+                                  ? json_object_get(prediction, version->names.ptr[i])
                                   : json_array_get(prediction, i);
-        double share = json_number_value(value);
-        good = json_is_number(value) && share >= 0.0 && share <= 1.0;
-        sum += share;
-        vec_push(&measure->shares, share);
+        double probability = json_number_value(value);
+        good = json_is_number(value) && probability >= 0.0 && probability <= 1.0;
+        sum += probability;
+        vec_push(&version->probabilities, probability);
     }
-    good = good && fabs(sum - 1.0) <= SHARES_OFF_MAX;
-    measure->shares.len = good ? measure->shares.len : before;
+    good = good && fabs(sum - 1.0) <= SUM_TOLERANCE;
+    version->probabilities.len = good ? version->probabilities.len : before;
     return good;
 }
 
-/* The first response that can be used decides how all are read. */
-static bool add_response(struct measure *measure, json_t *prediction)
+/* The first usable prediction decides how all are read. */
+static bool
+add_prediction(struct measure *measure, struct predictions *version, json_t *prediction)
 {
-    struct label_value seen;
-    bool is_first = measure->labels.len == 0;
+    struct label_value value;
+    bool is_first = version->accepted.len == 0;
     if (json_is_array(prediction) || json_is_object(prediction)) {
         if (is_first) {
-            set_columns(measure, prediction);
+            set_columns(version, prediction);
         }
-        bool good = measure->columns > 0 && add_shares(measure, prediction);
+        bool good = version->columns > 0 && add_probabilities(version, prediction);
         if (is_first && !good) {
-            forget_columns(measure);
+            forget_columns(version);
         }
         return good;
     }
-    if (measure->columns > 0 || !label_value_read(&measure->texts, prediction, &seen)) {
+    if (version->columns > 0
+        || !label_value_read(&measure->texts, prediction, &value)) {
         return false;
     }
-    measure->reals = measure->reals || json_is_real(prediction);
-    vec_push(&measure->predictions, seen);
+    version->has_reals = version->has_reals || json_is_real(prediction);
+    vec_push(&version->values, value);
     return true;
 }
 
+/* Strings such as "1.1" and "1.10" may be different classes, but are compared as
+ * numbers. */
+static void
+note_spelling(struct measure *measure, const char *text, struct label_value label)
+{
+    AUTO_FREE char *number = label_value_print(label);
+    const char *known = map_str_get(&measure->spellings, str_from(number));
+    if (known == NULL) {
+        map_str_set(&measure->spellings, str_from(number), mem_strdup(text));
+    } else if (measure->merged == NULL && strcmp(known, text) != 0) {
+        measure->merged = mem_printf("'%.40s' and '%.40s'", known, text);
+    }
+}
+
+/* Stores the label, or compares it with that of an earlier version. */
+static bool add_label(struct measure *measure, size_t at, const struct measure_row *row)
+{
+    struct labelled_row added = { .line = row->line };
+    bool is_empty = json_is_string(row->label) && json_string_length(row->label) == 0;
+    added.has_label =
+        !is_empty && label_value_read(&measure->texts, row->label, &added.label);
+    if (at == measure->rows.len) {
+        vec_push(&measure->rows, added);
+    }
+    if (added.has_label && json_is_string(row->label)
+        && !label_value_is_text(added.label)) {
+        note_spelling(measure, json_string_value(row->label), added.label);
+    }
+    const struct labelled_row *stored = &measure->rows.ptr[at];
+    measure->labels_differ = measure->labels_differ
+                             || stored->has_label != added.has_label
+                             || !label_value_eq(stored->label, added.label);
+    return added.has_label;
+}
+
 enum err_code measure_add(struct measure *measure,
-                          const json_t *label,
-                          json_t *prediction,
+                          size_t version,
+                          const struct measure_row *row,
                           struct err *err)
 {
-    struct label_value seen;
-    bool labelled = label_value_read(&measure->texts, label, &seen);
-    ASSERT(labelled);
-    if (!add_response(measure, unpack(prediction))) {
-        AUTO_FREE char *text = json_dump_line(prediction);
-        measure->rejected++;
-        return err_set(
-            err, ERR_INVALID,
-            "the prediction is not a class, a number or class probabilities: %.80s",
-            text);
+    ASSERT(version < measure->versions_len);
+    struct predictions *predictions = &measure->versions[version];
+    struct err cause = { 0 };
+    size_t at = predictions->rows++;
+    if (!add_label(measure, at, row)) {
+        return err_set(err, ERR_INVALID, "the label is missing");
     }
-    vec_push(&measure->labels, seen);
-    return ERR_OK;
-}
-
-void measure_reject(struct measure *measure)
-{
-    measure->rejected++;
-}
-
-/* ---- classification or regression ---- */
-
-static bool is_whole(struct label_value seen)
-{
-    return seen.text == NULL && seen.number == nearbyint(seen.number);
-}
-
-static bool all_integers(const struct label_value *list, size_t len)
-{
-    size_t i = 0;
-    while (i < len && is_whole(list[i])) {
-        i++;
+    if (row->prediction == NULL) {
+        err_set(&cause, ERR_INVALID, "%s", row->error);
+    } else if (add_prediction(measure, predictions, unpack(row->prediction))) {
+        vec_push(&predictions->accepted, at);
+        measure->rows.ptr[at].predicted_by++;
+        return ERR_OK;
+    } else {
+        AUTO_FREE char *text = json_dump_line(row->prediction);
+        err_set(&cause, ERR_INVALID,
+                "the prediction is not a class, a number or class probabilities: %.80s",
+                text);
     }
-    return i == len;
-}
-
-static bool has_text(const struct label_value *list, size_t len)
-{
-    size_t i = 0;
-    while (i < len && list[i].text == NULL) {
-        i++;
+    if (predictions->failures++ == 0) {
+        predictions->first_failure = mem_printf("line %zu: %s", row->line, cause.msg);
     }
-    return i < len;
+    return err_set(err, ERR_INVALID, "%s", cause.msg);
 }
 
-static bool all_between_0_and_1(const struct label_value *list, size_t len)
+/* ---- selecting the rows ---- */
+
+static bool is_measured(const struct measure *measure, size_t row)
 {
-    size_t i = 0;
-    while (i < len && list[i].text == NULL && list[i].number >= 0.0
-           && list[i].number <= 1.0) {
-        i++;
-    }
-    return i == len;
+    return measure->rows.ptr[row].predicted_by == measure->versions_len;
 }
 
-/* Each prediction is the probability of class 1. */
-static bool predictions_are_probabilities(const struct measure *measure)
+static void keep_measured(const struct measure *measure, struct predictions *version)
 {
-    size_t len = measure->labels.len;
-    return all_integers(measure->labels.ptr, len)
-           && all_between_0_and_1(measure->labels.ptr, len)
-           && all_between_0_and_1(measure->predictions.ptr, len)
-           && !all_integers(measure->predictions.ptr, len);
+    size_t columns = version->columns;
+    size_t kept = 0;
+    for (size_t i = 0; i < version->accepted.len; i++) {
+        if (!is_measured(measure, version->accepted.ptr[i])) {
+            continue;
+        }
+        if (columns == 0) {
+            version->values.ptr[kept] = version->values.ptr[i];
+        } else {
+            double *all = version->probabilities.ptr;
+            memmove(all + kept * columns, all + i * columns, columns * sizeof *all);
+        }
+        kept++;
+    }
+    version->values.len = columns == 0 ? kept : 0;
+    version->probabilities.len = kept * columns;
 }
 
-static bool predictions_are_classes(const struct measure *measure,
-                                    const struct label_value_set *labels)
+static void select_rows(struct measure *measure, struct measure_report *report)
 {
-    size_t len = measure->labels.len;
-    if (has_text(measure->labels.ptr, len) || has_text(measure->predictions.ptr, len)) {
-        return true;
+    size_t unlabelled = 0;
+    size_t first_line = 0;
+    for (size_t i = 0; i < measure->rows.len; i++) {
+        const struct labelled_row *row = &measure->rows.ptr[i];
+        if (row->has_label) {
+            label_value_set_add(&measure->classes, &row->label, 1);
+        } else if (unlabelled++ == 0) {
+            first_line = row->line;
+        }
+        if (is_measured(measure, i)) {
+            vec_push(&measure->labels, row->label);
+            vec_push(&measure->lines, row->line);
+        }
     }
-    return all_integers(measure->labels.ptr, len)
-           && all_integers(measure->predictions.ptr, len)
-           && (!measure->reals || labels->list.len <= CLASSES_IN_REALS_MAX);
+    label_value_set_sort(&measure->classes);
+    report->measured_rows = measure->labels.len;
+    if (unlabelled > 0) {
+        measure_warn(report,
+                     "the label is missing in %zu of %zu rows, first in line %zu; "
+                     "such rows are rejected",
+                     unlabelled, measure->rows.len, first_line);
+    }
+    for (size_t i = 0; i < measure->versions_len; i++) {
+        struct predictions *version = &measure->versions[i];
+        double *values = report->versions[i].metrics.values;
+        values[METRIC_ROWS] = (double)version->rows;
+        values[METRIC_REJECTED] = (double)(version->rows - version->accepted.len);
+        keep_measured(measure, version);
+        if (version->failures > 0) {
+            measure_warn(report, "%s rejected %zu of %zu rows, first %s", version->name,
+                         version->failures, version->rows, version->first_failure);
+        }
+    }
 }
 
-/* ---- probabilities ---- */
-
-/* From one probability a row to one for each of 0 and 1. */
-static void spread_shares(struct measure *measure)
+static enum err_code check_rows(const struct measure *measure, struct err *err)
 {
-    measure->columns = 2;
-    for (size_t i = 0; i < measure->predictions.len; i++) {
-        vec_push(&measure->shares, 1.0 - measure->predictions.ptr[i].number);
-        vec_push(&measure->shares, measure->predictions.ptr[i].number);
+    if (measure->rows.len == 0) {
+        return err_set(err, ERR_STATE, "there are no rows");
     }
-    vec_reset(&measure->predictions);
+    if (measure->classes.list.len == 0) {
+        return err_set(err, ERR_STATE,
+                       "the label is missing in all %zu rows: check --label",
+                       measure->rows.len);
+    }
+    for (size_t i = 0; i < measure->versions_len; i++) {
+        const struct predictions *version = &measure->versions[i];
+        if (measure->labels_differ || version->rows != measure->rows.len) {
+            return err_set(err, ERR_STATE,
+                           "the versions' signatures make them read different labels "
+                           "from the file: check --label and --column-type");
+        }
+        if (version->accepted.len == 0) {
+            return err_set(err, ERR_STATE, "%s rejected all %zu rows; %s",
+                           version->name, version->failures, version->first_failure);
+        }
+    }
+    return measure->labels.len > 0
+               ? ERR_OK
+               : err_set(
+                   err, ERR_STATE,
+                   "cannot compare the versions: one or the other rejects each row");
 }
 
-/* Which class each column is about. */
-static enum err_code find_classes(struct measure *measure,
-                                  const struct label_value_set *labels,
-                                  struct label_value *classes,
-                                  struct err *err)
-{
-    size_t len = labels->list.len;
-    bool numbered = all_integers(labels->list.ptr, len)
-                    && labels->list.ptr[0].number >= 0.0
-                    && labels->list.ptr[len - 1].number < (double)measure->columns;
-    if (measure->names.len == 0 && !numbered && len != measure->columns) {
-        return err_set(err, ERR_INVALID,
-                       "cannot match probabilities to classes: the model returns %zu "
-                       "probabilities per row, but the labels have %zu classes",
-                       measure->columns, len);
-    }
-    for (size_t i = 0; i < measure->columns; i++) {
-        classes[i] = measure->names.len > 0
-                         ? label_value_text(&measure->texts, measure->names.ptr[i])
-                     : numbered ? (struct label_value){ .number = (double)i }
-                                : labels->list.ptr[i];
-    }
-    return ERR_OK;
-}
+/* ---- regression ---- */
 
-/* The likeliest class of each row becomes its response. */
-static enum err_code settle_shares(struct measure *measure,
-                                   const struct label_value_set *labels,
-                                   struct metrics *out,
+static enum err_code check_numbers(const struct measure *measure,
+                                   const struct predictions *version,
                                    struct err *err)
 {
-    size_t columns = measure->columns;
-    AUTO_FREE struct label_value *classes = mem_alloc_array(columns, sizeof *classes);
-    AUTO_VEC VEC(double) right = { 0 };
-    enum err_code code = find_classes(measure, labels, classes, err);
+    size_t len = measure->labels.len;
+    size_t at = label_value_find(measure->labels.ptr, len, label_value_is_text);
+    if (at < len) {
+        return err_set(
+            err, ERR_INVALID,
+            "a regression needs numbers, but the label in line %zu is %s: if "
+            "it marks a missing label, pass it to --na (in JSON, write null)",
+            measure->lines.ptr[at], label_value_quote(measure->labels.ptr[at]).text);
+    }
+    if (version->columns > 0) {
+        return err_set(err, ERR_INVALID,
+                       "a regression needs one number per row, but %s predicts %zu "
+                       "class probabilities",
+                       version->name, version->columns);
+    }
+    at = label_value_find(version->values.ptr, len, label_value_is_text);
+    return at == len
+               ? ERR_OK
+               : err_set(err, ERR_INVALID,
+                         "a regression needs numbers, but %s predicts %s for line %zu",
+                         version->name, label_value_quote(version->values.ptr[at]).text,
+                         measure->lines.ptr[at]);
+}
+
+static enum err_code measure_regression(const struct measure *measure,
+                                        struct measure_report *report,
+                                        struct err *err)
+{
+    for (size_t i = 0; i < measure->versions_len; i++) {
+        enum err_code code = check_numbers(measure, &measure->versions[i], err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        report->versions[i].form = mem_strdup("numbers");
+        metrics_regression(measure->labels.ptr, measure->versions[i].values.ptr,
+                           measure->labels.len, &report->versions[i].metrics);
+    }
+    return ERR_OK;
+}
+
+enum err_code measure_end(struct measure *measure,
+                          const struct measure_options *options,
+                          struct measure_report *out,
+                          struct err *err)
+{
+    *out = (struct measure_report){ .task = options->task, .warnings = json_array() };
+    for (size_t i = 0; i < MEASURE_VERSIONS_MAX; i++) {
+        for (enum metric metric = 0; metric < METRIC_NR; metric++) {
+            metrics_omit(&out->versions[i].metrics, metric, NULL);
+        }
+    }
+    select_rows(measure, out);
+    enum err_code code = check_rows(measure, err);
     if (code != ERR_OK) {
         return code;
     }
-    for (size_t row = 0; row < measure->labels.len; row++) {
-        const double *shares = measure->shares.ptr + row * columns;
-        size_t best = 0;
-        double of_label = 0.0;
-        for (size_t i = 0; i < columns; i++) {
-            best = shares[i] > shares[best] ? i : best;
-            of_label = label_value_eq(classes[i], measure->labels.ptr[row]) ? shares[i]
-                                                                            : of_label;
-        }
-        vec_push(&measure->predictions, classes[best]);
-        vec_push(&right, of_label);
+    if (out->task == TASK_ANY) {
+        task_infer(measure, out);
     }
-    metrics_log_loss(right.ptr, right.len, out);
-    return ERR_OK;
-}
-
-/* ---- the end ---- */
-
-static enum err_code
-judge(struct measure *measure, struct metrics *out, struct err *err)
-{
-    AUTO_LABEL_VALUE_SET struct label_value_set labels = { .list = { 0 } };
-    label_value_set_add(&labels, measure->labels.ptr, measure->labels.len);
-    label_value_set_sort(&labels);
-    if (measure->columns == 0 && predictions_are_probabilities(measure)) {
-        spread_shares(measure);
-    }
-    bool classes = measure->columns > 0 || predictions_are_classes(measure, &labels);
-    if (measure->columns > 0 && settle_shares(measure, &labels, out, err) != ERR_OK) {
-        return ERR_INVALID;
-    }
-    (classes ? metrics_classification : metrics_regression)(
-        measure->labels.ptr, measure->predictions.ptr, measure->labels.len, out);
-    return ERR_OK;
-}
-
-enum err_code measure_end(struct measure *measure, struct metrics *out, struct err *err)
-{
-    size_t rows = measure->labels.len + measure->rejected;
-    for (size_t i = 0; i < METRIC_NR; i++) {
-        out->values[i] = NAN;
-    }
-    out->values[METRIC_ROWS] = (double)rows;
-    out->values[METRIC_REJECTED] = (double)measure->rejected;
-    if (measure->labels.len > 0) {
-        return judge(measure, out, err);
-    }
-    return err_set(err, ERR_INVALID,
-                   rows > 0 ? "the model rejected all %zu rows" : "there are no rows",
-                   rows);
+    return out->task == TASK_REGRESSION
+               ? measure_regression(measure, out, err)
+               : classification_measure(measure, options->pos_label, out, err);
 }

@@ -1,58 +1,110 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* measure.h – computes a model's metrics from labels and predictions, and infers
- * from both whether it is a classifier or a regressor. */
+/* measure.h – computes the metrics of one or two model versions from labels and
+ * predictions. Both are measured on the same rows and with the same task. */
 #ifndef SERVING_MEASURE_MEASURE_H
 #define SERVING_MEASURE_MEASURE_H
+
+#include <stddef.h>
 
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
 
-/* X(ID, "name"), in output order. */
-#define METRIC_TABLE(X)                                                                \
-    X(ACCURACY, "accuracy")                                                            \
-    X(BALANCED_ACCURACY, "balanced_accuracy") /* mean share found of each class */     \
-    X(F1, "f1")                               /* mean over the classes */              \
-    X(LOG_LOSS, "log_loss") /* if the model predicts probabilities */                  \
-    X(RMSE, "rmse")                                                                    \
-    X(MAE, "mae")                                                                      \
-    X(R2, "r2")                                                                        \
-    X(ROWS, "rows")                                                                    \
-    X(REJECTED, "rejected") /* rows without a usable prediction; the other metrics     \
-                               ignore them */
+#define MEASURE_VERSIONS_MAX 2
 
-#define METRIC_ENUM(id, name) METRIC_##id,
+enum task {
+    TASK_ANY,
+    TASK_CLASSIFICATION,
+    TASK_REGRESSION
+};
+
+/* Static. */
+const char *task_name(enum task task);
+/* Parses the value of --task; NULL is TASK_ANY. */
+enum err_code task_parse(const char *text, enum task *out, struct err *err) MUST_USE;
+
+/* X(ID, "name", task), in output order. */
+#define METRIC_TABLE(X)                                                                \
+    X(ACCURACY, "accuracy", CLASSIFICATION)                                            \
+    X(BALANCED_ACCURACY, "balanced_accuracy", CLASSIFICATION)                          \
+    X(F1, "f1", CLASSIFICATION) /* macro average, also for two classes */              \
+    X(LOG_LOSS, "log_loss", CLASSIFICATION)                                            \
+    X(RMSE, "rmse", REGRESSION)                                                        \
+    X(MAE, "mae", REGRESSION)                                                          \
+    X(R2, "r2", REGRESSION)                                                            \
+    X(PRECISION, "precision", CLASSIFICATION)                                          \
+    X(RECALL, "recall", CLASSIFICATION)                                                \
+    X(ROC_AUC, "roc_auc", CLASSIFICATION)                                              \
+    X(AVERAGE_PRECISION, "average_precision", CLASSIFICATION)                          \
+    X(ROWS, "rows", ANY)                                                               \
+    X(REJECTED, "rejected", ANY) /* rows without a label or a usable prediction */
+
+#define METRIC_ENUM(id, name, task) METRIC_##id,
 enum metric {
     METRIC_TABLE(METRIC_ENUM) METRIC_NR
 };
 #undef METRIC_ENUM
 
-/* NaN: it has no such metric. */
 struct metrics {
-    double values[METRIC_NR];
+    double values[METRIC_NR];       /* NaN: not measured */
+    const char *reasons[METRIC_NR]; /* why not, and the remedy; static; may be NULL */
 };
 
 /* Static. */
 const char *metric_name(enum metric metric);
+enum task metric_task(enum metric metric);
 
 struct measure;
-struct measure *measure_create(void) MUST_USE;
+/* names: of the versions, for messages; borrowed until it is destroyed. */
+struct measure *measure_create(const char *const *names, size_t len) MUST_USE;
 /* NULL allowed. */
 void measure_destroy(struct measure *measure);
 
-/* Adds a row. The label is a string, number or boolean. The prediction is one too, or a
- * probability per class: a list in the order of the sorted labels, or an object.
- * ERR_INVALID: it is none of these, and the row counts as rejected. */
-enum err_code measure_add(struct measure *measure,
-                          const json_t *label,
-                          json_t *prediction,
-                          struct err *err) MUST_USE;
-/* A row that the model refused. */
-void measure_reject(struct measure *measure);
+/* All borrowed. */
+struct measure_row {
+    size_t line;         /* of the data file, for messages */
+    const json_t *label; /* a string, number or boolean; NULL, null or "": missing */
+    /* A string, number or boolean, or a probability per class: a list in the order of
+     * the sorted labels, or an object. NULL: the model rejected the row. */
+    json_t *prediction;
+    const char *error; /* why it did */
+};
 
-/* ERR_INVALID: no row has a prediction, or probabilities cannot be matched to classes.
- */
-enum err_code
-measure_end(struct measure *measure, struct metrics *out, struct err *err) MUST_USE;
+/* Adds a version's next row. Add all rows of one version before those of the next.
+ * ERR_INVALID with the reason: the row counts as rejected. */
+enum err_code measure_add(struct measure *measure,
+                          size_t version,
+                          const struct measure_row *row,
+                          struct err *err) MUST_USE;
+
+struct measure_options {
+    enum task task;        /* TASK_ANY: infer it */
+    const char *pos_label; /* NULL: the usual one, if the classes have one */
+};
+
+/* All owned. */
+struct measure_report {
+    enum task task;
+    const char *task_reason; /* static; NULL: the options specify the task */
+    char *pos_label;         /* NULL: none */
+    bool is_macro;           /* precision and the like are averaged over the classes */
+    size_t measured_rows;    /* rows that no version rejects */
+    struct {
+        struct metrics metrics;
+        char *form; /* how its predictions were read, such as "class labels" */
+    } versions[MEASURE_VERSIONS_MAX];
+    json_t *warnings; /* strings */
+};
+/* Zeroed structs are allowed. */
+void measure_report_fini(struct measure_report *report);
+#define AUTO_MEASURE_REPORT CLEANUP(measure_report_fini)
+
+/* Call it once, and finish the report also after an error. ERR_STATE: no row is left to
+ * measure. ERR_INVALID: labels, predictions and options do not fit together; only
+ * `rows` and `rejected` are set then. */
+enum err_code measure_end(struct measure *measure,
+                          const struct measure_options *options,
+                          struct measure_report *out,
+                          struct err *err) MUST_USE;
 
 #endif

@@ -4,14 +4,27 @@
 
 #include <float.h>
 #include <math.h>
+#include <stdlib.h>
 
 #include "base/mem.h"
 #include "core/spec/logscale.h"
 
 /* Rows of one class. */
 struct class_count {
-    size_t labelled, completed, right;
+    size_t labelled, predicted, right;
 };
+
+void metrics_omit(struct metrics *metrics, enum metric metric, const char *reason)
+{
+    metrics->values[metric] = (double)NAN;
+    metrics->reasons[metric] = reason;
+}
+
+/* 0/0 is 0, as with scikit-learn's default `zero_division`. */
+static double ratio(size_t part, size_t whole)
+{
+    return whole > 0 ? (double)part / (double)whole : 0.0;
+}
 
 static struct class_count *count_classes(const struct label_value_set *classes,
                                          const struct label_value *labels,
@@ -23,7 +36,7 @@ static struct class_count *count_classes(const struct label_value_set *classes,
         size_t label = label_value_set_find(classes, labels[i]);
         size_t prediction = label_value_set_find(classes, predictions[i]);
         counts[label].labelled++;
-        counts[prediction].completed++;
+        counts[prediction].predicted++;
         counts[label].right += label == prediction ? 1 : 0;
     }
     return counts;
@@ -42,20 +55,41 @@ void metrics_classification(const struct label_value *labels,
         count_classes(&classes, labels, predictions, len);
     size_t right = 0;
     size_t labelled = 0; /* classes that some row has */
-    double found = 0.0;
+    double recall = 0.0;
+    double precision = 0.0;
     double f1 = 0.0;
     for (size_t i = 0; i < classes.list.len; i++) {
         const struct class_count *count = &counts[i];
         right += count->right;
-        f1 += 2.0 * (double)count->right / (double)(count->labelled + count->completed);
-        if (count->labelled > 0) {
-            labelled++;
-            found += (double)count->right / (double)count->labelled;
-        }
+        f1 += ratio(2 * count->right, count->labelled + count->predicted);
+        precision += ratio(count->right, count->predicted);
+        recall += ratio(count->right, count->labelled);
+        labelled += count->labelled > 0;
     }
-    out->values[METRIC_ACCURACY] = (double)right / (double)len;
-    out->values[METRIC_BALANCED_ACCURACY] = found / (double)labelled;
+    out->values[METRIC_ACCURACY] = ratio(right, len);
+    out->values[METRIC_BALANCED_ACCURACY] = recall / (double)labelled;
     out->values[METRIC_F1] = f1 / (double)classes.list.len;
+    out->values[METRIC_PRECISION] = precision / (double)classes.list.len;
+    out->values[METRIC_RECALL] = recall / (double)classes.list.len;
+}
+
+bool metrics_one_class(const struct label_value *labels,
+                       const struct label_value *predictions,
+                       size_t len,
+                       struct label_value positive,
+                       struct metrics *out)
+{
+    struct class_count count = { 0 };
+    for (size_t i = 0; i < len; i++) {
+        bool is_labelled = label_value_eq(labels[i], positive);
+        bool is_predicted = label_value_eq(predictions[i], positive);
+        count.labelled += is_labelled;
+        count.predicted += is_predicted;
+        count.right += is_labelled && is_predicted;
+    }
+    out->values[METRIC_PRECISION] = ratio(count.right, count.predicted);
+    out->values[METRIC_RECALL] = ratio(count.right, count.labelled);
+    return count.predicted > 0 && count.labelled > 0;
 }
 
 void metrics_regression(const struct label_value *labels,
@@ -81,6 +115,8 @@ void metrics_regression(const struct label_value *labels,
     out->values[METRIC_MAE] = sum / (double)len;
     if (around > 0.0) {
         out->values[METRIC_R2] = 1.0 - squares / around;
+    } else {
+        metrics_omit(out, METRIC_R2, "it is undefined, because all labels are equal");
     }
 }
 
@@ -91,4 +127,40 @@ void metrics_log_loss(const double *shares, size_t len, struct metrics *out)
         sum -= logscale_log(shares[i] > DBL_EPSILON ? shares[i] : DBL_EPSILON);
     }
     out->values[METRIC_LOG_LOSS] = sum / (double)len;
+}
+
+static int compare_descending(const void *left, const void *right)
+{
+    const struct scored_row *a = left;
+    const struct scored_row *b = right;
+    return (a->score < b->score) - (a->score > b->score);
+}
+
+/* Rows with equal scores share one threshold. The ROC curve is integrated with
+ * trapezoids, and the precision-recall curve with steps. */
+bool metrics_ranking(struct scored_row *rows, size_t len, struct ranking *out)
+{
+    size_t positives = 0; /* at or above the threshold */
+    size_t negatives = 0;
+    double area = 0.0;
+    double precision = 0.0;
+    qsort(rows, len, sizeof *rows, compare_descending);
+    for (size_t from = 0, to = 0; from < len; from = to) {
+        size_t tied_positives = 0;
+        for (; to < len && rows[to].score == rows[from].score; to++) {
+            tied_positives += rows[to].is_positive;
+        }
+        size_t tied_negatives = to - from - tied_positives;
+        area +=
+            (double)tied_negatives * ((double)positives + (double)tied_positives / 2.0);
+        positives += tied_positives;
+        negatives += tied_negatives;
+        precision += (double)tied_positives * ratio(positives, to);
+    }
+    if (positives == 0 || negatives == 0) {
+        return false;
+    }
+    out->roc_auc = area / ((double)positives * (double)negatives);
+    out->average_precision = precision / (double)positives;
+    return true;
 }

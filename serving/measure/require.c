@@ -67,6 +67,11 @@ bool requirement_names(const struct requirement *requirement, enum metric metric
     return has_name(requirement, OWN + metric);
 }
 
+bool requirement_uses(const struct requirement *requirement, enum metric metric)
+{
+    return has_name(requirement, OWN + metric) || has_name(requirement, OTHER + metric);
+}
+
 /* Finds the metric that a bare OTHER means. */
 static enum err_code
 find_same(struct requirement *requirement, const char *other, struct err *err)
@@ -123,6 +128,21 @@ const char *requirement_text(const struct requirement *requirement)
     return expr_text(requirement->expr);
 }
 
+static enum err_code fail_unmeasured(const struct requirement *requirement,
+                                     size_t name,
+                                     const struct metrics *metrics,
+                                     struct err *err)
+{
+    enum metric metric =
+        name == SAME ? requirement->same : (enum metric)(name % METRIC_NR);
+    const char *reason = metrics != NULL ? metrics->reasons[metric] : NULL;
+    return err_set(err, ERR_INVALID,
+                   "cannot evaluate '%.40s': %s%s%s was not measured%s%s",
+                   requirement_text(requirement), requirement->space->params[name].name,
+                   name == SAME ? "." : "", name == SAME ? metric_name(metric) : "",
+                   reason != NULL ? ": " : "", reason != NULL ? reason : "");
+}
+
 enum err_code requirement_holds(const struct requirement *requirement,
                                 const struct metrics *own,
                                 const struct metrics *other,
@@ -141,9 +161,8 @@ enum err_code requirement_holds(const struct requirement *requirement,
     }
     int32_t missing = expr_first_outside(requirement->expr, known);
     if (missing >= 0) {
-        return err_set(err, ERR_INVALID, "cannot evaluate '%s': %s was not measured",
-                       requirement_text(requirement),
-                       requirement->space->params[missing].name);
+        return fail_unmeasured(requirement, (size_t)missing,
+                               missing < OTHER ? own : other, err);
     }
     *out = expr_eval(requirement->expr, requirement->space, values) == TRUTH_TRUE;
     return ERR_OK;

@@ -26,8 +26,11 @@ void requirement_destroy(struct requirement *requirement);
 const char *requirement_text(const struct requirement *requirement);
 /* Whether it refers to this metric of the checked version. */
 bool requirement_names(const struct requirement *requirement, enum metric metric);
+/* The same for either version. */
+bool requirement_uses(const struct requirement *requirement, enum metric metric);
 
-/* ERR_INVALID: it names a metric that is not there. other: NULL if there is none. */
+/* ERR_INVALID: it names a metric that was not measured. other: NULL if there is none.
+ */
 enum err_code requirement_holds(const struct requirement *requirement,
                                 const struct metrics *own,
                                 const struct metrics *other,

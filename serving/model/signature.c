@@ -343,14 +343,3 @@ enum err_code signature_read(const json_t *inputs,
     *out = signature;
     return ERR_OK;
 }
-
-bool signature_is_text(const struct signature *signature, struct str column)
-{
-    for (size_t i = 0; signature != NULL && i < signature->columns_len; i++) {
-        const struct field *field = &signature->columns[i];
-        if (field->name != NULL && str_eq_c(column, field->name)) {
-            return field->type == FIELD_STRING;
-        }
-    }
-    return false;
-}

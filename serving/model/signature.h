@@ -67,8 +67,4 @@ enum err_code signature_read(const json_t *inputs,
 /* NULL allowed. */
 void signature_destroy(struct signature *signature);
 
-/* Whether a column of that name holds text, which only its owner may change: decimal
- * commas stay commas there. NULL allowed. */
-bool signature_is_text(const struct signature *signature, struct str column);
-
 #endif

@@ -145,6 +145,10 @@ def wrong(lab):
             ("did you mean 'accuracy'?", "--require", "acuracy > 0.9"),
             ("has no alias 'best'", "--against", "best"),
             ("it has x, y, size", "--label", "sizes"),
+            ("expected classification or regression", "--task", "ranking"),
+            ("but --task implies regression", "--task", "regression", "--require", "f1 > 0"),
+            ("but f1 implies classification", "--require", "f1 > 0 and mae < 1"),
+            ("--params does not fit sizes/1", "--params", '{"add": 1}'),
             ("--alias needs --require", "--alias", "champion")):
         lab.fails("models", "check", "sizes/1", "--data", rows, *args, says=[says])
     equal(evaluations(lab), 0)
@@ -153,9 +157,46 @@ def wrong(lab):
     less = lab.write("less.csv", "y,size\n1,big\n")
     lab.fails("models", "check", "sizes/1", "--data", less, "-q", status=1,
               says=["sizes/1 cannot be evaluated", "line 2", "missing inputs ['x']"])
-    empty = lab.write("empty.csv", "x,y,size\n1,2,big\n1,2,\n")
-    lab.fails("models", "check", "sizes/1", "--data", empty, "-q", status=1,
-              says=["line 3", "the label 'size' is missing"])
+    lab.fails("models", "check", "sizes/1", "--data", rows, "--require", "roc_auc > 0.9", "-q",
+              says=["roc_auc was not measured", "predict_proba"])
+    coded = lab.write("coded.csv", "x,y,size\n1,2,0\n10,20,1\n")
+    lab.fails("models", "check", "sizes/1", "--data", coded, "-q", says=["share no class"])
 
 
-main(gate, told, rejected_rows, elsewhere, wrong)
+def add_echo(lab, name, script):
+    """A model whose prediction is a function of x and of the parameter `add`."""
+    lab.write(f"{name}/MLmodel", """flavors:
+  command: {run: python3 echo.py}
+signature:
+  inputs: '[{"type": "double", "name": "x"}]'
+  params: '[{"name": "add", "type": "double", "default": 0.0, "shape": null}]'
+""")
+    lab.write(f"{name}/echo.py", "import json, sys\nfor line in sys.stdin:\n"
+              "    row = json.loads(line)\n    x = row['x'] + row['add']\n"
+              f"    print({script}, flush=True)\n")
+    lab.winnow("models", "add", "echo", lab.path(name))
+
+
+def same_rows_and_task(lab):
+    """A version gains nothing by rejecting a hard row, and a baseline's predictions are reused
+    for another task, but not for other options."""
+    lab.winnow("run", lab.write("sweep.yaml", grid("made", x=1, y=1)), "--quiet")
+    add_echo(lab, "one", "int(x)")
+    add_echo(lab, "two", "'null' if x == 9 else int(x)")
+    lab.write("rows.csv", "x;y\n1,0;1\n2,0;4\n9,0;1\n3,0;?\n5,0;NA\n")
+    options = ("echo/2", "--against", "1", "--na", "?", "--decimal", ",")
+    found = check(lab, *options)
+    equal((found["task"], found["measured_rows"]), ("classification", 2))
+    equal([(side["metrics"]["accuracy"], side["metrics"]["rejected"])
+           for side in (found, found["against"])], [(0.5, 3), (0.5, 2)])
+    assert "missing in 2 of 5 rows, first in line 5" in found["warnings"][0], found
+    assert found["runtime"].startswith("command"), found
+    found = check(lab, *options, "--require", "mae < other", status=1)
+    equal((found["task_reason"], found["against"]["metrics"]["mae"], evaluations(lab)),
+          ("--require names mae", 1, 3))
+    found = check(lab, *options, "--task", "regression", "--params", '{"add": 10}')
+    equal((found["metrics"]["mae"], found["against"]["metrics"]["mae"], evaluations(lab)),
+          (12, 12, 5))
+
+
+main(gate, told, rejected_rows, elsewhere, wrong, same_rows_and_task)

@@ -315,6 +315,14 @@ MODELS = [
     Effect(f"{CHECK} --data rows.csv [--against champion] [--require 'accuracy > 0'] [--quiet]",
            "^metric .*m/1", "^passed", "!^check: "),
     Effect(f"{CHECK} --data rows.csv --require 'accuracy > 0' [--alias best]", "is now m@best"),
+    Effect(f"{CHECK} --data rows.csv [--task regression]", "^rmse"),
+    Effect(f"{CHECK} --data rows.csv [--pos-label 0]", "^positive class: 0"),
+    Error(f"{CHECK} --data rows.csv [--params '{{\"none\": 1}}']", "--params does not fit"),
+    Error(f"{CHECK} --data rows.csv [--batch never]", "--batch"),
+    Error(f"{CHECK} --data rows.csv [--decimal x]", "point or comma"),
+    Error(f"{CHECK} --data rows.csv [--delimiter abc]", "--delimiter"),
+    Error(f"{CHECK} --data rows.csv [--column-type y]", "--column-type"),
+    Effect(f"{CHECK} --data rows.csv [--na 0]", "label is missing in 1 of 2 rows"),
     *[Error(f"{line} [--env no-env]", "no-env")
       for line in [f"{CHECK} --data rows.csv", f"{SERVE} --web none", f"{SCORE} rows.csv"]],
     *[Error(f"{line} [--address 127.0.0.1:no-port]", "no-port")

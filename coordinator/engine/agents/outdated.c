@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* outdated.c – agents that predate SWEEP_RULES 4 pass 1.0 as 1, and parse steps and
  * series by older rules. They still get such trials, because a cluster must keep
- * working while it is upgraded. Open and advisory sweeps they cannot run at all. */
+ * working while it is upgraded. Open and advisory sweeps and model checks they cannot
+ * run at all. */
 #include "coordinator/engine/agents/outdated.h"
+
+#include <string.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/placement.h"
+#include "core/internal_sweep.h"
 #include "core/spec/spec_sections.h"
 
 #define QUOTE_BYTES_MAX 40
@@ -89,21 +93,24 @@ void outdated_check(struct engine *engine,
     }
 }
 
-static bool needs_suggest(const struct sweep *sweep)
+static bool needs_current_agent(const struct sweep *sweep)
 {
     const struct sweep_spec *spec = sweep->spec;
-    return spec->command != NULL && (spec->space->open || spec->stop_advisory);
+    bool is_check = strcmp(spec->name, INTERNAL_CHECK_NAME) == 0
+                    && strstr(spec->text, INTERNAL_CHECK_RESULTS) != NULL;
+    return spec->command != NULL
+           && (spec->space->open || spec->stop_advisory || is_check);
 }
 
 bool outdated_cannot_run(const struct agent *agent, const struct sweep *sweep)
 {
-    return agent->predates_suggest && needs_suggest(sweep);
+    return agent->predates_suggest && needs_current_agent(sweep);
 }
 
 const struct agent *outdated_find(const struct engine *engine,
                                   const struct sweep *sweep)
 {
-    return needs_suggest(sweep) ? engine_agent_without_suggest(engine) : NULL;
+    return needs_current_agent(sweep) ? engine_agent_without_suggest(engine) : NULL;
 }
 
 void outdated_warn_unused(struct engine *engine,
@@ -115,7 +122,7 @@ void outdated_warn_unused(struct engine *engine,
     if (agent != NULL) {
         AUTO_FREE char *warning = mem_printf(
             "the agent on %s is outdated and gets no trials of open or advisory "
-            "sweeps; upgrade it",
+            "sweeps or of model checks; upgrade it",
             agent->host);
         warn_of_agent(engine, sweep, warning, effects);
     }

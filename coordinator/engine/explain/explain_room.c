@@ -524,7 +524,9 @@ static void tell_outdated(const struct asking *ask)
     if (agent != NULL) {
         because(
             ask, EXPLAIN_OUTDATED,
-            mem_printf("agent '%s' is too old for open or advisory sweeps", agent->id),
+            mem_printf(
+                "agent '%s' is too old for open or advisory sweeps and model checks",
+                agent->id),
             mem_strdup("upgrade winnow on that machine and restart the agent"));
     }
 }

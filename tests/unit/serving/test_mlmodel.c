@@ -62,9 +62,6 @@ static void logged_by_mlflow(void **state)
     assert_string_equal(signature->columns[0].head,
                         "\"type\":\"double\",\"name\":\"sl\"");
     assert_string_equal(signature->params[0].head, "0");
-    assert_true(signature_is_text(signature, STR_LIT("note")));
-    assert_false(signature_is_text(signature, STR_LIT("sl")));
-    assert_false(signature_is_text(NULL, STR_LIT("sl")));
 }
 
 /* The same with a mark at its beginning and Windows' ends of lines. */

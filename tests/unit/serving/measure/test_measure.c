@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_measure.c – metrics against those of scikit-learn 1.8 for the same rows, in the
+/* test_measure.c – metrics against those of scikit-learn for the same rows, in the
  * forms in which models answer. */
 #include "tests/lib/test.h"
 
@@ -13,28 +13,65 @@
 struct sample {
     const char *labels;
     const char *predictions;
-    struct metrics metrics; /* in the order of METRIC_TABLE */
+    double values[METRIC_NR]; /* in the order of METRIC_TABLE */
 };
+
+static const struct measure_options inferred = { .task = TASK_ANY };
+
+static void add_rows(struct measure *measure,
+                     size_t version,
+                     const char *labels,
+                     const char *predictions)
+{
+    AUTO_JSON json_t *expected = NULL;
+    AUTO_JSON json_t *predicted = NULL;
+    struct err err = { 0 };
+    assert_ok(json_parse(labels, strlen(labels), &expected, &err), &err);
+    assert_ok(json_parse(predictions, strlen(predictions), &predicted, &err), &err);
+    assert_int_equal(json_array_size(expected), json_array_size(predicted));
+    for (size_t i = 0; i < json_array_size(expected); i++) {
+        const struct measure_row row = { .line = i + 2,
+                                         .label = json_array_get(expected, i),
+                                         .prediction = json_array_get(predicted, i) };
+        IGNORE_ERR(measure_add(measure, version, &row, NULL), "it is counted");
+    }
+}
+
+/* baseline: NULL: there is one version. */
+static enum err_code compare(const char *labels,
+                             const char *predictions,
+                             const char *baseline,
+                             const struct measure_options *options,
+                             struct measure_report *out,
+                             struct err *err)
+{
+    static const char *const names[] = { "m/2", "m/1" };
+    struct measure *measure = measure_create(names, baseline != NULL ? 2 : 1);
+    add_rows(measure, 0, labels, predictions);
+    if (baseline != NULL) {
+        add_rows(measure, 1, labels, baseline);
+    }
+    enum err_code code = measure_end(measure, options, out, err);
+    measure_destroy(measure);
+    return code;
+}
 
 static enum err_code measure(const char *labels,
                              const char *predictions,
                              struct metrics *out,
                              struct err *err)
 {
-    AUTO_JSON json_t *all = NULL;
-    AUTO_JSON json_t *said = NULL;
-    assert_ok(json_parse(labels, strlen(labels), &all, err), err);
-    assert_ok(json_parse(predictions, strlen(predictions), &said, err), err);
-    assert_int_equal(json_array_size(all), json_array_size(said));
-    struct measure *measure = measure_create();
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        IGNORE_ERR(
-            measure_add(measure, json_array_get(all, i), json_array_get(said, i), NULL),
-            "it is counted");
-    }
-    enum err_code code = measure_end(measure, out, err);
-    measure_destroy(measure);
+    AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+    enum err_code code = compare(labels, predictions, NULL, &inferred, &report, err);
+    *out = report.versions[0].metrics;
     return code;
+}
+
+static void assert_has(const char *text, const char *part)
+{
+    if (text == NULL || strstr(text, part) == NULL) {
+        fail_msg("expected '%s' in '%s'", part, text != NULL ? text : "");
+    }
 }
 
 static void check(const struct sample *sample)
@@ -43,7 +80,7 @@ static void check(const struct sample *sample)
     struct err err = { 0 };
     assert_ok(measure(sample->labels, sample->predictions, &found, &err), &err);
     for (enum metric i = 0; i < METRIC_NR; i++) {
-        double want = sample->metrics.values[i];
+        double want = sample->values[i];
         if (isnan(want) != isnan(found.values[i])
             || fabs(want - found.values[i]) > 1e-14) {
             fail_msg("%s of %s: got %.17g, expected %.17g", metric_name(i),
@@ -58,30 +95,33 @@ static void known_values(void **state)
     static const struct sample samples[] = {
         { "[\"cat\", \"dog\", \"cat\", \"bird\", \"dog\", \"dog\", \"cat\"]",
           "[\"cat\", \"dog\", \"dog\", \"bird\", \"cat\", \"fish\", \"cat\"]",
-          { { 0.5714285714285714, 0.6666666666666666, 0.5166666666666666, NONE, NONE,
-              NONE, NONE, 7, 0 } } },
+          { 0.5714285714285714, 0.6666666666666666, 0.5166666666666666, NONE, NONE,
+            NONE, NONE, 0.5416666666666666, 0.5, NONE, NONE, 7, 0 } },
         /* a probability for each class, in their order or by name */
         { "[0, 1, 2, 2, 1, 0]",
           "[[0.7, 0.2, 0.1], [0.3, 0.4, 0.3], [0.1, 0.1, 0.8], [0.5, 0.3, 0.2],"
           " [0.2, 0.7, 0.1], [0.25, 0.5, 0.25]]",
-          { { 0.6666666666666666, 0.6666666666666666, 0.6555555555555556,
-              0.8080860741033035, NONE, NONE, NONE, 6, 0 } } },
+          { 0.6666666666666666, 0.6666666666666666, 0.6555555555555556,
+            0.8080860741033035, NONE, NONE, NONE, 0.7222222222222222,
+            0.6666666666666666, 0.7916666666666666, 0.7777777777777777, 6, 0 } },
         { "[0, 1, 2, 2, 1, 0]",
           "[{\"2\": 0.1, \"1\": 0.2, \"0\": 0.7}, {\"0\": 0.3, \"1\": 0.4, \"2\": 0.3},"
           " {\"0\": 0.1, \"1\": 0.1, \"2\": 0.8}, {\"0\": 0.5, \"1\": 0.3, \"2\": 0.2},"
           " {\"0\": 0.2, \"1\": 0.7, \"2\": 0.1}, {\"0\": 0.25, \"1\": 0.5, \"2\": "
           "0.25}]",
-          { { 0.6666666666666666, 0.6666666666666666, 0.6555555555555556,
-              0.8080860741033035, NONE, NONE, NONE, 6, 0 } } },
+          { 0.6666666666666666, 0.6666666666666666, 0.6555555555555556,
+            0.8080860741033035, NONE, NONE, NONE, 0.7222222222222222,
+            0.6666666666666666, 0.7916666666666666, 0.7777777777777777, 6, 0 } },
         /* how likely the row is of class 1 */
         { "[\"False\", \"True\", \"True\", \"False\", \"True\"]",
           "[0.1, 0.8, 0.35, 0.6, 1.0]",
-          { { 0.6, 0.5833333333333333, 0.5833333333333333, 0.45892338466897387, NONE,
-              NONE, NONE, 5, 0 } } },
+          { 0.6, 0.5833333333333333, 0.5833333333333333, 0.45892338466897387, NONE,
+            NONE, NONE, 0.6666666666666666, 0.6666666666666666, 0.8333333333333334,
+            0.9166666666666666, 5, 0 } },
         { "[3, -0.5, 2, 7]",
           "[{\"y\": 2.5}, {\"y\": 0.0}, [2], 8]",
-          { { NONE, NONE, NONE, NONE, 0.6123724356957945, 0.5, 0.9486081370449679, 4,
-              0 } } },
+          { NONE, NONE, NONE, NONE, 0.6123724356957945, 0.5, 0.9486081370449679, NONE,
+            NONE, NONE, NONE, 4, 0 } },
     };
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
         check(&samples[i]);
@@ -116,6 +156,12 @@ static void kinds(void **state)
           "[1.0,2.0,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21]", false },
         { "[1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21]",
           "[1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21]", true },
+        /* counts that are off by one */
+        { "[2,4,6,8,10,12,14,16,18,20,22,24,26,28,30,32,34,36,38,40,42]",
+          "[3,5,6,9,11,13,15,16,19,21,23,25,26,29,31,33,35,37,39,41,43]", false },
+        { "[-1, 1]", "[0.2, 0.7]", true },
+        { "[0, 1]", "[-0.2, 0.7]", false },
+        { "[\"No\", \"Yes\"]", "[0.2, 0.7]", true },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         check_kind(table[i].labels, table[i].predictions, table[i].classes);
@@ -133,9 +179,12 @@ static void rejected(void **state)
     assert_true(found.values[METRIC_ROWS] == 4.0);
     assert_true(found.values[METRIC_REJECTED] == 3.0);
     assert_true(found.values[METRIC_ACCURACY] == 1.0);
-    assert_code(measure("[1]", "[null]", &found, &err), ERR_INVALID);
-    assert_string_equal(err.msg, "the model rejected all 1 rows");
-    assert_code(measure("[]", "[]", &found, &err), ERR_INVALID);
+    assert_code(measure("[1]", "[null]", &found, &err), ERR_STATE);
+    assert_has(err.msg, "m/2 rejected all 1 rows; line 2: ");
+    assert_ok(measure("[1.5, null, \"\", 2]", "[1.5, 7, 7, 2]", &found, &err), &err);
+    assert_true(found.values[METRIC_REJECTED] == 2.0);
+    assert_true(found.values[METRIC_RMSE] == 0.0);
+    assert_code(measure("[]", "[]", &found, &err), ERR_STATE);
     assert_string_equal(err.msg, "there are no rows");
     assert_code(
         measure("[\"a\", \"b\"]", "[[0.5, 0.25, 0.25], [0, 0, 1]]", &found, &err),
@@ -143,9 +192,129 @@ static void rejected(void **state)
     assert_non_null(strstr(err.msg, "3 probabilities per row"));
 }
 
+static void errors(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *labels, *predictions;
+        struct measure_options options;
+        const char *message;
+    } table[] = {
+        { "[\"a\", \"b\"]",
+          "[0, 1]",
+          { TASK_ANY, NULL },
+          "('a', 'b') share no class with the predictions of m/2 (0, 1)" },
+        { "[100, 200]", "[101, 201]", { TASK_ANY, NULL }, "--task regression" },
+        { "[\"a\"]",
+          "[{\"p_a\": 1, \"p_b\": 0}]",
+          { TASK_ANY, NULL },
+          "share no class" },
+        { "[\"fraud\", \"ok\"]", "[0.9, 0.2]", { TASK_ANY, NULL }, "--pos-label" },
+        { "[0, 1, 2]", "[0.5, 1, 2]", { TASK_CLASSIFICATION, NULL }, "such as 0.5" },
+        { "[0, 1]",
+          "[0.5, \"oops\"]",
+          { TASK_CLASSIFICATION, NULL },
+          "'oops' for line 3" },
+        { "[0, 1]",
+          "[0, 1]",
+          { TASK_CLASSIFICATION, "2" },
+          "not one of the classes 0, 1" },
+        { "[2.2, \"?\"]", "[2.1, 3.1]", { TASK_ANY, NULL }, "label in line 3 is '?'" },
+        { "[2.2, 3]",
+          "[2.1, \"oops\"]",
+          { TASK_ANY, NULL },
+          "predicts 'oops' for line 3" },
+        { "[0]", "[[0.5, 0.5]]", { TASK_REGRESSION, NULL }, "one number per row" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+        struct err err = { 0 };
+        assert_code(compare(table[i].labels, table[i].predictions, NULL,
+                            &table[i].options, &report, &err),
+                    ERR_INVALID);
+        assert_has(err.msg, table[i].message);
+    }
+}
+
+/* Each has a remedy instead of a misleading number. */
+static void undefined_metrics(void **state)
+{
+    UNUSED(state);
+    static const struct measure_options options = { .task = TASK_CLASSIFICATION };
+    static const struct {
+        const char *labels, *predictions;
+        enum metric metric;
+        const char *reason;
+    } table[] = {
+        { "[0, 1]", "[0, 1]", METRIC_ROC_AUC, "predict_proba" },
+        { "[0, 1]", "[0.0, 1.0]", METRIC_AVERAGE_PRECISION, "predict_proba" },
+        { "[0, 1]", "[-2.5, 1.5]", METRIC_RECALL, "no threshold" },
+        { "[0, 1]", "[-2.5, 1.5]", METRIC_LOG_LOSS, "no threshold" },
+        { "[1, 2]", "[1, 2]", METRIC_PRECISION, "--pos-label" },
+        { "[1, 2]", "[[0.6, 0.4], [0.3, 0.7]]", METRIC_AVERAGE_PRECISION,
+          "--pos-label" },
+        { "[1, 1]", "[0.2, 0.9]", METRIC_ROC_AUC, "every class" },
+        { "[0, 1]", "[[0.6, 0.4, 0], [0, 0.7, 0.3]]", METRIC_ROC_AUC, "every class" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+        struct err err = { 0 };
+        assert_ok(compare(table[i].labels, table[i].predictions, NULL, &options,
+                          &report, &err),
+                  &err);
+        assert_true(isnan(report.versions[0].metrics.values[table[i].metric]));
+        assert_has(report.versions[0].metrics.reasons[table[i].metric],
+                   table[i].reason);
+    }
+}
+
+static void warnings(void **state)
+{
+    UNUSED(state);
+    static const char *const table[][3] = {
+        { "[1, 2, 3]", "[0, 1, 2]",
+          "never predicts the label 3, and no row has its class 0" },
+        { "[1, 2, \"?\"]", "[1, 2, 2]", "pass it to --na" },
+        { "[1, 2]", "[[0, 1, 0], [0, 0, 1]]", "no row has the label 0" },
+        { "[\"01\", \"1\"]", "[1, 1]", "count as one class" },
+        { "[0, 1]", "[0, 0]", "precision and recall of m/2 are 0" },
+        { "[0, 1, null]", "[0, 1, 1]", "missing in 1 of 3 rows, first in line 4" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+        struct err err = { 0 };
+        assert_ok(compare(table[i][0], table[i][1], NULL, &inferred, &report, &err),
+                  &err);
+        assert_has(json_string_value(json_array_get(report.warnings, 0)), table[i][2]);
+    }
+}
+
+static void same_rows_and_task(void **state)
+{
+    UNUSED(state);
+    AUTO_MEASURE_REPORT struct measure_report rows = { .warnings = NULL };
+    AUTO_MEASURE_REPORT struct measure_report task = { .warnings = NULL };
+    struct err err = { 0 };
+    /* Each rejects a row that the other gets wrong. */
+    assert_ok(compare("[0, 1, 1, 0]", "[null, 1, 0, 0]",
+                      "[[0, 1], [0, 1], null, [0.4, 0.6]]", &inferred, &rows, &err),
+              &err);
+    assert_int_equal(rows.measured_rows, 2);
+    assert_true(rows.versions[0].metrics.values[METRIC_ACCURACY] == 1.0);
+    assert_true(rows.versions[1].metrics.values[METRIC_ACCURACY] == 0.5);
+    assert_true(rows.versions[1].metrics.values[METRIC_REJECTED] == 1.0);
+    assert_ok(
+        compare("[1, 2, 3]", "[1, 2, 6]", "[1.5, 2.5, 3.5]", &inferred, &task, &err),
+        &err);
+    assert_true(task.versions[0].metrics.values[METRIC_MAE] == 1.0);
+    assert_true(task.versions[1].metrics.values[METRIC_MAE] == 0.5);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(known_values), TEST(kinds),
-                                        TEST(rejected) };
+    const struct CMUnitTest tests[] = { TEST(known_values),      TEST(kinds),
+                                        TEST(rejected),          TEST(errors),
+                                        TEST(undefined_metrics), TEST(warnings),
+                                        TEST(same_rows_and_task) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

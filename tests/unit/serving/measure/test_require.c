@@ -8,9 +8,12 @@
 #include <math.h>
 #include <string.h>
 
-static const struct metrics own = { { 0.973, 0.97, 0.96, 0.1, NAN, NAN, NAN, 360, 0 } };
-static const struct metrics other = { { 0.971, 0.98, 0.95, 0.2, NAN, NAN, NAN, 360,
-                                        2 } };
+static const struct metrics own = { .values = { 0.973, 0.97, 0.96, 0.1, NAN, NAN, NAN,
+                                                0.9, 0.9, 0.9, 0.9, 360, 0 } };
+static const struct metrics other = {
+    .values = { 0.971, 0.98, 0.95, 0.2, NAN, NAN, NAN, 0.9, 0.9, NAN, 0.9, 360, 2 },
+    .reasons = { [METRIC_ROC_AUC] = "it needs scores" }
+};
 
 static bool submit(const char *text)
 {
@@ -85,6 +88,13 @@ static void absent_metric(void **state)
     assert_false(requirement_names(requirement, METRIC_MAE));
     assert_code(requirement_holds(requirement, &own, NULL, &found, &err), ERR_INVALID);
     assert_string_equal(err.msg, "cannot evaluate 'rmse < 3': rmse was not measured");
+    requirement_destroy(requirement);
+    assert_ok(requirement_parse("roc_auc > best", "best", &requirement, &err), &err);
+    assert_code(requirement_holds(requirement, &own, &other, &found, &err),
+                ERR_INVALID);
+    assert_string_equal(err.msg,
+                        "cannot evaluate 'roc_auc > best': best.roc_auc was not "
+                        "measured: it needs scores");
     requirement_destroy(requirement);
 }
 
