@@ -181,19 +181,22 @@ declare_categories(struct booster *self, struct str declared, struct err *err)
         struct str text = json_view_string(key, &room);
         AUTO_FREE char *column = mem_strndup(text.ptr, text.len);
         const struct feature *feature = booster_feature(self, column);
-        if (feature == NULL || lists[feature - self->features.ptr].len > 0) {
-            return err_set(err, ERR_INVALID,
-                           "metadata.categories: '%s' is not a feature of the model",
-                           column);
+        /* Metadata is free-form, so other entries may mean something else. */
+        if (feature != NULL && lists[feature - self->features.ptr].len == 0
+            && (feature->is_categorical || self->kind == MODEL_LIGHTGBM)) {
+            lists[feature - self->features.ptr] = list;
+            count++;
         }
-        lists[feature - self->features.ptr] = list;
-        count++;
+    }
+    if (count == 0) {
+        return ERR_OK;
     }
     if (self->is_unplaced && count != self->lists.len) {
-        return err_set(err, ERR_INVALID,
-                       "metadata.categories has %zu columns, but the model was trained "
-                       "with %zu category columns",
-                       count, self->lists.len);
+        return err_set(
+            err, ERR_INVALID,
+            "metadata.categories names %zu features, but the model was trained "
+            "with %zu category columns",
+            count, self->lists.len);
     }
     vec_reserve(&self->lists, count); /* features point into it */
     for (size_t i = 0, next = 0; i < self->features.len; i++) {

@@ -31,14 +31,16 @@ static bool is_float32(const struct booster_input *input, const json_t *spec)
                             : strcmp(json_text(spec, "type"), "float") == 0;
 }
 
-/* pandas numbers the columns of a frame that has no names. */
+/* pandas numbers the columns of a frame that has no names. Such numbers count as names
+ * only if the model has them too. */
 static bool has_names(const struct booster_input *input)
 {
     for (size_t i = 0; i < input->columns_len; i++) {
         const char *name = input->columns[i].name;
         uint64_t number = 0;
         if (name != NULL
-            && (num_parse_u64(str_from(name), &number) != ERR_OK || number != i)) {
+            && (num_parse_u64(str_from(name), &number) != ERR_OK || number != i
+                || booster_feature(input->booster, name) != NULL)) {
             return true;
         }
     }
@@ -83,6 +85,11 @@ static enum err_code match_names(struct booster_input *input, struct err *err)
     if (found == 0
         && (!booster->has_real_names
             || (booster->has_signature && booster->kind == MODEL_LIGHTGBM))) {
+        return match_positions(input, err);
+    }
+    /* Among numbered columns, a surplus one may be a label that shifts the others. */
+    if (!booster->has_real_names && input->columns_len > booster->features.len
+        && str_at(str_from(booster->features.ptr[0].name), 0) == '0') {
         return match_positions(input, err);
     }
     for (size_t i = 0; i < booster->features.len; i++) {

@@ -146,6 +146,9 @@ booster_read_lightgbm(struct str file, struct booster *out, struct err *err)
         return err_set(err, ERR_UNSUPPORTED, "the file has an unknown format");
     }
     size_t end = str_find(file, STR_LIT("\nend of trees"));
+    if (end == file.len) { /* early releases do not write that line */
+        end = str_find(file, STR_LIT("\nfeature importances:"));
+    }
     struct str footer = str_sub(file, end, file.len);
     struct str header = str_sub(file, 0, end);
     header = str_sub(header, 0, str_find(header, STR_LIT("\nTree=")));

@@ -38,6 +38,7 @@ static const struct library_ops *ops_of(enum model_kind kind)
 struct wanted {
     const struct library_ops *ops;
     int64_t version; /* as in struct booster */
+    struct err *why; /* of the last library that was there but unusable; may be NULL */
 };
 
 /* It stays loaded: its threads may not survive more. NULL: it is not there, or cannot
@@ -45,8 +46,19 @@ struct wanted {
 static void *open_library(const struct wanted *wanted, const char *path)
 {
     void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
-    return library != NULL && wanted->ops->reads(library, wanted->version) ? library
-                                                                           : NULL;
+    if (library != NULL && !wanted->ops->reads(library, wanted->version)) {
+        err_set(wanted->why, ERR_UNSUPPORTED, "%s is older than the model",
+                wanted->ops->name);
+        return NULL;
+    }
+    /* A conda library may need a newer libstdc++ than this process has loaded. */
+    if (library == NULL && path[0] == '/' && fsx_exists(path)) {
+        /* NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps the message per thread */
+        const char *cause = dlerror();
+        err_set(wanted->why, ERR_UNSUPPORTED, "%s cannot be loaded: %s",
+                wanted->ops->name, text_or(cause, "unknown cause"));
+    }
+    return library;
 }
 
 /* The environment of the python that PATH names: "/opt/env", owned; NULL: none. */
@@ -80,9 +92,11 @@ static void *open_of_pip(const struct wanted *wanted, const char *environment)
     return library;
 }
 
-static void *find_library(const struct library_ops *ops, int64_t version)
+static void *
+find_library(const struct library_ops *ops, int64_t version, struct err *why)
 {
-    struct wanted wanted = { ops, version };
+    struct wanted wanted = { ops, version, why };
+    err_set(why, ERR_UNSUPPORTED, "%s is not installed", ops->name);
     AUTO_FREE char *environment = find_environment();
     void *library = NULL;
     if (environment != NULL) {
@@ -151,7 +165,7 @@ bool library_is_here(const struct mlmodel *model)
 {
     return booster_check_loader(model, NULL) == ERR_OK
            && check_signature(model, NULL) == ERR_OK
-           && find_library(ops_of(mlmodel_library(model)), logged_version(model))
+           && find_library(ops_of(mlmodel_library(model)), logged_version(model), NULL)
                   != NULL;
 }
 
@@ -395,12 +409,9 @@ static enum err_code load_model(struct library *library, struct err *err)
     }
     int64_t logged = logged_version(model);
     int64_t needed = library->booster.version;
-    void *found = find_library(ops, logged > needed ? logged : needed);
+    void *found = find_library(ops, logged > needed ? logged : needed, err);
     if (found == NULL) {
-        return err_set(err, ERR_UNSUPPORTED,
-                       find_library(ops, 0) == NULL ? "%s is not installed"
-                                                    : "%s is older than the file",
-                       ops->name);
+        return ERR_UNSUPPORTED;
     }
     code = ops->open(found, strbuf_str(&file), &library->booster, &library->model, err);
     /* Python's package may bring a library that can load it. */

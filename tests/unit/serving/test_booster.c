@@ -121,6 +121,11 @@ static void columns_match_by_name(void **unused)
         expect(lightgbm(LIGHTGBM, "[0:1] [0:1] [0:1]", "null", head, cases[i][1]),
                cases[i][2]);
     }
+    expect(
+        xgboost(XGBOOST, "'feature_names':['2','0','1']",
+                "{'form':'columns','columns':[{'name':'0'},{'name':'1'},{'name':'2'}]}",
+                "[5,6,7]\n"),
+        "7 5 6");
 }
 
 static void lightgbm_categories_become_codes(void **unused)
@@ -172,6 +177,9 @@ static void xgboost_categories_must_be_declared(void **unused)
     static const char named[] =
         "'feature_types':['float','c','int'],'feature_names':['a b','c','d']";
     UNUSED(unused);
+    expect(xgboost(XGBOOST "metadata: {categories: {c: [y, x], d: [3]}}", named,
+                   COLUMNS, "[1,'y',3]\n"),
+           "1 0 3");
     expect(xgboost(XGBOOST, types, COLUMNS, "[1,2,3]\n"), "1 2 3");
     expect(xgboost(XGBOOST, named, NULL, NULL),
            "ERR_INVALID: column 'c' is categorical");
@@ -181,7 +189,7 @@ static void xgboost_categories_must_be_declared(void **unused)
     expect(xgboost(XGBOOST "metadata: {categories: {c: [x, x]}}", named, NULL, NULL),
            "ERR_INVALID: metadata.categories: 'c' has a repeated");
     expect(xgboost(XGBOOST "metadata: {categories: {e: [x]}}", named, NULL, NULL),
-           "ERR_INVALID: metadata.categories: 'e' is not a feature");
+           "ERR_INVALID: column 'c' is categorical");
 }
 
 static void the_class_decides_iterations_and_missing(void **unused)
