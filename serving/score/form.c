@@ -54,7 +54,9 @@ bool form_is_number(struct str text)
 
 static void add_number(const struct form *form, struct str number, struct strbuf *out)
 {
-    size_t dot = form->decimal == ',' ? str_chr(number, '.') : number.len;
+    /* Programs that read comma-separated files expect decimal points. */
+    bool has_comma = form->decimal == ',' && form->sep != ',';
+    size_t dot = has_comma ? str_chr(number, '.') : number.len;
     if (form->json || dot == number.len) {
         strbuf_add_str(out, number);
         return;

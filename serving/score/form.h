@@ -9,9 +9,10 @@
 #include "base/strbuf.h"
 
 struct form {
-    bool json;    /* lines of JSON; else a table */
-    char sep;     /* between cells */
-    char decimal; /* before fractions: '.', or ',' as in the input */
+    bool json; /* lines of JSON; else a table */
+    char sep;  /* between cells */
+    char
+        decimal; /* before fractions: '.', or ',' as in the input; not between commas */
 };
 
 /* Whether the text is a number as JSON has them. */

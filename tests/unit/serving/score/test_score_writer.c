@@ -159,6 +159,10 @@ static void test_values(void **state)
             assert_string_equal(strbuf_cstr(&cell), cases[i][j + 1]);
         }
     }
+    AUTO_STRBUF struct strbuf cell = STRBUF_INIT(TEXT_MAX);
+    assert_true(
+        form_add_value(&(struct form){ false, ',', ',' }, STR_LIT("0.5"), &cell));
+    assert_string_equal(strbuf_cstr(&cell), "0.5");
 }
 
 static void test_responses(void **state)
