@@ -72,11 +72,13 @@ struct readings {
 static struct readings readings_of(struct str text)
 {
     char number[NUMBER_TEXT_SIZE];
-    bool point = number_is_json(text) || number_to_json(text, '.', number) > 0;
-    return (struct readings){ .point = point,
-                              .comma = has(text, '.') || has(text, ',')
-                                           ? number_to_json(text, ',', number) > 0
-                                           : point };
+    size_t dot = str_chr(text, '.');
+    bool json = number_is_json(text);
+    if (json && dot + 4 != text.len) { /* its point cannot separate thousands */
+        return (struct readings){ .point = true, .comma = dot == text.len };
+    }
+    return (struct readings){ .point = json || number_to_json(text, '.', number) > 0,
+                              .comma = number_to_json(text, ',', number) > 0 };
 }
 
 /* ---- the sample ---- */
@@ -92,9 +94,11 @@ observe_number(struct column_sample *sample, char decimal, struct str text, bool
     sample->numbers++;
     sample->points += can.point && !can.comma;
     sample->commas += can.comma && !can.point;
-    sample->with_comma += has(text, ',');
-    sample->quoted_comma += quoted && has(text, ',');
-    sample->codes += is_code(text);
+    if (!number_is_json(text)) {
+        sample->with_comma += has(text, ',');
+        sample->quoted_comma += quoted && has(text, ',');
+        sample->codes += is_code(text);
+    }
     return true;
 }
 
@@ -411,7 +415,7 @@ enum err_code column_read(const struct typed_column *column,
 {
     struct str text = str_trim(cell->raw);
     bool truth = false;
-    if (table_options_is_na(context->options, text)) {
+    if (context->options->na_len > 0 && table_options_is_na(context->options, text)) {
         return set_missing(cell);
     }
     if (column->type == TABLE_STRING) {

@@ -204,6 +204,44 @@ wrong_width(const struct table_reader *table, bool more, struct err *err)
                    strbuf_cstr(&table->csv.cell), table->csv.sep);
 }
 
+/* Splits the common kind of row without copying it: no quotes or apostrophes, and a
+ * cell for each column. Otherwise returns false and does not move. */
+static bool split_plain_row(struct table_reader *table)
+{
+    struct cell_reader *csv = &table->csv;
+    const char *text = csv->text.ptr;
+    const char sep = csv->sep;
+    size_t begin = csv->at;
+    size_t count = 0;
+    if (sep == '|' || sep == SEP_BLANKS || sep == SEP_NONE) {
+        return false;
+    }
+    for (size_t at = begin; at < csv->text.len; at++) {
+        char c = text[at];
+        if (c != sep && c > '\'') {
+            continue;
+        }
+        if (c == '"' || c == '\'' || count == table->columns.len) {
+            return false;
+        }
+        if (c == sep || c == '\n' || c == '\r') {
+            table->cells[count].raw = (struct str){ text + begin, at - begin };
+            table->cells[count++].quoted = false;
+            begin = at + 1;
+        }
+        if (c == '\n' || c == '\r') {
+            if (count < table->columns.len) {
+                return false;
+            }
+            csv->at =
+                begin + (c == '\r' && begin < csv->text.len && text[begin] == '\n');
+            csv->line++;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Sets `raw` and `quoted` of the cells. Reads the whole row even if it is too wide. */
 static enum err_code split_row(struct table_reader *table, struct err *err)
 {
@@ -212,6 +250,9 @@ static enum err_code split_row(struct table_reader *table, struct err *err)
     enum err_code width = ERR_OK;
     size_t count = 0;
     table->row_line = table->csv.line;
+    if (split_plain_row(table)) {
+        return ERR_OK;
+    }
     strbuf_reset(&table->row);
     do {
         struct str text = { .len = 0 };

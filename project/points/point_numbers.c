@@ -95,8 +95,12 @@ convert_row(struct conversion *conversion, json_t *row, struct err *err)
             || strpbrk(cell.raw.ptr, ".,") == NULL) {
             continue;
         }
-        enum err_code code = column_read(column_named(conversion, name),
-                                         &conversion->context, &cell, err);
+        const struct typed_column *column = column_named(conversion, name);
+        /* In a table without decimal commas, 64,32 is a list. */
+        if (column->unused && column->decimal == ',' && !conversion->context.commas) {
+            continue;
+        }
+        enum err_code code = column_read(column, &conversion->context, &cell, err);
         if (code != ERR_OK) {
             return code;
         }

@@ -208,6 +208,12 @@ begin_table(struct reader *reader, struct str sample, bool *enough_out, struct e
     struct table_reader *table = &reader->table;
     const struct table_config config = { &reader->options, &reader->inputs, false };
     enum err_code code = table_reader_open(table, &config, sample, err);
+    if (code == ERR_OK
+        && str_starts(str_from(table->columns.ptr[0].name), STR_LIT("{\""))) {
+        return err_set(err, ERR_INVALID,
+                       "line %zu looks like JSON: remove the lines above it",
+                       table->header_line);
+    }
     if (code == ERR_OK) {
         code = table_rows_columns(table, &reader->inputs, &reader->columns, err);
     }
@@ -254,7 +260,8 @@ static struct form form_of(const struct reader *reader, enum reader_output outpu
     } else if (context->delimiter == ';') {
         form.sep = ';';
     }
-    bool commas = context->commas || (form.sep == ';' && !context->points);
+    bool commas = context->known_commas
+                  || (!context->points && (context->commas || form.sep == ';'));
     if (reader->options.decimal != '\0') {
         commas = reader->options.decimal == ',';
     }

@@ -98,6 +98,10 @@ static void show_cell(const struct typed_column *column,
                       const struct form *form,
                       struct strbuf *out)
 {
+    if (cell->kind == TABLE_CELL_NUMBER && cell->value.ptr == cell->raw.ptr) {
+        strbuf_add_str(out, cell->value); /* valid in every format */
+        return;
+    }
     struct str text =
         cell->kind == TABLE_CELL_STRING ? cell->value : str_trim(cell->raw);
     if (form->json) {
