@@ -133,11 +133,13 @@ find_header(struct cell_reader *csv, const struct map_str *known, char delimiter
         struct header header = best_header(csv, known);
         size_t count =
             count_in_line(str_sub(csv->text, header.at, csv->text.len), csv->sep);
-        /* Names and titles contain spaces too, and commas more often than the rest. */
-        bool more =
-            csv->sep != SEP_BLANKS
-            && (count > most
-                || (count > 0 && count == most && best.sep == ',' && csv->sep != '|'));
+        /* Names and titles contain spaces too, and commas as in "price, net". */
+        struct str rest = str_sub(csv->text, header.at, csv->text.len);
+        bool wins_tie =
+            best.sep == ',' && csv->sep != '|'
+            && str_starts(str_sub(rest, str_chr(rest, ','), 2), STR_LIT(", "));
+        bool more = csv->sep != SEP_BLANKS
+                    && (count > most || (count > 0 && count == most && wins_tie));
         if (i == 0 || header.known > best.known
             || (header.known == best.known && more)) {
             best = header;

@@ -15,7 +15,6 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/rng.h"
-#include "base/sys/fsx.h"
 #include "serving/model/request.h"
 #include "serving/score/reader.h"
 
@@ -243,6 +242,17 @@ static void add_utf16(struct str text, struct strbuf *out)
     }
 }
 
+static void save(const char *path, struct str text, bool utf16)
+{
+    AUTO_STRBUF struct strbuf wide = STRBUF_INIT(TEXT_MAX);
+    add_utf16(text, &wide);
+    struct str bytes = utf16 ? strbuf_str(&wide) : text;
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    assert_int_equal(fwrite(bytes.ptr, 1, bytes.len, file), bytes.len);
+    assert_int_equal(fclose(file), 0);
+}
+
 /* ---- reading back ---- */
 
 static bool is_equal(enum kind kind, const char *want, struct str got)
@@ -265,6 +275,33 @@ static bool is_equal(enum kind kind, const char *want, struct str got)
 
 /* Without a signature, a word such as NA may be read as missing if a warning says so.
  */
+static bool
+is_warned(const char *want, struct str got, const char *name, const char *warnings)
+{
+    AUTO_FREE char *warning = mem_printf("column '%s' are read as missing", name);
+    return str_eq_c(got, "NaN") && want[0] == 'N' && strstr(warnings, warning) != NULL;
+}
+
+static void compare_row(const struct sample *table,
+                        size_t r,
+                        struct str row,
+                        const char *warnings,
+                        const char *text)
+{
+    struct json_items items = json_items(str_sub(row, 0, row.len - 1));
+    for (size_t c = 0; c < table->columns; c++) {
+        const char *want = table->cells[r][c];
+        struct str got = STR_LIT("?");
+        (void)json_items_next(&items, NULL, &got);
+        if (!is_equal(table->kinds[c], want, got)
+            && !is_warned(want, got, names[c], warnings)) {
+            fail_msg("%s, signature %d: '%s' in row %zu is read as %.*s from\n%s",
+                     table->writer->name, table->has_signature, want, r + 1,
+                     STR_ARG(got), text);
+        }
+    }
+}
+
 static void compare(const struct sample *table,
                     const struct chunk *chunk,
                     const char *warnings,
@@ -274,22 +311,7 @@ static void compare(const struct sample *table,
         fail_msg("%s: %zu rows in\n%s", table->writer->name, chunk_rows(chunk), text);
     }
     for (size_t r = 0; r < table->rows; r++) {
-        struct str row = lines_between(&chunk->sent, r, r + 1);
-        struct json_items items = json_items(str_sub(row, 0, row.len - 1));
-        for (size_t c = 0; c < table->columns; c++) {
-            AUTO_FREE char *warning =
-                mem_printf("column '%s' are read as missing", names[c]);
-            const char *want = table->cells[r][c];
-            struct str got = STR_LIT("?");
-            (void)json_items_next(&items, NULL, &got);
-            bool warned = str_eq_c(got, "NaN") && want[0] == 'N'
-                          && strstr(warnings, warning) != NULL;
-            if (!warned && !is_equal(table->kinds[c], want, got)) {
-                fail_msg("%s, signature %d: '%s' in row %zu is read as %.*s from\n%s",
-                         table->writer->name, table->has_signature, want, r + 1,
-                         STR_ARG(got), text);
-            }
-        }
+        compare_row(table, r, lines_between(&chunk->sent, r, r + 1), warnings, text);
     }
 }
 
@@ -336,7 +358,7 @@ static enum err_code
 read_all(struct reader *reader, struct chunk **out, struct err *err)
 {
     struct chunk *rest = NULL;
-    enum err_code code = reader_next(reader, 2 * ROWS_MAX, out, err);
+    enum err_code code = reader_next(reader, ROWS_MAX + 1, out, err);
     code = code == ERR_OK ? reader_next(reader, 1, &rest, err) : code;
     assert_null(rest);
     return code;
@@ -381,7 +403,6 @@ read_back(const struct sample *table, const char *path, struct str text, char de
 static void tables_are_equal_or_refused(void **state)
 {
     AUTO_TMPDIR struct tmpdir dir;
-    struct err err = { 0 };
     size_t refused = 0;
     UNUSED(state);
     tmpdir_init(&dir);
@@ -390,16 +411,10 @@ static void tables_are_equal_or_refused(void **state)
         const struct writer *writer = &writers[i % ARRAY_LEN(writers)];
         struct sample table = { .writer = writer };
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
-        AUTO_STRBUF struct strbuf wide = STRBUF_INIT(TEXT_MAX);
         const char *path = tmpdir_path(&dir, "table");
         draw_table(&rng, &table);
         write_table(&table, &text);
-        add_utf16(strbuf_str(&text), &wide);
-        const struct strbuf *bytes = writer->utf16 ? &wide : &text;
-        FILE *file = fopen(path, "w");
-        assert_non_null(file);
-        assert_ok(fsx_write_all(fileno(file), bytes->ptr, bytes->len, &err), &err);
-        assert_int_equal(fclose(file), 0);
+        save(path, strbuf_str(&text), writer->utf16);
         if (!read_back(&table, path, strbuf_str(&text), '\0')) {
             /* The option that the error names settles it. */
             assert_true(read_back(&table, path, strbuf_str(&text),

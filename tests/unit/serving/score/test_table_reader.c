@@ -37,14 +37,15 @@ static enum err_code open_reader(const char *path,
     if (example->inputs != NULL) {
         AUTO_FREE char *text = mem_printf(
             "flavors: {command: {run: x}}\nsignature: {inputs: %s}", example->inputs);
-        assert_ok(mlmodel_parse(str_from(text), "MLmodel", model, err), err);
+        assert_int_equal(mlmodel_parse(str_from(text), "MLmodel", model, err), ERR_OK);
         config.signature = model->signature;
     }
     const char *option = example->option;
     if (option != NULL && strchr(option, '=') != NULL) {
-        assert_ok(table_options_add_type(&config.options, option, err), err);
+        assert_int_equal(table_options_add_type(&config.options, option, err), ERR_OK);
     } else if (option != NULL) {
-        assert_ok(table_options_set_decimal(&config.options, option, err), err);
+        assert_int_equal(table_options_set_decimal(&config.options, option, err),
+                         ERR_OK);
     }
     return reader_open(&config, out, err);
 }
@@ -160,6 +161,7 @@ static void rows_and_cells(void **state)
         { "Title\na,b\n1,2\n", NULL, "[1,2],",
           .warning = "line 2 is read as the header" },
         { "a,a\n1,2\n", NULL, .want = "duplicate column 'a'" },
+        { "price, net;n\n1,5;2\n", NULL, .want = "[1.5,2]," },
         { "[id],x\n1,2\n", NULL, .want = "[1,2]," },
         { "{\"id\": 12345678901234567890, \"x\": NaN}\n{}\n", X,
           .want = "{\"id\":12345678901234567890,\"x\":NaN},{\"x\":NaN}," },
@@ -252,11 +254,11 @@ static void labels(void **state)
         struct reader *reader = NULL;
         struct chunk *chunk = NULL;
         struct err err = { 0 };
-        assert_ok(open_reader(tmpdir_write(&dir, "in", plain.text), &plain, NULL,
-                              &reader, &err),
-                  &err);
+        assert_int_equal(open_reader(tmpdir_write(&dir, "in", plain.text), &plain, NULL,
+                                     &reader, &err),
+                         ERR_OK);
         reader_set_label(reader, 0);
-        assert_ok(reader_next(reader, 2, &chunk, &err), &err);
+        assert_int_equal(reader_next(reader, 2, &chunk, &err), ERR_OK);
         (void)reader_request(reader, chunk, 0, 2, &body);
         assert_string_equal(strbuf_cstr(&body), cases[i][1]);
         assert_true(str_eq_c(reader_label(reader, 0), "0.5"));
