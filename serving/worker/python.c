@@ -141,16 +141,21 @@ static void add_library(const struct mlmodel *model, struct strbuf *out)
     static const char *const names[MODEL_KIND_NR] = { [MODEL_XGBOOST] = "xgboost",
                                                       [MODEL_LIGHTGBM] = "lightgbm",
                                                       [MODEL_CATBOOST] = "catboost" };
-    for (size_t kind = MODEL_XGBOOST; kind < MODEL_KIND_NR; kind++) {
-        if (model->has[kind]) {
-            add_string(",\"library\":{\"name\":", names[kind], out);
-            add_string(",\"path\":", model->data[kind], out);
-            add_string(",\"class\":", model->is_single_file ? "" : model->class_name,
-                       out);
-            strbuf_addc(out, '}');
-            return;
-        }
+    enum model_kind kind = mlmodel_library(model);
+    /* `unknown` is relative to the keys of XGBoost and LightGBM. */
+    bool needs_loader =
+        model->loader != NULL && model->unknown != NULL && kind != MODEL_CATBOOST;
+    if (kind == MODEL_PYTHON || needs_loader) {
+        return;
     }
+    const char *class_name = model->is_single_file ? NULL : model->class_name;
+    if (class_name == NULL && kind == MODEL_XGBOOST && model->release != NULL) {
+        class_name = "Booster"; /* MLflow's default */
+    }
+    add_string(",\"library\":{\"name\":", names[kind], out);
+    add_string(",\"path\":", model->data[kind], out);
+    add_string(",\"class\":", class_name, out);
+    strbuf_addc(out, '}');
 }
 
 static void add_signature(const struct signature *signature, struct strbuf *out)

@@ -103,6 +103,12 @@ class XGBoostFiles(Case):
         self.assertEqual((seven, unseen), (padded, missing))
         self.assertNotEqual(seven, missing)
         self.assertIn("missing inputs ['shop']", predict(served, X.rename(columns={"shop": "s"})))
+        self.assertIn("categories are numbers", respond(served, list(X), [[1, "b", "ten"]])[0])
+        served.read_head(b'{"form":"tensor","shape":[3]}')
+        self.assertIn(b"categories or their codes", served.respond([1], b"[1,2,10]\n")[0])
+        self.assertEqual(json.loads(served.respond([1], b'[1,"007",10]\n')[0][1:]), padded)
+        with self.assertRaisesRegex(Refusal, "'shops' is not a feature"):
+            load_xgboost(model, categories={**CATEGORIES, "shops": [1]})
         with self.assertRaisesRegex(Refusal, "column 'code' was a pandas category"):
             load_xgboost(model)
 
@@ -205,6 +211,10 @@ class StandIns(Case):
                 self.assertIn(expected, got)
             else:
                 self.assertEqual(got, expected)
+
+    def test_metadata_names_the_columns_of_lightgbm_lists(self):
+        model = load(LightGBMBooster("-1:0:1 -1:0:1", [[1, 0]]), categories={"a b": [0, 1]})
+        self.assertEqual(respond(model, ["c", "a b"], [[1, 1]]), [[[0, 1]]])
 
     def test_catboost(self):
         model = load(CatBoostModel())

@@ -39,6 +39,7 @@ class XGBoostFrames:
         self.categorical = [name for name, kind in zip(self.names, booster.feature_types or [])
                             if kind == "c"]
         self.declared = declared
+        self.lists = [declared[name].values for name in self.categorical if name in declared]
         self.recodes = bool(self.categorical) and stores_categories(booster)
         # A model that was trained on an array takes the codes themselves.
         self.unknown = [name for name in self.categorical
@@ -84,17 +85,21 @@ class LightGBMFrames:
     def __init__(self, booster: Any, declared: Declared, is_ordered: bool) -> None:
         self.names: list[str] = booster.feature_name()
         self.is_ordered = is_ordered
-        stored = booster.pandas_categorical or []
-        by_feature = {name.replace(" ", "_"): known for name, known in declared.items()}
-        self.declared = {name: by_feature[name] for name in self.names if name in by_feature}
-        self.lists = CategoryLists(booster) if len(stored) > len(self.declared) else None
+        by_feature = {name.replace(" ", "_"): known.values for name, known in declared.items()}
+        named = [name for name in self.names if name in by_feature]
+        # The model's own lists are the authority on the codes; the metadata names their columns.
+        self.lists = booster.pandas_categorical or [by_feature[name] for name in named]
+        self.unplaced = None if len(named) == len(self.lists) else CategoryLists(booster)
+        if named and self.unplaced is not None:
+            raise Refusal(f"metadata.categories has {len(named)} of the model's columns, but it "
+                          f"was trained with {len(self.lists)} category columns")
+        self.categories = {name: Categories(name, values)
+                           for name, values in zip(named, self.lists)}
         booster.pandas_categorical = None  # makes it use the codes of the prepared frame
 
     def prepare(self, frame: Any) -> Any:
         frame = select(frame, self.names, self.is_ordered)
-        categories: dict[str, Categories] = self.declared
-        if self.lists is not None:
-            categories = {**self.lists.assign(frame), **self.declared}
+        categories = self.categories if self.unplaced is None else self.unplaced.assign(frame)
         for name, known in categories.items():
             frame[name] = known.encode(frame[name])
         make_numeric(frame, categories)
@@ -104,6 +109,7 @@ class LightGBMFrames:
 class CatBoostFrames:
     def __init__(self, model: Any) -> None:
         self.names: list[str] = model.feature_names_
+        self.lists: list[Any] = []  # it hashes the values themselves
         self.categorical = [self.names[i] for i in model.get_cat_feature_indices()]
         self.others = {*self.categorical, *(self.names[i] for i in (
             *model.get_text_feature_indices(), *model.get_embedding_feature_indices()))}

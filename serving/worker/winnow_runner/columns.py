@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from . import Refusal, numpy, pandas
@@ -38,7 +38,7 @@ def select(frame: Any, names: Sequence[str], is_ordered: bool = False) -> Any:
     is_unnamed = [str(name) for name in frame.columns] == list(map(str, range(frame.shape[1])))
     if None not in places:
         frame = frame.iloc[:, places]
-    elif not (is_unnamed or are_generated(names) or (is_ordered and set(places) == {None})):
+    elif not (is_unnamed or (set(places) == {None} and (is_ordered or are_generated(names)))):
         missing = [name for name, place in zip(names, places) if place is None]
         raise Refusal(f"Model is missing inputs {missing[:10]}")
     elif frame.shape[1] != len(names):
@@ -63,6 +63,15 @@ def make_numeric(frame: Any, others: Any) -> None:
             except (TypeError, ValueError):
                 raise Refusal(f"column '{name}' must hold numbers; if it was a pandas category "
                               f"in training, {DECLARE}") from None
+
+
+def check_matrix(lists: Iterable[Sequence[Any]]) -> None:
+    """The libraries take the numbers of an array as codes, and those of a frame as values."""
+    for values in lists:
+        numbers = [as_number(value) for value in values]
+        if any(number is not None for number in numbers) and numbers != list(range(len(values))):
+            raise Refusal("numbers in a matrix could be categories or their codes: send a table, "
+                          "such as 'dataframe_split', with the categories")
 
 
 def as_number(value: Any) -> Any:
@@ -94,6 +103,8 @@ class Categories:
                 self.spelled.setdefault(number, []).append(code)
         self.takes_numbers = not self.values or any(
             as_number(value) is not None for value in self.values)
+        self.takes_words = not self.values or not all(
+            isinstance(value, (int, float)) for value in self.values)
 
     def code(self, value: Any) -> int:
         """-1 for a value that did not occur in training."""
@@ -101,6 +112,8 @@ class Categories:
             return self.codes[value]
         if isinstance(value, str):
             return self.codes.get(as_number(value), -1)
+        if isinstance(value, float) and not value.is_integer() and not self.takes_words:
+            return self.codes.get(float(numpy.float32(value)), -1)  # of a float32 column
         codes = self.spelled.get(value, [-1])
         if len(codes) > 1:
             raise Refusal(f"column '{self.name}' has a number that matches several categories: "
@@ -114,6 +127,8 @@ class Categories:
         if not self.takes_numbers and any(isinstance(value, (int, float)) for value in values):
             raise Refusal(f"column '{self.name}' has a number, but its categories are strings: "
                           "send the values, not their codes")
+        if not self.takes_words and any(as_number(value) is None for value in values):
+            raise Refusal(f"column '{self.name}' has a string, but its categories are numbers")
         codes = numpy.array([self.code(value) for value in values] + [-1])
         return pandas.Categorical.from_codes(codes[places], dtype=self.dtype)
 

@@ -15,7 +15,7 @@ Build = Callable[[bytes], Any]
 SCALARS = {"boolean": "bool", "integer": "int32", "long": "int64", "float": "float32",
            "double": "float64"}
 EXACT_MAX = 2 ** 53  # a float64 holds every smaller integer
-CELL_SHAPES = bytes.maketrans(b"123456789[", b"000000000,")
+CELL_SHAPES = bytes.maketrans(b"123456789[-", b"000000000,,")
 
 
 def read_items(lines: bytes) -> list[Json]:
@@ -67,7 +67,7 @@ def make_column(cells: Sequence[Json], spec: dict[str, Any]) -> Any:
 
 def has_long_integer(lines: bytes) -> bool:
     """A quick test for cells of 16 digits or more."""
-    return b"," + b"0" * 16 in lines.translate(CELL_SHAPES, b"-")
+    return b"," + b"0" * 16 in lines.translate(CELL_SHAPES)
 
 
 def build_columns(head: dict[str, Any]) -> Build:

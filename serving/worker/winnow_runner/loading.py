@@ -20,7 +20,7 @@ from typing import Any, Callable
 
 from . import Refusal, numpy, pandas
 from .boosters import UnstableCodes, XGBoostFrames, frames_for, libraries_of, xgboost_booster
-from .columns import Categories
+from .columns import Categories, check_matrix
 from .model_files import XGBoostEstimator, XGBoostModel, load_file
 from .pipelines import PipelineFrames
 
@@ -129,23 +129,33 @@ def accepted_params(estimator: Any, method: Any) -> set[str]:
 
 def serve_estimator(estimator: Any, method_name: str, settings: Settings) -> Predict:
     declared = declared_categories(settings)
+    if xgboost_booster(estimator) is estimator:
+        estimator = XGBoostModel(estimator)
     is_file = isinstance(estimator, (XGBoostModel, XGBoostEstimator))
     frames = frames_for(estimator.booster if is_file else estimator, declared, False,
                         bool(settings["columns"]))
-    needs_probe = False
+    nested = []
     if frames is None:
         frames = PipelineFrames(estimator, declared)
         for inner in list(nested_boosters(estimator)):
             inner_frames = frames_for(inner, declared, True, True)
             if inner_frames is not None:
                 intercept_frames(inner, inner_frames.prepare)
-                needs_probe = needs_probe or bool(getattr(inner_frames, "unknown", None))
+                nested.append(inner_frames)
+    features = {str(name).replace(" ", "_") for part in (frames, *nested) for name in part.names}
+    for name in declared:
+        if frames.names and name.replace(" ", "_") not in features:
+            raise Refusal(f"metadata.categories: '{name}' is not a feature of the model")
+    lists = [values for part in (frames, *nested) for values in part.lists]
+    needs_probe = any(isinstance(part, XGBoostFrames) and part.unknown for part in nested)
     method = getattr(estimator, method_name)
 
     def predict(value: Any, params: Any) -> Any:
         value = as_frame(value, bool(frames.names))
         if isinstance(value, pandas.DataFrame):
             value = frames.prepare(apply_signature(value, settings["columns"]))
+        elif isinstance(value, numpy.ndarray):
+            check_matrix(lists)
         return method(value, **{name: item for name, item in params.items() if item is not None})
 
     return check_params(probe_first(predict) if needs_probe else predict,

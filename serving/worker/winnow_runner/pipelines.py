@@ -59,6 +59,7 @@ class PipelineFrames:
         names = getattr(estimator, "feature_names_in_", None)
         self.names: list[str] = [] if names is None else list(names)
         self.declared = declared
+        self.lists = [known.values for known in declared.values()]
         self.categories: dict[str, Categories] = {}
         self.missing: dict[str, list[Any]] = {}  # None or NaN, as far as the steps know them
         for step, columns in input_steps(estimator, self.names) if self.names else []:
