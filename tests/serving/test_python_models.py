@@ -176,7 +176,10 @@ class LightGBMBooster:
         return f"tree\nfeature_infos={self.infos}\n"
 
     def predict(self, data):
-        assert self.pandas_categorical is None
+        columns = data.select_dtypes("category")
+        assert columns.shape[1] == len(self.pandas_categorical)
+        data = data.assign(**{name: data[name].cat.set_categories(values)
+                              for name, values in zip(columns, self.pandas_categorical)})
         return data.apply(lambda column: column.cat.codes if column.dtype == "category"
                           else column).to_numpy(float)
 
@@ -202,6 +205,7 @@ class StandIns(Case):
                 ("[0:1] -1:0:1", [[20, 10]], [10, 1], [[1, 1]]),
                 ("[0:1] -1:0:1", [["lo", "hi"]], [5, "hi"], [[1, 5]]),  # an ordered category
                 ("-1:0:1 -1:7:0", [[20, 10]], [7, 20], [[0, 7]]),  # 7 cannot be a code
+                ("-1:0:1 -1:0:1", [["p", "q"]], [None, 1], [[1, -1]]),  # a_b holds numbers
                 ("none -1:0:1", [["u"], ["p", "q"]], ["q", "u"], [[-1, 1]]),
                 ("-1:0:1 -1:0:1", [[1, 0]], [1, 1], "does not record which"),
                 ("[0.5:3] -1:0:1", [["p", "q"]], [1, 1], "not their codes"),

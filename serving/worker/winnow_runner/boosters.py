@@ -95,7 +95,7 @@ class LightGBMFrames:
                           f"was trained with {len(self.lists)} category columns")
         self.categories = {name: Categories(name, values)
                            for name, values in zip(named, self.lists)}
-        booster.pandas_categorical = None  # makes it use the codes of the prepared frame
+        booster.pandas_categorical = self.lists
 
     def prepare(self, frame: Any) -> Any:
         frame = select(frame, self.names, self.is_ordered)

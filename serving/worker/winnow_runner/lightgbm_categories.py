@@ -3,16 +3,18 @@
 
 The model stores a list for each category column, in column order, but not the columns. They need
 not be its categorical features: an ordered category is a numeric feature, and an integer column
-may be declared categorical. Of the assignments that fit the features' ranges, the best covers the
-columns that hold strings, then the most categorical features.
+may be declared categorical. Of the assignments that fit the features' ranges, the best gives lists
+of strings to the most columns that hold strings, then covers the most categorical features, then
+gives lists of words to the fewest columns that hold numbers.
 """
 from __future__ import annotations
 
+import functools
 import re
 from typing import Any
 
 from . import Refusal
-from .columns import DECLARE, Categories
+from .columns import DECLARE, Categories, as_number
 
 IMPOSSIBLE = float("-inf")
 
@@ -45,40 +47,48 @@ class CategoryLists:
         declared = "".join(re.findall(r"^\[categorical_feature: ([\d,]*)\]", text, re.M))
         self.categorical = {int(index) for index in declared.split(",") if index} | {
             i for i, info in enumerate(self.infos) if info != "none" and info[0] != "["}
-        self.assignments: dict[frozenset[str], dict[str, Categories]] = {}
+        self.has_strings = [any(isinstance(value, str) for value in values)
+                            for values in self.lists]
+        self.takes_numbers = [any(as_number(value) is not None for value in values)
+                              for values in self.lists]
+        self.solve = functools.lru_cache(maxsize=256)(self.find_assignment)
 
-    def gains(self, feature: int, strings: frozenset[str]) -> list[float]:
-        gain = (feature in self.categorical) + (
-            len(self.names) + 1 if self.names[feature] in strings else 0)
+    def gains(self, feature: int, content: str) -> list[float]:
+        weight = len(self.names) + 1
         largest = largest_code(self.infos[feature])
-        return [gain if largest < len(values) else IMPOSSIBLE for values in self.lists]
+        return [weight * weight * (content == "strings" and self.has_strings[j])
+                + weight * (feature in self.categorical)
+                + (content != "numbers" or self.takes_numbers[j])
+                if largest < len(values) else IMPOSSIBLE for j, values in enumerate(self.lists)]
 
-    def solve(self, strings: frozenset[str]) -> dict[str, Categories]:
+    def find_assignment(self, contents: tuple[str, ...]) -> dict[str, Categories]:
         features, lists = len(self.names), len(self.lists)
-        gains = [self.gains(f, strings) for f in range(features)]
+        gains = [self.gains(f, contents[f]) for f in range(features)]
         before = best_scores(gains, lists)
         after = best_scores([gain[::-1] for gain in reversed(gains)], lists)
         best = before[features][lists]
         assignment = {}
+        placed = 0
         for f, name in enumerate(self.names):
             rest = after[features - f - 1]
             options = [self.lists[j] for j in range(lists)
                        if before[f][j] + gains[f][j] + rest[lists - j - 1] == best]
             if any(before[f][j] + rest[lists - j] == best for j in range(lists + 1)):
                 options.append(None)
-            if self.infos[f] == "none":
-                assignment[name] = Categories(name, [])  # no tree reads it, so any value will do
-            elif any(option != options[0] for option in options):
+            is_used = self.infos[f] != "none"
+            if is_used and any(option != options[0] for option in options):
                 raise Refusal("the LightGBM model does not record which pandas categories, if "
                               f"any, belong to column '{name}': {DECLARE}")
-            elif options[0] is not None:
-                assignment[name] = Categories(name, options[0])
+            # LightGBM counts the category columns, so follow one of the best assignments.
+            if placed < lists and (gains[f][placed] + rest[lists - placed - 1]
+                                   == after[features - f][lists - placed]):
+                assignment[name] = Categories(name, self.lists[placed] if is_used else [])
+                placed += 1
         return assignment
 
     def assign(self, frame: Any) -> dict[str, Categories]:
-        strings = frozenset(
-            name for name, dtype in zip(self.names, frame.dtypes) if dtype.kind == "O"
-            and (dtype.name == "category" or any(isinstance(cell, str) for cell in frame[name])))
-        if strings not in self.assignments:
-            self.assignments[strings] = self.solve(strings)
-        return self.assignments[strings]
+        present = frame.notna().to_numpy().any(axis=0)
+        return self.solve(tuple(
+            "" if not has_values else "strings" if dtype.kind == "O"
+            and any(isinstance(cell, str) for cell in frame[name]) else "numbers"
+            for name, dtype, has_values in zip(self.names, frame.dtypes, present)))

@@ -29,8 +29,17 @@ def chosen_names(names: list[str], selection: Any) -> list[str]:
     return list(series.loc[selection] if by_name else series.iloc[selection])
 
 
+def feature_names(estimator: Any) -> list[str]:
+    names = getattr(estimator, "feature_names_in_", None)
+    return [] if names is None else [str(name) for name in names]
+
+
 def input_steps(estimator: Any, names: list[str]) -> Iterator[tuple[Any, list[str]]]:
     """The steps that see the request's values, apart from imputation, with their columns."""
+    if not names:  # also a step without columns, which was never fitted
+        return
+    # An ensemble may report the names of its LightGBM member, which replaced their spaces.
+    names = feature_names(estimator) or names
     kind = type(estimator).__name__
     yield estimator, names
     if kind == "Pipeline":
@@ -56,13 +65,12 @@ def input_steps(estimator: Any, names: list[str]) -> Iterator[tuple[Any, list[st
 
 class PipelineFrames:
     def __init__(self, estimator: Any, declared: dict[str, Categories]) -> None:
-        names = getattr(estimator, "feature_names_in_", None)
-        self.names: list[str] = [] if names is None else list(names)
+        self.names = feature_names(estimator)
         self.declared = declared
         self.lists = [known.values for known in declared.values()]
         self.categories: dict[str, Categories] = {}
         self.missing: dict[str, list[Any]] = {}  # None or NaN, as far as the steps know them
-        for step, columns in input_steps(estimator, self.names) if self.names else []:
+        for step, columns in input_steps(estimator, self.names):
             self.learn(step, columns)
 
     def learn(self, step: Any, columns: list[str]) -> None:
@@ -95,11 +103,13 @@ class PipelineFrames:
         return pandas.Series(values, index=column.index, dtype=object)
 
     def prepare(self, frame: Any) -> Any:
-        is_unnamed = frame.columns.dtype.kind == "i"
-        differs = self.names and frame.columns.tolist() != self.names
-        # A ColumnTransformer does without the columns that it drops, and reports others itself.
-        if differs and (is_unnamed or None not in find_columns(frame, self.names)):
+        if self.names and frame.columns.dtype.kind == "i":
             frame = select(frame, self.names)
+        elif self.names and frame.columns.tolist() != self.names:
+            places = find_columns(frame, self.names)
+            # A ColumnTransformer does without the columns that it drops, and reports others.
+            if None not in places:
+                frame = frame.iloc[:, places].copy(deep=False)
         for name in frame.columns:
             if name in self.declared:
                 frame[name] = self.declared[name].encode(frame[name])
