@@ -4,6 +4,9 @@
 # results with the programs' own records. Without arguments it runs all parts, which
 # tests/peers/parts.py lists. It is not part of the gate.
 #
+# peers.sh models [--count N] [--seed N] [--only NUMBER|LIBRARY…] [--jobs N] – compares serve,
+# score and models check with the libraries' predictions, for random models.
+#
 #   WINNOW_PEERS_ENV   an environment that has the frameworks already; otherwise micromamba
 #                      installs them from conda-forge into ~/.cache/winnow-peers
 #   WINNOW_UNDER_TEST  the program to test; otherwise build/winnow is built

@@ -63,10 +63,13 @@ PARTS = {
     "wandb-loggers": Part(f"wandb {LIGHTNING} {TRAINER}", "wandb_loggers.check_all"),
     "optuna": Part("optuna numpy", "optuna_runner.check"),
     "optuna-import": Part("optuna", "import_optuna.check_all"),
+    "models": Part("mlflow xgboost lightgbm catboost scikit-learn pandas", "models.run.check_all"),
 }
 
 
 def select(names):
+    if names[:1] == ["models"] and names[1:] and names[1].startswith("-"):
+        return {"models": PARTS["models"]._replace(arguments=tuple(names[1:]))}
     for name in names:
         if name not in PARTS:
             sys.exit(f"peers.sh: no part '{name}'; choose from {', '.join(PARTS)}")

@@ -13,7 +13,7 @@ lab.DEADLINE_S = 3600.0
 
 
 def run_part(part):
-    module, function = part.check.split(".")
+    module, function = part.check.rsplit(".", 1)
     sandbox = lab.Lab()
     sandbox.env = {name: value for name, value in sandbox.env.items()
                    if not name.startswith(("WANDB_", "PYTHON"))}

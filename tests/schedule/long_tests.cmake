@@ -6,7 +6,7 @@ set_tests_properties(
   PROPERTIES COST 1000)
 set_tests_properties(
   answer_backup answer_jobs answer_join answer_page coordinator_job detach pool_programs
-  serving_serve stopped_trials stranded t3000_chaos t3700_away t3800_full_disk t4115_tables
-  t4116_round_trip t6010_python_env t6500_metric_files t6520_output t7400_import
+  serving_differential serving_serve stopped_trials stranded t3000_chaos t3700_away t3800_full_disk
+  t4115_tables t4116_round_trip t6010_python_env t6500_metric_files t6520_output t7400_import
   test_sampler_contract test_sampler_history test_samplers_relate
   PROPERTIES COST 500)
