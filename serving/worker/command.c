@@ -12,7 +12,6 @@
  * prediction of its batch. So the responses are held (`settling`) until the process
  * waits for input again. A line too many kills it. */
 #include <inttypes.h>
-#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -121,7 +120,7 @@ static void add_quote(struct str line, struct strbuf *out)
     strbuf_addc(out, '\'');
 }
 
-/* suspect: an earlier line that may be the real cause; empty: none. */
+/* suspect: an earlier line that may be the real cause; zeroed: none. */
 static void fail_on_line(struct command *command,
                          const char *what,
                          struct str line,
@@ -130,7 +129,7 @@ static void fail_on_line(struct command *command,
     const struct mlmodel *model = model_of(command);
     AUTO_STRBUF struct strbuf why = STRBUF_INIT(SIZE_MAX / 2);
     strbuf_addf(&why, "the model printed %s: ", what);
-    if (suspect.len > 0) {
+    if (suspect.ptr != NULL) {
         add_quote(suspect, &why);
         strbuf_adds(&why, " or ");
     }
@@ -163,10 +162,11 @@ static void fail_on_surplus(struct command *command, struct str line)
     AUTO_STRBUF struct strbuf unused = STRBUF_INIT(SIZE_MAX / 2);
     add_value(command, line, &unused);
     struct str oddest = line_shapes_oddest(&command->shapes);
+    bool is_same = str_eq(str_sub(str_trim(line), 0, LINE_QUOTE_BYTES), oddest);
     fail_on_line(command,
                  command->head == NULL ? "a line before it received a row"
                                        : "more lines than it received rows",
-                 line, str_starts(str_trim(line), oddest) ? STR_LIT("") : oddest);
+                 line, is_same ? (struct str){ 0 } : oddest);
 }
 
 /* Text without a newline would become part of the next prediction. */
@@ -193,11 +193,8 @@ static bool becomes_idle(struct command *command)
         if (is_idle(command)) {
             return true;
         }
-        if (i == 0) {
-            sched_yield();
-        } else {
-            nanosleep(&(struct timespec){ .tv_nsec = QUICK_POLL_NS }, NULL);
-        }
+        /* sched_yield would give a whole time slice to any other busy process. */
+        nanosleep(&(struct timespec){ .tv_nsec = QUICK_POLL_NS }, NULL);
     }
     return false;
 }
@@ -279,7 +276,7 @@ static void on_no_ids(uv_timer_t *timer)
     }
     if (is_done) {
         fail_on_line(command, "only lines without a row id",
-                     line_shapes_oddest(&command->shapes), STR_LIT(""));
+                     line_shapes_oddest(&command->shapes), (struct str){ 0 });
     } else {
         start_timer(command, on_no_ids, SETTLING_MS);
     }
@@ -313,7 +310,7 @@ static bool take_id(struct command *command, struct str *line)
     if (command->state != STATE_PREDICTING
         || !str_eq(str_sub(*line, 0, space), str_from_n(id, len))) {
         AUTO_FREE char *what = mem_printf("a line that does not start with '%s '", id);
-        fail_on_line(command, what, *line, STR_LIT(""));
+        fail_on_line(command, what, *line, (struct str){ 0 });
         return false;
     }
     command->ids_received++;
@@ -357,7 +354,7 @@ static void on_line(void *ctx, struct str line)
         fail_on_surplus(command, line);
     } else if (model->outputs != NULL && !output_fits(model->outputs, line)) {
         fail_on_line(command, "a line that contradicts the signature's outputs", line,
-                     STR_LIT(""));
+                     (struct str){ 0 });
     } else if (!str_is_utf8(line)) {
         kill_child(command, "its output is neither JSON nor UTF-8 text");
     } else {

@@ -152,6 +152,9 @@ bool output_fits(const struct signature *outputs, struct str line)
 
 static enum line_shape shape_of(struct str line, bool is_json)
 {
+    if (line.len == 0) {
+        return LINE_EMPTY;
+    }
     if (!is_json) {
         return str_chr(line, ' ') < line.len ? LINE_SENTENCE : LINE_WORD;
     }

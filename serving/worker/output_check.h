@@ -18,6 +18,7 @@ bool output_fits(const struct signature *outputs, struct str line);
 enum line_shape {
     LINE_SENTENCE,
     LINE_WORD,
+    LINE_EMPTY,
     LINE_OBJECT,
     LINE_STRING,
     LINE_ARRAY,

@@ -113,6 +113,7 @@ static void stray_lines_end_it(void **unused)
         { "printf loading; cat", "before it received a row: 'loading'" },
         { "read -r x; printf '1\\n2\\n'; cat", "than it received rows: '2'" },
         { "read -r x; echo so slow; sleep 0.02; echo 2; cat", "'so slow' or '2'" },
+        { "read -r x; echo; echo 2; cat", "'' or '2'" },
         { "read -r x; echo 2; sleep 0.02; echo late; cat", "rows: 'late';" },
         { "cat | while read -r x; do echo 7; sleep 0.02; echo 2; done", "rows: '2';" },
         { "read -r x; printf '2\\n50%%'; cat", "rows: '50%'" },
