@@ -10,12 +10,16 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 
 #define PREDICTIONS "predictions.jsonl"
 #define SUMMARY     "evaluation.json"
 /* A line has a label and a prediction, each of which has been parsed before. */
 #define RESULT_BYTES_MAX (4 * (size_t)JSON_BYTES_MAX)
+#define UPLOAD_POLL_MS   20
+/* Long enough for an agent to reconnect. */
+#define UPLOAD_STALL_MS 60000
 
 /* ---- writing ---- */
 
@@ -50,22 +54,67 @@ result_files_finish(const char *dir, const json_t *summary, struct err *err)
 
 /* ---- reading ---- */
 
-/* The artifact's hash; owned. NULL: the run does not have it. */
-static char *find_hash(struct look *look, const char *run, const char *name)
+/* The artifact as the `artifacts` query lists it; NULL: the run does not have it. */
+static json_t *find_file(struct look *look, const char *run, const char *name)
 {
     AUTO_JSON json_t *args = json_object_with("run", run);
     AUTO_JSON json_t *files = NULL;
     json_put_str(args, "path", name);
     IGNORE_ERR(look_query(look, "artifacts", args, &files, NULL),
                "it counts as missing");
-    return mem_strdup(json_str(json_array_get(files, 0), "hash"));
+    return json_incref(json_array_get(files, 0));
+}
+
+static bool has_state(const json_t *file, const char *state)
+{
+    return strcmp(json_text(file, "state"), state) == 0;
 }
 
 bool result_files_exist(struct look *look, const char *run)
 {
-    AUTO_FREE char *predictions = find_hash(look, run, PREDICTIONS);
-    AUTO_FREE char *summary = find_hash(look, run, SUMMARY);
-    return predictions != NULL && summary != NULL;
+    AUTO_JSON json_t *predictions = find_file(look, run, PREDICTIONS);
+    AUTO_JSON json_t *summary = find_file(look, run, SUMMARY);
+    return has_state(predictions, "here") && has_state(summary, "here");
+}
+
+/* A trial ends before its artifacts are uploaded. Returns the file's last listing. */
+static json_t *wait_for_upload(struct look *look, const char *run, const char *name)
+{
+    struct mono progress_at = clock_mono();
+    int64_t have = 0;
+    for (;;) {
+        json_t *file = find_file(look, run, name);
+        if (json_int(file, "have") != have) {
+            have = json_int(file, "have");
+            progress_at = clock_mono();
+        }
+        if (!has_state(file, "coming")
+            || mono_diff_ms(clock_mono(), progress_at) > UPLOAD_STALL_MS) {
+            return file;
+        }
+        json_decref(file);
+        clock_sleep_ms(UPLOAD_POLL_MS);
+    }
+}
+
+static enum err_code
+check_uploaded(const json_t *file, const char *run, const char *name, struct err *err)
+{
+    if (file == NULL) {
+        return err_set(err, ERR_STATE,
+                       "its run has no artifact '%s': upgrade the agent if it is "
+                       "outdated (winnow logs %.8s)",
+                       name, run);
+    }
+    if (has_state(file, "coming")) {
+        return err_set(
+            err, ERR_TIMEOUT,
+            "the upload of '%s' from the agent has stalled: run the check again", name);
+    }
+    return has_state(file, "here")
+               ? ERR_OK
+               : err_set(err, ERR_FULL, "the coordinator cannot store '%s': %s", name,
+                         json_text(file, "cause"));
 }
 
 /* A downloaded file with a JSON value per line. */
@@ -89,18 +138,16 @@ static enum err_code download_open(struct look *look,
                                    struct download *out,
                                    struct err *err)
 {
-    AUTO_FREE char *hash = find_hash(look, run, name);
-    if (hash == NULL) {
-        return err_set(err, ERR_STATE,
-                       "its run has no artifact '%s': the agent is outdated, or the "
-                       "artifact quota is used up (winnow logs %.8s)",
-                       name, run);
+    AUTO_JSON json_t *file = wait_for_upload(look, run, name);
+    enum err_code code = check_uploaded(file, run, name, err);
+    if (code != ERR_OK) {
+        return code;
     }
     out->file = tmpfile();
     if (out->file == NULL) {
         return err_set_errno(err, errno, "cannot create a temporary file");
     }
-    enum err_code code = look_receive(look, hash, fileno(out->file), err);
+    code = look_receive(look, json_text(file, "hash"), fileno(out->file), err);
     if (code == ERR_OK && fseek(out->file, 0, SEEK_SET) != 0) {
         return err_set_errno(err, errno, "cannot read '%s'", name);
     }

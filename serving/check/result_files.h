@@ -22,9 +22,10 @@ result_files_create(const char *dir, int *fd_out, struct err *err) MUST_USE;
 enum err_code
 result_files_finish(const char *dir, const json_t *summary, struct err *err) MUST_USE;
 
-/* Whether the run has both files. */
+/* Whether both files of the run are stored. */
 bool result_files_exist(struct look *look, const char *run);
-/* Adds the run's rows to a version of the measure, and returns evaluation.json. */
+/* Waits for their upload, adds the run's rows to a version of the measure, and returns
+ * evaluation.json. */
 enum err_code result_files_read(struct look *look,
                                 const char *run,
                                 struct measure *measure,

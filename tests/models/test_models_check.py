@@ -126,7 +126,7 @@ def elsewhere(lab):
     os.chmod(lab.path("sums/sum"), 0o755)
     lab.winnow("models", "add", "sums", lab.path("sums"))
     lab.write("rows.csv", "".join(json.dumps({"x": i, "sum": i}) + "\n" for i in range(2500)))
-    _, endpoint = lab.coordinator()
+    _, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--artifact-quota", "200KiB")
     lab.agent(endpoint, "far")
     wait_for("agent", lambda: len(lab.json("agents")) == 1)
     lab.fails("models", "check", "sums/1", "--data", lab.path("rows.csv"),
@@ -134,6 +134,10 @@ def elsewhere(lab):
     found = check(lab, "sums/1", "--label", "sum", "--require", "rmse <= 0.5 and r2 > 0.9")
     equal({name: found["metrics"][name] for name in ("rmse", "mae", "rows")},
           {"rmse": 0.5, "mae": 0.5, "rows": 2500})
+    # The predictions arrive after the trial has finished, or not at all.
+    lab.write("rows.csv", "x,sum\n" + "1,1\n" * 6000)
+    lab.fails("models", "check", "sums/1", "--data", lab.path("rows.csv"), "--label", "sum", "-q",
+              status=1, says=["cannot store 'predictions.jsonl'", "quota"])
 
 
 def wrong(lab):

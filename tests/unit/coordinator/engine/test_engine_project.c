@@ -263,6 +263,35 @@ static void test_outdated_agent_gets_no_open_or_advisory_trials(void **state)
     }
 }
 
+/* The checks of earlier releases keep no predictions, and run anywhere. */
+static void test_outdated_agent_gets_no_model_checks(void **state)
+{
+    UNUSED(state);
+    static const char *const options[] = { "--to, out, ", "" };
+    for (size_t i = 0; i < ARRAY_LEN(options); i++) {
+        AUTO_FREE char *text = mem_printf(
+            "sweep: 1\nname: check\ncommand: [winnow, evaluate, %s'{x}', y]\n"
+            "objective: {metric: rows}\nspace: {x: [a, b]}\nbudget: {trials: 2}\n"
+            "enqueue: [{x: a}]\n",
+            options[i]);
+        struct event hello = { .kind = EV_HELLO,
+                               .peer = 1,
+                               .as.hello = { .agent_id = "old",
+                                             .host = "h",
+                                             .boot = 1,
+                                             .slots = 1,
+                                             .cpus = 1,
+                                             .predates_suggest = true } };
+        struct rig rig;
+        rig_init_with(&rig, &pruner_registry_all);
+        rig_submit(&rig, text);
+        assert_int_equal(rig.reply_code, ERR_OK);
+        rig_step(&rig, hello);
+        assert_int_equal(rig_records(&rig, REC_ASSIGNED), options[i][0] == '\0');
+        rig_fini(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +301,7 @@ int main(void)
         TEST(test_tags),
         TEST(test_outdated_agent_is_tagged_once),
         TEST(test_outdated_agent_gets_no_open_or_advisory_trials),
+        TEST(test_outdated_agent_gets_no_model_checks),
         TEST(test_outdated_agent_with_a_pruner_is_tagged)
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
