@@ -12,6 +12,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "coordinator/launch/coordinator_job.h"
+#include "coordinator/local_cluster/takeover.h"
 #include "store/shared_home.h"
 
 void attach_print_help(const char *home, const char *sweep_name)
@@ -128,7 +129,8 @@ bool attach(const struct opts *opts,
     if (!detach && !is_detached && !home_is_shared(config->home)) {
         return false;
     }
-    bool is_held = where_request(&where, "ping", NULL, NULL, NULL) == ERR_OK;
+    bool is_held = !takeover_is_active(config->home)
+                   && where_request(&where, "ping", NULL, NULL, NULL) == ERR_OK;
     if (!is_held && find_job(&launch, &job, &err) != ERR_OK) {
         output_say("%s; if it has none, delete launch.json in the home", err.msg);
         *status_out = 1;

@@ -37,6 +37,8 @@
 /* Covers the time that the holder's trials have to exit. */
 #define RECLAIM_MS      30000
 #define RECLAIM_POLL_MS 20
+/* Without a coordinator, the attached commands lock the home briefly to write to it. */
+#define LOCKED_MS 5000
 
 struct takeover {
     struct takeover_config config;
@@ -299,6 +301,12 @@ static bool wait_for_claim(const char *path, struct mono deadline)
     return code == ERR_OK;
 }
 
+bool takeover_is_active(const char *home)
+{
+    AUTO_FREE char *holder = fsx_path_join(home, HOLDER_FILE);
+    return fsx_exists(holder);
+}
+
 enum err_code takeover_reclaim(const struct coordinator_config *config,
                                struct coordinator **out,
                                struct err *err)
@@ -312,7 +320,12 @@ enum err_code takeover_reclaim(const struct coordinator_config *config,
     if (wait_for_claim(reclaim, deadline) && wait_for_claim(holder, deadline)) {
         resume_sweeps(config->home);
     }
+    deadline = mono_add_ms(clock_mono(), LOCKED_MS);
     enum err_code code = coordinator_create(config, out, err);
+    while (code == ERR_LOCKED && mono_before(clock_mono(), deadline)) {
+        clock_sleep_ms(RECLAIM_POLL_MS);
+        code = coordinator_create(config, out, err);
+    }
     claim_release(holder);
     claim_release(reclaim);
     return code;

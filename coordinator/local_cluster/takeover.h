@@ -32,6 +32,8 @@ struct takeover *takeover_start(const struct takeover_config *config) MUST_USE;
 /* Stops the thread and its cluster. NULL allowed. */
 void takeover_stop(struct takeover *self);
 
+/* Whether the coordinator of the home, if there is one, would give way to another. */
+bool takeover_is_active(const char *home);
 /* As coordinator_create, but first reclaims a home that was taken over. */
 enum err_code takeover_reclaim(const struct coordinator_config *config,
                                struct coordinator **out,

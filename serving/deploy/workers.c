@@ -33,9 +33,10 @@
 #define LOG_TAIL_BYTES 8192
 /* The error of a worker of the first release that is given an address. */
 #define NEEDS_TOKEN_TEXT "this is no token to join with"
-/* Longer than a takeover needs, and short enough to delay Ctrl-C by. */
-#define SUBMIT_MS      10000
-#define SUBMIT_POLL_MS 100
+/* Waiting times for a coordinator that is being replaced. Both can delay Ctrl-C. */
+#define SUBMIT_MS 10000
+#define STOP_MS   2000
+#define RETRY_MS  100
 /* Lost machines are retried practically forever. A worker that exits cannot work, so it
  * is retried only a few times. */
 #define RETRIES_LOST   1000
@@ -203,11 +204,18 @@ static bool is_over(const json_t *sweep)
 static void stop_sweep(const struct where *where, const char *sweep)
 {
     AUTO_JSON json_t *response = NULL;
+    struct err err = { 0 };
     const struct ev_steer stop = { .verb = STEER_STOP,
                                    .sweep = sweep,
                                    .cause = "not served any more" };
-    IGNORE_ERR(where_steer(where, &stop, NULL, &response, NULL),
-               "it is over already, or its workers exit without a dispatcher");
+    struct mono deadline = mono_add_ms(clock_mono(), STOP_MS);
+    /* After other errors it is over already, or its workers exit by themselves. */
+    enum err_code code = where_steer(where, &stop, NULL, &response, &err);
+    while ((code == ERR_LOCKED || code == ERR_CLOSED) && where->connect == NULL
+           && mono_before(clock_mono(), deadline)) {
+        clock_sleep_ms(RETRY_MS);
+        code = where_steer(where, &stop, NULL, &response, &err);
+    }
 }
 
 static void end_orphans(const struct where *where, const json_t *sweeps)
@@ -272,7 +280,7 @@ enum err_code workers_submit(const struct where *where,
     struct mono deadline = mono_add_ms(clock_mono(), SUBMIT_MS);
     enum err_code code = project_submit(where, file, response_out, err);
     while (code == ERR_CLOSED && mono_before(clock_mono(), deadline)) {
-        clock_sleep_ms(SUBMIT_POLL_MS);
+        clock_sleep_ms(RETRY_MS);
         if (where_request(where, "ping", NULL, NULL, NULL) == ERR_OK) {
             code = project_submit(where, file, response_out, err);
         }

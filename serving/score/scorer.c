@@ -214,7 +214,7 @@ static void on_checked(uv_work_t *work, int status)
         score->warn_at = score->ticks + NO_WORKER_TICKS;
     } else if (score->ticks >= score->warn_at) {
         AUTO_FREE char *why = mem_printf(
-            "no worker has started, see winnow explain %.8s", score->workers.sweep);
+            "no worker is running, see winnow explain %.8s", score->workers.sweep);
         score->warn_at = UINT32_MAX;
         score->config.cb.worker_error(score->config.ctx, why);
     }

@@ -95,6 +95,9 @@ void run_report_write(struct run_report *report,
     json_put_str(request, "run_id", sweep);
     json_put(request, "metrics", metrics_of(&report->stats));
     json_put(request, "tags", tags);
-    IGNORE_ERR(where_track(where, EP_RUN_LOG_BATCH, request, &response, NULL),
-               "the next one is written in seconds");
+    /* Writing to the store directly would lock out a coordinator that is starting. */
+    if (where_request(where, "ping", NULL, NULL, NULL) == ERR_OK) {
+        IGNORE_ERR(where_track(where, EP_RUN_LOG_BATCH, request, &response, NULL),
+                   "the next one is written in seconds");
+    }
 }
