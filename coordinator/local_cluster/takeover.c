@@ -32,6 +32,8 @@
 #define POLL_MS 250
 /* Failed pings in a row that count as an outage. */
 #define MISSES_MIN 2u
+/* After a failed start, because each attempt pauses and resumes sweeps. */
+#define RETRY_MS 10000
 /* Between warnings about one outage. */
 #define REMIND_MS 30000
 /* Covers the time that the holder's trials have to exit. */
@@ -53,6 +55,8 @@ struct takeover {
     uint32_t misses;
     bool warned; /* of this outage */
     struct mono warned_at;
+    struct err failure; /* of the last start, unless the home was locked */
+    struct mono failed_at;
 };
 
 /* ---- the sweeps of the home ---- */
@@ -176,9 +180,18 @@ static enum err_code take_home(struct takeover *self, struct err *err)
     if (is_reclaimed(self)) {
         return err_set(err, ERR_LOCKED, "a coordinator is starting in the home");
     }
+    if (self->failure.code != ERR_OK
+        && mono_diff_ms(clock_mono(), self->failed_at) < RETRY_MS) {
+        *err = self->failure;
+        return err->code;
+    }
     enum err_code code = claim_take(self->holder_path, err);
     if (code == ERR_OK && start_cluster(self, err) != ERR_OK) {
         release_home(self);
+        if (err->code != ERR_LOCKED) {
+            self->failure = *err;
+            self->failed_at = clock_mono();
+        }
         return err->code;
     }
     return code;
