@@ -7,50 +7,11 @@
 #include "base/printable.h"
 #include "core/table/cell_text.h"
 #include "core/table/csv_cell.h"
+#include "core/table/number.h"
 
 #define VALUE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 
 static const struct json_limits limits = { VALUE_BYTES_MAX, JSON_DEPTH_MAX };
-
-static size_t digits_at(struct str text, size_t at)
-{
-    size_t end = at;
-    while (end < text.len && text.ptr[end] >= '0' && text.ptr[end] <= '9') {
-        end++;
-    }
-    return end - at;
-}
-
-static bool is_at(struct str text, size_t at, const char *either)
-{
-    return at < text.len && (text.ptr[at] == either[0] || text.ptr[at] == either[1]);
-}
-
-bool form_is_number(struct str text)
-{
-    size_t at = is_at(text, 0, "--") ? 1 : 0;
-    size_t whole = digits_at(text, at);
-    if (whole == 0 || (whole > 1 && text.ptr[at] == '0')) {
-        return false;
-    }
-    at += whole;
-    if (is_at(text, at, "..")) {
-        size_t part = digits_at(text, at + 1);
-        if (part == 0) {
-            return false;
-        }
-        at += 1 + part;
-    }
-    if (is_at(text, at, "eE")) {
-        at += is_at(text, at + 1, "+-") ? 2 : 1;
-        size_t power = digits_at(text, at);
-        if (power == 0) {
-            return false;
-        }
-        at += power;
-    }
-    return at == text.len;
-}
 
 static void add_number(const struct form *form, struct str number, struct strbuf *out)
 {
@@ -116,7 +77,7 @@ static void add_compact(struct str json, struct strbuf *out)
 
 bool form_add_value(const struct form *form, struct str json, struct strbuf *out)
 {
-    if (form_is_number(json)) {
+    if (number_is_json(json)) {
         add_number(form, json, out);
         return true;
     }

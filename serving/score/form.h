@@ -15,9 +15,6 @@ struct form {
         decimal; /* before fractions: '.', or ',' as in the input; not between commas */
 };
 
-/* Whether the text is a number as JSON has them. */
-bool form_is_number(struct str text);
-
 /* Appends a JSON value, which may contain Python's NaN and Infinity. Numbers keep all
  * their digits. False: the text is not JSON, and a missing value was appended. */
 bool form_add_value(const struct form *form, struct str json, struct strbuf *out);

@@ -32,7 +32,7 @@ add_rows(const struct run *run, struct reader *reader, struct writer *writer)
     struct err err = { 0 };
     for (uint64_t row = writer_rows(writer);; row++) {
         struct chunk *chunk = NULL;
-        assert_ok(reader_next(reader, 1, &chunk, &err), &err);
+        assert_int_equal(reader_next(reader, 1, &chunk, &err), ERR_OK);
         if (chunk == NULL || run->predictions[row] == NULL) {
             chunk_destroy(chunk);
             return chunk == NULL;
@@ -42,9 +42,10 @@ add_rows(const struct run *run, struct reader *reader, struct writer *writer)
         if (text[0] == '!') {
             chunk_reject(chunk, 0, ERR_USAGE, str_from(text + 1));
         } else {
-            assert_ok(chunk_set_response(chunk, 0, 1, str_from(list), &err), &err);
+            assert_int_equal(chunk_set_response(chunk, 0, 1, str_from(list), &err),
+                             ERR_OK);
         }
-        assert_ok(writer_add(writer, chunk, &err), &err);
+        assert_int_equal(writer_add(writer, chunk, &err), ERR_OK);
         chunk_destroy(chunk);
     }
 }
@@ -67,7 +68,7 @@ static void score(struct tmpdir *dir, const char *name, struct run *run)
     err_set(&run->why, ERR_STATE, "%s", why != NULL ? why : "");
     run->resumed_after = writer_rows(writer);
     if (add_rows(run, reader, writer)) {
-        assert_ok(writer_finish(writer, &err), &err);
+        assert_int_equal(writer_finish(writer, &err), ERR_OK);
     }
     run->failed = writer_failed_rows(writer);
     if (run->discard) {
@@ -308,7 +309,7 @@ static void test_model_hash(void **state)
     AUTO_FREE char *output = mem_strdup(tmpdir_path(&dir, "out.csv"));
     for (size_t i = 0; i < ARRAY_LEN(hashes); i++) {
         tmpdir_write(&dir, "weights", i < 2 ? "2" : "3");
-        assert_ok(model_hash(model, output, &hashes[i], &err), &err);
+        assert_int_equal(model_hash(model, output, &hashes[i], &err), ERR_OK);
         tmpdir_write(&dir, "out.csv.part", "x");
     }
     assert_true(blob_hash_eq(&hashes[0], &hashes[1]));
