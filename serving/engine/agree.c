@@ -23,6 +23,9 @@
  * is trusted for numbers with at least as many digits as printf's %g gives. */
 #define ROUNDED_DIGITS_MIN 6
 
+/* Different integers never agree, but are at a finite distance. */
+#define INTEGER_TOLERANCE 1e-3
+
 struct token {
     struct str text; /* a string, a number, or any other character; empty: the end */
     bool is_number;
@@ -128,7 +131,7 @@ double responses_distance(const struct output_ranges *ranges,
         }
         double difference = fabs(x.value - y.value);
         if (x.is_integer && y.is_integer && (x.value != 0 || y.value != 0)) {
-            distance = max_f64(distance, 1 + max_f64(difference, 1));
+            distance = max_f64(distance, max_f64(difference, 1) / INTEGER_TOLERANCE);
             continue;
         }
         double step = min_f64(rounding_step(&x), rounding_step(&y));

@@ -2,6 +2,7 @@
 /* batch_check.c – predicts some parts of a batch again, alone, and compares.
  *
  *   the batch ──► samples alone ──agree──► deliver
+ *                      ├─differ slightly──► among copies ──as in the batch──► agree
  *                      └─differ──► repeat both ──repeatable──► dependent
  *                                       └─not──► unverifiable
  *
@@ -35,8 +36,10 @@
 #define REPEATS      4u
 /* A difference this many times that between repeats is not randomness. */
 #define NOISE_FACTOR 20
-#define EVIDENCE_MAX 64u
-#define BYTES_MAX    (SIZE_MAX / 2)
+/* Up to this many tolerances, a difference may still be rounding. */
+#define SLIGHT_DISTANCE 20
+#define EVIDENCE_MAX    64u
+#define BYTES_MAX       (SIZE_MAX / 2)
 
 /* What is known about batches with one head, since params can switch scaling on. Those
  * with missing values count separately, since a model may impute from the batch. */
@@ -55,7 +58,8 @@ struct evidence {
 struct part {
     struct str rows;
     uint32_t count;
-    size_t from, len; /* its prediction in `predictions` */
+    size_t request, row; /* its position */
+    size_t from, len;    /* its prediction in `predictions` */
 };
 
 struct sample {
@@ -67,6 +71,7 @@ enum phase {
     PHASE_UNCHECKED,
     PHASE_BATCH,
     PHASE_ALONE,
+    PHASE_COPIES,
     PHASE_BATCH_AGAIN,
     PHASE_ALONE_AGAIN
 };
@@ -288,7 +293,9 @@ static void split_batch(struct batch_check *check,
             continue;
         }
         for (uint32_t row = 0; row < (by_row ? count : 1); row++) {
-            struct part part = { .rows = rows, .count = count, .from = out->len };
+            struct part part = {
+                .rows = rows, .count = count, .request = i, .row = row, .from = out->len
+            };
             if (by_row) {
                 part.rows = take_lines(&rows, 1);
                 part.count = 1;
@@ -308,13 +315,16 @@ static struct str prediction_of(const struct batch_check *check,
     return str_sub(strbuf_str(&check->predictions), part->from, part->len);
 }
 
-/* Appends the response to a part that ran alone, in the form of split_batch. */
-static void
-add_alone(const struct batch_check *check, struct str response, struct strbuf *out)
+/* Appends a part's prediction from the response to `rows` rows, as split_batch does. */
+static void add_prediction(const struct batch_check *check,
+                           struct str response,
+                           size_t row,
+                           size_t rows,
+                           struct strbuf *out)
 {
     AUTO_VEC str_list cells = { 0 };
-    if (check->kind == BATCH_CHECK_ROWS && split_cells(response, 1, &cells)) {
-        add_row(&cells, 0, 1, out);
+    if (check->kind == BATCH_CHECK_ROWS && split_cells(response, rows, &cells)) {
+        add_row(&cells, row, rows, out);
     } else {
         strbuf_add_str(out, response);
     }
@@ -406,6 +416,26 @@ static bool predict_batch_again(struct batch_check *check)
     return false;
 }
 
+/* Rounding depends on the size of a batch and the position in it, but not on the values
+ * of other rows. So this keeps the former and replaces the latter. */
+static bool predict_among_copies(struct batch_check *check)
+{
+    const struct part *part = sampled_part(check);
+    struct str rest = strbuf_str(&check->rows);
+    struct str own = part->rows;
+    struct str copy = take_lines(&own, 1);
+    AUTO_STRBUF struct strbuf rows = STRBUF_INIT(BYTES_MAX);
+    while (rest.len > 0) {
+        bool is_part = rest.ptr == part->rows.ptr;
+        struct str lines = take_lines(&rest, is_part ? part->count : 1);
+        strbuf_add_str(&rows, is_part ? lines : copy);
+    }
+    check->phase = PHASE_COPIES;
+    program_predict(check->program, strbuf_cstr(&check->head), strbuf_str(&rows),
+                    check->counts.ptr, check->counts.len);
+    return false;
+}
+
 static bool conclude(struct batch_check *check, enum batch_verdict verdict)
 {
     struct mono now = clock_mono();
@@ -442,6 +472,25 @@ static bool on_batch(struct batch_check *check, const struct link_response *resp
     return predict_alone(check, PHASE_ALONE);
 }
 
+static bool sample_agrees(struct batch_check *check)
+{
+    record_agreement(check, &check->samples[check->at++]);
+    bool is_late = check->at >= SAMPLES_MIN
+                   && mono_diff_ms(clock_mono(), check->begun) >= SAMPLING_MS;
+    return check->at == check->samples_len || is_late
+               ? conclude(check, BATCH_INDEPENDENT)
+               : predict_alone(check, PHASE_ALONE);
+}
+
+static bool sample_differs(struct batch_check *check)
+{
+    check->noise = 0;
+    check->repeats = 0;
+    /* Requests can run alone whatever the cause is. */
+    return check->kind == BATCH_CHECK_ROWS ? predict_batch_again(check)
+                                           : conclude(check, BATCH_DEPENDENT);
+}
+
 static bool on_alone(struct batch_check *check, const struct link_response *response)
 {
     const struct part *part = sampled_part(check);
@@ -450,24 +499,26 @@ static bool on_alone(struct batch_check *check, const struct link_response *resp
     if (response->code != ERR_OK) {
         return conclude(check, BATCH_UNVERIFIABLE);
     }
-    add_alone(check, response->text, &check->alone);
+    add_prediction(check, response->text, 0, 1, &check->alone);
     struct str alone = strbuf_str(&check->alone);
     output_ranges_add(ranges, alone, part->count);
     check->distance =
         responses_distance(ranges, alone, prediction_of(check, part), part->count);
-    if (check->distance > 1) {
-        check->noise = 0;
-        check->repeats = 0;
-        /* Requests can run alone whatever the cause is. */
-        return check->kind == BATCH_CHECK_ROWS ? predict_batch_again(check)
-                                               : conclude(check, BATCH_DEPENDENT);
-    }
-    record_agreement(check, &check->samples[check->at++]);
-    bool is_late = check->at >= SAMPLES_MIN
-                   && mono_diff_ms(clock_mono(), check->begun) >= SAMPLING_MS;
-    return check->at == check->samples_len || is_late
-               ? conclude(check, BATCH_INDEPENDENT)
-               : predict_alone(check, PHASE_ALONE);
+    return check->distance <= 1                 ? sample_agrees(check)
+           : check->distance <= SLIGHT_DISTANCE ? predict_among_copies(check)
+                                                : sample_differs(check);
+}
+
+static bool on_copies(struct batch_check *check, const struct link_response *responses)
+{
+    const struct part *part = sampled_part(check);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(BYTES_MAX);
+    add_prediction(check, responses[part->request].text, part->row,
+                   check->counts.ptr[part->request], &text);
+    double distance =
+        responses_distance(&check->evidence->ranges, prediction_of(check, part),
+                           strbuf_str(&text), part->count);
+    return distance <= 1 ? sample_agrees(check) : sample_differs(check);
 }
 
 static void
@@ -491,7 +542,7 @@ static bool on_alone_again(struct batch_check *check,
                            const struct link_response *response)
 {
     AUTO_STRBUF struct strbuf again = STRBUF_INIT(BYTES_MAX);
-    add_alone(check, response->text, &again);
+    add_prediction(check, response->text, 0, 1, &again);
     add_noise(check, strbuf_str(&check->alone), strbuf_str(&again), 1);
     if (check->distance <= NOISE_FACTOR * check->noise) {
         return conclude(check, BATCH_UNVERIFIABLE);
@@ -549,6 +600,8 @@ static bool advance(struct batch_check *check, const struct link_response *respo
         return on_batch(check, responses);
     case PHASE_ALONE:
         return on_alone(check, responses);
+    case PHASE_COPIES:
+        return on_copies(check, responses);
     case PHASE_BATCH_AGAIN:
         return on_batch_again(check, responses);
     case PHASE_ALONE_AGAIN:

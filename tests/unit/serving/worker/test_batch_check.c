@@ -89,6 +89,17 @@ static double noisy_double(const struct call *call)
     return own(call) / 7 + 1e-13 * (double)call->len;
 }
 
+/* A float32 network, whose output is rescaled as a double. */
+static double noisy_rescaled(const struct call *call)
+{
+    return own(call) / 7 * (call->len > 1 ? 1 + 3e-6 * (double)(1 + call->at % 3) : 1);
+}
+
+static double counted(const struct call *call)
+{
+    return (double)call->len;
+}
+
 static double coin(const struct call *call)
 {
     return (double)rng_below(call->rng, 2);
@@ -178,8 +189,8 @@ expect(model_fn predict, enum batch_check_kind kind, enum batch_verdict verdict)
 
 static void dependence_is_found(void **unused)
 {
-    static const model_fn models[] = { centered, slightly_centered, offset,
-                                       rank,     outlier,           imputed };
+    static const model_fn models[] = { centered, slightly_centered, offset, rank,
+                                       outlier,  imputed,           counted };
     UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(models); i++) {
         expect(models[i], BATCH_CHECK_REQUESTS, BATCH_DEPENDENT);
@@ -189,7 +200,7 @@ static void dependence_is_found(void **unused)
 
 static void rounding_is_tolerated(void **unused)
 {
-    static const model_fn models[] = { own, noisy_float, noisy_double };
+    static const model_fn models[] = { own, noisy_float, noisy_double, noisy_rescaled };
     UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(models); i++) {
         expect(models[i], BATCH_CHECK_REQUESTS, BATCH_INDEPENDENT);
