@@ -46,7 +46,7 @@ outcome(const char *mlmodel, struct str file, const char *head, const char *rows
     } else if (code == ERR_OK) {
         AUTO_FREE char *text = requote(head);
         AUTO_FREE char *lines = requote(rows);
-        assert_ok(json_parse(text, strlen(text), &form, &err), &err);
+        assert_int_equal(json_parse(text, strlen(text), &form, NULL), ERR_OK);
         for (const char *c = rows; *c != '\0'; c++) {
             count += *c == '\n' ? 1u : 0u;
         }
@@ -251,8 +251,7 @@ static void single_files(void **unused)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_FREE char *path = fsx_path_join(MODELS, cases[i][0]);
         AUTO_STRBUF struct strbuf bytes = STRBUF_INIT((size_t)1 << 20);
-        struct err err = { 0 };
-        assert_ok(fsx_read_file(path, &bytes, &err), &err);
+        assert_int_equal(fsx_read_file(path, &bytes, NULL), ERR_OK);
         struct str file = strbuf_str(&bytes);
         AUTO_FREE char *mlmodel =
             native_file_mlmodel("m", str_sub(file, 0, NATIVE_FILE_HEAD_BYTES));
