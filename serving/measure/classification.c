@@ -187,7 +187,7 @@ choose_form(struct classification *c, struct classifier *classifier, struct err 
 static struct label_value predict_class(const struct classifier *classifier, size_t row)
 {
     size_t best = 0;
-    if (classifier->form == FORM_LABELS) {
+    if (classifier->columns.len == 0) {
         return classifier->version->values.ptr[row];
     }
     for (size_t i = 1; i < classifier->columns.len; i++) {

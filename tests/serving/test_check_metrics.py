@@ -29,7 +29,7 @@ MLMODEL = """flavors:
 signature:
   inputs: '[{"type": "long", "name": "row"}]'
 """
-ECHO = 'while read -r row; do read -r line <&3; echo "$line"; done 3<predictions\n'
+ECHO = 'read -r header; while read -r row; do read -r line <&3; echo "$line"; done 3<predictions\n'
 # Sorted classes, --pos-label, and the positive class (None: macro averages).
 CLASSES = [([0, 1], None, 1), ([0, 1], 0, 0), ([-1, 1], None, 1), (["no", "yes"], None, "yes"),
            (["fraud", "ok"], "fraud", "fraud"), ([0, 1, 2, 3], None, None),
