@@ -130,8 +130,7 @@ static void on_failed(struct serving *serving,
         effect_report(serving, SERVING_FX_UNTRUSTED, worker->version, why);
     } else {
         worker_error(serving, worker,
-                     event->is_stray ? "restarting the model"
-                                     : "the model process exited",
+                     event->is_stray ? "invalid output" : "the model process exited",
                      str_from(why));
     }
     if (at_work && event->is_stray) {

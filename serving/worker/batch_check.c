@@ -240,7 +240,9 @@ static bool add_column(struct str list, size_t rows, str_list *cells)
  * response has no prediction per row. */
 static bool split_cells(struct str response, size_t rows, str_list *cells)
 {
-    struct str json, key, list;
+    struct str json;
+    struct str key;
+    struct str list;
     if (json_view_check(response, &json, NULL) != ERR_OK) {
         return false;
     }

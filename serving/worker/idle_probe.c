@@ -67,7 +67,8 @@ static enum activity read_activity(int file, unsigned long *argument_out)
 /* Some programs read a duplicate of stdin, or /dev/stdin. */
 static bool is_stdin(int pid, unsigned long fd)
 {
-    struct stat a, b;
+    struct stat a;
+    struct stat b;
     AUTO_FREE char *path = mem_printf("/proc/%d/fd/%lu", pid, fd);
     AUTO_FREE char *input = mem_printf("/proc/%d/fd/0", pid);
     return fd == 0

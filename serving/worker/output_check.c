@@ -89,7 +89,8 @@ static bool object_fits(const struct signature *outputs, struct str object)
     for (size_t i = 0; i < outputs_len(outputs); i++) {
         const struct field *field = field_at(outputs, i);
         struct json_items items = json_items(object);
-        struct str key, value;
+        struct str key;
+        struct str value;
         bool has = false;
         while (!has && field->name != NULL && json_items_next(&items, &key, &value)) {
             has = str_eq_c(json_view_string(key, &name), field->name);

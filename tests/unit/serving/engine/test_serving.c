@@ -158,7 +158,7 @@ static void test_stray_line(void **state)
     rig_time(rig, 0);
     rig->is_stray = true;
     assert_said(rig_failed(rig, 1, 3, "'secret'"),
-                "trouble 1: here: restarting the model: 'secret'");
+                "trouble 1: here: invalid output: 'secret'");
     rig_event(rig, 1, SERVING_EV_READY);
     rig_done(rig, 1, 4, "[0]");
     assert_said(rig_time(rig, 0), "work 1 #5 1; work 1 #6 2");
