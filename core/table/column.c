@@ -335,6 +335,11 @@ static enum err_code read_misfit(const struct typed_column *column,
                                  struct table_cell *cell,
                                  struct err *err)
 {
+    bool truth = false;
+    /* As in a JSON request; pandas.get_dummies writes such columns. */
+    if (column->validated && cell_bool(str_trim(cell->raw), &truth)) {
+        return set(cell, TABLE_CELL_BOOLEAN, str_from(truth ? "true" : "false"));
+    }
     if (column->unused || column->validated) {
         return set(cell, TABLE_CELL_STRING, str_trim(cell->raw));
     }

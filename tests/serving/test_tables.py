@@ -2,6 +2,7 @@
 """The table options on the command line, compressed input, and binary formats."""
 
 import gzip
+import json
 import subprocess
 
 from lab import WINNOW, equal, main
@@ -32,4 +33,15 @@ def points(lab):
     lab.fails("import", "s", "b.csv", "--decimal", "x", says="point or comma")
 
 
-main(points)
+def booleans_for_numeric_inputs(lab):
+    lab.write("model/MLmodel", """flavors:
+  command: {run: cat}
+signature:
+  inputs: '[{"name": "x", "type": "double"}, {"name": "n", "type": "long"}]'
+""")
+    lab.write("rows.csv", "x,n\nTrue,False\n")
+    row = json.loads(lab.winnow("score", "./model", "rows.csv", "--format", "jsonl").out)
+    equal(list(row.values()), [True, False, 1, 0])
+
+
+main(points, booleans_for_numeric_inputs)
