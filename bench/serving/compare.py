@@ -91,10 +91,11 @@ def requests_per_second(args: argparse.Namespace, model: str) -> dict[str, list[
                 build, args.python, f"./{model}", f"serve-{number}.log", f"home-{number}",
                 ("--web", "none") if "--web" in usage else ()))
             subjects.append(speed.Subject(program, port, "/invocations", REQUEST, 0))
-        return {f"requests/s, {name}":
-                alternate([functools.partial(request_rate, subject, connections)
-                           for subject in subjects], args.rounds)
-                for name, connections in (("1 connection", 1), ("16 connections", 16))}
+        rates = {f"requests/s, {name}":
+                 alternate([functools.partial(request_rate, subject, connections)
+                            for subject in subjects], args.rounds)
+                 for name, connections in (("1 connection", 1), ("16 connections", 16))}
+    return rates
 
 
 def row_rate(args: argparse.Namespace, model: str, number: int) -> float:
@@ -115,14 +116,16 @@ def row_rate(args: argparse.Namespace, model: str, number: int) -> float:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("builds", nargs=2, metavar="DIRECTORY", type=os.path.abspath,
+    parser.add_argument("builds", nargs=2, metavar="DIRECTORY",
                         help="of the program to test, then of the baseline")
-    parser.add_argument("--python", default="/usr/bin/python3", type=os.path.abspath)
+    parser.add_argument("--python", default="/usr/bin/python3")
     parser.add_argument("--rows", type=int, default=500_000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--models", nargs="+", choices=MODELS, default=MODELS)
     parser.add_argument("--at-least", type=float, default=0.9, metavar="RATIO")
     args = parser.parse_args()
+    args.builds = [os.path.abspath(build) for build in args.builds]
+    args.python = os.path.abspath(args.python)
 
     ratios = []
     with tempfile.TemporaryDirectory(prefix="winnow-compare-") as directory:
