@@ -151,6 +151,29 @@ static json_t *side_object(const struct side *side)
     return object;
 }
 
+/* Scripts select the first release's CSV columns by position, so these follow them. */
+static void move_new_columns_last(json_t *object)
+{
+    static const char *const paths[][2] = {
+        { "metrics", "precision" },   { "metrics", "recall" },
+        { "metrics", "roc_auc" },     { "metrics", "average_precision" },
+        { NULL, "predictions" },      { NULL, "runtime" },
+        { "against", "predictions" }, { "against", "runtime" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        const char *head = paths[i][0];
+        const char *key = paths[i][1];
+        json_t *parent = head != NULL ? json_object_get(object, head) : object;
+        json_t *value = json_incref(json_object_get(parent, key));
+        AUTO_FREE char *column =
+            head != NULL ? mem_printf("%s.%s", head, key) : mem_strdup(key);
+        if (value != NULL) {
+            IGNORE_ERR(json_object_del(parent, key), "the key exists");
+            json_put(object, column, value);
+        }
+    }
+}
+
 static void
 print_object(const struct check *check, enum output_format format, struct strbuf *out)
 {
@@ -184,6 +207,9 @@ print_object(const struct check *check, enum output_format format, struct strbuf
     json_put_i64(object, "measured_rows", (int64_t)check->report.measured_rows);
     if (json_array_size(check->report.warnings) > 0) {
         json_put(object, "warnings", json_incref(check->report.warnings));
+    }
+    if (format != OUTPUT_JSON) {
+        move_new_columns_last(object);
     }
     output_object(object, format, out);
 }

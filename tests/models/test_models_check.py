@@ -22,6 +22,9 @@ for line in sys.stdin:
     sys.exit("too large") if row["x"] > 100 else None
     print("big" if row["x"] + row["y"] > %s else "small", flush=True)
 """
+RELEASED_COLUMNS = ("name,version,run_id,metrics.accuracy,metrics.balanced_accuracy,metrics.f1,"
+                    "metrics.rows,metrics.rejected,data,label,against.name,against.version,"
+                    "against.run_id,against.metrics,required,passed,alias,moved,")
 # 20 rows with x + y = 0 … 19; those from 10 on are big.
 ROWS = [(i // 2, i - i // 2, "big" if i >= 10 else "small") for i in range(20)]
 
@@ -80,6 +83,9 @@ def gate(lab):
     equal((lab.json("models", "show", "sizes@second")["version"], evaluations(lab)), (3, 6))
     lab.fails("models", "check", "sizes/2", "--data", lab.path("rows.csv"), "--against",
               "champion", status=1, says=["with itself", "is sizes/2"])
+    header = lab.winnow("models", "check", "sizes/3", "--data", "rows.csv", *better, "-q", "-o",
+                        "csv", "--pos-label", "big", status=1).out.splitlines()[0]
+    assert header.startswith(RELEASED_COLUMNS) and ",metrics.recall," in header, header
 
 
 def told(lab):
