@@ -168,8 +168,9 @@ def main() -> int:
             tempfile.TemporaryDirectory(prefix="winnow-switch-"))
         lab = Lab(args.build, folder, stack)
         port = servers.free_port()
+        # The check of --batch auto predicts some rows twice, which would count as retries.
         lab.start("serve", "models:/switched@champion", "--home", lab.home, "--replicas", "2",
-                  "--http", f"127.0.0.1:{port}").wait_for(port, "/ping")
+                  "--batch", "on", "--http", f"127.0.0.1:{port}").wait_for(port, "/ping")
         clients = Clients(port, args.connections)
         stack.callback(clients.stop)
         delays = []
