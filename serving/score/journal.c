@@ -20,12 +20,14 @@ static void add_mark_line(const struct journal_mark *mark, struct strbuf *out)
 {
     strbuf_addf(out,
                 "{\"rows\":%llu,\"line\":%llu,\"text\":%llu,\"hash\":\"%s\","
-                "\"bytes\":%llu,\"failed\":%llu,\"crc\":%u,\"uncompressed\":%llu}\n",
+                "\"bytes\":%llu,\"checksum\":%u,"
+                "\"failed\":%llu,\"crc\":%u,\"uncompressed\":%llu}\n",
                 (unsigned long long)mark->place.rows,
                 (unsigned long long)mark->place.line,
                 (unsigned long long)mark->place.text, mark->place.hash.hex,
-                (unsigned long long)mark->bytes, (unsigned long long)mark->failed,
-                (unsigned)mark->gzip.crc, (unsigned long long)mark->gzip.bytes);
+                (unsigned long long)mark->bytes, (unsigned)mark->checksum,
+                (unsigned long long)mark->failed, (unsigned)mark->gzip.crc,
+                (unsigned long long)mark->gzip.bytes);
 }
 
 static bool read_mark(const json_t *line, struct journal_mark *out)
@@ -35,6 +37,7 @@ static bool read_mark(const json_t *line, struct journal_mark *out)
     out->place.line = (uint64_t)json_read_i64(&r, "line");
     out->place.text = (uint64_t)json_read_i64(&r, "text");
     out->bytes = (uint64_t)json_read_i64(&r, "bytes");
+    out->checksum = (uint32_t)json_read_i64(&r, "checksum");
     out->failed = (uint64_t)json_read_i64(&r, "failed");
     out->gzip.crc = (uint32_t)json_read_i64(&r, "crc");
     out->gzip.bytes = (uint64_t)json_read_i64(&r, "uncompressed");

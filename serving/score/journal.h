@@ -19,6 +19,7 @@
 struct journal_mark {
     struct place place;
     uint64_t bytes;          /* of the output */
+    uint32_t checksum;       /* CRC-32 of them */
     uint64_t failed;         /* rows in it that have an error */
     struct gzip_output gzip; /* zeroed if the output is not compressed */
 };

@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <zlib.h>
+
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
@@ -19,13 +21,14 @@
 #include "serving/score/predictions.h"
 
 /* Increment it when the same settings start to give a different output. */
-#define JOURNAL_VERSION 2
+#define JOURNAL_VERSION 3
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 /* Checkpoint intervals, in time and in input. They bound the work that a crash loses.
  */
 #define MARK_EVERY_MS    1000
 #define MARK_EVERY_BYTES ((uint64_t)16 * 1024 * 1024)
+#define READ_BYTES       ((size_t)256 * 1024)
 /* Limit of the rejected rows that wait for the first prediction. */
 #define HELD_BYTES_MAX ((size_t)64 * 1024 * 1024)
 
@@ -148,33 +151,49 @@ static char *difference(const json_t *head, const json_t *now)
     return NULL;
 }
 
-/* Brings the reader after what is done already. size: bytes of the output so far. */
-static enum err_code pass_done(struct writer *writer,
-                               struct reader *reader,
-                               uint64_t size,
-                               char **why_out,
-                               struct err *err)
+/* Whether the output between two checkpoints is as it was written. */
+static bool
+is_intact(int fd, const struct journal_mark *from, const struct journal_mark *to)
+{
+    AUTO_FREE Bytef *buffer = mem_alloc(READ_BYTES);
+    uLong checksum = from->checksum;
+    for (uint64_t at = from->bytes; at < to->bytes;) {
+        size_t len =
+            to->bytes - at < READ_BYTES ? (size_t)(to->bytes - at) : READ_BYTES;
+        ssize_t got = pread(fd, buffer, len, (off_t)at);
+        if (got <= 0) {
+            return false;
+        }
+        checksum = crc32(checksum, buffer, (uInt)got);
+        at += (uint64_t)got;
+    }
+    return checksum == to->checksum;
+}
+
+/* Brings the reader after what is done already. */
+static enum err_code
+pass_done(struct writer *writer, struct reader *reader, char **why_out, struct err *err)
 {
     struct journal *journal = &writer->journal;
     size_t passed = 0;
-    bool same = true;
-    while (passed < journal->marks.len && same
-           && journal->marks.ptr[passed].bytes <= size) {
+    for (; passed < journal->marks.len; passed++) {
+        const struct journal_mark *next = &journal->marks.ptr[passed];
+        bool intact = is_intact(writer->fd, &writer->done, next);
+        bool same = false;
         enum err_code code =
-            reader_pass(reader, &journal->marks.ptr[passed].place, &same, err);
+            intact ? reader_pass(reader, &next->place, &same, err) : ERR_OK;
         if (code != ERR_OK) {
             return code;
         }
-        passed += same ? 1 : 0;
-    }
-    if (passed > 0) {
-        writer->done = journal->marks.ptr[passed - 1];
-        writer->marked = writer->done;
+        if (!same) {
+            *why_out = mem_printf("the %s has changed after row %llu",
+                                  intact ? "input" : "partial output",
+                                  (unsigned long long)writer->done.place.rows);
+            break;
+        }
+        writer->done = *next;
+        writer->marked = *next;
         writer->begun = true;
-    }
-    if (!same) {
-        *why_out = mem_printf("the input has changed after row %llu",
-                              (unsigned long long)writer->done.place.rows);
     }
     return passed == journal->marks.len ? ERR_OK : journal_cut(journal, passed, err);
 }
@@ -194,9 +213,7 @@ look_back(struct writer *writer, struct reader *reader, char **why_out, struct e
     }
     enum err_code code = predictions_load(&writer->predictions,
                                           json_object_get(head, "predictions"), err);
-    return code == ERR_OK
-               ? pass_done(writer, reader, (uint64_t)st.st_size, why_out, err)
-               : code;
+    return code == ERR_OK ? pass_done(writer, reader, why_out, err) : code;
 }
 
 /* Cuts off what no mark covers. */
@@ -385,6 +402,10 @@ static enum err_code write_text(struct writer *writer,
         bytes = strbuf_str(&compressed);
     }
     mark->bytes += bytes.len;
+    if (bytes.len > 0 && writer->target != NULL) {
+        mark->checksum =
+            (uint32_t)crc32(mark->checksum, (const Bytef *)bytes.ptr, (uInt)bytes.len);
+    }
     enum err_code code = fsx_write_all(writer->fd, bytes.ptr, bytes.len, err);
     if (code != ERR_OK) {
         err_wrap(err, "%s", writer->name);
