@@ -67,6 +67,7 @@ struct command {
     char id_prefix[ID_SIZE]; /* random, so that no other line starts with it */
     uint64_t ids_sent, ids_received;
     uint64_t ignored;     /* lines without an id */
+    char *glued;          /* a line with the next id after other text; NULL: none */
     struct strbuf tagged; /* rows with their ids */
 
     char *head;   /* of the last batch, parsed into the fields below */
@@ -265,16 +266,25 @@ static struct str add_ids(struct command *command, struct str rows)
     return strbuf_str(&command->tagged);
 }
 
+static void fail_on_glued(struct command *command)
+{
+    fail_on_line(command, "other text before a row id (output without a newline?)",
+                 str_from(command->glued), (struct str){ 0 });
+}
+
 /* A program that ignores the ids would otherwise be waited for until the timeout. */
 static void on_no_ids(uv_timer_t *timer)
 {
     struct command *command = command_of(timer->data);
     bool is_done = is_idle(command) && command->probe.reads_input;
     subprocess_poll(child_process(command->child));
-    if (command->state != STATE_PREDICTING || command->ids_received > 0) {
+    if (command->state != STATE_PREDICTING
+        || (command->ids_received > 0 && command->glued == NULL)) {
         return;
     }
-    if (is_done) {
+    if (is_done && command->glued != NULL) {
+        fail_on_glued(command);
+    } else if (is_done) {
         fail_on_line(command, "only lines without a row id",
                      line_shapes_oddest(&command->shapes), (struct str){ 0 });
     } else {
@@ -301,18 +311,32 @@ static void log_ignored(struct command *command, struct str line)
 static bool take_id(struct command *command, struct str *line)
 {
     char id[2 * ID_SIZE];
+    size_t len = format_id(command, command->ids_received + 1, id);
     if (!str_starts(*line, str_from(command->id_prefix))) {
         log_ignored(command, *line);
+        id[len] = ' ';
+        /* It may be a log message about the row, so it is never used as a prediction.
+         */
+        if (command->state == STATE_PREDICTING
+            && str_find(*line, str_from_n(id, len + 1)) < line->len) {
+            mem_free(command->glued);
+            command->glued = mem_strndup(line->ptr, line->len);
+            start_timer(command, on_no_ids, SETTLING_MS);
+        }
         return false;
     }
-    size_t len = format_id(command, command->ids_received + 1, id);
     size_t space = str_chr(*line, ' ');
     if (command->state != STATE_PREDICTING
         || !str_eq(str_sub(*line, 0, space), str_from_n(id, len))) {
         AUTO_FREE char *what = mem_printf("a line that does not start with '%s '", id);
-        fail_on_line(command, what, *line, (struct str){ 0 });
+        if (command->glued != NULL) {
+            fail_on_glued(command);
+        } else {
+            fail_on_line(command, what, *line, (struct str){ 0 });
+        }
         return false;
     }
+    mem_free(mem_take(&command->glued));
     command->ids_received++;
     *line = str_sub(*line, space + 1, line->len);
     return true;
@@ -441,6 +465,7 @@ static void command_free(struct program *program)
     mem_free(command->read);
     mem_free(command->later);
     mem_free(command->stray);
+    mem_free(command->glued);
     strbuf_fini(&command->tagged);
     responses_fini(&command->responses);
     vec_fini(&command->counts);

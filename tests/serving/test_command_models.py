@@ -87,6 +87,9 @@ def row_ids(lab):
     prepare(lab, CHATTY, "id+csv")
     lab.winnow(*SCORE)
     equal(predictions(lab), list(range(0, 80, 2)))
+    os.remove(lab.path("out.csv"))
+    prepare(lab, CHATTY.replace("echo 0", "[ $x != 0 ] || printf ."), "id+csv")
+    score_fails(lab, "other text before a row id")
 
 
 def dependent_rows_fail_score_and_check(lab):
