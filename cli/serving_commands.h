@@ -7,7 +7,8 @@
 #include "cli/io/cmd.h"
 #include "cli/io/table_options.h"
 
-#define EVALUATE_OPTIONS OPT_TASK, OPT_POS_LABEL, OPT_PARAMS, OPT_BATCH, TABLE_OPTIONS
+#define EVALUATE_OPTIONS                                                               \
+    OPT_TASK, OPT_POS_LABEL, OPT_CLASSES, OPT_PARAMS, OPT_BATCH, TABLE_OPTIONS
 #define CHECK_OPTIONS                                                                  \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
         OPT_QUIET, EVALUATE_OPTIONS

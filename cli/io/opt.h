@@ -189,6 +189,8 @@
       "classification or regression (default: from --require and predictions)")        \
     X(POS_LABEL, "pos-label", 0, "CLASS",                                              \
       "positive class for precision and recall (default: 1, true or yes)")             \
+    X(CLASSES, "classes", 0, "A,B,C",                                                  \
+      "the classes in the order of the model's probabilities (default: sorted)")       \
     X(AGAINST, "against", 0, "VERSION",                                                \
       "alias or version to compare with on the same rows")                             \
     X(REQUIRE, "require", 0, "EXPR",                                                   \

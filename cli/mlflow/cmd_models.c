@@ -266,7 +266,8 @@ static enum err_code check(struct models *models, struct err *err)
 #define SEARCH OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE
 #define CHECK                                                                          \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
-        OPT_QUIET, OPT_TASK, OPT_POS_LABEL, OPT_PARAMS, OPT_BATCH, TABLE_OPTIONS
+        OPT_QUIET, OPT_TASK, OPT_POS_LABEL, OPT_CLASSES, OPT_PARAMS, OPT_BATCH,        \
+        TABLE_OPTIONS
 
 struct word {
     const char *name;

@@ -11,6 +11,7 @@ enum err_code check_options_read(const struct opts *opts,
 {
     out->params = opts->values[OPT_PARAMS];
     out->measure.pos_label = opts->values[OPT_POS_LABEL];
+    out->measure.classes = opts->values[OPT_CLASSES];
     if (task_parse(opts->values[OPT_TASK], &out->measure.task, err) != ERR_OK
         || batching_parse(opts->values[OPT_BATCH], &out->batching, err) != ERR_OK) {
         return err->code;

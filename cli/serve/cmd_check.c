@@ -28,8 +28,10 @@ static char *task_reason(const struct check *check)
     if (check->task_metric < METRIC_NR) {
         return mem_printf("--require names %s", metric_name(check->task_metric));
     }
-    return mem_strdup(check->config.options->measure.task != TASK_ANY ? "--task"
-                                                                      : "--pos-label");
+    if (check->config.options->measure.task != TASK_ANY) {
+        return mem_strdup("--task");
+    }
+    return mem_strdup(check->measure.pos_label != NULL ? "--pos-label" : "--classes");
 }
 
 /* ---- for people ---- */

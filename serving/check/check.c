@@ -128,7 +128,7 @@ static bool is_required(const struct check *check, enum metric metric)
     return found;
 }
 
-/* --task, the required metrics and --pos-label must agree on the task. */
+/* --task, the required metrics, --pos-label and --classes must agree on the task. */
 static enum err_code choose_task(struct check *check, struct err *err)
 {
     struct measure_options *measure = &check->measure;
@@ -152,13 +152,13 @@ static enum err_code choose_task(struct check *check, struct err *err)
         measure->task = task;
         check->task_metric = i;
     }
-    if (measure->pos_label == NULL) {
+    if (measure->pos_label == NULL && measure->classes == NULL) {
         return ERR_OK;
     }
     if (measure->task == TASK_REGRESSION) {
-        return err_set(
-            err, ERR_USAGE,
-            "--pos-label applies to classification, but the task is regression");
+        return err_set(err, ERR_USAGE,
+                       "%s applies to classification, but the task is regression",
+                       measure->pos_label != NULL ? "--pos-label" : "--classes");
     }
     measure->task = TASK_CLASSIFICATION;
     return ERR_OK;

@@ -88,6 +88,9 @@ static void add_command(const struct check_trial_config *config, struct strbuf *
     if (config->measure->pos_label != NULL) {
         strbuf_adds(out, "'--pos-label={pos_label}', ");
     }
+    if (config->measure->classes != NULL) {
+        strbuf_adds(out, "'--classes={classes}', ");
+    }
     for (size_t i = 0; i < json_array_size(config->data->options); i++) {
         strbuf_addf(out, "'{" OPTION_PARAM "}', ", i);
     }
@@ -116,6 +119,9 @@ static void write_file(const struct check_trial_config *config, struct strbuf *o
     add_param(out, "sha256", config->data->hash.hex);
     if (config->measure->pos_label != NULL) {
         add_param(out, "pos_label", config->measure->pos_label);
+    }
+    if (config->measure->classes != NULL) {
+        add_param(out, "classes", config->measure->classes);
     }
     for (size_t i = 0; i < json_array_size(config->data->options); i++) {
         AUTO_FREE char *name = mem_printf(OPTION_PARAM, i);
@@ -172,7 +178,8 @@ enum err_code check_trial_begin(const struct where *where,
 /* ---- results ---- */
 
 /* Why its only trial has failed. */
-static enum err_code read_failure(struct look *look, const char *sweep, struct err *err)
+static enum err_code
+read_failure(struct look *look, const char *sweep, enum err_code as, struct err *err)
 {
     AUTO_JSON json_t *failures = NULL;
     enum err_code code = look_ask(look, "failures", "sweep", sweep, &failures, err);
@@ -180,7 +187,7 @@ static enum err_code read_failure(struct look *look, const char *sweep, struct e
     const char *words = json_text(first, "words");
     return code != ERR_OK
                ? code
-               : err_set(err, ERR_STATE, "%s (winnow logs %.8s)",
+               : err_set(err, as, "%s (winnow logs %.8s)",
                          words[0] != '\0' ? words : json_text(first, "cause"), sweep);
 }
 
@@ -195,7 +202,11 @@ check_trial_end(const struct where *where, struct check_trial *trial, struct err
         return err->code;
     }
     if (strcmp(json_text(found, "state"), "finished") != 0) {
-        return read_failure(look, trial->sweep, err);
+        const json_t *attempts = json_object_get(found, "attempts_list");
+        const json_t *last = json_array_get(attempts, json_array_size(attempts) - 1);
+        bool is_invalid = json_int(last, "exit_status") == err_exit_status(ERR_INVALID);
+        return read_failure(look, trial->sweep, is_invalid ? ERR_INVALID : ERR_STATE,
+                            err);
     }
     trial->run = mem_strdup(json_text(found, "run_id"));
     return ERR_OK;

@@ -45,7 +45,7 @@ enum err_code check_trial_begin(const struct where *where,
                                 struct check_trial *out,
                                 struct err *err) MUST_USE;
 /* Finds the run once the sweep has stopped. ERR_STATE with the last error line if
- * the trial failed. */
+ * the trial failed, or ERR_INVALID if that was due to its input. */
 enum err_code check_trial_end(const struct where *where,
                               struct check_trial *trial,
                               struct err *err) MUST_USE;

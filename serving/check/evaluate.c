@@ -315,7 +315,7 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
     enum err_code code =
         measure_end(e->measure, &config->options->measure, &report, e->err);
     *out = report.versions[0].metrics;
-    if (config->results == NULL || code == ERR_STATE) {
+    if (config->results == NULL || code == ERR_STATE || code == ERR_USAGE) {
         return code;
     }
     if (code != ERR_OK) {

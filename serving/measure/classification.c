@@ -5,9 +5,6 @@
 #include "serving/measure/measure_internal.h"
 #include "serving/measure/metrics.h"
 
-/* Classes that a message lists. */
-#define SHOWN_CLASSES_MAX 4
-
 #define NEEDS_SCORES                                                                   \
     "it needs scores, but the model predicts class labels; make it return "            \
     "probabilities (in MLflow: pyfunc_predict_fn='predict_proba')"
@@ -39,20 +36,10 @@ struct classification {
     struct measure *measure;
     struct measure_report *report;
     struct classifier classifiers[MEASURE_VERSIONS_MAX];
+    const char *stated; /* --classes, or NULL */
     bool has_positive;
     struct label_value positive;
 };
-
-/* "'a', 'b', …"; owned. */
-static char *list_classes(const struct label_value *list, size_t len)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ERR_MSG_SIZE);
-    for (size_t i = 0; i < len && i < SHOWN_CLASSES_MAX; i++) {
-        strbuf_addf(&text, "%s%s", i > 0 ? ", " : "", label_value_quote(list[i]).text);
-    }
-    strbuf_adds(&text, len > SHOWN_CLASSES_MAX ? ", …" : "");
-    return strbuf_take(&text);
-}
 
 /* ---- scores ---- */
 
@@ -90,38 +77,13 @@ static size_t find_column(const struct classifier *classifier, struct label_valu
 static enum err_code
 match_columns(struct classification *c, struct classifier *classifier, struct err *err)
 {
-    const struct predictions *version = classifier->version;
-    const struct label_value *classes = c->measure->classes.list.ptr;
-    size_t len = c->measure->classes.list.len;
-    bool is_named = version->names.len > 0;
-    bool is_numbered = !label_value_any(classes, len, label_value_is_text)
-                       && !label_value_any(classes, len, label_value_is_fraction)
-                       && classes[0].number >= 0.0
-                       && classes[len - 1].number < (double)version->columns;
-    if (!is_named && !is_numbered && len != version->columns) {
-        return err_set(
-            err, ERR_INVALID,
-            "cannot match probabilities to classes: %s returns %zu "
-            "probabilities per row, but the labels have %zu classes; make it "
-            "return an object with the classes as keys",
-            version->name, version->columns, len);
+    AUTO_LABEL_VALUE_SET struct label_value_set columns = { .list = { 0 } };
+    enum err_code code = classes_of_columns(c->measure, classifier->version, c->stated,
+                                            c->report, &columns, err);
+    for (size_t i = 0; i < columns.list.len; i++) {
+        vec_push(&classifier->columns, columns.list.ptr[i]);
     }
-    if (!is_named && is_numbered && classes[0].number > 0.0) {
-        measure_warn(c->report,
-                     "the probabilities of %s are assumed to be those of the classes 0 "
-                     "to %zu, although no row has the label 0",
-                     version->name, version->columns - 1);
-    }
-    for (size_t i = 0; i < version->columns; i++) {
-        struct label_value label = { .number = (double)i };
-        if (is_named) {
-            label = label_value_text(&c->measure->texts, version->names.ptr[i]);
-        } else if (!is_numbered) {
-            label = classes[i];
-        }
-        vec_push(&classifier->columns, label);
-    }
-    return ERR_OK;
+    return code;
 }
 
 /* A single number is about the usual positive class, or else about --pos-label. */
@@ -134,7 +96,7 @@ static enum err_code match_number(struct classification *c,
     const struct label_value_set *classes = &c->measure->classes;
     struct label_value pair[2];
     if (!label_value_set_as_binary(classes, &c->measure->texts, pair)) {
-        AUTO_FREE char *labels = list_classes(classes->list.ptr, classes->list.len);
+        AUTO_FREE char *labels = classes_list(classes->list.ptr, classes->list.len);
         size_t at = label_value_set_find(classes, c->positive);
         if (classes->list.len != 2 || !c->has_positive || at == 2) {
             return err_set(
@@ -165,7 +127,14 @@ choose_form(struct classification *c, struct classifier *classifier, struct err 
         return match_columns(c, classifier, err);
     }
     size_t example = task_find_continuous(c->measure, version);
-    if (example == len) {
+    struct label_value pair[2];
+    /* Among strings, "1.3" is a class that no row has rather than a score. */
+    bool are_strings =
+        !label_value_any(version->values.ptr, len, label_value_is_unquoted)
+        && !label_value_is_text(c->measure->classes.list.ptr[0])
+        && !label_value_any(c->measure->labels.ptr, len, label_value_is_unquoted)
+        && !label_value_set_as_binary(&c->measure->classes, &c->measure->texts, pair);
+    if (example == len || are_strings) {
         classifier->form = FORM_LABELS;
         return ERR_OK;
     }
@@ -180,7 +149,8 @@ choose_form(struct classification *c, struct classifier *classifier, struct err 
         label_value_any(version->values.ptr, len, label_value_is_no_probability)
             ? FORM_SCORE
             : FORM_PROBABILITY;
-    return match_number(c, classifier, example, err);
+    return c->stated != NULL ? match_columns(c, classifier, err)
+                             : match_number(c, classifier, example, err);
 }
 
 /* The first of the likeliest classes wins, as with numpy's argmax. */
@@ -226,8 +196,8 @@ static enum err_code check_classes(const struct classification *c,
     struct label_value prediction = { .text = NULL };
     size_t unpredicted = count_missing(labels, predicted, &label);
     if (unpredicted == labels->list.len) {
-        AUTO_FREE char *expected = list_classes(labels->list.ptr, labels->list.len);
-        AUTO_FREE char *found = list_classes(predicted->list.ptr, predicted->list.len);
+        AUTO_FREE char *expected = classes_list(labels->list.ptr, labels->list.len);
+        AUTO_FREE char *found = classes_list(predicted->list.ptr, predicted->list.len);
         bool numbers =
             !label_value_any(labels->list.ptr, labels->list.len, label_value_is_text)
             && !label_value_any(predicted->list.ptr, predicted->list.len,
@@ -281,7 +251,7 @@ static char *describe_form(const struct classifier *classifier)
     }
     if (classifier->form == FORM_PROBABILITIES) {
         AUTO_FREE char *classes =
-            list_classes(classifier->columns.ptr, classifier->columns.len);
+            classes_list(classifier->columns.ptr, classifier->columns.len);
         return mem_printf("the probabilities of the classes %s", classes);
     }
     return mem_printf("%s of the class %s",
@@ -302,7 +272,7 @@ static enum err_code choose_positive(struct classification *c, struct err *err)
     }
     label_value_set_sort(&all);
     if (c->has_positive && !label_value_set_has(&all, c->positive)) {
-        AUTO_FREE char *classes = list_classes(all.list.ptr, all.list.len);
+        AUTO_FREE char *classes = classes_list(all.list.ptr, all.list.len);
         return err_set(err, ERR_INVALID, "--pos-label %s is not one of the classes %s",
                        label_value_quote(c->positive).text, classes);
     }
@@ -437,22 +407,18 @@ static void measure_classifier(const struct classification *c,
 }
 
 enum err_code classification_measure(struct measure *measure,
-                                     const char *pos_label,
+                                     const struct measure_options *options,
                                      struct measure_report *report,
                                      struct err *err)
 {
     struct classification c = { .measure = measure,
                                 .report = report,
-                                .has_positive = pos_label != NULL };
+                                .stated = options->classes,
+                                .has_positive = options->pos_label != NULL };
     enum err_code code = ERR_OK;
-    if (measure->merged != NULL) {
-        measure_warn(
-            report,
-            "the labels %s count as one class, because they are the same number",
-            measure->merged);
-    }
-    if (pos_label != NULL) {
-        c.positive = label_value_text(&measure->texts, pos_label);
+    classes_separate(measure, report);
+    if (c.has_positive) {
+        c.positive = label_value_text(&measure->texts, options->pos_label);
     }
     for (size_t i = 0; i < measure->versions_len && code == ERR_OK; i++) {
         c.classifiers[i].version = &measure->versions[i];

@@ -21,23 +21,62 @@ void label_value_texts_fini(struct label_value_texts *texts)
     map_str_destroy_all(&texts->map, mem_free);
 }
 
-struct label_value label_value_text(struct label_value_texts *texts, const char *text)
+static const char *intern(struct label_value_texts *texts, const char *text)
 {
-    struct label_value seen = { .text = NULL };
-    if (num_parse_f64(str_from(text), &seen.number) == ERR_OK) {
-        return seen;
-    }
-    if (strcasecmp(text, "true") == 0 || strcasecmp(text, "false") == 0) {
-        seen.number = strcasecmp(text, "true") == 0 ? 1.0 : 0.0;
-        return seen;
-    }
     char *copy = map_str_get(&texts->map, str_from(text));
     if (copy == NULL) {
         copy = mem_strdup(text);
         map_str_set(&texts->map, str_from(text), copy);
     }
-    seen.text = copy;
-    return seen;
+    return copy;
+}
+
+static struct label_value from_integer(int64_t integer)
+{
+    double number = (double)integer;
+    return (struct label_value){ .number = number,
+                                 .exact = fabs(number) >= 0x1p53 ? integer : 0 };
+}
+
+static struct label_value from_real(double number)
+{
+    return fabs(number) >= 0x1p53 && fabs(number) < 0x1p63
+               ? from_integer((int64_t)number)
+               : (struct label_value){ .number = number };
+}
+
+/* False: the text is neither a number nor a boolean. */
+static bool parse_number(const char *text, struct label_value *out)
+{
+    int64_t integer = 0;
+    double number = 0.0;
+    if (num_parse_i64(str_from(text), &integer) == ERR_OK) {
+        *out = from_integer(integer);
+    } else if (num_parse_f64(str_from(text), &number) == ERR_OK) {
+        *out = from_real(number);
+    } else if (strcasecmp(text, "true") == 0 || strcasecmp(text, "false") == 0) {
+        *out = from_integer(strcasecmp(text, "true") == 0);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+struct label_value label_value_text(struct label_value_texts *texts, const char *text)
+{
+    struct label_value value = { .text = NULL };
+    bool is_number = !texts->is_verbatim && parse_number(text, &value);
+    value.spelling = intern(texts, text);
+    value.text = is_number ? NULL : value.spelling;
+    return value;
+}
+
+struct label_value label_value_verbatim(struct label_value_texts *texts,
+                                        struct label_value value)
+{
+    AUTO_FREE char *digits = value.spelling == NULL ? label_value_print(value) : NULL;
+    const char *text = digits != NULL ? intern(texts, digits) : value.spelling;
+    return (struct label_value){ .text = text, .spelling = text };
 }
 
 bool label_value_read(struct label_value_texts *texts,
@@ -52,7 +91,8 @@ bool label_value_read(struct label_value_texts *texts,
         *out = (struct label_value){ .number = json_is_true(value) ? 1.0 : 0.0 };
         return true;
     }
-    *out = (struct label_value){ .number = json_number_value(value) };
+    *out = json_is_integer(value) ? from_integer(json_integer_value(value))
+                                  : from_real(json_number_value(value));
     return json_is_number(value);
 }
 
@@ -66,18 +106,25 @@ static int compare(const void *left, const void *right)
     if (a->text != NULL || b->text != NULL) {
         return a->text != NULL ? 1 : -1;
     }
+    if (a->number == b->number) {
+        return (a->exact > b->exact) - (a->exact < b->exact);
+    }
     return (a->number > b->number) - (a->number < b->number);
 }
 
 bool label_value_eq(struct label_value a, struct label_value b)
 {
-    return a.text == b.text && (a.text != NULL || a.number == b.number);
+    return a.text == b.text
+           && (a.text != NULL || (a.number == b.number && a.exact == b.exact));
 }
 
 char *label_value_print(struct label_value value)
 {
     char number[NUM_TEXT_SIZE];
     num_format_f64(value.number, number);
+    if (value.exact != 0) {
+        num_format_i64(value.exact, number);
+    }
     return mem_strdup(value.text != NULL ? value.text : number);
 }
 
@@ -85,6 +132,10 @@ struct label_quote label_value_quote(struct label_value value)
 {
     struct label_quote quote = { "" };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(sizeof quote.text);
+    if (value.exact != 0) {
+        num_format_i64(value.exact, quote.text);
+        return quote;
+    }
     if (value.text == NULL) {
         num_format_f64_about(value.number, quote.text);
         return quote;
@@ -100,6 +151,11 @@ struct label_quote label_value_quote(struct label_value value)
 bool label_value_is_text(struct label_value value)
 {
     return value.text != NULL;
+}
+
+bool label_value_is_unquoted(struct label_value value)
+{
+    return value.spelling == NULL;
 }
 
 bool label_value_is_fraction(struct label_value value)
@@ -146,9 +202,15 @@ void label_value_set_sort(struct label_value_set *set)
         qsort(set->list.ptr, set->list.len, sizeof *set->list.ptr, compare);
     }
     for (size_t i = 0; i < set->list.len; i++) {
-        if (served == 0
-            || !label_value_eq(set->list.ptr[i], set->list.ptr[served - 1])) {
-            set->list.ptr[served++] = set->list.ptr[i];
+        struct label_value value = set->list.ptr[i];
+        struct label_value *last = served > 0 ? &set->list.ptr[served - 1] : NULL;
+        if (last == NULL || !label_value_eq(value, *last)) {
+            set->list.ptr[served++] = value;
+        } else if (last->spelling == NULL) {
+            last->spelling = value.spelling;
+        } else if (value.spelling != NULL && value.spelling != last->spelling) {
+            set->merged[0] = last->spelling;
+            set->merged[1] = value.spelling;
         }
     }
     set->list.len = served;

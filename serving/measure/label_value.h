@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/json.h"
 #include "base/map.h"
@@ -14,11 +15,14 @@
 struct label_value {
     const char *text; /* NULL: it is a number. Equal texts are one copy, of `texts` */
     double number;
+    int64_t exact;        /* an integer too large for `number` to identify; else 0 */
+    const char *spelling; /* the string that it was read from, of `texts`; or NULL */
 };
 
 /* Keeps one copy of each text. Zeroed: none. */
 struct label_value_texts {
     struct map_str map;
+    bool is_verbatim; /* strings are no longer read as numbers */
 };
 void label_value_texts_fini(struct label_value_texts *texts);
 
@@ -27,6 +31,10 @@ bool label_value_read(struct label_value_texts *texts,
                       const json_t *value,
                       struct label_value *out);
 struct label_value label_value_text(struct label_value_texts *texts, const char *text);
+
+/* As a text: its spelling, or else its digits. */
+struct label_value label_value_verbatim(struct label_value_texts *texts,
+                                        struct label_value value);
 
 bool label_value_eq(struct label_value a, struct label_value b);
 
@@ -40,6 +48,8 @@ struct label_quote label_value_quote(struct label_value value);
 
 typedef bool label_value_test_fn(struct label_value value);
 bool label_value_is_text(struct label_value value);
+/* It was not read from a string. */
+bool label_value_is_unquoted(struct label_value value);
 /* A number that is not an integer. */
 bool label_value_is_fraction(struct label_value value);
 /* Anything but a number within 0..1. */
@@ -54,6 +64,7 @@ bool label_value_any(const struct label_value *list,
 /* Different ones, numbers before texts, each in order. */
 struct label_value_set {
     VEC(struct label_value) list;
+    const char *merged[2]; /* two spellings of one member, once sorted; NULL: none */
 };
 /* Adds all of them; the set is in order only after label_value_set_sort. */
 void label_value_set_add(struct label_value_set *set,

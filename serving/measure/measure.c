@@ -69,8 +69,6 @@ void measure_destroy(struct measure *measure)
         vec_fini(&version->probabilities);
         mem_free(version->first_failure);
     }
-    map_str_destroy_all(&measure->spellings, mem_free);
-    mem_free(measure->merged);
     vec_fini(&measure->rows);
     vec_fini(&measure->labels);
     vec_fini(&measure->lines);
@@ -169,20 +167,6 @@ add_prediction(struct measure *measure, struct predictions *version, json_t *pre
     return true;
 }
 
-/* Strings such as "1.1" and "1.10" may be different classes, but are compared as
- * numbers. */
-static void
-note_spelling(struct measure *measure, const char *text, struct label_value label)
-{
-    AUTO_FREE char *number = label_value_print(label);
-    const char *known = map_str_get(&measure->spellings, str_from(number));
-    if (known == NULL) {
-        map_str_set(&measure->spellings, str_from(number), mem_strdup(text));
-    } else if (measure->merged == NULL && strcmp(known, text) != 0) {
-        measure->merged = mem_printf("'%.40s' and '%.40s'", known, text);
-    }
-}
-
 /* Stores the label, or compares it with that of an earlier version. */
 static bool add_label(struct measure *measure, size_t at, const struct measure_row *row)
 {
@@ -192,10 +176,6 @@ static bool add_label(struct measure *measure, size_t at, const struct measure_r
         !is_empty && label_value_read(&measure->texts, row->label, &added.label);
     if (at == measure->rows.len) {
         vec_push(&measure->rows, added);
-    }
-    if (added.has_label && json_is_string(row->label)
-        && !label_value_is_text(added.label)) {
-        note_spelling(measure, json_string_value(row->label), added.label);
     }
     const struct labelled_row *stored = &measure->rows.ptr[at];
     measure->labels_differ = measure->labels_differ
@@ -214,7 +194,10 @@ enum err_code measure_add(struct measure *measure,
     struct err cause = { 0 };
     size_t at = predictions->rows++;
     if (!add_label(measure, at, row)) {
-        return err_set(err, ERR_INVALID, "the label is missing");
+        bool is_list = json_is_array(row->label) || json_is_object(row->label);
+        measure->has_list_labels = measure->has_list_labels || is_list;
+        return err_set(err, ERR_INVALID, "the label is %s",
+                       is_list ? "a list or an object" : "missing");
     }
     if (row->prediction == NULL) {
         err_set(&cause, ERR_INVALID, "%s", row->error);
@@ -281,8 +264,9 @@ static void select_rows(struct measure *measure, struct measure_report *report)
     report->measured_rows = measure->labels.len;
     if (unlabelled > 0) {
         measure_warn(report,
-                     "the label is missing in %zu of %zu rows, first in line %zu; "
+                     "the label is missing%s in %zu of %zu rows, first in line %zu; "
                      "such rows are rejected",
+                     measure->has_list_labels ? ", a list or an object" : "",
                      unlabelled, measure->rows.len, first_line);
     }
     for (size_t i = 0; i < measure->versions_len; i++) {
@@ -302,6 +286,12 @@ static enum err_code check_rows(const struct measure *measure, struct err *err)
 {
     if (measure->rows.len == 0) {
         return err_set(err, ERR_STATE, "there are no rows");
+    }
+    if (measure->classes.list.len == 0 && measure->has_list_labels) {
+        return err_set(
+            err, ERR_USAGE,
+            "the labels are lists or objects, but the metrics need one class "
+            "or number per row: convert them, or check --label");
     }
     if (measure->classes.list.len == 0) {
         return err_set(err, ERR_STATE,
@@ -394,5 +384,5 @@ enum err_code measure_end(struct measure *measure,
     }
     return out->task == TASK_REGRESSION
                ? measure_regression(measure, out, err)
-               : classification_measure(measure, options->pos_label, out, err);
+               : classification_measure(measure, options, out, err);
 }

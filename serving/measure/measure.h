@@ -80,6 +80,7 @@ enum err_code measure_add(struct measure *measure,
 struct measure_options {
     enum task task;        /* TASK_ANY: infer it */
     const char *pos_label; /* NULL: the usual one, if the classes have one */
+    const char *classes;   /* "a,b,c": the order of probabilities; NULL: sorted */
 };
 
 /* All owned. */
@@ -100,8 +101,9 @@ void measure_report_fini(struct measure_report *report);
 #define AUTO_MEASURE_REPORT CLEANUP(measure_report_fini)
 
 /* Call it once, and finish the report also after an error. ERR_STATE: no row is left to
- * measure. ERR_INVALID: labels, predictions and options do not fit together; only
- * `rows` and `rejected` are set then. */
+ * measure. ERR_USAGE: the same, because the labels are lists. ERR_INVALID: labels,
+ * predictions and options do not fit together; only `rows` and `rejected` are set then.
+ */
 enum err_code measure_end(struct measure *measure,
                           const struct measure_options *options,
                           struct measure_report *out,

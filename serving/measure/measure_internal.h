@@ -33,9 +33,8 @@ struct measure {
     VEC(struct labelled_row) rows;
     struct predictions versions[MEASURE_VERSIONS_MAX];
     size_t versions_len;
-    bool labels_differ;       /* between the versions */
-    struct map_str spellings; /* of labels that are numbers in strings; owned */
-    char *merged;             /* two spellings of one label; owned; NULL: none */
+    bool labels_differ;   /* between the versions */
+    bool has_list_labels; /* some label is a list or an object */
     /* Set by measure_end. */
     struct label_value_set classes; /* all labels, also those of rejected rows */
     VEC(struct label_value) labels; /* one per measured row */
@@ -52,8 +51,23 @@ size_t task_find_continuous(const struct measure *measure,
 /* Sets the report's task and its reason. */
 void task_infer(struct measure *measure, struct measure_report *report);
 
+/* "'a', 'b', …"; owned. */
+char *classes_list(const struct label_value *list, size_t len) MUST_USE;
+/* Strings such as "1.1" and "1.10" become different classes if predictions are strings
+ * too. Warns if there are such strings. */
+void classes_separate(struct measure *measure, struct measure_report *report);
+/* Finds the class of each of a version's columns, which are its probabilities or the
+ * two sides of its one number. stated: --classes, or NULL. Appends to out->list,
+ * unsorted. */
+enum err_code classes_of_columns(struct measure *measure,
+                                 const struct predictions *version,
+                                 const char *stated,
+                                 struct measure_report *report,
+                                 struct label_value_set *out,
+                                 struct err *err) MUST_USE;
+
 enum err_code classification_measure(struct measure *measure,
-                                     const char *pos_label,
+                                     const struct measure_options *options,
                                      struct measure_report *report,
                                      struct err *err) MUST_USE;
 

@@ -7,6 +7,7 @@
  *   fractions within 0..1           0 and 1, -1 and 1         classification
  *   other fractions                 any                       regression
  *   strings                         any                       classification
+ *   numbers in strings              numbers in strings        classification
  *   integers                        fractions                 regression
  *   integers that are not classes   many different integers   regression
  *   integers                        integers                  classification */
@@ -78,6 +79,11 @@ static bool misses_classes(const struct label_value_set *classes,
     return between > predicted.list.len / 4;
 }
 
+static bool are_strings(const struct label_value *list, size_t len)
+{
+    return !label_value_any(list, len, label_value_is_unquoted);
+}
+
 struct inference {
     enum task task;
     const char *reason;
@@ -107,7 +113,8 @@ static struct inference infer_from(struct measure *measure,
                    : (struct inference){ TASK_REGRESSION,
                                          "the predictions are continuous" };
     }
-    if (label_value_any(values, len, label_value_is_text)) {
+    if (label_value_any(values, len, label_value_is_text)
+        || (are_strings(values, len) && are_strings(classes, classes_len))) {
         return (struct inference){ TASK_CLASSIFICATION, "the predictions are strings" };
     }
     if (label_value_any(classes, classes_len, label_value_is_fraction)) {
@@ -123,6 +130,35 @@ static struct inference infer_from(struct measure *measure,
                                "pass --task regression" };
 }
 
+/* Warns if what is inferred to be a regressor may well be a classifier. */
+static void doubt_regression(const struct measure *measure,
+                             const struct predictions *version,
+                             struct measure_report *report)
+{
+    const struct label_value *classes = measure->classes.list.ptr;
+    size_t len = measure->classes.list.len;
+    if (version->columns > 0) {
+        return;
+    }
+    if (len == 2 && !label_value_any(classes, len, label_value_is_fraction)
+        && !label_value_any(version->values.ptr, version->values.len,
+                            label_value_is_no_probability)) {
+        measure_warn(
+            report,
+            "%s is measured as a regressor, but predicts numbers between 0 and 1 for "
+            "the "
+            "labels %s and %s: if they are probabilities, name their class with "
+            "--pos-label; otherwise pass --task regression",
+            version->name, label_value_quote(classes[0]).text,
+            label_value_quote(classes[1]).text);
+    } else if (are_strings(version->values.ptr, version->values.len)) {
+        measure_warn(report,
+                     "%s is measured as a regressor, but its predictions are strings: "
+                     "pass --task classification or --task regression",
+                     version->name);
+    }
+}
+
 void task_infer(struct measure *measure, struct measure_report *report)
 {
     /* A regressor may predict only integers, so the evidence for regression wins. */
@@ -132,6 +168,9 @@ void task_infer(struct measure *measure, struct measure_report *report)
         if (i == 0 || inference.task == TASK_REGRESSION) {
             report->task = inference.task;
             report->task_reason = inference.reason;
+        }
+        if (inference.task == TASK_REGRESSION) {
+            doubt_regression(measure, &measure->versions[i], report);
         }
     }
 }

@@ -169,6 +169,9 @@ def wrong(lab):
               says=["sizes/1 cannot be evaluated", "line 2", "missing inputs ['x']"])
     lab.fails("models", "check", "sizes/1", "--data", rows, "--require", "roc_auc > 0.9", "-q",
               says=["roc_auc was not measured", "predict_proba"])
+    lists = lab.write("lists.jsonl", '{"x": 1, "y": 2, "size": [1, 0]}\n')
+    lab.fails("models", "check", "sizes/1", "--data", lists, "-q", status=2,
+              says=["the labels are lists"])
     coded = lab.write("coded.csv", "x,y,size\n1,2,0\n10,20,1\n")
     lab.fails("models", "check", "sizes/1", "--data", coded, "-q", says=["share no class"])
 

@@ -317,6 +317,7 @@ MODELS = [
     Effect(f"{CHECK} --data rows.csv --require 'accuracy > 0' [--alias best]", "is now m@best"),
     Effect(f"{CHECK} --data rows.csv [--task regression]", "^rmse"),
     Effect(f"{CHECK} --data rows.csv [--pos-label 0]", "^positive class: 0"),
+    Effect(f"{CHECK} --data rows.csv [--classes 0,1]", "^task: classification .--classes"),
     Error(f"{CHECK} --data rows.csv [--params '{{\"none\": 1}}']", "--params does not fit"),
     Error(f"{CHECK} --data rows.csv [--batch never]", "--batch"),
     Error(f"{CHECK} --data rows.csv [--decimal x]", "point or comma"),

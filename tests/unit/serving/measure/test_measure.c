@@ -202,29 +202,33 @@ static void errors(void **state)
     } table[] = {
         { "[\"a\", \"b\"]",
           "[0, 1]",
-          { TASK_ANY, NULL },
+          { .task = TASK_ANY },
           "('a', 'b') share no class with the predictions of m/2 (0, 1)" },
-        { "[100, 200]", "[101, 201]", { TASK_ANY, NULL }, "--task regression" },
+        { "[100, 200]", "[101, 201]", { .task = TASK_ANY }, "--task regression" },
         { "[\"a\"]",
           "[{\"p_a\": 1, \"p_b\": 0}]",
-          { TASK_ANY, NULL },
+          { .task = TASK_ANY },
           "share no class" },
-        { "[\"fraud\", \"ok\"]", "[0.9, 0.2]", { TASK_ANY, NULL }, "--pos-label" },
-        { "[0, 1, 2]", "[0.5, 1, 2]", { TASK_CLASSIFICATION, NULL }, "such as 0.5" },
+        { "[\"fraud\", \"ok\"]", "[0.9, 0.2]", { .task = TASK_ANY }, "--pos-label" },
+        { "[0, 1, 2]", "[0.5, 1, 2]", { .task = TASK_CLASSIFICATION }, "such as 0.5" },
         { "[0, 1]",
           "[0.5, \"oops\"]",
-          { TASK_CLASSIFICATION, NULL },
+          { .task = TASK_CLASSIFICATION },
           "'oops' for line 3" },
         { "[0, 1]",
           "[0, 1]",
-          { TASK_CLASSIFICATION, "2" },
+          { .task = TASK_CLASSIFICATION, .pos_label = "2" },
           "not one of the classes 0, 1" },
-        { "[2.2, \"?\"]", "[2.1, 3.1]", { TASK_ANY, NULL }, "label in line 3 is '?'" },
+        { "[2.2, \"?\"]",
+          "[2.1, 3.1]",
+          { .task = TASK_ANY },
+          "label in line 3 is '?'" },
         { "[2.2, 3]",
           "[2.1, \"oops\"]",
-          { TASK_ANY, NULL },
+          { .task = TASK_ANY },
           "predicts 'oops' for line 3" },
-        { "[0]", "[[0.5, 0.5]]", { TASK_REGRESSION, NULL }, "one number per row" },
+        { "[0]", "[[0.5, 0.5]]", { .task = TASK_REGRESSION }, "one number per row" },
+        { "[0]", "[[0.5, 0.5]]", { .classes = "0,0" }, "each of the 2 classes" },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
@@ -277,6 +281,11 @@ static void warnings(void **state)
         { "[1, 2, \"?\"]", "[1, 2, 2]", "pass it to --na" },
         { "[1, 2]", "[[0, 1, 0], [0, 0, 1]]", "no row has the label 0" },
         { "[\"01\", \"1\"]", "[1, 1]", "count as one class" },
+        { "[2, 10]", "[[0, 1], [1, 0]]", "may be 10, 2 (2 rows right)" },
+        { "[\"2\", \"10\"]", "[[1, 0], [0, 1]]", "may be 2, 10 (2 rows right)" },
+        { "[1, 2]", "[0.2, 0.9]", "name their class with --pos-label" },
+        { "[\"1.1\", \"1.2\"]", "[\"1.1\", \"1.3\"]", "--task classification" },
+        { "[0, 1, [1]]", "[0, 1, 1]", "a list or an object in 1 of 3" },
         { "[0, 1]", "[0, 0]", "precision and recall of m/2 are 0" },
         { "[0, 1, null]", "[0, 1, 1]", "missing in 1 of 3 rows, first in line 4" },
     };
@@ -286,6 +295,43 @@ static void warnings(void **state)
         assert_ok(compare(table[i][0], table[i][1], NULL, &inferred, &report, &err),
                   &err);
         assert_has(json_string_value(json_array_get(report.warnings, 0)), table[i][2]);
+    }
+}
+
+static void class_identity_and_order(void **state)
+{
+    UNUSED(state);
+    static const char diagonal[] = "[[1, 0, 0], [0, 1, 0], [0, 0, 1]]";
+    static const struct {
+        const char *labels, *predictions, *classes;
+        double accuracy;
+        size_t warnings;
+    } table[] = {
+        { "[\"10\", \"2\", \"x\"]", diagonal, NULL, 1, 0 },
+        { "[\"false\", \"maybe\", \"true\"]", diagonal, NULL, 1, 0 },
+        { "[\"+1\", \"-1\", \"0\"]", diagonal, NULL, 1, 0 },
+        { "[2, 10, 33]", diagonal, NULL, 1, 0 },
+        { "[10, 2, 33]", diagonal, "10, 2,33", 1, 0 },
+        { "[\"b\", \"a\"]", "[[1, 0, 0], [0, 0, 1]]", "b,c,a", 1, 0 },
+        { "[1, 2]", "[0.9, 0.2]", "2,1", 1, 0 },
+        { "[\"1.1\", \"1.10\", \"1.2\"]", diagonal, NULL, 1, 1 },
+        { "[\"1.1\", \"1.10\"]", "[\"1.1\", \"1.1\"]", NULL, 0.5, 1 },
+        { "[9007199254740992, \"9007199254740993\"]",
+          "[9007199254740993, 9007199254740993]", NULL, 0.5, 0 },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        const struct measure_options options = { .task = table[i].classes != NULL
+                                                             ? TASK_CLASSIFICATION
+                                                             : TASK_ANY,
+                                                 .classes = table[i].classes };
+        AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+        struct err err = { 0 };
+        assert_ok(compare(table[i].labels, table[i].predictions, NULL, &options,
+                          &report, &err),
+                  &err);
+        assert_true(report.versions[0].metrics.values[METRIC_ACCURACY]
+                    == table[i].accuracy);
+        assert_int_equal(json_array_size(report.warnings), table[i].warnings);
     }
 }
 
@@ -312,9 +358,11 @@ static void same_rows_and_task(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(known_values),      TEST(kinds),
-                                        TEST(rejected),          TEST(errors),
-                                        TEST(undefined_metrics), TEST(warnings),
-                                        TEST(same_rows_and_task) };
+    const struct CMUnitTest tests[] = {
+        TEST(known_values),       TEST(kinds),
+        TEST(rejected),           TEST(errors),
+        TEST(undefined_metrics),  TEST(warnings),
+        TEST(same_rows_and_task), TEST(class_identity_and_order)
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
