@@ -224,9 +224,8 @@ static enum err_code check_xgboost_categories(const struct booster *self,
         if (feature->is_categorical && feature->name != NULL
             && feature->categories == NULL) {
             return err_set(err, ERR_INVALID,
-                           "column '%.40s' is categorical, but XGBoost before 3.1 does "
-                           "not save categories: " BOOSTER_CATEGORIES_HINT
-                           ", in the order of cat.categories",
+                           "column '%.40s' is categorical: " BOOSTER_CATEGORIES_HINT
+                           ", in code order (XGBoost before 3.1 omits them)",
                            feature->name);
         }
     }

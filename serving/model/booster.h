@@ -85,16 +85,21 @@ const struct feature *booster_feature(const struct booster *booster,
 /* Appends how the model is applied: "XGBClassifier, class labels, best iteration 7". */
 void booster_describe(const struct booster *booster, struct strbuf *out);
 
-/* The kinds of values that a feature has in a batch. */
-enum booster_seen {
-    BOOSTER_SEEN_NUMBER = 1u << 0,
-    BOOSTER_SEEN_STRING = 1u << 1
+#define BOOSTER_SAMPLE_MAX 16
+
+/* The values that a feature has in a batch. */
+struct booster_seen {
+    bool has_number;
+    bool has_string;
+    size_t len;
+    struct str sample[BOOSTER_SAMPLE_MAX]; /* the first distinct cells, as JSON */
 };
 
 /* Assigns unplaced lists to features. seen and out have an item per feature; seen may
- * be NULL. ERR_USAGE: several assignments fit equally well; ERR_INVALID: none fits. */
+ * be NULL, and out starts as NULLs. ERR_USAGE: several assignments fit; ERR_INVALID:
+ * none fits. */
 enum err_code booster_place(const struct booster *booster,
-                            const uint8_t *seen,
+                            const struct booster_seen *seen,
                             const struct categories **out,
                             struct err *err) MUST_USE;
 

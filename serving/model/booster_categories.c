@@ -47,6 +47,7 @@ static bool add_category(struct categories *self, struct str item, size_t index)
     }
     self->codes[index] = (double)index;
     self->has_strings = self->has_strings || is_string;
+    self->has_empty = self->has_empty || text.len == 0;
     self->is_words = self->is_words && !is_number;
     self->is_identity = self->is_identity && is_number && number == (double)index;
     if (is_number) {

@@ -15,6 +15,7 @@
 struct categories {
     size_t len;
     bool has_strings;
+    bool has_empty;   /* the string "" */
     bool is_words;    /* strings, none of which is a number or a boolean */
     bool is_identity; /* 0, 1, 2, …: each value is its own code */
     /* private: both map to an item of `codes` */

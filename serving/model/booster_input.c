@@ -188,6 +188,12 @@ static enum err_code convert_cell(const struct booster *booster,
                                   struct err *err)
 {
     *out = (double)NAN;
+    /* A table's empty cell arrives as NaN. */
+    if (cell.ptr[0] == 'N' && categories != NULL && categories->has_empty) {
+        return err_set(err, ERR_USAGE,
+                       "an empty cell could be the category \"\" or a missing value: "
+                       "send JSON, with \"\" or null");
+    }
     if (is_missing(cell)) {
         return ERR_OK;
     }
@@ -233,11 +239,27 @@ static enum err_code convert_row(const struct booster_input *input,
 
 /* ---- categories ---- */
 
-/* Sets the bits of enum booster_seen for each feature. */
+static void
+note_cell(const struct feature *feature, struct str cell, struct booster_seen *seen)
+{
+    seen->has_string = seen->has_string || cell.ptr[0] == '"';
+    seen->has_number = seen->has_number || cell.ptr[0] != '"';
+    if (isinf(feature->code_max) || seen->len == BOOSTER_SAMPLE_MAX) {
+        return;
+    }
+    for (size_t i = 0; i < seen->len; i++) {
+        if (str_eq(seen->sample[i], cell)) {
+            return;
+        }
+    }
+    seen->sample[seen->len++] = cell;
+}
+
+/* Fills in `seen`, which has an item per feature. */
 static enum err_code survey(const struct booster_input *input,
                             struct str lines,
                             size_t rows,
-                            uint8_t *seen,
+                            struct booster_seen *seen,
                             struct err *err)
 {
     AUTO_FREE struct str *cells = mem_alloc_array(input->columns_len, sizeof *cells);
@@ -247,8 +269,7 @@ static enum err_code survey(const struct booster_input *input,
         for (size_t i = 0; i < input->columns_len && code == ERR_OK; i++) {
             size_t at = input->columns[i].feature;
             if (at != NO_FEATURE && !is_missing(cells[i])) {
-                seen[at] |= (uint8_t)(cells[i].ptr[0] == '"' ? BOOSTER_SEEN_STRING
-                                                             : BOOSTER_SEEN_NUMBER);
+                note_cell(&input->booster->features.ptr[at], cells[i], &seen[at]);
             }
         }
     }
@@ -287,7 +308,8 @@ static enum err_code place_categories(const struct booster_input *input,
         }
         return ERR_OK;
     }
-    AUTO_FREE uint8_t *seen = mem_alloc(booster->features.len);
+    AUTO_FREE struct booster_seen *seen =
+        mem_alloc_array(booster->features.len, sizeof *seen);
     enum err_code code = survey(input, lines, rows, seen, err);
     return code == ERR_OK ? booster_place(booster, seen, placed, err) : code;
 }

@@ -175,30 +175,68 @@ booster_read_lightgbm(struct str file, struct booster *out, struct err *err)
  * This is a sequence alignment of lists to features. before(i, j) is the best score of
  * lists [0, i) on features [0, j), and after(i, j) that of the remaining lists on the
  * remaining features. Together they give every choice that some best alignment makes.
+ *
+ * The first alignment assumes the usual case. A file can look the same when a category
+ * is a numeric feature and plain integers are categorical, so a second one weighs the
+ * batch's values. It can only reject the first: a row's prediction must not depend on
+ * the other rows. winnow_runner/lightgbm_categories.py has the same rules.
  */
 
 struct alignment {
     const struct booster *booster;
-    const uint8_t *seen;
+    const struct booster_seen *seen;
+    bool weighs_values;
     size_t stride;
     int64_t *before;
     int64_t *after;
 };
 
-/* In order of weight: the column holds strings; the feature is categorical; the column
- * does not hold numbers where the list has only words. */
+/* 1, plus 1 if a value makes sense only as a category of the list, minus 1 if one makes
+ * sense only as a plain number. */
+static int64_t evidence(const struct feature *feature,
+                        const struct booster_seen *seen,
+                        const struct categories *list)
+{
+    bool supports = false;
+    bool opposes = false;
+    for (size_t i = 0; i < seen->len; i++) {
+        struct str cell = seen->sample[i];
+        bool is_boolean = cell.ptr[0] == 't' || cell.ptr[0] == 'f';
+        double number = 0;
+        double code = 0;
+        bool is_plain = is_boolean
+                        || (num_parse_f64(cell, &number) == ERR_OK && number >= 0
+                            && number <= feature->code_max && number == floor(number));
+        bool is_listed = (!is_boolean || list->is_identity || list->has_strings)
+                         && categories_code(list, cell, &code, NULL) == ERR_OK
+                         && !isnan(code);
+        supports = supports || (is_listed && !is_plain && !feature->is_unused);
+        opposes = opposes || (!is_listed && (is_plain || !feature->is_categorical));
+    }
+    return 1 + (supports ? 1 : 0) - (opposes ? 1 : 0);
+}
+
+/* A column of strings has the most weight. Then, in the first alignment: the feature is
+ * categorical; the column does not hold numbers where the list has only words. In the
+ * second: the evidence; the feature is categorical or ends at the list's last code. */
 static int64_t fit(const struct alignment *a, size_t i, size_t j)
 {
+    static const struct booster_seen nothing;
     const struct categories *list = &a->booster->lists.ptr[i];
     const struct feature *feature = &a->booster->features.ptr[j];
-    int64_t base = (int64_t)a->booster->lists.len + 1;
-    unsigned seen = a->seen != NULL ? a->seen[j] : 0;
+    const struct booster_seen *seen = a->seen != NULL ? &a->seen[j] : &nothing;
+    int64_t base = 2 * (int64_t)a->booster->lists.len + 1;
     if (feature->code_max >= (double)list->len) {
         return IMPOSSIBLE;
     }
-    return ((seen & BOOSTER_SEEN_STRING) != 0 && list->has_strings ? base * base : 0)
-           + (feature->is_categorical ? base : 0)
-           + ((seen & BOOSTER_SEEN_NUMBER) != 0 && list->is_words ? 0 : 1);
+    int64_t strings = seen->has_string && list->has_strings ? base * base : 0;
+    if (a->weighs_values) {
+        bool is_full = feature->code_max + 1 >= (double)list->len;
+        return strings + base * evidence(feature, seen, list)
+               + (feature->is_categorical || is_full ? 1 : 0);
+    }
+    return strings + (feature->is_categorical ? base : 0)
+           + (seen->has_number && list->is_words ? 0 : 1);
 }
 
 static int64_t better(int64_t skipped, int64_t placed)
@@ -224,45 +262,51 @@ static void align(const struct alignment *a)
     }
 }
 
-/* False: best alignments disagree on feature j. */
+static bool keeps_values(const struct categories *list)
+{
+    return list == NULL || list->is_identity;
+}
+
+/* False: best alignments disagree on feature j, or the second one disagrees with *out,
+ * which the first one sets. */
 static bool choose(const struct alignment *a, size_t j, const struct categories **out)
 {
     size_t lists = a->booster->lists.len;
     int64_t best = a->after[0];
     size_t choices = 0;
     bool can_skip = false;
-    *out = NULL;
+    bool agrees = true;
     for (size_t i = 0; i <= lists; i++) {
         size_t at = i * a->stride + j;
         can_skip = can_skip || a->before[at] + a->after[at + 1] == best;
         if (i < lists
             && a->before[at] + fit(a, i, j) + a->after[at + a->stride + 1] == best) {
-            *out = &a->booster->lists.ptr[i];
+            const struct categories *list = &a->booster->lists.ptr[i];
+            *out = a->weighs_values ? *out : list;
+            agrees =
+                agrees && (list == *out || (list->is_identity && keeps_values(*out)));
             choices++;
         }
     }
-    return choices + (can_skip ? 1u : 0u) == 1;
+    return a->weighs_values ? agrees && (!can_skip || keeps_values(*out))
+                            : choices + (can_skip ? 1u : 0u) == 1;
 }
 
-enum err_code booster_place(const struct booster *booster,
-                            const uint8_t *seen,
-                            const struct categories **out,
-                            struct err *err)
+static enum err_code
+place(const struct alignment *a, const struct categories **out, struct err *err)
 {
-    size_t stride = booster->features.len + 1;
-    size_t size = (booster->lists.len + 1) * stride;
-    AUTO_FREE int64_t *scores = mem_alloc_array(2 * size, sizeof *scores);
-    const struct alignment a = { booster, seen, stride, scores, scores + size };
-    align(&a);
-    if (a.after[0] < 0) {
+    align(a);
+    if (a->after[0] < 0) {
         return err_set(err, ERR_INVALID,
                        "the file's 'pandas_categorical' fits none of its "
                        "columns: " BOOSTER_CATEGORIES_HINT);
     }
-    for (size_t j = 0; j < booster->features.len; j++) {
-        const struct feature *feature = &booster->features.ptr[j];
-        bool matters = !feature->is_unused && (seen == NULL || seen[j] != 0);
-        if (!choose(&a, j, &out[j]) && matters) {
+    for (size_t j = 0; j < a->booster->features.len; j++) {
+        const struct feature *feature = &a->booster->features.ptr[j];
+        bool matters =
+            !feature->is_unused
+            && (a->seen == NULL || a->seen[j].has_number || a->seen[j].has_string);
+        if (!choose(a, j, &out[j]) && matters) {
             return err_set(err, ERR_USAGE,
                            "the file does not show whether column '%.40s' was a pandas "
                            "category: " BOOSTER_CATEGORIES_HINT,
@@ -270,4 +314,21 @@ enum err_code booster_place(const struct booster *booster,
         }
     }
     return ERR_OK;
+}
+
+enum err_code booster_place(const struct booster *booster,
+                            const struct booster_seen *seen,
+                            const struct categories **out,
+                            struct err *err)
+{
+    size_t stride = booster->features.len + 1;
+    size_t size = (booster->lists.len + 1) * stride;
+    AUTO_FREE int64_t *scores = mem_alloc_array(2 * size, sizeof *scores);
+    struct alignment a = { booster, seen, false, stride, scores, scores + size };
+    enum err_code code = place(&a, out, err);
+    /* Words show their column themselves. */
+    for (size_t i = 0; i < booster->lists.len && seen != NULL; i++) {
+        a.weighs_values = a.weighs_values || !booster->lists.ptr[i].is_words;
+    }
+    return code == ERR_OK && a.weighs_values ? place(&a, out, err) : code;
 }

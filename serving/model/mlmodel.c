@@ -401,9 +401,9 @@ static enum err_code check_csv(const struct source *source, const struct mlmodel
                    && (signature == NULL || signature->columns_len == 0
                        || signature->columns[0].name == NULL)
                ? err_set(source->err, ERR_INVALID,
-                         "%s: 'rows: csv' needs a signature with column names for the "
-                         "CSV header",
-                         source->name)
+                         "%s: 'rows: %scsv' needs a signature with column names for "
+                         "the CSV header",
+                         source->name, model->row_ids ? "id+" : "")
                : ERR_OK;
 }
 

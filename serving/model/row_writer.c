@@ -256,11 +256,12 @@ enum err_code row_writer_open(struct row_writer *writer,
 /* ---- rows ---- */
 
 /* An empty table cell becomes NaN, as in pandas; None is reserved for an explicit null.
- */
-static bool is_nan_in_python(const struct row_writer *writer,
-                             const struct row_writer_column *column)
+ * LightGBM's C runtime needs the difference too, for the category "". */
+static bool is_empty_nan(const struct row_writer *writer,
+                         const struct row_writer_column *column)
 {
-    return writer->context->kind == MODEL_PYTHON
+    enum model_kind kind = writer->context->kind;
+    return (kind == MODEL_PYTHON || kind == MODEL_LIGHTGBM)
            && (column->field == NULL || column->field->type == FIELD_STRING);
 }
 
@@ -275,13 +276,13 @@ static enum err_code add_cell(struct row_writer *writer,
         strbuf_adds(out, "null");
         return ERR_OK;
     }
-    if (writer->context->table && is_nan_in_python(writer, column) && cell.len > 0
+    if (writer->context->table && is_empty_nan(writer, column) && cell.len > 0
         && cell.ptr[0] == 'N') {
         tensor_see(&column->shape, STR_LIT("null"));
         strbuf_adds(out, "NaN");
         return ERR_OK;
     }
-    if (cell.ptr == NULL && column->field != NULL && is_nan_in_python(writer, column)) {
+    if (cell.ptr == NULL && column->field != NULL && is_empty_nan(writer, column)) {
         strbuf_adds(out, "NaN");
         return ERR_OK;
     }

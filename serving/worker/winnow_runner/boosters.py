@@ -50,8 +50,8 @@ class XGBoostFrames:
 
     @staticmethod
     def not_stored(name: str) -> Refusal:
-        return Refusal(f"column '{name}' was a pandas category in training, and XGBoost before "
-                       f"3.1 does not store the categories: {DECLARE}")
+        return Refusal(f"column '{name}' was a pandas category in training: {DECLARE} "
+                       "(XGBoost before 3.1 does not store the categories)")
 
     def check_codes(self, frame: Any) -> Any:
         """For frames that the model's own code made. Given one row, astype("category") finds at
@@ -101,6 +101,11 @@ class LightGBMFrames:
         frame = select(frame, self.names, self.is_ordered)
         categories = self.categories if self.unplaced is None else self.unplaced.assign(frame)
         for name, known in categories.items():
+            # A table's empty cell arrives as NaN, and null as None.
+            if "" in known.codes and not is_category(frame[name]) and any(
+                    isinstance(cell, float) and cell != cell for cell in frame[name]):
+                raise Refusal(f"column '{name}': an empty cell could be the category \"\" or a "
+                              'missing value: send JSON, with "" or null')
             frame[name] = known.encode(frame[name])
         make_numeric(frame, categories)
         return frame

@@ -141,6 +141,14 @@ def train_lightgbm(rng):
     categorical = [model.data.frame.columns.get_loc(name) for name in model.data.categorical]
     model.choose_input(rng, dtype=3, codes=1)
     declared = {"categorical_feature": categorical} if categorical and not model.dtypes else {}
+    # The file does not tell such a column from a category, whose codes have the same range.
+    if model.dtypes and model.choose(rng, "small-integers", 0.3):
+        frame, dtype = model.data.frame, rng.choice(list(model.dtypes.values()))
+        position = rng.randint(0, frame.shape[1])
+        frame.insert(position, "level",
+                     model.data.target.argsort().argsort() * len(dtype.categories) // len(frame))
+        if model.choose(rng, "only-integers-categorical", 0.4):
+            declared = {"categorical_feature": [position]}
     options = {"objective": {"counts": "poisson", "ranking": "lambdarank"}.get(task, task),
                "learning_rate": 0.6, "num_leaves": 8, "min_child_samples": 5, "n_jobs": 1,
                "min_data_per_group": 5, "cat_smooth": 1, "verbose": -1}
