@@ -90,13 +90,35 @@ static bool quote_begins(struct cell_reader *cells)
     return true;
 }
 
+/* Judges what followed the closing quote of the cell's first `len` bytes. If that is
+ * text, a quote on a later line or at the start of a cell was not meant to close. */
+static void check_after_quote(struct cell_reader *cells, size_t len)
+{
+    struct str cell = strbuf_str(&cells->cell);
+    struct str inside = str_sub(cell, 0, len);
+    cells->text_after_quote = str_trim(str_sub(cell, len, cell.len)).len > 0;
+    cells->stray_quote =
+        cells->text_after_quote && len > 0
+        && (str_chr(inside, '\n') < len || str_chr(inside, '\r') < len
+            || (cell.ptr[len - 1] == cells->sep && cells->sep != SEP_BLANKS));
+    if (cells->is_data && !cells->text_after_quote) {
+        strbuf_truncate(&cells->cell, len);
+    }
+}
+
 /* ---- cells ---- */
+
+static bool is_padded(const struct cell_reader *cells)
+{
+    return cells->sep == '|' && !cells->keeps_spaces;
+}
 
 /* Bars stand in columns, with blanks between. */
 static enum err_code end_cell(struct cell_reader *cells, bool row_ends)
 {
     size_t len = cells->cell.len;
-    while (cells->sep == '|' && len > 0 && ascii_is_blank(cells->cell.ptr[len - 1])) {
+    bool trims = is_padded(cells) && !(cells->is_data && cells->quoted);
+    while (trims && len > 0 && ascii_is_blank(cells->cell.ptr[len - 1])) {
         len--;
     }
     strbuf_truncate(&cells->cell, len);
@@ -157,25 +179,24 @@ static void add_run(struct cell_reader *cells)
 enum err_code cell_reader_next(struct cell_reader *cells, struct err *err)
 {
     strbuf_reset(&cells->cell);
-    if (cells->sep == SEP_BLANKS || cells->sep == '|') {
+    if (cells->sep == SEP_BLANKS || is_padded(cells)) {
         skip_blanks(cells);
     }
     cells->quoted = quote_begins(cells);
     cells->row_ends = true;
+    cells->text_after_quote = cells->stray_quote = false;
     if (cells->quoted) {
         cells->at++;
         enum err_code code = quoted_cell(cells, err);
         if (code != ERR_OK) {
             return code;
         }
-        while (cells->is_data && cells->sep != SEP_BLANKS
-               && char_at(cells, cells->at) == ' ') {
-            cells->at++;
-        }
     }
     size_t quoted_len = cells->cell.len;
     add_run(cells);
-    cells->text_after_quote = cells->quoted && cells->cell.len > quoted_len;
+    if (cells->quoted) {
+        check_after_quote(cells, quoted_len);
+    }
     while (cells->at < cells->text.len) {
         char c = next_char(cells);
         if (cells->sep == SEP_BLANKS && ascii_is_blank(c)) {

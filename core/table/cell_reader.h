@@ -14,6 +14,11 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 
+#define STRAY_QUOTE_ERROR "missing closing quote: close it, or remove the opening one"
+#define SHORT_ROW_ERROR                                                                \
+    "fewer cells than columns, and spaces do not show which is absent: "               \
+    "write missing values as NA, or use commas"
+
 /* Separates nothing: the table has one column. */
 #define SEP_NONE '\0'
 /* Runs of blanks and tabs separate. */
@@ -30,11 +35,13 @@ struct cell_reader {
     size_t line; /* from 1 */
     char sep;
     bool is_data; /* not a log, where the commas in tensor(0.5, …) separate nothing */
+    bool keeps_spaces;     /* next to vertical bars, where they are usually padding */
     struct strbuf cell;    /* the last one read, without its quotes */
     bool quoted;           /* it stood in quotes */
     bool row_ends;         /* it was the last of its row */
     bool text_after_quote; /* more than spaces followed its closing quote */
-    bool open_quote; /* set when a quote is read as text for lack of a closing one */
+    bool stray_quote; /* its opening quote took in other rows or cells by mistake */
+    bool open_quote;  /* set when a quote is read as text for lack of a closing one */
 };
 
 /* Reads one cell and what separates it from the next. ERR_INVALID with the line: a

@@ -15,6 +15,8 @@
 #define SHOWN_CHARS 24
 /* A plus sign before this many digits marks a telephone number. */
 #define PHONE_DIGITS_MIN 8
+/* Larger integers can differ although they are the same double. */
+#define EXACT_INTEGER_MAX 9007199254740992.0
 
 /* ---- cells ---- */
 
@@ -94,6 +96,12 @@ observe_number(struct column_sample *sample, char decimal, struct str text, bool
     sample->numbers++;
     sample->points += can.point && !can.comma;
     sample->commas += can.comma && !can.point;
+    if (can.point && can.comma && has(text, '.')) {
+        sample->dotted++;
+        sample->dotted_zero += str_ends(text, STR_LIT("0"));
+    } else if (can.point && can.comma && !has(text, ',')) {
+        sample->plain += !str_eq_c(text, "0");
+    }
     if (!number_is_json(text)) {
         sample->with_comma += has(text, ',');
         sample->quoted_comma += quoted && has(text, ',');
@@ -175,6 +183,16 @@ static bool is_string_in_request(const struct typed_column *column)
            && (sample->commas > 0 || (sample->with_comma > 0 && sample->points == 0));
 }
 
+/* Whether 1.200 is likely to be 1200: in a column of integers, or next to 850, since a
+ * program that pads fractions with zeros would have written 850.000. */
+static bool may_have_thousands(const struct typed_column *column,
+                               const struct column_context *context)
+{
+    return !context->points && !context->is_request && !column->unused
+           && (column->integers
+               || (column->sample.dotted_zero > 0 && column->sample.plain > 0));
+}
+
 /* Other columns never decide that 1.234 is 1234. They only make it ambiguous, or tell
  * what the comma in 1,234 is. */
 static void decide_decimal(struct typed_column *column,
@@ -192,7 +210,8 @@ static void decide_decimal(struct typed_column *column,
     if (context->points != context->commas) {
         column->decimal = (char)(context->commas ? ',' : '.');
         column->thousands = context->points && (delimiter == ',' || delimiter == '\t');
-    } else if (delimiter == ',' || (delimiter != ';' && !context->commas)) {
+    } else if ((delimiter == ',' || (delimiter != ';' && !context->commas))
+               && !may_have_thousands(column, context)) {
         column->decimal = '.';
     }
 }
@@ -207,6 +226,8 @@ static void add_to_context(const struct typed_column *column,
         return;
     }
     context->points = context->points || decimal == '.';
+    context->unused_commas =
+        context->unused_commas || (column->unused && decimal == ',');
     if (decimal == ',' && (!column->unused || context->delimiter == ';')
         && !may_be_list(column, context)) {
         context->commas = true;
@@ -219,6 +240,7 @@ void column_decide(struct typed_column *columns,
                    struct column_context *context)
 {
     context->points = context->commas = context->known_commas = false;
+    context->unused_commas = false;
     for (size_t i = 0; i < len; i++) {
         struct typed_column *column = &columns[i];
         column->type = column->declared != TABLE_AUTO ? column->declared
@@ -239,11 +261,40 @@ void column_decide(struct typed_column *columns,
     }
 }
 
-void column_add_warning(const struct typed_column *column, struct strbuf *out)
+static void add_na_warning(const char *name, struct strbuf *out)
+{
+    strbuf_addf(out,
+                "words such as NA or None in column '%s' are read as missing "
+                "values; to keep them, pass --column-type '%s=string'\n",
+                name, name);
+}
+
+/* Whether 1.234 is read with a decimal point although only commas were seen. Between
+ * commas "3,17" is usually a list, so the column itself must suggest thousands too. */
+static bool has_doubtful_points(const struct typed_column *column,
+                                const struct column_context *context)
+{
+    const struct column_sample *sample = &column->sample;
+    return column->type == TABLE_NUMBER && !column->unused && column->decimal == '.'
+           && !column->thousands && sample->dotted > 0 && context->unused_commas
+           && !context->points
+           && (context->delimiter != ',' || sample->dotted_zero + sample->plain > 0);
+}
+
+void column_add_warning(const struct typed_column *column,
+                        const struct column_context *context,
+                        struct strbuf *out)
 {
     const struct column_sample *sample = &column->sample;
     const char *name = column->name;
     bool string = column->type == TABLE_STRING;
+    if (has_doubtful_points(column, context)) {
+        strbuf_addf(out,
+                    "numbers such as 1.234 in column '%s' are read with a decimal "
+                    "point, although another column seems to have decimal commas; pass "
+                    "--decimal point or --decimal comma\n",
+                    name);
+    }
     if (column->declared != TABLE_AUTO || column->unused) {
         return;
     }
@@ -264,10 +315,18 @@ void column_add_warning(const struct typed_column *column, struct strbuf *out)
                     name, sample->first_string_row);
     }
     if (string ? sample->na_words > 0 : sample->odd_na > 0) {
-        strbuf_addf(out,
-                    "words such as NA or None in column '%s' are read as missing "
-                    "values; to keep them, pass --column-type '%s=string'\n",
-                    name, name);
+        add_na_warning(name, out);
+    }
+}
+
+void column_add_late_warning(struct typed_column *column,
+                             const struct table_cell *cell,
+                             struct strbuf *out)
+{
+    if (cell->kind == TABLE_CELL_MISSING && column->type == TABLE_STRING
+        && column->declared == TABLE_AUTO && !column->unused
+        && is_na_word(str_trim(cell->raw)) && column->sample.na_words++ == 0) {
+        add_na_warning(column->name, out);
     }
 }
 
@@ -305,6 +364,23 @@ set(struct table_cell *cell, enum table_cell_kind kind, struct str value)
 static enum err_code set_missing(struct table_cell *cell)
 {
     return set(cell, TABLE_CELL_MISSING, STR_LIT("NaN"));
+}
+
+/* --na -999 also means -999.0, as a column of floats is written. */
+static enum err_code set_number(const struct table_options *options,
+                                struct table_cell *cell,
+                                struct str json)
+{
+    for (size_t i = 0; i < options->na_len; i++) {
+        double na = 0;
+        double value = 0;
+        if (num_parse_f64(str_from(options->na[i]), &na) == ERR_OK
+            && num_parse_f64(json, &value) == ERR_OK && value == na
+            && (fabs(na) < EXACT_INTEGER_MAX || has(json, '.') || has(json, 'e'))) {
+            return set_missing(cell);
+        }
+    }
+    return set(cell, TABLE_CELL_NUMBER, json);
 }
 
 static enum err_code read_string(const struct typed_column *column,
@@ -391,7 +467,7 @@ static enum err_code read_marked_number(const struct typed_column *column,
     if (problem == NULL) {
         bool comma = column->decimal == ',' || !can.point;
         size_t len = number_to_json(text, (char)(comma ? ',' : '.'), cell->number);
-        return set(cell, TABLE_CELL_NUMBER, str_from_n(cell->number, len));
+        return set_number(context->options, cell, str_from_n(cell->number, len));
     }
     if (column->unused) {
         return set(cell, TABLE_CELL_STRING, text);
@@ -428,7 +504,7 @@ enum err_code column_read(const struct typed_column *column,
     }
     if (column->type == TABLE_NUMBER && number_is_json(text)
         && (column->decimal == '.' || !has(text, '.'))) {
-        return set(cell, TABLE_CELL_NUMBER, text);
+        return set_number(context->options, cell, text);
     }
     if (is_na_word(text) || cell_is_missing(text)) {
         return set_missing(cell);

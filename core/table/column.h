@@ -23,6 +23,9 @@ struct column_sample {
     size_t numbers;
     size_t points;       /* numbers that can only be read with a decimal point */
     size_t commas;       /* numbers that can only be read with a decimal comma */
+    size_t dotted;       /* numbers such as 1.234, which can be read with either */
+    size_t dotted_zero;  /* those of them that end in 0 */
+    size_t plain;        /* integers without a mark, except 0 */
     size_t with_comma;   /* numbers that contain a comma */
     size_t quoted_comma; /* those of them that are quoted */
     size_t codes;        /* numbers such as 007, which would lose digits */
@@ -37,19 +40,21 @@ struct column_sample {
 /* What a column needs to know about its table. */
 struct column_context {
     const struct table_options *options;
-    char delimiter;    /* '\0': it implies nothing about numbers */
-    bool is_request;   /* follow MLflow; errors quote no values and name no options */
-    bool padded;       /* the header has a space after each delimiter */
-    bool quoted;       /* every name is quoted, so strings are too */
-    bool points;       /* some column has decimal points */
-    bool commas;       /* some column has decimal commas */
-    bool known_commas; /* ... and is declared to hold numbers */
+    char delimiter;     /* '\0': it implies nothing about numbers */
+    bool is_request;    /* follow MLflow; errors quote no values and name no options */
+    bool padded;        /* the header has a space after each delimiter */
+    bool quoted;        /* every name is quoted, so strings are too */
+    bool points;        /* some column has decimal points */
+    bool commas;        /* some column has decimal commas */
+    bool known_commas;  /* ... and is declared to hold numbers */
+    bool unused_commas; /* a column that is not read has decimal commas, or lists */
 };
 
 struct typed_column {
     const char *name;         /* borrowed */
     enum table_type declared; /* by the signature or an option */
     bool validated;           /* the caller rejects cells of another type itself */
+    bool integers;            /* declared to have no fractions */
     bool unused;              /* nothing depends on it, so no cell is an error */
     struct column_sample sample;
     /* The decision. */
@@ -89,7 +94,14 @@ void column_decide(struct typed_column *columns,
                    size_t len,
                    struct column_context *context);
 /* Appends a line if the decision is a guess that the user should see. */
-void column_add_warning(const struct typed_column *column, struct strbuf *out);
+void column_add_warning(const struct typed_column *column,
+                        const struct column_context *context,
+                        struct strbuf *out);
+/* Appends a line for the first word such as NA that was read as missing in a column of
+ * strings, unless column_add_warning has done so. */
+void column_add_late_warning(struct typed_column *column,
+                             const struct table_cell *cell,
+                             struct strbuf *out);
 
 /* Sets the cell's kind and value. ERR_INVALID names the column and the option that
  * settles the error, but not the row. */

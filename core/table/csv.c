@@ -12,6 +12,8 @@
 #include "base/strbuf.h"
 #include "core/table/cell_reader.h"
 #include "core/table/cell_text.h"
+#include "core/table/number.h"
+#include "core/table/titles.h"
 
 /* Rows that may be the header; above it stand titles. */
 #define HEADER_ROWS 20
@@ -23,6 +25,23 @@ struct header {
     char sep;
     size_t known; /* names that the reader knows */
 };
+
+struct scanned_row {
+    bool any; /* a cell is not empty */
+    size_t cells;
+    size_t known;
+    size_t numbers;
+    bool begins_with_number;
+};
+
+static enum err_code next_cell(struct cell_reader *csv, struct err *err)
+{
+    size_t line = csv->line;
+    enum err_code code = cell_reader_next(csv, err);
+    return code == ERR_OK && csv->stray_quote
+               ? err_set(err, ERR_INVALID, "line %zu: " STRAY_QUOTE_ERROR, line)
+               : code;
+}
 
 /* The last cell without the mark of text. */
 static struct str cell_text(const struct cell_reader *csv)
@@ -51,30 +70,47 @@ static struct str cell_name(const struct cell_reader *csv, const struct map_str 
     return is_known(known, str_trim(name)) ? str_trim(name) : name;
 }
 
-/* Whether the row has a cell that is not empty; adds its known names. */
-static bool
-scan_row(struct cell_reader *csv, const struct map_str *known, size_t *known_out)
+static struct scanned_row scan_row(struct cell_reader *csv, const struct map_str *known)
 {
-    bool any = false;
+    struct scanned_row row = { .any = false };
     do {
         if (cell_reader_next(csv, NULL) != ERR_OK) {
-            return any;
+            break;
         }
         struct str name = cell_name(csv, known);
-        any = any || name.len > 0;
-        *known_out += is_known(known, name) ? 1u : 0u;
+        row.any = row.any || name.len > 0;
+        row.known += is_known(known, name) ? 1u : 0u;
+        row.numbers += number_is_plain(name);
+        row.begins_with_number =
+            row.cells++ == 0 ? row.numbers > 0 : row.begins_with_number;
     } while (!csv->row_ends);
-    return any;
+    return row;
+}
+
+/* Whether two lines begin a table, and are not settings such as `objective,loss` and
+ * `trials,20`. A header further down would lose that table's rows. */
+static bool begins_table(const struct scanned_row *names, const struct scanned_row *row)
+{
+    return names->known > 0 && names->numbers == 0 && row->known == 0
+           && row->cells == names->cells
+           && (row->begins_with_number || (names->known > 1 && row->numbers > 0));
 }
 
 /* The best header with this separator; the first row where none is known. */
 static struct header best_header(struct cell_reader *csv, const struct map_str *known)
 {
     struct header best = { .at = csv->text.len, .line = csv->line, .sep = csv->sep };
+    struct scanned_row above = { .any = false };
     for (size_t rows = 0; rows < HEADER_ROWS && csv->at < csv->text.len;) {
         cell_reader_skip_rules(csv);
         struct header here = { csv->at, csv->line, csv->sep, 0 };
-        if (scan_row(csv, known, &here.known)) {
+        struct scanned_row row = scan_row(csv, known);
+        if (begins_table(&above, &row)) {
+            break;
+        }
+        above = row;
+        here.known = row.known;
+        if (row.any) {
             best = rows == 0 || here.known > best.known ? here : best;
             rows++;
         }
@@ -173,7 +209,7 @@ static enum err_code read_header(struct cell_reader *csv,
     enum err_code code = ERR_OK;
     size_t line = csv->line;
     do {
-        code = cell_reader_next(csv, err);
+        code = next_cell(csv, err);
         struct str name = cell_name(csv, known);
         bool twice = code == ERR_OK && name.len > 0 && map_str_has(&seen, name);
         if (twice && (known == NULL || is_known(known, name))) {
@@ -195,7 +231,7 @@ read_row(struct cell_reader *csv, const json_t *names, json_t *row, struct err *
     size_t line = csv->line;
     size_t column = 0;
     do {
-        enum err_code code = cell_reader_next(csv, err);
+        enum err_code code = next_cell(csv, err);
         if (code != ERR_OK) {
             return code;
         }
@@ -213,6 +249,10 @@ read_row(struct cell_reader *csv, const json_t *names, json_t *row, struct err *
             json_put(row, name, string_of(cell_text(csv)));
         }
     } while (!csv->row_ends);
+    if (csv->sep == SEP_BLANKS && column < json_array_size(names)
+        && json_object_size(row) > 0) {
+        return err_set(err, ERR_INVALID, "line %zu: " SHORT_ROW_ERROR, line);
+    }
     return ERR_OK;
 }
 
@@ -257,9 +297,8 @@ static bool is_repeated_header(struct cell_reader csv,
                                const struct map_str *known,
                                size_t known_len)
 {
-    size_t found = 0;
     strbuf_init(&csv.cell, JSON_BYTES_MAX);
-    scan_row(&csv, known, &found);
+    size_t found = scan_row(&csv, known).known;
     strbuf_fini(&csv.cell);
     return found > 1 && found >= known_len;
 }
@@ -273,6 +312,12 @@ static enum err_code read_table(struct cell_reader *csv,
     if (csv->at >= csv->text.len) {
         return err_set(err, ERR_INVALID,
                        "line 1: missing header row with column names");
+    }
+    if (titles_look_like_rows(*csv, 2)) {
+        return err_set(err, ERR_INVALID,
+                       "line %zu is the header, but there are rows above it: move it "
+                       "to the top, or remove them",
+                       csv->line);
     }
     enum err_code code = read_names(csv, known, &table->names, err);
     while (code == ERR_OK && csv->at < csv->text.len) {

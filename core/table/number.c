@@ -409,3 +409,11 @@ size_t number_to_json(struct str text, char decimal, char out[NUMBER_TEXT_SIZE])
     memcpy(out + len, text.len > 0 ? text.ptr : "", text.len);
     return len + text.len;
 }
+
+bool number_is_plain(struct str text)
+{
+    char json[NUMBER_TEXT_SIZE];
+    text = str_trim(text);
+    return number_is_json(text) || number_to_json(text, '.', json) > 0
+           || number_to_json(text, ',', json) > 0;
+}

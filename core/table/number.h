@@ -29,6 +29,8 @@ bool cell_bool(struct str text, bool *out);
 #define NUMBER_TEXT_SIZE 72
 
 bool number_is_json(struct str text);
+/* Whether the text is a number with either decimal mark, ignoring spaces around it. */
+bool number_is_plain(struct str text);
 /* Rewrites a number with this decimal mark, and perhaps thousands separators, as JSON
  * with the same digits. Returns the length, or 0 if the text is no such number. */
 size_t number_to_json(struct str text, char decimal, char out[NUMBER_TEXT_SIZE]);

@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/mem.h"
+#include "base/num.h"
 #include "core/table/cell_text.h"
 #include "core/table/csv.h"
 #include "core/table/titles.h"
@@ -44,6 +45,9 @@ next_cell(struct table_reader *table, struct str *out, struct err *err)
     }
     if (is_request && csv->text_after_quote) {
         return err_set(err, ERR_INVALID, "line %zu: text after a closing quote", line);
+    }
+    if (csv->stray_quote) {
+        return err_set(err, ERR_INVALID, STRAY_QUOTE_ERROR);
     }
     *out = strbuf_str(&csv->cell);
     if (!is_request) {
@@ -102,10 +106,25 @@ static void find_header(struct table_reader *table, const struct table_config *c
         skip_blank_lines(table);
         return;
     }
-    if (csv_find_header(csv, config->known, config->options->delimiter) == 0) {
-        size_t line = csv->line;
-        titles_skip(csv, config->options->delimiter);
-        table->has_guessed_title = csv->line != line;
+    char delimiter = config->options->delimiter;
+    table->has_known_names = csv_find_header(csv, config->known, delimiter) > 0;
+    size_t line = csv->line;
+    if (csv->sep == SEP_NONE && (delimiter == '\0' || delimiter == SEP_BLANKS)
+        && titles_has_spaced_cells(*csv, table->has_known_names)) {
+        csv->sep = SEP_BLANKS;
+        table->has_guessed_spaces = delimiter == '\0';
+    } else if (!table->has_known_names) {
+        titles_skip(csv, delimiter);
+    }
+    table->has_guessed_title = csv->line != line || titles_look_like_rows(*csv, 0);
+    if (csv->sep == '|') {
+        const char *header = csv->text.ptr + csv->at;
+        size_t len = strcspn(header, "\r\n");
+        csv->keeps_spaces = true;
+        for (size_t i = 1; i < len && csv->keeps_spaces; i++) {
+            csv->keeps_spaces = !(header[i] == '|' && ascii_is_blank(header[i - 1]))
+                                && !(header[i - 1] == '|' && ascii_is_blank(header[i]));
+        }
     }
 }
 
@@ -198,6 +217,9 @@ wrong_width(const struct table_reader *table, bool more, struct err *err)
         return err_set(err, ERR_INVALID, "line %zu has %s cells than there are columns",
                        table->row_line, more ? "more" : "fewer");
     }
+    if (!more) {
+        return err_set(err, ERR_INVALID, SHORT_ROW_ERROR);
+    }
     return err_set(err, ERR_INVALID,
                    "more cells than columns, from '%.40s' on: quote cells that contain "
                    "'%c', or pass --delimiter",
@@ -273,7 +295,8 @@ static enum err_code split_row(struct table_reader *table, struct err *err)
         table->cells[i].raw = str_from_n(at, i < count ? table->cells[i].raw.len : 0);
         at += table->cells[i].raw.len;
     }
-    return is_request && count < columns ? wrong_width(table, false, err) : width;
+    bool needs_all = is_request || table->csv.sep == SEP_BLANKS;
+    return needs_all && count < columns ? wrong_width(table, false, err) : width;
 }
 
 /* Files that were concatenated repeat their header, which says nothing about types. */
@@ -346,6 +369,50 @@ enum err_code table_reader_decide(struct table_reader *table, struct err *err)
     }
     column_decide(table->columns.ptr, table->columns.len, &table->context);
     return code;
+}
+
+/* Whether the names look like values. Consecutive integers, such as years or the
+ * default names of pandas, do not. */
+static bool lacks_header(const struct table_reader *table)
+{
+    size_t numbers = 0;
+    size_t named = 0;
+    bool consecutive = true;
+    int64_t last = 0;
+    for (size_t i = 0; i < table->columns.len; i++) {
+        struct str name = str_from(table->columns.ptr[i].name);
+        int64_t integer = 0;
+        named += name.len > 0;
+        if (number_is_plain(name)) {
+            consecutive = consecutive && num_parse_i64(name, &integer) == ERR_OK
+                          && integer >= 0 && (numbers == 0 || integer - 1 == last);
+            last = integer;
+            numbers++;
+        }
+    }
+    return 2 * numbers >= named && (!consecutive || (named == 1 && last > 0));
+}
+
+void table_reader_add_warnings(const struct table_reader *table, struct strbuf *out)
+{
+    if (table->has_guessed_title) {
+        strbuf_addf(
+            out, "line %zu is read as the header, and the lines above it are skipped\n",
+            table->header_line);
+    }
+    if (!table->has_known_names && lacks_header(table)) {
+        strbuf_addf(out,
+                    "line %zu is read as the header, although it has numbers; if it is "
+                    "a row, add a line of column names above it\n",
+                    table->header_line);
+    }
+    if (table->has_guessed_spaces && !table->context.quoted) {
+        strbuf_adds(out, "spaces are read as the delimiter; pass --delimiter space to "
+                         "confirm it, or --delimiter , for a single column\n");
+    }
+    for (size_t i = 0; i < table->columns.len; i++) {
+        column_add_warning(&table->columns.ptr[i], &table->context, out);
+    }
 }
 
 enum err_code

@@ -26,8 +26,10 @@ struct table_reader {
     struct cell_reader csv;   /* where the next row begins */
     size_t row_line;          /* where the last row began */
     size_t header_line;
-    bool has_guessed_title; /* lines above the header were skipped by their shape */
     /* Private. */
+    bool has_guessed_title; /* the lines above the header may be part of the table */
+    bool has_guessed_spaces;
+    bool has_known_names;
     VEC(char *) names;
     struct strbuf row;
     bool blank_lines_are_rows;
@@ -49,6 +51,8 @@ size_t table_reader_sample(struct table_reader *table, bool is_cut);
 /* Applies --column-type and decides all columns; may be repeated. ERR_USAGE: the option
  * names no column or contradicts a declared type. */
 enum err_code table_reader_decide(struct table_reader *table, struct err *err) MUST_USE;
+/* Appends a line for each guess that the user should see. */
+void table_reader_add_warnings(const struct table_reader *table, struct strbuf *out);
 
 /* Reads the next row into `cells`; *found_out is false at the end of the text. Errors
  * do not name the row. If the text is a part and csv.at reaches its end, the result is

@@ -12,7 +12,8 @@ struct row {
     size_t at;
     size_t line;
     size_t cells; /* up to the last that is not empty: spreadsheets fill up titles */
-    bool has_number;
+    size_t numbers;
+    size_t quoted;
 };
 
 /* The first rows under this separator, without blank ones; gives how many. */
@@ -21,15 +22,15 @@ static size_t look_at(struct cell_reader csv, struct row rows[ROWS_MAX])
     size_t len = 0;
     strbuf_init(&csv.cell, csv.text.len);
     while (len < ROWS_MAX && csv.at < csv.text.len) {
-        struct row row = { csv.at, csv.line, 0, false };
+        struct row row = { csv.at, csv.line, 0, 0, 0 };
         size_t cells = 0;
         do {
             if (cell_reader_next(&csv, NULL) != ERR_OK) {
                 break;
             }
             cells++;
-            row.has_number =
-                row.has_number || number_is_json(str_trim(strbuf_str(&csv.cell)));
+            row.numbers += number_is_plain(strbuf_str(&csv.cell));
+            row.quoted += csv.quoted;
             row.cells = csv.cell.len > 0 ? cells : row.cells;
         } while (!csv.row_ends);
         if (row.cells > 0) {
@@ -81,7 +82,7 @@ void titles_skip(struct cell_reader *csv, char delimiter)
             first++;
         }
         /* Below the name of a single column, 0,5 is a value and not a header. */
-        if (width > widest && first < len && !rows[first].has_number) {
+        if (width > widest && first < len && rows[first].numbers == 0) {
             widest = width;
             best.sep = here.sep;
             best.at = rows[first].at;
@@ -91,4 +92,48 @@ void titles_skip(struct cell_reader *csv, char delimiter)
     csv->sep = best.sep;
     csv->at = best.at;
     csv->line = best.line;
+}
+
+bool titles_look_like_rows(struct cell_reader csv, size_t numbers_min)
+{
+    struct row rows[ROWS_MAX] = { { 0 } };
+    size_t header_at = csv.at;
+    if (header_at == 0 || look_at(csv, rows) == 0) {
+        return false;
+    }
+    size_t width = rows[0].cells;
+    csv.at = 0;
+    csv.text.len = header_at;
+    size_t len = look_at(csv, rows);
+    for (size_t i = 0; i < len; i++) {
+        bool wide = rows[i].numbers > 0 ? rows[i].cells + 1 >= width
+                                        : rows[i].cells == width && width > 1;
+        if (wide && rows[i].numbers >= numbers_min) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool titles_has_spaced_cells(struct cell_reader csv, bool is_name)
+{
+    struct row rows[ROWS_MAX] = { { 0 } };
+    csv.sep = SEP_BLANKS;
+    size_t len = look_at(csv, rows);
+    size_t names = rows[0].cells;
+    if (len < 2 || (is_name && names > 1)) {
+        return false;
+    }
+    /* R quotes the names, and pandas leaves a space above its index. */
+    bool quoted = rows[0].quoted == names;
+    bool row_names = quoted ? rows[1].quoted > 0 : csv.text.ptr[csv.at] == ' ';
+    size_t width = names + (row_names && rows[1].cells == names + 1);
+    size_t fitting = 0;
+    for (size_t i = 1; i < len; i++) {
+        if (rows[i].cells > width) {
+            return false;
+        }
+        fitting += rows[i].cells == width && (quoted || rows[i].numbers > 0);
+    }
+    return width > 1 && 2 * fitting >= len - 1;
 }

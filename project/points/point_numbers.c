@@ -37,10 +37,12 @@ static struct typed_column *column_named(struct conversion *conversion,
     size_t place = (uintptr_t)map_str_get(&conversion->places, str_from(name));
     if (place == 0) {
         json_t *copy = json_string(name);
+        const struct param *param = map_str_get(conversion->used, str_from(name));
         struct typed_column column = {
             .name = json_string_value(copy),
             .declared = TABLE_NUMBER,
             .validated = true,
+            .integers = param != NULL && param->kind == PARAM_INT,
             .unused = !map_str_has(conversion->used, str_from(name)),
         };
         json_push(conversion->names, copy);
@@ -88,7 +90,8 @@ convert_row(struct conversion *conversion, json_t *row, struct err *err)
 {
     const char *name = NULL;
     json_t *value = NULL;
-    json_object_foreach(row, name, value)
+    void *next = NULL;
+    json_object_foreach_safe(row, next, name, value)
     {
         struct table_cell cell;
         if (!cell_of(conversion, name, value, &cell)
@@ -104,7 +107,9 @@ convert_row(struct conversion *conversion, json_t *row, struct err *err)
         if (code != ERR_OK) {
             return code;
         }
-        if (cell.kind == TABLE_CELL_NUMBER && cell.value.ptr == cell.number) {
+        if (cell.kind == TABLE_CELL_MISSING) {
+            (void)json_object_del(row, name);
+        } else if (cell.kind == TABLE_CELL_NUMBER && cell.value.ptr == cell.number) {
             (void)json_string_setn(value, cell.value.ptr, cell.value.len);
         }
     }

@@ -46,5 +46,6 @@ void table_inputs_declare(const struct signature *signature,
     }
     column->declared = type_of(field);
     column->validated = column->declared != TABLE_AUTO;
+    column->integers = field != NULL && field->type == FIELD_INTEGER;
     column->unused = has_inputs && field == NULL;
 }

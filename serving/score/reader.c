@@ -190,15 +190,7 @@ static enum err_code decide_table(struct reader *reader, struct err *err)
         table_rows_add_head(&reader->columns, &reader->head);
     }
     strbuf_reset(&reader->warnings);
-    if (table->has_guessed_title) {
-        strbuf_addf(
-            &reader->warnings,
-            "line %zu is read as the header, and the lines above it are skipped\n",
-            table->header_line);
-    }
-    for (size_t i = 0; i < table->columns.len; i++) {
-        column_add_warning(&table->columns.ptr[i], &reader->warnings);
-    }
+    table_reader_add_warnings(table, &reader->warnings);
     return code;
 }
 
@@ -520,6 +512,10 @@ next_row(struct reader *reader, struct chunk *chunk, struct err *err)
     if (code == ERR_OK && row.found) {
         vec_push(&chunk->at, row.line);
         reader->rows++;
+        for (size_t i = 0; i < reader->table.columns.len; i++) {
+            column_add_late_warning(&reader->table.columns.ptr[i],
+                                    &reader->table.cells[i], &reader->warnings);
+        }
     } else if (code != ERR_OK && code != ERR_CLOSED) {
         err_wrap(err, "%s: row %llu, line %zu", reader->path,
                  (unsigned long long)reader->rows + 1, row.line);

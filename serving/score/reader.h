@@ -46,7 +46,8 @@ const struct form *reader_form(const struct reader *reader);
 const struct row_columns *reader_columns(const struct reader *reader);
 /* Bytes of the text; 0: unknown, as for a pipe or a compressed file. */
 uint64_t reader_size(const struct reader *reader);
-/* Guesses that the user should see, each a line that ends in a newline; "": none. */
+/* Guesses that the user should see, each a line that ends in a newline; "": none.
+ * reader_next may append lines. */
 const char *reader_warnings(const struct reader *reader);
 /* Appends how cells are read. Rows that were read under another description may have
  * had other values. */

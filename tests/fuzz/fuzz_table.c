@@ -92,9 +92,7 @@ static void read_table(struct str bytes, unsigned variant)
     (void)table_reader_sample(&table, variant == 5);
     enum err_code code = table_reader_decide(&table, NULL);
     ASSERT(code == ERR_OK);
-    for (size_t i = 0; i < table.columns.len; i++) {
-        column_add_warning(&table.columns.ptr[i], &warnings);
-    }
+    table_reader_add_warnings(&table, &warnings);
     read_typed_rows(&table);
 }
 

@@ -44,4 +44,18 @@ signature:
     equal(list(row.values()), [True, False, 1, 0])
 
 
-main(points, booleans_for_numeric_inputs)
+def misread_points(lab):
+    lab.write("s.yaml", "sweep: 1\nname: s\nobjective: {metric: loss}\n"
+                        "space: {x: {float: [0, 9]}, n: {int: [0, 9999]}}\n")
+    subprocess.run([WINNOW, "ask-tell", "s.yaml", "--home", lab.home], input='{"ask":true}\n',
+                   text=True, check=True, env=lab.env, cwd=lab.folder, stdout=subprocess.DEVNULL)
+    for text, says in ((b"x;n;loss\n1;2.000;3\n", "ambiguous"),
+                       (b"x n loss\n1  3\n", "fewer cells"),
+                       (b"1,2,3\nx,n,loss\n4,5,6\n", "rows above it")):
+        lab.fails("import", "s", write(lab, "a.csv", text), says=says)
+    write(lab, "a.csv", b"x,n,loss\n1,2,-999.0\n2,3,4\n")
+    result = lab.winnow("import", "s", "a.csv", "--na=-999")
+    assert "1 without a value" in result.out, str(result)
+
+
+main(points, booleans_for_numeric_inputs, misread_points)

@@ -62,6 +62,8 @@ static void header_is_found(void **state)
 static void tables_below_each_other_have_a_header_each(void **state)
 {
     UNUSED(state);
+    expect_rows("a,c\n1,2\na,b\n3,4\n",
+                "[{\"a\":\"1\",\"c\":\"2\"},{\"a\":\"3\",\"b\":\"4\"}]");
     expect_rows("a,b\n1,2\na,b\n3,4\n\nb,c,a\n5,6,7\n",
                 "[{\"a\":\"1\",\"b\":\"2\"},{\"a\":\"3\",\"b\":\"4\"},"
                 "{\"b\":\"5\",\"c\":\"6\",\"a\":\"7\"}]");
@@ -74,6 +76,7 @@ static void wrong_tables_say_where(void **state)
         { "a,a\n1,2\n", "line 1: duplicate column 'a'" },
         { "a,b\n1\n2,3,4\n", "line 3: more cells than columns, starting at '4'" },
         { "a,b\n\"x\ny\n", "line 2: missing closing quote" },
+        { "a,b\n1,\"x\n2,\"y\"\n", "line 2: missing closing quote" },
         { "", "line 1: missing header row with column names" },
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {

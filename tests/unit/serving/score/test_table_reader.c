@@ -15,6 +15,7 @@
 #define MIB      ((size_t)1024 * 1024)
 #define X        "[{name: x, type: double}]"
 #define X_Y      "[{name: x, type: double}, {name: y, type: double}]"
+#define N        "[{name: x, type: long}]"
 #define S        "[{name: s, type: string}]"
 
 struct example {
@@ -112,6 +113,12 @@ static void decimal_marks(void **state)
         { "x;y\n0,5;1.125\n", X_Y, .want = "'1.125' in column 'y' is ambiguous" },
         { "x;y\n1;1.125\n", X_Y, .want = "--decimal point or --decimal comma" },
         { "x;y\n1;1.125\n", X_Y, .want = "[1,1.125],", .option = "point" },
+        { "x\tp\n1.200\t3,50\n850\t4,99\n", X,
+          .want = "'1.200' in column 'x' is ambiguous" },
+        { "x\tp\n1.234\t3,50\n", X, "[1.234,3.50],", .warning = "--decimal" },
+        { "x\n1.200\n850.000\n", X, .want = "[1.200],[850.000]," },
+        { "x\n12.000\n", N, .want = "is ambiguous" },
+        { "x,y\n12.000,0.500\n", N, .want = "[12.000,0.500]," },
         { "x,y\n0.5,\"1,125\"\n", X_Y, .want = "[0.5,1125]," },
         { "x;y\n0,5;1\n0.5;1\n1.5;1\n", X_Y,
           .want = "row 1, line 2: '0,5' in column 'x' contradicts" },
@@ -160,6 +167,23 @@ static void rows_and_cells(void **state)
         { "a,b\nf(x,y)\n", NULL, .want = "[\"f(x\",\"y)\"]," },
         { "Title\na,b\n1,2\n", NULL, "[1,2],",
           .warning = "line 2 is read as the header" },
+        { "x,s\n1,\"open\n2,b\n3,\"c d\"\n", NULL,
+          .want = "line 2: missing closing quote" },
+        { "s,t\n\"open,\"c\"\n", NULL, .want = "line 2: missing closing quote" },
+        { "s\n\"big\" one\n", NULL, .want = "[\"big one\"]," },
+        { "x,n\n1,2\n\nx,y\n3,4\n", X_Y, .want = "[1,\"2\"],[\"x\",\"y\"],[3,\"4\"]," },
+        { "1,2\nx,y\n3,4\n", X_Y, "[3,4],", .warning = "lines above it" },
+        { "Title\nx,y\n3,4\n", X_Y, .want = "[3,4]," },
+        { "\"x\" \"y\"\n\"1\" 1.5 3\n", NULL, .want = "[1.5,3]," },
+        { "\"s\"\n\"1\" \"a\"\n", S, .want = "[\"a\"]," },
+        { "x y\n1.5 3\n", NULL, "[1.5,3],", .warning = "--delimiter space" },
+        { "full name\nAda King\n", NULL, .want = "[\"Ada King\"]," },
+        { "s x y\na  0\n", X_Y, .want = "fewer cells than columns" },
+        { " s\n0 a\n1 b\n", S, .want = "more cells than columns" },
+        { "1.5,2.5\n3,4\n", NULL, "[3,4],", .warning = "although it has numbers" },
+        { "0,1\n3,4\n", NULL, .want = "[3,4]," },
+        { "s|t\n a |\"b \"\n", NULL, .want = "[\" a \",\"b \"]," },
+        { "s | t\n a |\"b \" \n", NULL, .want = "[\"a\",\"b \"]," },
         { "a,a\n1,2\n", NULL, .want = "duplicate column 'a'" },
         { "price, net;n\n1,5;2\n", NULL, .want = "[1.5,2]," },
         { "[id],x\n1,2\n", NULL, .want = "[1,2]," },
@@ -204,6 +228,8 @@ static void files_larger_than_the_sample(void **state)
         AUTO_FREE char *text = long_text(cases[i][0], cases[i][1], cases[i][2]);
         check_all(&(struct example){ .text = text, .want = cases[i][3] }, 1);
     }
+    AUTO_FREE char *late = long_text("s\n", LONG "\n", "NA\n");
+    check_all(&(struct example){ late, NULL, "[NaN],", .warning = "'s=string'" }, 1);
 }
 
 /* A reader that skips rows has the decisions of one that read them. */
