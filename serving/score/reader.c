@@ -462,6 +462,9 @@ static enum err_code try_row(struct reader *reader,
     csv->line = reader->line;
     csv->open_quote = false;
     enum err_code code = table_reader_next(table, &out->found, err);
+    if (code == ERR_OK && out->found && reader->form.json) {
+        code = table_rows_check_utf8(table, err);
+    }
     if (code == ERR_OK && out->found) {
         table_rows_add(table, &reader->columns, &reader->form, chunk,
                        &reader->labels.text);

@@ -31,6 +31,7 @@ void row_columns_fini(struct row_columns *columns)
     for (size_t i = 0; i < columns->list.len; i++) {
         mem_free(columns->list.ptr[i].name);
         mem_free(columns->list.ptr[i].sent);
+        mem_free(columns->list.ptr[i].key);
     }
     vec_fini(&columns->list);
     map_str_fini(&columns->places);

@@ -10,6 +10,23 @@
 
 /* ---- columns ---- */
 
+/* JSON needs a different key for each column. */
+static void add_keys(struct row_columns *columns)
+{
+    for (size_t i = 0; i < columns->list.len; i++) {
+        struct column *column = &columns->list.ptr[i];
+        if (column->name[0] != '\0' && column->sent != NULL) {
+            continue;
+        }
+        column->key = column->name[0] == '\0' ? mem_printf("Unnamed: %zu", i)
+                                              : mem_printf("%s: %zu", column->name, i);
+        while (row_columns_have(columns, str_from(column->key))) {
+            AUTO_FREE char *taken = column->key;
+            column->key = mem_printf("%s_", taken);
+        }
+    }
+}
+
 enum err_code table_rows_columns(const struct table_reader *table,
                                  const struct map_str *inputs,
                                  struct row_columns *out,
@@ -42,6 +59,7 @@ enum err_code table_rows_columns(const struct table_reader *table,
             (void)map_str_set(&seen, name, NULL);
         }
     }
+    add_keys(out);
     return ERR_OK;
 }
 
@@ -113,6 +131,23 @@ static void show_cell(const struct typed_column *column,
     }
 }
 
+enum err_code table_rows_check_utf8(const struct table_reader *table, struct err *err)
+{
+    for (size_t i = 0; i < table->columns.len; i++) {
+        const struct typed_column *column = &table->columns.ptr[i];
+        if (column->unused
+            && !(str_is_utf8(table->cells[i].raw)
+                 && str_is_utf8(str_from(column->name)))) {
+            return err_set(
+                err, ERR_INVALID,
+                "column %zu or its name is not UTF-8, which JSON output needs: "
+                "save the file as \"CSV UTF-8\", or use --format csv",
+                i + 1);
+        }
+    }
+    return ERR_OK;
+}
+
 void table_rows_add(const struct table_reader *table,
                     const struct row_columns *columns,
                     const struct form *form,
@@ -127,12 +162,12 @@ void table_rows_add(const struct table_reader *table,
     for (size_t i = 0; i < columns->list.len; i++) {
         const struct column *column = &columns->list.ptr[i];
         const struct table_cell *cell = &table->cells[i];
-        if (column->sent != NULL || !form->json) {
-            if (form->json || i > 0) {
-                form_add_next(form, str_from(column->name), shown);
-            }
-            show_cell(&table->columns.ptr[i], cell, form, shown);
+        if (form->json || i > 0) {
+            form_add_next(form,
+                          str_from(column->key != NULL ? column->key : column->name),
+                          shown);
         }
+        show_cell(&table->columns.ptr[i], cell, form, shown);
         if (column->is_label) {
             show_json(cell, label);
         } else if (column->sent != NULL && !(columns->as_items && count > 0)) {

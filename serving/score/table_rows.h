@@ -28,5 +28,8 @@ void table_rows_add(const struct table_reader *table,
                     const struct form *form,
                     struct chunk *chunk,
                     struct strbuf *label);
+/* Whether JSON can hold the row's unused cells. The reader has checked the others. */
+enum err_code table_rows_check_utf8(const struct table_reader *table,
+                                    struct err *err) MUST_USE;
 
 #endif
