@@ -179,6 +179,7 @@ enum err_code table_reader_open(struct table_reader *table,
                  .line = 1,
                  .is_data = true,
                  .cell = STRBUF_INIT(SIZE_MAX / 2) },
+        .known = config->known,
         .row = STRBUF_INIT(SIZE_MAX / 2),
     };
     struct cell_reader *csv = &table->csv;
@@ -415,6 +416,27 @@ void table_reader_add_warnings(const struct table_reader *table, struct strbuf *
     }
 }
 
+/* Whether the row is the header of an appended table with other columns, whose rows
+ * would be read under the wrong names. */
+static bool is_other_header(const struct table_reader *table)
+{
+    bool has_misfit = false;
+    size_t names = 0;
+    for (size_t i = 0; i < table->columns.len; i++) {
+        if (table->cells[i].kind == TABLE_CELL_NUMBER) {
+            return false;
+        }
+        has_misfit = has_misfit
+                     || (table->cells[i].kind == TABLE_CELL_STRING
+                         && table->columns.ptr[i].type == TABLE_NUMBER);
+    }
+    for (size_t i = 0; has_misfit && i < table->columns.len; i++) {
+        struct str text = str_trim(table->cells[i].raw);
+        names += str_chr(text, '\0') == text.len && map_str_has(table->known, text);
+    }
+    return names > 1 && !table->context.is_request && !is_header_again(table);
+}
+
 enum err_code
 table_reader_next(struct table_reader *table, bool *found_out, struct err *err)
 {
@@ -427,6 +449,11 @@ table_reader_next(struct table_reader *table, bool *found_out, struct err *err)
         if (code != ERR_OK && table->context.is_request) {
             err_wrap(err, "line %zu", table->row_line);
         }
+    }
+    if (code == ERR_OK && *found_out && is_other_header(table)) {
+        return err_set(
+            err, ERR_INVALID,
+            "a second header with other columns: put each table in its own file");
     }
     return code;
 }

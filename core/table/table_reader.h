@@ -27,6 +27,7 @@ struct table_reader {
     size_t row_line;          /* where the last row began */
     size_t header_line;
     /* Private. */
+    const struct map_str *known;
     bool has_guessed_title; /* the lines above the header may be part of the table */
     bool has_guessed_spaces;
     bool has_known_names;

@@ -171,7 +171,7 @@ static void rows_and_cells(void **state)
           .want = "line 2: missing closing quote" },
         { "s,t\n\"open,\"c\"\n", NULL, .want = "line 2: missing closing quote" },
         { "s\n\"big\" one\n", NULL, .want = "[\"big one\"]," },
-        { "x,n\n1,2\n\nx,y\n3,4\n", X_Y, .want = "[1,\"2\"],[\"x\",\"y\"],[3,\"4\"]," },
+        { "x,n\n1,2\n\nx,y\n3,4\n", X_Y, .want = "line 4: a second header" },
         { "1,2\nx,y\n3,4\n", X_Y, "[3,4],", .warning = "lines above it" },
         { "Title\nx,y\n3,4\n", X_Y, .want = "[3,4]," },
         { "\"x\" \"y\"\n\"1\" 1.5 3\n", NULL, .want = "[1.5,3]," },
