@@ -79,6 +79,24 @@ def version_registered_again(lab):
     equal(predictions(lab, "out.jsonl.gz"), [3 * i for i in range(ROWS)])
 
 
+def partial_output_edited(lab):
+    make_model(lab)
+    stop_at_last_row(lab, "-o", "out.csv")
+    lab.write("out.csv.part", lab.read("out.csv.part").replace("\n", "\r\n"))
+    assert "partial output has changed" in score(lab, "-o", "out.csv").err
+    equal(lab.lines("out.csv")[1:], [f"{i},{2 * i}" for i in range(ROWS)])
+
+
+def json_output_loses_nothing(lab):
+    make_model(lab)
+    lab.write("rows.csv", ",x,q,q\n7,1,a,b\n")
+    equal(json.loads(score(lab, "--format", "jsonl").out),
+          {"Unnamed: 0": 7, "x": 1, "q": "a", "q: 3": "b", "prediction": 2})
+    with open(lab.path("rows.csv"), "w", encoding="cp1252") as file:
+        file.write("x,q\n1,Größe\n")
+    assert "not UTF-8" in score(lab, "--format", "jsonl", status=2).err
+
+
 def batch_off(lab):
     """Numbers stay numbers, and an empty row is a row."""
     make_model(lab)
@@ -100,4 +118,5 @@ def unsupported_format(lab):
     equal(outputs(lab), [])
 
 
-main(params, version_registered_again, batch_off, surplus_line, unsupported_format)
+main(params, version_registered_again, partial_output_edited, json_output_loses_nothing,
+     batch_off, surplus_line, unsupported_format)
