@@ -230,6 +230,21 @@ bool label_value_set_has(const struct label_value_set *set, struct label_value v
     return label_value_set_find(set, value) < set->list.len;
 }
 
+/* Replaces *value with the member that equals it, ignoring case. False: there is none.
+ */
+static bool find_any_case(const struct label_value_set *set, struct label_value *value)
+{
+    for (size_t i = 0; i < set->list.len; i++) {
+        struct label_value member = set->list.ptr[i];
+        if (label_value_eq(member, *value)
+            || (member.text != NULL && strcasecmp(member.text, value->spelling) == 0)) {
+            *value = member;
+            return true;
+        }
+    }
+    return false;
+}
+
 bool label_value_set_as_binary(const struct label_value_set *set,
                                struct label_value_texts *texts,
                                struct label_value pair_out[2])
@@ -240,19 +255,8 @@ bool label_value_set_as_binary(const struct label_value_set *set,
     for (size_t i = 0; i < ARRAY_LEN(pairs) && set->list.len <= 2; i++) {
         size_t matched = 0;
         for (size_t side = 0; side < 2; side++) {
-            struct label_value usual = label_value_text(texts, pairs[i][side]);
-            bool found = false;
-            pair_out[side] = usual;
-            for (size_t k = 0; k < set->list.len; k++) {
-                struct label_value value = set->list.ptr[k];
-                if (label_value_eq(value, usual)
-                    || (value.text != NULL
-                        && strcasecmp(value.text, pairs[i][side]) == 0)) {
-                    pair_out[side] = value;
-                    found = true;
-                }
-            }
-            matched += found;
+            pair_out[side] = label_value_text(texts, pairs[i][side]);
+            matched += find_any_case(set, &pair_out[side]);
         }
         if (matched == set->list.len) {
             return true;
