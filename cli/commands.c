@@ -89,6 +89,7 @@ static const struct verb commands[] = {
       .options = OPTS(OPT_HOME, OFFER_OPTIONS, CACHE_OPTIONS, OPT_NEW, OPT_HTTP, OPT_QUIET,
                       OPT_ARTIFACTS, OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT, OPT_LOG_AGE, OPT_POOL,
                       OPT_LISTEN, POOL_OPTIONS, START_OPTIONS),
+      .says = { { OPT_LISTEN, "with --pool, the address for its agents" } },
       .summary = "Run a sweep, or resume it",
       .text = "Starts a coordinator and an agent in one process, shows progress, and prints the\n"
               "best trial. If the home has a sweep of the same name, it is resumed, or shown if\n"

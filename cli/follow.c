@@ -41,7 +41,7 @@ struct follow {
     const struct where *where;
     const char *id;
     uint64_t total;
-    int64_t outage_ms;
+    const struct follow_limits *limits;
     struct progress *progress;
     struct look *look; /* NULL: not connected */
     bool lost;         /* the lost connection was reported */
@@ -93,6 +93,7 @@ static void follow_lost(struct follow *follow, const struct err *err)
 static enum err_code follow_all(struct follow *follow, struct err *err)
 {
     static const struct timespec pause = { .tv_nsec = FOLLOW_NS };
+    const struct follow_limits *limits = follow->limits;
     bool done = false;
     for (;;) {
         enum err_code code = follow_once(follow, &done, err);
@@ -101,12 +102,16 @@ static enum err_code follow_all(struct follow *follow, struct err *err)
         } else if (code != ERR_OK || done) {
             return code;
         }
+        if (limits->check != NULL
+            && limits->check(limits->ctx, follow->id, err) != ERR_OK) {
+            return err->code;
+        }
         if (follow->lost
-            && mono_diff_ms(clock_mono(), follow->lost_at) >= follow->outage_ms) {
+            && mono_diff_ms(clock_mono(), follow->lost_at) >= limits->outage_ms) {
             return err_set(err, ERR_CLOSED,
                            "the coordinator has been unreachable for %lld s: restart "
                            "it, then run this command again",
-                           (long long)(follow->outage_ms / MS_PER_S));
+                           (long long)(limits->outage_ms / MS_PER_S));
         }
         IGNORE_ERR(nanosleep(&pause, NULL), "a signal ends the program");
     }
@@ -118,14 +123,15 @@ enum err_code follow_sweep(const struct where *where,
                            bool quiet,
                            struct err *err)
 {
-    return follow_sweep_within(where, id, total, quiet, INT64_MAX, err);
+    const struct follow_limits limits = { .outage_ms = INT64_MAX };
+    return follow_sweep_within(where, id, total, quiet, &limits, err);
 }
 
 enum err_code follow_sweep_within(const struct where *where,
                                   const char *id,
                                   uint64_t total,
                                   bool quiet,
-                                  int64_t outage_ms,
+                                  const struct follow_limits *limits,
                                   struct err *err)
 {
     struct progress progress;
@@ -133,7 +139,7 @@ enum err_code follow_sweep_within(const struct where *where,
     struct follow follow = { .where = where,
                              .id = id,
                              .total = total,
-                             .outage_ms = outage_ms,
+                             .limits = limits,
                              .progress = &progress };
     enum err_code code = follow_all(&follow, err);
     look_close(follow.look);

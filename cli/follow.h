@@ -18,12 +18,20 @@ enum err_code follow_sweep(const struct where *where,
                            uint64_t total,
                            bool quiet,
                            struct err *err) MUST_USE;
-/* As follow_sweep, but ERR_CLOSED once no coordinator has responded for `outage_ms`. */
+
+/* When to stop waiting for a sweep that is not done. */
+struct follow_limits {
+    int64_t outage_ms; /* ERR_CLOSED once no coordinator has responded for this long */
+    /* Called between polls; an error ends the wait. May be NULL. */
+    enum err_code (*check)(void *ctx, const char *id, struct err *err);
+    void *ctx;
+};
+
 enum err_code follow_sweep_within(const struct where *where,
                                   const char *id,
                                   uint64_t total,
                                   bool quiet,
-                                  int64_t outage_ms,
+                                  const struct follow_limits *limits,
                                   struct err *err) MUST_USE;
 
 #endif

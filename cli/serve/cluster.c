@@ -17,8 +17,6 @@
 /* A home is locked without responding while its coordinator starts or exits. */
 #define LOCKED_MS      20000
 #define LOCKED_POLL_MS 50
-/* Enough for both versions of a check. */
-#define SPARE_SLOTS 2u
 
 static enum err_code read_config(struct cluster *cluster,
                                  const struct opts *opts,
@@ -73,7 +71,8 @@ enum err_code cluster_open(struct cluster *cluster,
     AUTO_JSON json_t *ping = NULL;
     struct takeover_config config = {
         .where = where,
-        .spare_slots = opt_given(opts, OPT_REPLICAS) ? cluster->slots : SPARE_SLOTS,
+        .spare_slots =
+            opt_given(opts, OPT_REPLICAS) ? cluster->slots : CLUSTER_SPARE_SLOTS,
         .started = workers_end_orphans,
     };
     enum err_code code = where->connect == NULL

@@ -13,6 +13,9 @@
 #include "cli/io/where_options.h"
 #include "coordinator/local_cluster/cluster_thread.h"
 
+/* Enough for both versions of a check, or of another server. */
+#define CLUSTER_SPARE_SLOTS 2u
+
 /* The caller sets the first two fields, which apply to a local cluster only. */
 struct cluster {
     uint32_t slots;                /* the default of --slots */

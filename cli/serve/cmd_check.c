@@ -9,12 +9,11 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/printable.h"
-#include "cli/follow.h"
 #include "cli/io/output.h"
 #include "cli/serve/check_options.h"
+#include "cli/serve/check_wait.h"
 #include "cli/serve/cluster.h"
 #include "serving/check/check.h"
-#include "serving/deploy/workers.h"
 
 /* Both versions are evaluated concurrently. */
 #define SLOTS 2
@@ -218,18 +217,6 @@ print_object(const struct check *check, enum output_format format, struct strbuf
 
 /* ---- the command ---- */
 
-struct waiter {
-    struct where where;
-    bool quiet;
-};
-
-static enum err_code wait_for_sweep(void *ctx, const char *sweep, struct err *err)
-{
-    const struct waiter *waiter = ctx;
-    return follow_sweep_within(&waiter->where, sweep, 1, waiter->quiet,
-                               WORKERS_OUTAGE_MS, err);
-}
-
 static enum err_code
 run_check(struct check *check, const struct opts *opts, struct err *err)
 {
@@ -246,7 +233,14 @@ run_check(struct check *check, const struct opts *opts, struct err *err)
     enum err_code code = check_prepare(check, err);
     code =
         code == ERR_OK ? cluster_open(&cluster, opts, check->config.where, err) : code;
-    code = code == ERR_OK ? check_evaluate(check, cluster.is_remote, err) : code;
+    if (code == ERR_OK) {
+        check_wait_defer_signals();
+        code = check_evaluate(check, cluster.is_remote, err);
+    }
+    /* An interrupted check must not move the alias. */
+    if (code == ERR_OK && check_wait_is_interrupted()) {
+        code = err_set(err, ERR_STATE, "interrupted");
+    }
     code = code == ERR_OK ? check_record(check, err) : code;
     cluster_close(&cluster);
     return code;
@@ -258,7 +252,7 @@ int cmd_check(const struct opts *opts)
     AUTO_JSON json_t *forwarded = check_options_forward(opts);
     struct evaluate_options options = { .params = NULL };
     const char *requirements[OPT_REPEATS_MAX] = { NULL };
-    struct waiter waiter = { .quiet = opt_given(opts, OPT_QUIET) };
+    struct check_waiter waiter = { .quiet = opt_given(opts, OPT_QUIET) };
     struct check check = { .config = { .where = &waiter.where,
                                        .version = opts->args[1],
                                        .against = opts->values[OPT_AGAINST],
@@ -269,7 +263,7 @@ int cmd_check(const struct opts *opts)
                                        .requirements = requirements,
                                        .options = &options,
                                        .forwarded = forwarded,
-                                       .wait = wait_for_sweep,
+                                       .wait = check_wait,
                                        .ctx = &waiter } };
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
@@ -293,5 +287,6 @@ int cmd_check(const struct opts *opts)
     int status = code == ERR_OK ? output_flush_as(&out, format) : output_fail(&err);
     bool failed = check.conditions.len > 0 && !check.passed;
     check_fini(&check);
+    check_wait_raise_signal();
     return status == 0 && failed ? 1 : status;
 }

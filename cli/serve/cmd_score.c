@@ -174,6 +174,7 @@ static int score_run(struct score *score, const char *input)
 
 int cmd_score(const struct opts *opts)
 {
+    AUTO_STRBUF struct strbuf where_options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct score score = { .opts = opts };
     struct scorer_config config;
     struct err err = { 0 };
@@ -181,6 +182,8 @@ int cmd_score(const struct opts *opts)
     ASSERT(rc == 0);
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");
     enum err_code code = read_options(&score, &config, &err);
+    where_add_options(&score.where, &where_options);
+    config.where_options = strbuf_cstr(&where_options);
     code = code == ERR_OK ? scorer_open(&config, &score.scorer, &err) : code;
     int status = code == ERR_OK ? score_run(&score, config.input) : output_fail(&err);
     cluster_close(&score.cluster);

@@ -30,6 +30,7 @@ struct serve {
     struct end_signals signals;
     struct cluster cluster;
     struct model_server *server;
+    uint32_t replicas;
     bool announced;
     bool ending;
     int status;
@@ -68,8 +69,12 @@ announce(const struct serve *serve, const struct served_version *served, size_t 
     if (page != NULL && !opt_given(serve->opts, OPT_QUIET)) {
         output_say("watch it at http://%s/#/models", page);
     }
-    strbuf_addf(&out, "serving %s at http://%s with %zu worker%s\n", served->label,
+    strbuf_addf(&out, "serving %s at http://%s with %zu worker%s", served->label,
                 model_server_address(serve->server), workers, workers == 1 ? "" : "s");
+    if (workers < serve->replicas) {
+        strbuf_addf(&out, " so far, of %u", (unsigned)serve->replicas);
+    }
+    strbuf_addc(&out, '\n');
     add_curl(serve, served, &out);
     IGNORE_ERR(output_flush(&out) != 0, "it serves all the same");
 }
@@ -166,9 +171,10 @@ static void serve_start(struct serve *serve, const struct model_server_config *c
         on_closed(serve);
         return;
     }
-    /* During a rollover the workers of two versions run. */
-    serve->cluster.slots = 2 * config->versions.replicas;
+    /* During a rollover the workers of two versions run. Other commands may attach. */
+    serve->cluster.slots = 2 * config->versions.replicas + CLUSTER_SPARE_SLOTS;
     serve->cluster.web = OPT_WEB;
+    serve->replicas = config->versions.replicas;
     if (cluster_open(&serve->cluster, serve->opts, &serve->where, &err) != ERR_OK
         || model_server_start(serve->server, serve->cluster.is_remote, &err)
                != ERR_OK) {

@@ -9,13 +9,18 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/sys/claim.h"
+#include "base/sys/fsx.h"
 #include "base/sys/log.h"
+
+#define CLAIM_FILE "model-command"
 
 struct cluster_thread {
     uv_thread_t thread;
     struct local_cluster_config config;
     char *home; /* copies, to which `config` points */
     char *cache_dir;
+    char *claim_path;
     warn_fn *warn;
     uv_sem_t started;
     enum err_code code;
@@ -101,6 +106,7 @@ enum err_code cluster_thread_start(const struct local_cluster_config *config,
     struct cluster_thread *self = mem_alloc(sizeof *self);
     self->home = mem_strdup(config->home);
     self->cache_dir = mem_strdup(config->cache_dir);
+    self->claim_path = fsx_path_join(config->home, CLAIM_FILE);
     self->config = *config;
     self->config.home = self->home;
     self->config.cache_dir = self->cache_dir;
@@ -124,8 +130,19 @@ enum err_code cluster_thread_start(const struct local_cluster_config *config,
         cluster_thread_stop(self);
         return code;
     }
+    IGNORE_ERR(claim_take(self->claim_path, NULL), "it only improves a message");
     *out = self;
     return ERR_OK;
+}
+
+bool cluster_thread_holds(const char *home)
+{
+    AUTO_FREE char *path = fsx_path_join(home, CLAIM_FILE);
+    enum err_code code = fsx_exists(path) ? claim_take(path, NULL) : ERR_NOTFOUND;
+    if (code == ERR_OK) {
+        claim_release(path);
+    }
+    return code == ERR_LOCKED;
 }
 
 const char *cluster_thread_http(const struct cluster_thread *self)
@@ -139,6 +156,7 @@ void cluster_thread_stop(struct cluster_thread *self)
         return;
     }
     if (self->code == ERR_OK) {
+        claim_release(self->claim_path);
         uv_async_send(&self->stop);
     }
     uv_thread_join(&self->thread);
@@ -147,6 +165,7 @@ void cluster_thread_stop(struct cluster_thread *self)
     ASSERT(rc == 0);
     mem_free(self->home);
     mem_free(self->cache_dir);
+    mem_free(self->claim_path);
     mem_free(self->http);
     mem_free(self);
 }

@@ -19,6 +19,8 @@ enum err_code cluster_thread_start(const struct local_cluster_config *config,
                                    struct err *err) MUST_USE;
 /* "HOST:PORT" of the web page; NULL: there is none. Borrowed. */
 const char *cluster_thread_http(const struct cluster_thread *self);
+/* Whether a process runs such a cluster in the home. Only good for messages. */
+bool cluster_thread_holds(const char *home);
 /* Shuts the cluster down, joins the thread and frees it. NULL allowed. */
 void cluster_thread_stop(struct cluster_thread *self);
 

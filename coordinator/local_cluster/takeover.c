@@ -260,7 +260,9 @@ static void thread_main(void *arg)
         if (self->cluster == NULL) {
             watch_coordinator(self);
         } else if (is_reclaimed(self)) {
-            self->config.where->warn("handing the home over to a new coordinator");
+            self->config.where->warn(
+                "handing the home over to a new coordinator; "
+                "the workers restart once it has an agent with a free slot");
             release_home(self);
         } else if (mono_diff_ms(clock_mono(), refreshed) >= CLAIM_REFRESH_MS) {
             claim_refresh(self->holder_path);
@@ -320,6 +322,22 @@ bool takeover_is_active(const char *home)
     return fsx_exists(holder);
 }
 
+/* A model command that started first does not give way: the home was always its own. */
+static enum err_code create_coordinator(const struct coordinator_config *config,
+                                        struct coordinator **out,
+                                        struct err *err)
+{
+    enum err_code code = coordinator_create(config, out, err);
+    if (code != ERR_LOCKED || !cluster_thread_holds(config->home)) {
+        return code;
+    }
+    struct err cause = *err;
+    return err_set(err, ERR_STATE,
+                   "%s, a winnow serve, score or models check that started first: stop "
+                   "it and start it again after this command, or use another --home",
+                   cause.msg);
+}
+
 enum err_code takeover_reclaim(const struct coordinator_config *config,
                                struct coordinator **out,
                                struct err *err)
@@ -328,7 +346,7 @@ enum err_code takeover_reclaim(const struct coordinator_config *config,
     AUTO_FREE char *reclaim = fsx_path_join(config->home, RECLAIM_FILE);
     struct mono deadline = mono_add_ms(clock_mono(), RECLAIM_MS);
     if (!fsx_exists(holder)) {
-        return coordinator_create(config, out, err);
+        return create_coordinator(config, out, err);
     }
     if (wait_for_claim(reclaim, deadline) && wait_for_claim(holder, deadline)) {
         resume_sweeps(config->home);

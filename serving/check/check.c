@@ -12,6 +12,7 @@
 #include "mlflow/registry/check_tags.h"
 #include "serving/check/held_out.h"
 #include "serving/check/result_files.h"
+#include "serving/deploy/workers.h"
 #include "serving/model/request.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
@@ -310,6 +311,15 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
     return code;
 }
 
+/* Nobody would read its result, so it must not remain to be resumed. */
+static void abandon(const struct check *check, const struct side *side)
+{
+    if (side->trial.sweep != NULL && side->trial.run == NULL) {
+        workers_stop_sweep(check->config.where, side->trial.sweep,
+                           "models check has ended");
+    }
+}
+
 enum err_code check_evaluate(struct check *check, bool is_remote, struct err *err)
 {
     enum err_code code = begin(check, is_remote, &check->own, err);
@@ -322,7 +332,12 @@ enum err_code check_evaluate(struct check *check, bool is_remote, struct err *er
     if (code == ERR_OK) {
         code = end(check, &check->other, err);
     }
-    return code == ERR_OK ? compute_metrics(check, err) : code;
+    if (code != ERR_OK) {
+        abandon(check, &check->own);
+        abandon(check, &check->other);
+        return code;
+    }
+    return compute_metrics(check, err);
 }
 
 /* ---- keeping ---- */

@@ -23,8 +23,9 @@
 #include "project/project_source.h"
 #include "serving/admission.h"
 
-#define TAG_OWNER "winnow.serve.asker"
-#define TAG_BATCH "winnow.serve.batch"
+#define TAG_OWNER     "winnow.serve.asker"
+#define TAG_BATCH     "winnow.serve.batch"
+#define CAUSE_STOPPED "not served any more"
 /* Finished sweeps that are kept for their logs: of one model and command, and of all
  * directories with the same name. docs/guides/serving.md states both. */
 #define KEPT_PER_MODEL 10u
@@ -200,14 +201,20 @@ static bool is_over(const json_t *sweep)
     return json_object_get(sweep, "end_time") != NULL;
 }
 
+bool workers_belong_to_server(const struct where *where, const json_t *sweep)
+{
+    bool runs = strcmp(json_text(sweep, "state"), "running") == 0;
+    AUTO_JSON json_t *tags = runs ? read_tags(where, sweep) : NULL;
+    return tags != NULL && json_str(tags, TAG_BATCH) == NULL
+           && !owner_is_gone(json_text(tags, TAG_OWNER));
+}
+
 /* Also without a coordinator, or the next one would start the workers again. */
-static void stop_sweep(const struct where *where, const char *sweep)
+void workers_stop_sweep(const struct where *where, const char *sweep, const char *cause)
 {
     AUTO_JSON json_t *response = NULL;
     struct err err = { 0 };
-    const struct ev_steer stop = { .verb = STEER_STOP,
-                                   .sweep = sweep,
-                                   .cause = "not served any more" };
+    const struct ev_steer stop = { .verb = STEER_STOP, .sweep = sweep, .cause = cause };
     struct mono deadline = mono_add_ms(clock_mono(), STOP_MS);
     /* After other errors it is over already, or its workers exit by themselves. */
     enum err_code code = where_steer(where, &stop, NULL, &response, &err);
@@ -224,7 +231,7 @@ static void end_orphans(const struct where *where, const json_t *sweeps)
         const json_t *sweep = json_array_get(sweeps, i);
         AUTO_JSON json_t *tags = is_over(sweep) ? NULL : read_tags(where, sweep);
         if (tags != NULL && owner_is_gone(json_text(tags, TAG_OWNER))) {
-            stop_sweep(where, json_text(sweep, "id"));
+            workers_stop_sweep(where, json_text(sweep, "id"), CAUSE_STOPPED);
         }
     }
 }
@@ -345,7 +352,7 @@ static enum err_code restart_with_token(struct workers *workers, struct err *err
     const struct where *where = workers->config.where;
     where->warn("an agent is outdated and needs the workers' token as a parameter of "
                 "their sweep, where readers of the home see it; upgrade the agent");
-    stop_sweep(where, workers->sweep);
+    workers_stop_sweep(where, workers->sweep, CAUSE_STOPPED);
     workers->stores_token = true;
     return workers_begin(workers, err);
 }
@@ -357,6 +364,11 @@ enum err_code workers_check(struct workers *workers, size_t connected, struct er
     enum err_code code = show(workers->config.where, workers->sweep, &found, &cause);
     if (code == ERR_NOTFOUND) {
         return err_set(err, code, "the sweep of the workers was deleted");
+    }
+    if (code == ERR_OK && connected == 0) {
+        stall_probe(&workers->stall, workers->config.where, workers->sweep);
+    } else {
+        workers->stall = (struct stall){ .kind = STALL_NONE };
     }
     if (code == ERR_OK || connected > 0) {
         workers->seen = clock_mono();
@@ -400,7 +412,7 @@ void workers_recover(const struct workers *workers)
 void workers_end(struct workers *workers)
 {
     if (workers->sweep != NULL) {
-        stop_sweep(workers->config.where, workers->sweep);
+        workers_stop_sweep(workers->config.where, workers->sweep, CAUSE_STOPPED);
     }
     mem_free(mem_take(&workers->sweep));
 }

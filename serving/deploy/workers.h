@@ -12,6 +12,7 @@
 #include "coordinator/client/where.h"
 #include "project/spec_file.h"
 #include "serving/deploy/model_folder.h"
+#include "serving/deploy/stall.h"
 #include "serving/dispatcher.h"
 
 /* Sweep tag that names the served model: "digits/7", or a directory. */
@@ -53,9 +54,10 @@ struct workers_config {
 /* Zeroed, with `config` filled in. One thread at a time. */
 struct workers {
     struct workers_config config;
-    char *sweep;       /* its id; owned; NULL: none. workers_check may replace it */
-    bool stores_token; /* an agent is too old to do without */
-    struct mono seen;  /* the coordinator's last response */
+    char *sweep;        /* its id; owned; NULL: none. workers_check may replace it */
+    bool stores_token;  /* an agent is too old to do without */
+    struct mono seen;   /* the coordinator's last response */
+    struct stall stall; /* why none is connected, as of workers_check */
 };
 
 /* project_submit that waits for a coordinator which is being replaced. */
@@ -77,6 +79,12 @@ workers_check(struct workers *workers, size_t connected, struct err *err) MUST_U
 void workers_recover(const struct workers *workers);
 /* Stops the sweep, if there is one, and frees its id. */
 void workers_end(struct workers *workers);
+/* Stops a sweep of a model command, also if no coordinator is running. */
+void workers_stop_sweep(const struct where *where,
+                        const char *sweep,
+                        const char *cause);
+/* Whether a row of `ls` is the running sweep of a live `serve`. */
+bool workers_belong_to_server(const struct where *where, const json_t *sweep);
 /* Stops workers whose owning process on this machine has died. */
 void workers_end_orphans(const struct where *where);
 

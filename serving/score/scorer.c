@@ -27,7 +27,8 @@
 /* The same while workers are missing, which may be waiting to be admitted. */
 #define ADMIT_TICKS 4u
 /* Time without any worker after which the user is told where to find the reason. */
-#define NO_WORKER_TICKS 100u
+#define NO_WORKER_TICKS   100u
+#define WARNING_BYTES_MAX ((size_t)16 * 1024)
 /* Worker failures after which a model that has never been ready is given up. */
 #define FAILURES_MAX 3u
 /* Generous, because it only has to catch a model that hangs. */
@@ -212,11 +213,19 @@ static void on_checked(uv_work_t *work, int status)
         pipeline_fail(score->pipeline, ERR_STATE, score->check_err.msg);
     } else if (score->connected > 0) {
         score->warn_at = score->ticks + NO_WORKER_TICKS;
+    } else if (score->workers.stall.kind == STALL_NO_SLOT) {
+        pipeline_fail(score->pipeline, ERR_STATE, stall_text(STALL_NO_SLOT));
     } else if (score->ticks >= score->warn_at) {
-        AUTO_FREE char *why = mem_printf(
-            "no worker is running, see winnow explain %.8s", score->workers.sweep);
+        const char *cause = stall_text(score->workers.stall.kind);
+        AUTO_STRBUF struct strbuf why = STRBUF_INIT(WARNING_BYTES_MAX);
+        strbuf_addf(&why, "no worker is running, see winnow explain %.8s",
+                    score->workers.sweep);
+        strbuf_adds(&why, score->config.where_options);
+        if (cause != NULL) {
+            strbuf_addf(&why, "; %s", cause);
+        }
         score->warn_at = UINT32_MAX;
-        score->config.cb.worker_error(score->config.ctx, why);
+        score->config.cb.worker_error(score->config.ctx, strbuf_cstr(&why));
     }
 }
 

@@ -29,6 +29,7 @@ struct scorer_callbacks {
 struct scorer_config {
     struct uv_loop_s *loop;
     const struct where *where;
+    const char *where_options;  /* for commands in messages; may be "" */
     const char *model;          /* as model_folder_open takes it */
     const char *input;          /* "-": standard input */
     const char *output;         /* as in writer_config */

@@ -158,6 +158,19 @@ static bool is_duplicate(const struct version_manager *manager, size_t at)
     return false;
 }
 
+/* The latest start of a version has the trouble, even if its series is left out. */
+static const struct served_version *
+troubled_start(const struct version_manager *manager, size_t at)
+{
+    const struct served_version *served = version_manager_at(manager, at);
+    const struct served_version *latest = served;
+    const struct served_version *other = NULL;
+    while ((other = version_manager_at(manager, ++at)) != NULL) {
+        latest = str_eq_c(str_from(other->label), served->label) ? other : latest;
+    }
+    return latest->error != NULL ? latest : served;
+}
+
 void prometheus_add(const struct version_manager *manager,
                     const struct dispatcher *dispatcher,
                     struct strbuf *out)
@@ -170,7 +183,10 @@ void prometheus_add(const struct version_manager *manager,
             struct model_stats stats = { 0 };
             if (!is_duplicate(manager, at)
                 && dispatcher_stats(dispatcher, served->model, &stats)) {
-                metrics[i].add(metrics[i].name, served, &stats, out);
+                metrics[i].add(metrics[i].name,
+                               metrics[i].add == add_error ? troubled_start(manager, at)
+                                                           : served,
+                               &stats, out);
             }
         }
     }

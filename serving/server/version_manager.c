@@ -162,8 +162,12 @@ static void warn_still_serving(const struct version_manager *manager,
                                const char *why)
 {
     if (manager->used != NULL) {
-        manager->config.warn("%s: %s; still serving %s", what, why,
-                             manager->used->label);
+        const struct served_version *latest = newest(manager);
+        bool is_replaced = latest != NULL && latest != manager->used
+                           && strcmp(latest->label, manager->used->label) == 0;
+        manager->config.warn("%s: %s; still serving %s%s", what, why,
+                             manager->used->label,
+                             is_replaced ? " with its previous files" : "");
     } else {
         manager->config.warn("%s: %s", what, why);
     }
@@ -373,27 +377,41 @@ static void begun(struct version_manager *manager, struct job *job)
     }
 }
 
-/* Slots are taken, there is no agent, or an environment is built: the coordinator
- * knows.
- */
+/* Says the cause if the user has to act. Otherwise slots are taken for a while, or an
+ * environment is built. */
 static void warn_no_worker(struct version_manager *manager,
                            struct served_version *served)
 {
-    if (!served->is_full_check
-        || workers_connected(manager->dispatcher, served->model) > 0
-        || served->error != NULL) {
+    const struct stall *stall = &served->workers.stall;
+    const char *cause = stall_text(stall->kind);
+    bool is_used = served == manager->used;
+    bool is_new = cause != NULL
+                      ? stall->kind != served->stall
+                      : !is_used && served->is_full_check && served->error == NULL
+                            && stall->last == STALL_NONE;
+    served->stall = stall->kind;
+    if (!is_new || workers_connected(manager->dispatcher, served->model) > 0) {
         return;
     }
-    served->error = mem_printf("no worker has started, see winnow explain %.8s%s",
-                               served->workers.sweep, manager->config.where_options);
-    warn_still_serving(manager, served->label, served->error);
+    mem_free(served->error);
+    served->error = mem_printf("no worker %s, see winnow explain %.8s%s%s%s",
+                               is_used ? "is running" : "has started",
+                               served->workers.sweep, manager->config.where_options,
+                               cause != NULL ? "; " : "", cause != NULL ? cause : "");
+    served->report_due = true;
+    if (is_used) {
+        manager->config.warn("%s: %s", served->label, served->error);
+    } else {
+        warn_still_serving(manager, served->label, served->error);
+    }
 }
 
 /* Restarts the active version's workers if all are gone, as after `winnow stop`. */
 static void checked(struct version_manager *manager, const struct job *job)
 {
     struct served_version *served = job->served;
-    if (job->code == ERR_OK && is_coming(served) && !manager->closing) {
+    if (job->code == ERR_OK && (is_coming(served) || served == manager->used)
+        && !manager->closing) {
         warn_no_worker(manager, served);
     }
     if (job->code == ERR_OK || manager->closing) {

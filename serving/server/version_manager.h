@@ -38,9 +38,10 @@ struct served_version {
     enum model_kind kind;
     uint32_t readers; /* threads that still use the directory */
     /* Private to the version manager. */
-    uint64_t reported;    /* requests that were written down */
-    uint32_t quiet_until; /* no warnings about it before this tick */
-    bool is_full_check;   /* it also retries failed workers, and may warn */
+    uint64_t reported;     /* requests that were written down */
+    uint32_t quiet_until;  /* no warnings about it before this tick */
+    enum stall_kind stall; /* that was reported */
+    bool is_full_check;    /* it also retries failed workers, and may warn */
     bool begin_due, check_due, report_due;
 };
 

@@ -121,6 +121,7 @@ def ping_and_connect(lab):
     wait_for("503", lambda: request(port, "GET", "/ping")[0] == 503)
     equal(request(port, "GET", "/health")[0], 503)
     lab.coordinator(endpoint)
+    server.wait_err("no worker is running.*has no agent")
     lab.agent(endpoint, "a")
     server.wait_err("the coordinator is back")
     wait_for("200", lambda: request(port, "GET", "/ping")[0] == 200)
@@ -145,6 +146,44 @@ def registered_again(lab):
               if not line.startswith("#")]
     equal(len(series), len(set(series)))
     equal([trial["params"] for trial in lab.json("trials", "serve-m")], [{"replica": 1}])
+
+
+def slots_are_full(lab):
+    """Nothing waits silently for the slot of a server."""
+    lab.winnow("models", "add", "m", model(lab, "same", 1))
+    server, port = serve(lab, "m/1", "--slots", "1")
+    lab.fails("coordinator", "--listen", "tcp://127.0.0.1:*", *NO_WEB, status=1,
+              says="winnow serve, score or models check")
+    lab.winnow("models", "rm", "m")
+    lab.winnow("models", "add", "m", model(lab, "same", 2))
+    score = lab.start("score", "m/1", "rows.csv")
+    check = lab.start("models", "check", "m/1", "--data", "rows.csv")
+    for process in score, check:
+        equal(process.wait(), 1)
+        assert "hold all slots" in process.err(), process.err()
+    server.wait_err("hold all slots.*still serving m/1 with its previous files")
+    assert 'trouble{model="m/1"} 1' in request(port, "GET", "/metrics")[1]
+    equal(lab.state("check"), "stopped")
+
+
+def second_server(lab):
+    """The default slots leave room for another server and a rolling update."""
+    lab.winnow("models", "add", "m", model(lab, "one", 1))
+    server, port = serve(lab, "m/latest")
+    serve(lab, model(lab, "other"))
+    lab.winnow("models", "add", "m", model(lab, "two", 2))
+    server.wait_err("now serving m/2")
+    equal(predict(port), 2)
+
+
+def interrupted_check(lab):
+    """It leaves nothing to resume."""
+    lab.winnow("models", "add", "m", model(lab, "held", held=True))
+    check = lab.start("models", "check", "m/1", "--data", "rows.csv", *NO_WEB)
+    wait_started(lab, "held")
+    check.signal(signal.SIGTERM)
+    equal(check.wait(), -signal.SIGTERM)
+    equal(lab.state("check"), "stopped")
 
 
 def outdated_worker(lab):
@@ -188,4 +227,4 @@ def first_model(lab):
 
 
 main(several_attached, killed_and_back, ping_and_connect, registered_again, outdated_worker,
-     logs_are_kept, first_model)
+     logs_are_kept, first_model, slots_are_full, second_server, interrupted_check)
