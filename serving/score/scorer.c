@@ -47,6 +47,7 @@ struct scorer {
     char *restart_reason;
     atomic_bool stop;
     struct reader *reader;
+    size_t reported; /* bytes of the reader's warnings */
     struct writer *writer;
     char *scratch; /* the dispatcher's directory */
     uv_timer_t timer;
@@ -67,6 +68,19 @@ struct scorer {
     struct err err;
 };
 
+/* Reports those that the reader has added since the last call. It must be idle. */
+static void report_warnings(struct scorer *score)
+{
+    struct str all = str_from(reader_warnings(score->reader));
+    struct str rest = str_sub(all, score->reported, all.len);
+    struct str line;
+    while (str_split_next(&rest, '\n', &line) && line.len > 0) {
+        AUTO_FREE char *text = mem_strndup(line.ptr, line.len);
+        score->config.cb.warning(score->config.ctx, text);
+    }
+    score->reported = all.len;
+}
+
 /* ---- shutdown -------------------------------------------------------------------- */
 
 static void on_dispatcher_closed(void *ctx)
@@ -80,6 +94,7 @@ static void on_ended(void *ctx, enum err_code code, const char *why)
 {
     struct scorer *score = ctx;
     score->ending = true;
+    report_warnings(score);
     if (score->is_untrusted) {
         writer_discard(score->writer);
     } else if (code != ERR_OK) {
@@ -334,12 +349,7 @@ static enum err_code open_files(struct scorer *score, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
-    struct str warnings = str_from(reader_warnings(score->reader));
-    struct str line;
-    while (str_split_next(&warnings, '\n', &line) && line.len > 0) {
-        AUTO_FREE char *text = mem_strndup(line.ptr, line.len);
-        score->config.cb.warning(score->config.ctx, text);
-    }
+    report_warnings(score);
     return open_output(score, err);
 }
 
