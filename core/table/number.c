@@ -370,7 +370,7 @@ static bool is_integer_part(const struct digits *digits, size_t end, bool may_gr
 
 size_t number_to_json(struct str text, char decimal, char out[NUMBER_TEXT_SIZE])
 {
-    struct digits digits;
+    struct digits digits = { .len = 0 };
     struct str minus = STR_LIT("\xE2\x88\x92");
     if (text.len == 0 || text.len > NUMBER_BYTES_MAX || str_chr(text, '_') < text.len) {
         return 0;
