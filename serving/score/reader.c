@@ -42,7 +42,8 @@ struct reader {
     const char *path; /* for messages */
     const atomic_bool *stop;
     int fd;
-    uint64_t size;
+    uint64_t size;            /* of a regular file; otherwise 0 */
+    struct timespec modified; /* likewise */
     bool ended;
     struct table_file *file;
     struct err failure; /* a read error, which every later read repeats */
@@ -77,6 +78,16 @@ static enum err_code wait_for_input(const struct reader *reader, struct err *err
     return err_set(err, ERR_CLOSED, "interrupted");
 }
 
+/* Reading on after a file was rewritten in place would mix its old and new rows. */
+static bool has_changed(const struct reader *reader)
+{
+    struct stat st;
+    return fstat(reader->fd, &st) == 0 && S_ISREG(st.st_mode)
+           && ((uint64_t)st.st_size != reader->size
+               || st.st_mtim.tv_sec != reader->modified.tv_sec
+               || st.st_mtim.tv_nsec != reader->modified.tv_nsec);
+}
+
 /* Appends the text of the next bytes, which may be none, or sets `ended`. */
 static enum err_code read_more(struct reader *reader, struct err *err)
 {
@@ -96,12 +107,15 @@ static enum err_code read_more(struct reader *reader, struct err *err)
     if (n < 0 && failure->code == ERR_OK && errno != EINTR) {
         err_set_errno(failure, errno, "cannot read the file");
     }
-    if (n >= 0
-        && table_file_feed(reader->file, str_from_n(bytes, (size_t)n), &reader->text,
-                           failure)
-               == ERR_OK
-        && memchr(strbuf_cstr(&reader->text) + had, '\0', reader->text.len - had)
-               != NULL) {
+    if (n >= 0 && has_changed(reader)) {
+        err_set(failure, ERR_INVALID,
+                "the file changed while it was being read; run the command again");
+    } else if (n >= 0
+               && table_file_feed(reader->file, str_from_n(bytes, (size_t)n),
+                                  &reader->text, failure)
+                      == ERR_OK
+               && memchr(strbuf_cstr(&reader->text) + had, '\0', reader->text.len - had)
+                      != NULL) {
         err_set(failure, ERR_INVALID, "not a text file: it contains NUL bytes");
     }
     if (failure->code != ERR_OK) {
@@ -303,6 +317,7 @@ reader_open(const struct reader_config *config, struct reader **out, struct err 
     table_inputs_index(reader->signature, &reader->inputs);
     if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode)) {
         reader->size = (uint64_t)st.st_size;
+        reader->modified = st.st_mtim;
     }
     enum err_code code = begin(reader, config, err);
     if (code != ERR_OK) {

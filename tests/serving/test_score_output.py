@@ -66,6 +66,15 @@ def params(lab):
     equal(predictions(lab, "out.jsonl.gz"), [2 * i for i in range(ROWS)])
 
 
+def input_rewritten_meanwhile(lab):
+    make_model(lab)
+    rows = lab.write("rows.csv", "x,note\n" + f"1,{'a' * 10000}\n" * 2000)
+    lab.write("model/model.py", f"open({rows!r}, 'r+').write('x,note\\n2')\n"
+              + lab.read("model/model.py"))
+    assert "changed while it was being read" in score(lab, "-o", "out.csv", status=2).err
+    assert "out.csv" not in outputs(lab)
+
+
 def version_registered_again(lab):
     """The content identifies a model, and its name does not."""
     make_model(lab)
@@ -118,5 +127,5 @@ def unsupported_format(lab):
     equal(outputs(lab), [])
 
 
-main(params, version_registered_again, partial_output_edited, json_output_loses_nothing,
-     batch_off, surplus_line, unsupported_format)
+main(params, input_rewritten_meanwhile, version_registered_again, partial_output_edited,
+     json_output_loses_nothing, batch_off, surplus_line, unsupported_format)
