@@ -217,20 +217,26 @@ print_object(const struct check *check, enum output_format format, struct strbuf
 
 /* ---- the command ---- */
 
-static enum err_code
-run_check(struct check *check, const struct opts *opts, struct err *err)
+static enum err_code require_options(const struct opts *opts, struct err *err)
 {
-    struct cluster cluster = { .slots = SLOTS, .web = OPT_HTTP };
-    if (check->config.data == NULL) {
+    if (!opt_given(opts, OPT_DATA)) {
         return err_set(err, ERR_USAGE,
                        "models check: expected --data FILE with labelled rows");
     }
-    if (check->config.alias != NULL && !opt_given(opts, OPT_REQUIRE)) {
+    if (opt_given(opts, OPT_ALIAS) && !opt_given(opts, OPT_REQUIRE)) {
         return err_set(err, ERR_USAGE,
                        "models check: --alias needs --require, the condition for "
                        "moving the alias");
     }
-    enum err_code code = check_prepare(check, err);
+    return ERR_OK;
+}
+
+static enum err_code
+run_check(struct check *check, const struct opts *opts, struct err *err)
+{
+    struct cluster cluster = { .slots = SLOTS, .web = OPT_HTTP };
+    enum err_code code = require_options(opts, err);
+    code = code == ERR_OK ? check_prepare(check, err) : code;
     code =
         code == ERR_OK ? cluster_open(&cluster, opts, check->config.where, err) : code;
     if (code == ERR_OK) {
