@@ -56,9 +56,9 @@ static void trials_run_in_this_process(void **unused)
     /* Whoever comes second uses the first one's, and takes nothing away from it. */
     assert_ok(cluster_open(&second, &opts, &where, &err), &err);
     assert_null(second.thread);
-    cluster_thread_stop(second.thread);
+    cluster_close(&second);
     assert_string_equal(state_of(&where, id, &hold), "finished");
-    cluster_thread_stop(first.thread);
+    cluster_close(&first);
     assert_code(where_request(&where, "ping", NULL, NULL, &err), ERR_CLOSED);
 }
 
