@@ -20,6 +20,9 @@
 
 /* A number of up to this many characters, without exponent, fits into 32 bits. */
 #define PLAIN_BYTES_MAX 38u
+/* Integers are nanoseconds since 1970. Smaller ones, within four months of that, are
+ * far more likely to be years, days, seconds, milliseconds or microseconds. */
+#define EPOCH_NS_MIN INT64_C(10000000000000000)
 
 /* ---- errors ---- */
 
@@ -212,17 +215,22 @@ static enum err_code add_boolean_text(const struct field *field,
     return misfit(field, "an invalid value", err);
 }
 
-static enum err_code add_datetime_text(const struct field *field,
+static enum err_code add_datetime_text(struct cells *cells,
+                                       const struct field *field,
                                        struct str text,
                                        struct strbuf *out,
                                        struct err *err)
 {
     int64_t ns = 0;
     strbuf_addc(out, '"');
-    if (num_parse_i64(text, &ns) == ERR_OK) {
+    if (!datetime_add_text(text, &cells->shifted, out)) {
+        if (num_parse_i64(text, &ns) != ERR_OK) {
+            return misfit(field, "an invalid value", err);
+        }
+        if (ns != 0 && ns > -EPOCH_NS_MIN && ns < EPOCH_NS_MIN) {
+            return misfit(field, "a number of unknown unit", err);
+        }
         datetime_add_ns(ns, out);
-    } else if (!datetime_add_text(text, out)) {
-        return misfit(field, "an invalid value", err);
     }
     strbuf_addc(out, '"');
     return ERR_OK;
@@ -276,7 +284,8 @@ static enum err_code add_base64_text(const struct field *field,
 }
 
 /* The text of a scalar for a column that holds no text. */
-static enum err_code add_scalar_text(const struct field *field,
+static enum err_code add_scalar_text(struct cells *cells,
+                                     const struct field *field,
                                      struct str text,
                                      struct strbuf *out,
                                      struct err *err)
@@ -291,7 +300,7 @@ static enum err_code add_scalar_text(const struct field *field,
     case FIELD_BINARY:
         return add_base64_text(field, text, out, err);
     case FIELD_DATETIME:
-        return add_datetime_text(field, text, out, err);
+        return add_datetime_text(cells, field, text, out, err);
     case FIELD_ARRAY:
     case FIELD_OBJECT:
     case FIELD_MAP:
@@ -346,11 +355,11 @@ static enum err_code add_string(struct cells *cells,
         && field->type != FIELD_BINARY) {
         return misfit(field, "a string", err);
     }
-    return add_scalar_text(field, text, out, err);
+    return add_scalar_text(cells, field, text, out, err);
 }
 
 /* Numbers and booleans. */
-static enum err_code add_scalar(const struct cells *cells,
+static enum err_code add_scalar(struct cells *cells,
                                 const struct field *field,
                                 struct str value,
                                 struct strbuf *out,
@@ -376,7 +385,7 @@ static enum err_code add_scalar(const struct cells *cells,
     if (truth && field->type != FIELD_BOOLEAN) {
         value = value.ptr[0] == 't' ? STR_LIT("1") : STR_LIT("0");
     }
-    return add_scalar_text(field, value, out, err);
+    return add_scalar_text(cells, field, value, out, err);
 }
 
 /* NOLINTBEGIN(misc-no-recursion): as deep as JSON may be */

@@ -23,6 +23,7 @@ enum cell_rules {
 struct cells {
     unsigned rules;     /* of enum cell_rules */
     struct strbuf room; /* for texts with escapes */
+    bool shifted;       /* a datetime had an offset from UTC */
 };
 
 /* Appends a value of JSON (base/json_view.h). field: NULL: anything. ERR_USAGE without

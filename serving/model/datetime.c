@@ -52,17 +52,22 @@ static bool is_date(int64_t year, int64_t month, int64_t day)
            && day <= days[month - 1] + (month == 2 && leap ? 1 : 0);
 }
 
-/* "03:04", "03:04:05", "03:04:05.678"; more than nanoseconds are cut off. */
+/* "03:04", "03:04:05", "03:04:05.678", "030405"; digits past nanoseconds are cut. */
 static bool take_time(struct str *text, int64_t *seconds, int64_t *ns)
 {
     int64_t hour = 0;
     int64_t minute = 0;
     int64_t second = 0;
-    if (!take_number(text, 2, &hour) || !take_char(text, ":")
-        || !take_number(text, 2, &minute)) {
+    if (!take_number(text, 2, &hour)) {
         return false;
     }
-    if (take_char(text, ":") && !take_number(text, 2, &second)) {
+    bool is_basic = !take_char(text, ":");
+    if (!take_number(text, 2, &minute)) {
+        return false;
+    }
+    if (is_basic) {
+        (void)take_number(text, 2, &second);
+    } else if (take_char(text, ":") && !take_number(text, 2, &second)) {
         return false;
     }
     if (take_char(text, ".,")) {
@@ -82,7 +87,7 @@ static bool take_time(struct str *text, int64_t *seconds, int64_t *ns)
 }
 
 /* "Z", "+01", "+01:00", "+0100", or nothing. */
-static bool take_zone(struct str *text, int64_t *seconds)
+static bool take_zone(struct str *text, int64_t *offset)
 {
     bool west = text->len > 0 && text->ptr[0] == '-';
     if (take_char(text, "zZ") || !take_char(text, "+-")) {
@@ -96,8 +101,7 @@ static bool take_zone(struct str *text, int64_t *seconds)
     if ((take_char(text, ":") || text->len > 0) && !take_number(text, 2, &minutes)) {
         return false;
     }
-    int64_t offset = hours * 3600 + minutes * 60;
-    *seconds += west ? offset : -offset;
+    *offset = (hours * 3600 + minutes * 60) * (west ? -1 : 1);
     return hours < 24 && minutes < 60;
 }
 
@@ -119,27 +123,32 @@ static void add(int64_t seconds, int64_t ns, struct strbuf *out)
     strbuf_add(out, digits, len);
 }
 
-bool datetime_add_text(struct str text, struct strbuf *out)
+bool datetime_add_text(struct str text, bool *shifted, struct strbuf *out)
 {
     int64_t year = 0;
     int64_t month = 0;
     int64_t day = 0;
     text = str_trim(text);
-    if (!take_number(&text, 4, &year) || !take_char(&text, "-")
-        || !take_number(&text, 2, &month) || !take_char(&text, "-")
+    if (!take_number(&text, 4, &year)) {
+        return false;
+    }
+    bool has_hyphens = take_char(&text, "-");
+    if (!take_number(&text, 2, &month) || take_char(&text, "-") != has_hyphens
         || !take_number(&text, 2, &day) || !is_date(year, month, day)) {
         return false;
     }
     int64_t seconds = days_of(year, month, day) * S_PER_DAY;
     int64_t ns = 0;
+    int64_t offset = 0;
     if (take_char(&text, "Tt ")
-        && (!take_time(&text, &seconds, &ns) || !take_zone(&text, &seconds))) {
+        && (!take_time(&text, &seconds, &ns) || !take_zone(&text, &offset))) {
         return false;
     }
     if (text.len > 0) {
         return false;
     }
-    add(seconds, ns, out);
+    *shifted = *shifted || offset != 0;
+    add(seconds - offset, ns, out);
     return true;
 }
 

@@ -11,8 +11,9 @@
 #include "base/strbuf.h"
 
 /* Appends the time of ISO 8601: a date, or date and time with 'T' or a blank between,
- * maybe with a fraction and a zone. False, and nothing, when it is none. */
-bool datetime_add_text(struct str text, struct strbuf *out);
+ * maybe with a fraction and a zone. False, and nothing, when it is none. Sets
+ * `shifted` if the conversion to UTC changed the time of day. */
+bool datetime_add_text(struct str text, bool *shifted, struct strbuf *out);
 /* The same from nanoseconds since 1970. */
 void datetime_add_ns(int64_t ns, struct strbuf *out);
 

@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/mem.h"
+#include "base/num.h"
 #include "core/table/csv_cell.h"
 
 /* Bytes of lines for a byte of the body, and what is always allowed. */
@@ -105,6 +106,18 @@ static void add_unread(const struct signature *signature,
     }
 }
 
+/* An input's column, or names->len. Unnamed columns are 0, 1, …, as in pandas. */
+static size_t find_input(const struct names *names, const char *name, size_t likely)
+{
+    uint64_t number = 0;
+    if (names->list.len > 0) {
+        return names_find(names, str_from(name), likely);
+    }
+    return num_parse_u64(str_from(name), &number) == ERR_OK && number < names->len
+               ? (size_t)number
+               : names->len;
+}
+
 /* Uses MLflow's wording, because users search for it. */
 static enum err_code
 missing(const struct signature *signature, const struct names *names, struct err *err)
@@ -113,8 +126,7 @@ missing(const struct signature *signature, const struct names *names, struct err
     AUTO_STRBUF struct strbuf unread = STRBUF_INIT(ERR_MSG_SIZE / 2);
     for (size_t i = 0; i < signature->columns_len + signature->tensors_len; i++) {
         const struct field *field = input_at(signature, i);
-        if (field->required
-            && names_find(names, str_from(field->name), i) == names->len) {
+        if (field->required && find_input(names, field->name, i) == names->len) {
             strbuf_addf(&list, "%s'%s'", list.len > 0 ? ", " : "", field->name);
         }
     }
@@ -136,8 +148,7 @@ static enum err_code choose_named(struct row_writer *writer,
             signature->tensors_len > 0 ? &signature->tensors[i] : NULL;
         const struct field *field =
             tensor != NULL ? &tensor->field : &signature->columns[i];
-        size_t from = names->list.len > 0 ? names_find(names, str_from(field->name), i)
-                                          : names->len;
+        size_t from = find_input(names, field->name, i);
         if (from < names->len) {
             add_column(writer, field, tensor, field->name, from);
         } else if (field->required) {

@@ -105,7 +105,7 @@ static void add_table(const struct row_writer *writer, struct strbuf *out)
         strbuf_addc(out, '}');
         between = ",";
     }
-    strbuf_addc(out, ']');
+    strbuf_adds(out, writer->cells.shifted ? "],\"shifted\":true" : "]");
     row_writer_add_params(writer->context, out);
 }
 

@@ -22,6 +22,8 @@
  * all but `lines`. If the model has parameters, the head holds their values:
  * {"params": {"add": 10.0}}. For a command they are additional cells of each row.
  *
+ * `columns` has "shifted": true if a datetime had an offset from UTC.
+ *
  * Cells match their column's type, so readers need not check them:
  *
  *   boolean        true, false

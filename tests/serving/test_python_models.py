@@ -4,6 +4,7 @@
 Needs Debian's python3-xgboost, python3-sklearn and python3-pandas. LightGBM and CatBoost are
 stand-ins; tests/peers has the real ones."""
 
+import datetime
 import importlib.util
 import json
 import os
@@ -28,6 +29,7 @@ import numpy  # noqa: E402
 import pandas  # noqa: E402
 import xgboost  # noqa: E402
 from sklearn import compose, impute, linear_model, pipeline, preprocessing  # noqa: E402
+from sklearn.feature_extraction.text import TfidfVectorizer  # noqa: E402
 from winnow_runner import Refusal, batches  # noqa: E402
 
 RANDOM = numpy.random.default_rng(1)
@@ -143,6 +145,48 @@ class Pipelines(Case):
             model = pipeline.make_pipeline(columns, linear_model.Ridge()).fit(frame, Y)
             self.agrees(load(model), model.predict(frame), as_numbers)
 
+    def test_columns_get_the_type_of_the_stored_categories(self):
+        days = ["2024-01-01", "2024-02-01", "2024-03-01"]
+        as_text = preprocessing.FunctionTransformer(lambda frame: frame.astype(str))
+        filled = preprocessing.FunctionTransformer(lambda frame: frame.fillna("none"))
+        for before, trained, sent in (
+                ([], [datetime.date.fromisoformat(day) for day in days], days),
+                ([], pandas.to_datetime(days), [day + "T00:00:00.000" for day in days]),
+                ([], numpy.array([.1, .2, .3], "float32"), [.1, .2, .3]),
+                ([], ["", "a", "b"], [numpy.nan, "a", "b"]),
+                ([as_text], [numpy.nan, "a", "b"], [None, "a", "b"]),
+                ([filled], ["1", "2", "3"], [1, 2, 3])):
+            frame = pandas.DataFrame({"s": trained})
+            model = pipeline.make_pipeline(
+                *before, preprocessing.OneHotEncoder(handle_unknown="ignore"),
+                linear_model.Ridge()).fit(frame, [1, 5, 20])
+            truth = model.predict(frame)
+            served = load(model)
+            numpy.testing.assert_allclose(respond(served, "s", [[cell] for cell in sent])[0], truth)
+            numpy.testing.assert_allclose(respond(served, "s", [sent[:1]])[0], truth[:1])
+            if sent is days:
+                self.assertIn("had dates in training", respond(served, "s", [["01/02/2024"]])[0])
+
+    def test_text_is_not_read_from_column_names(self):
+        def fit(*before):
+            return load(pipeline.make_pipeline(*before, TfidfVectorizer(), linear_model.Ridge(1e-9))
+                        .fit(["red thing", "blue thing"], [1, 2]))
+
+        numpy.testing.assert_allclose(respond(fit(), ["text"], [["blue thing"], ["red thing"]]),
+                                      [[2, 1]], atol=1e-3)
+        self.assertIn("one column of text", respond(fit(), "ab", [["red", "blue"]])[0])
+        cleaned = fit(preprocessing.FunctionTransformer(lambda texts: [t.lower() for t in texts]))
+        for rows in (1, 3):
+            self.assertIn("one prediction per row", respond(cleaned, "t", [["red"]] * rows)[0])
+
+    def test_unnamed_estimator_takes_columns_but_no_offsets(self):
+        served = load(linear_model.LinearRegression().fit([[0], [1]], [0, 2]))
+        served.read_head(b'{"form":"tensors","tensors":[{"name":"0"}]}')
+        self.assertAlmostEqual(json.loads(served.respond([1], b"[3]\n")[0][1:])[0], 6)
+        served.read_head(
+            b'{"form":"columns","columns":[{"name":"t","type":"datetime"}],"shifted":true}')
+        self.assertIn(b"offset from UTC", served.respond([1], b'["2026-01-02T03:04:05"]\n')[0])
+
     def test_codes_from_the_rows_of_a_request(self):
         def fit(dtypes):
             convert = preprocessing.FunctionTransformer(lambda frame: frame.astype(dtypes))
@@ -195,7 +239,9 @@ class CatBoostModel:
     def get_cat_feature_indices(self):
         return [0]
 
-    def predict(self, data):
+    def predict(self, data, prediction_type=None):
+        if prediction_type == "RawFormulaVal":  # all unseen categories predict alike
+            return data.c.isin(["+44", "true", "7"]).to_numpy(float)
         return [list(map(str, row)) for row in data.itertuples(index=False)]
 
 
@@ -237,6 +283,9 @@ class StandIns(Case):
         self.assertEqual(respond(model, "xc", [[None, "007"]]), [[["007", "nan"]]])
         self.assertIn("missing value", respond(model, "xc", [[1, 7], [1, None]])[0])
         self.assertIn("floating-point", respond(model, "xc", [[1, 7.0]])[0])
+        self.assertEqual(respond(model, "xc", [[1, 7]]), [[["7", "1"]]])
+        for cell in (44, True):
+            self.assertIn("--column-type 'c=string'", respond(model, "xc", [[1, cell]])[0])
 
 
 class CustomModels(Case):

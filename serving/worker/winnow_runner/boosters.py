@@ -6,14 +6,17 @@ wrongly, without an error, from a frame that differs from the training frame.
 """
 from __future__ import annotations
 
+import functools
 import json
 from typing import Any
 
-from . import Refusal
+from . import Refusal, numpy
 from .columns import DECLARE, Categories, is_category, make_numeric, select
 from .lightgbm_categories import CategoryLists
 
 Declared = Any  # the model's metadata: Categories by column name
+SPELLINGS_CHECKED_MAX = 4096  # values per column
+UNSEEN = "\x01unseen"
 
 
 class UnstableCodes(Refusal):
@@ -111,13 +114,44 @@ class LightGBMFrames:
         return frame
 
 
+def other_spellings(value: int) -> set[str]:
+    """The cells of a table that are read as this integer or boolean."""
+    if isinstance(value, bool):
+        return {str(value), str(value).lower(), str(value).upper()}
+    grouped = {f"{value:,}".replace(",", mark) for mark in ",.'"}
+    return {f"{value:+}", f" {value}", *grouped} - {str(value)}
+
+
 class CatBoostFrames:
     def __init__(self, model: Any) -> None:
+        # The base class's method is not intercepted, and a ranker's takes no prediction_type.
+        base = [kind for kind in type(model).__mro__ if "predict" in vars(kind)][-1]
+        self.raw_predict = functools.partial(base.predict, model)
         self.names: list[str] = model.feature_names_
         self.lists: list[Any] = []  # it hashes the values themselves
         self.categorical = [self.names[i] for i in model.get_cat_feature_indices()]
         self.others = {*self.categorical, *(self.names[i] for i in (
             *model.get_text_feature_indices(), *model.get_embedding_feature_indices()))}
+        self.checked: dict[str, set[int]] = {name: set() for name in self.categorical}
+
+    def check_spelling(self, frame: Any, name: str) -> None:
+        """CatBoost hashes the text of a category, and stores only the hashes. It knows a spelling
+        if that predicts differently from a value that it cannot have seen."""
+        checked = self.checked[name]
+        if frame[name].dtype.kind not in "biu" or len(checked) >= SPELLINGS_CHECKED_MAX:
+            return
+        values = set(frame[name].unique().tolist()) - checked
+        texts = [text for value in values for text in other_spellings(value)]
+        if not texts:
+            return
+        probe = frame.iloc[[0] * (len(texts) + 1)].copy()
+        probe[name] = [UNSEEN, *texts]
+        raw = self.raw_predict(probe, prediction_type="RawFormulaVal")
+        if not numpy.allclose(raw[1:], raw[0], rtol=1e-12, atol=0, equal_nan=True):
+            raise Refusal(f"column '{name}' has numbers or booleans, but the model was trained "
+                          "on strings such as \"+1\" or \"true\": send strings (for a file, pass "
+                          f"--column-type '{name}=string')")
+        checked.update(values)
 
     def prepare(self, frame: Any) -> Any:
         frame = select(frame, self.names)
@@ -130,6 +164,8 @@ class CatBoostFrames:
                               "rejects in a categorical feature: send integers or strings (for a "
                               "file, pass --column-type)")
         make_numeric(frame, self.others)
+        for name in self.categorical:
+            self.check_spelling(frame, name)
         return frame
 
 

@@ -2,6 +2,8 @@
 """Restores what a request loses of the training frame: column order, dtypes and categories."""
 from __future__ import annotations
 
+import datetime
+import decimal
 import re
 from collections.abc import Iterable, Sequence
 from typing import Any
@@ -10,6 +12,7 @@ from . import Refusal, numpy, pandas
 
 DECLARE = "log the model with metadata={'categories': {COLUMN: [its categories, in order]}}"
 GENERATED_NAME = re.compile(r"(?:Column_|f)?(\d+)")
+ISO_DATE = re.compile(r"\d{4}-\d\d-\d\d([T ].+)?")
 NUMBER = re.compile(r"[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?")
 
 
@@ -97,17 +100,37 @@ class Categories:
         self.spelled: dict[Any, list[int]] = {}
         for code, value in enumerate(self.values):
             number = as_number(value)
+            if isinstance(value, decimal.Decimal):
+                self.codes.setdefault(float(value), code)
             if number is None:
                 self.codes.setdefault(str(value), code)  # such as the intervals of pandas.cut
             elif isinstance(value, str):
                 self.spelled.setdefault(number, []).append(code)
+        self.times: dict[Any, int] = {}
+        if all(isinstance(value, datetime.date) for value in self.values):
+            self.times = {pandas.Timestamp(value): code for code, value in enumerate(self.values)}
         self.takes_numbers = not self.values or any(
             as_number(value) is not None for value in self.values)
         self.takes_words = not self.values or not all(
             isinstance(value, (int, float)) for value in self.values)
 
+    def as_time(self, value: Any) -> Any:
+        """A datetime column of the signature is in UTC; text must be spelled unambiguously."""
+        has_zone = next(iter(self.times)).tz is not None
+        if isinstance(value, datetime.date):
+            time = pandas.Timestamp(value)
+            return time.tz_localize("UTC") if has_zone and time.tz is None else time
+        if isinstance(value, str) and ISO_DATE.fullmatch(value):
+            time = pandas.Timestamp(value)
+            if (time.tz is not None) == has_zone:
+                return time
+        raise Refusal(f"column '{self.name}' had dates in training: send them like 2026-01-02 "
+                      f"or 2026-01-02T03:04:05, {'with' if has_zone else 'without'} a time zone")
+
     def code(self, value: Any) -> int:
         """-1 for a value that did not occur in training."""
+        if self.times:
+            return self.times.get(self.as_time(value), -1)
         if value in self.codes:
             return self.codes[value]
         if isinstance(value, str):
@@ -138,5 +161,6 @@ class Categories:
         values = numpy.full(len(found) + 1, numpy.nan, dtype=object)
         for i, value in enumerate(found.tolist()):
             code = self.code(value)
-            values[i] = self.values[code] if code >= 0 else value
+            values[i] = (self.values[code] if code >= 0
+                         else self.as_time(value) if self.times else value)
         return pandas.Series(values[places], index=column.index, dtype=object)

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import base64
+import functools
 import io
 import json
+import sys
 from collections.abc import Sequence
 from typing import Any, Callable
 
@@ -70,12 +72,21 @@ def has_long_integer(lines: bytes) -> bool:
     return b"," + b"0" * 16 in lines.translate(CELL_SHAPES)
 
 
+@functools.lru_cache(maxsize=None)
+def warn_once(text: str) -> None:
+    print("warning:", text, file=sys.stderr)
+
+
 def build_columns(head: dict[str, Any]) -> Build:
     """A DataFrame with the signature's types."""
     specs = head["columns"]
     names = [spec.get("name", i) for i, spec in enumerate(specs)]
     kinds = {spec.get("type") for spec in specs}
     alone = kinds.pop() if len(kinds) == 1 else ""
+    shifted = [name for name, spec in zip(names, specs)
+               if head.get("shifted") and spec.get("type") == "datetime"]
+    if shifted:
+        warn_once(f"times with an offset in {shifted} are converted to UTC")
 
     def build(lines: bytes) -> Any:
         rows = read_items(lines)
@@ -88,6 +99,8 @@ def build_columns(head: dict[str, Any]) -> Build:
         columns = {i: make_column(cells, specs[i]) for i, cells in enumerate(zip(*rows))}
         frame = pandas.DataFrame(columns)
         frame.columns = pandas.Index(names)
+        if shifted:
+            frame.attrs["shifted_to_utc"] = shifted
         return frame
     return build
 

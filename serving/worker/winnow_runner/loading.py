@@ -15,7 +15,7 @@ import importlib.util
 import inspect
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
 from . import Refusal, numpy, pandas
@@ -34,11 +34,11 @@ LIGHTGBM_OPTIONS = {"num_threads", "pred_early_stop", "pred_early_stop_freq",
                     "pred_early_stop_margin"}
 
 
-# ---- boosting models inside other objects ----
+# ---- estimators inside other objects ----
 
-def nested_boosters(root: Any) -> Iterator[Any]:
-    """The boosting libraries' estimators that are reachable through attributes and containers."""
-    pending = [root] if BOOSTERS & set(sys.modules) else []
+def nested_objects(root: Any) -> Iterator[Any]:
+    """The objects that are reachable through attributes and containers."""
+    pending = [root]
     seen = set()
     while pending:
         item = pending.pop()
@@ -48,13 +48,20 @@ def nested_boosters(root: Any) -> Iterator[Any]:
         if isinstance(item, (list, tuple, dict)):
             pending.extend(item.values() if isinstance(item, dict) else item)
         elif BOOSTERS & libraries_of(item):
-            if hasattr(item, "get_params"):
-                yield item
+            yield item
         elif not (inspect.ismodule(item) or inspect.isclass(item) or inspect.isroutine(item)):
             pending.extend(getattr(item, "__dict__", {}).values())
+            yield item
 
 
-def intercept_frames(estimator: Any, prepare: Callable[[Any], Any]) -> None:
+def nested_boosters(root: Any) -> Iterator[Any]:
+    for item in nested_objects(root) if BOOSTERS & set(sys.modules) else ():
+        if BOOSTERS & libraries_of(item) and hasattr(item, "get_params"):
+            yield item
+
+
+def intercept_frames(estimator: Any, prepare: Callable[[Any], Any],
+                     methods: Iterable[str] = PREDICT_METHODS) -> None:
     def wrap(method: Any) -> Any:
         @functools.wraps(method)
         def call(*args: Any, **kwargs: Any) -> Any:
@@ -63,7 +70,7 @@ def intercept_frames(estimator: Any, prepare: Callable[[Any], Any]) -> None:
             return method(*args, **kwargs)
         return call
 
-    for name in PREDICT_METHODS:
+    for name in methods:
         if hasattr(estimator, name):
             setattr(estimator, name, wrap(getattr(estimator, name)))
 
@@ -96,13 +103,13 @@ def probe_first(predict: Predict) -> Predict:
 
 # ---- estimators ----
 
-def as_frame(value: Any, has_names: bool) -> Any:
+def as_frame(value: Any, has_names: bool, is_tabular: bool) -> Any:
     """Columns and records become a frame. A numeric array stays one, as the libraries take it."""
     if isinstance(value, numpy.ndarray):
         if value.ndim != 2 or value.dtype.kind not in "OU" or not has_names:
             return value
         return pandas.DataFrame(value.astype(object)).infer_objects()
-    if isinstance(value, dict) and has_names:
+    if isinstance(value, dict) and is_tabular:
         is_row = not any(isinstance(item, (list, numpy.ndarray)) for item in value.values())
         return pandas.DataFrame([value] if is_row else value).infer_objects()
     if isinstance(value, list) and has_names:
@@ -120,6 +127,22 @@ def apply_signature(frame: Any, columns: list[dict[str, Any]]) -> Any:
     return frame if not columns or names == list(frame.columns) else frame[names].copy()
 
 
+def check_times(frame: Any) -> None:
+    """An estimator may have been trained on local times, which a signature does not record."""
+    if "shifted_to_utc" in frame.attrs:
+        raise Refusal(f"a time in {frame.attrs['shifted_to_utc']} has an offset from UTC, and the "
+                      "model does not record its time zone: send times without an offset, in the "
+                      "time zone of the training data")
+
+
+def check_count(result: Any, frame: Any) -> Any:
+    if isinstance(result, numpy.ndarray) and result.ndim > 0 and len(result) != len(frame):
+        raise Refusal("the model does not return one prediction per row of a table; if it was "
+                      "trained on a list of texts, log it without a signature and send "
+                      "{\"inputs\": [TEXT, ...]}, or select the column with a ColumnTransformer")
+    return result
+
+
 def accepted_params(estimator: Any, method: Any) -> set[str]:
     if isinstance(estimator, XGBoostModel):
         method = estimator.booster.predict
@@ -135,8 +158,14 @@ def serve_estimator(estimator: Any, method_name: str, settings: Settings) -> Pre
     frames = frames_for(estimator.booster if is_file else estimator, declared, False,
                         bool(settings["columns"]))
     nested = []
+    is_tabular = frames is not None or hasattr(estimator, "n_features_in_")
+    is_opaque = False  # nothing tells what its input was in training
     if frames is None:
         frames = PipelineFrames(estimator, declared)
+        is_tabular = is_tabular or frames.takes_text or bool(frames.names)
+        is_opaque = not is_tabular
+        for encoder, encoded in list(frames.later_encoders(nested_objects(estimator))):
+            intercept_frames(encoder, encoded.prepare, ["transform"])
         for inner in list(nested_boosters(estimator)):
             inner_frames = frames_for(inner, declared, True, True)
             if inner_frames is not None:
@@ -151,12 +180,19 @@ def serve_estimator(estimator: Any, method_name: str, settings: Settings) -> Pre
     method = getattr(estimator, method_name)
 
     def predict(value: Any, params: Any) -> Any:
-        value = as_frame(value, bool(frames.names))
-        if isinstance(value, pandas.DataFrame):
-            value = frames.prepare(apply_signature(value, settings["columns"]))
-        elif isinstance(value, numpy.ndarray):
+        value = as_frame(value, bool(frames.names), is_tabular)
+        options = {name: item for name, item in params.items() if item is not None}
+        if isinstance(value, numpy.ndarray):
             check_matrix(lists)
-        return method(value, **{name: item for name, item in params.items() if item is not None})
+        if not isinstance(value, pandas.DataFrame):
+            return method(value, **options)
+        check_times(value)
+        value = frames.prepare(apply_signature(value, settings["columns"]))
+        if is_opaque and len(value) == value.shape[1]:
+            # Code that iterates over the column names would pass the check below by chance.
+            longer = value.iloc[[0, *range(len(value))]].reset_index(drop=True)
+            check_count(method(longer, **options), longer)
+        return check_count(method(value, **options), value)
 
     return check_params(probe_first(predict) if needs_probe else predict,
                         accepted_params(estimator, method), settings)

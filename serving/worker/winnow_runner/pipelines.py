@@ -6,16 +6,18 @@ another category than "7", and an imputer that looks for NaN does not fill None.
 """
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
-from . import numpy, pandas
+from . import Refusal, numpy, pandas
 from .columns import Categories, find_columns, select
 
 # Meta-estimators that pass all columns to the estimators in this attribute.
 DELEGATES = ("best_estimator_", "regressor_", "_preprocessor")
 ENSEMBLES = ("Voting", "Stacking", "MultiOutput", "OneVsRest")
 ENCODERS = ("OneHotEncoder", "OrdinalEncoder", "TargetEncoder")
+VECTORIZERS = {"CountVectorizer", "HashingVectorizer"}  # TfidfVectorizer is a subclass
+MISSING_AS_TEXT = ("nan", "None", "<NA>")  # what astype(str) makes of a missing value
 
 
 def chosen_names(names: list[str], selection: Any) -> list[str]:
@@ -63,6 +65,21 @@ def input_steps(estimator: Any, names: list[str]) -> Iterator[tuple[Any, list[st
                 yield from input_steps(step, names)
 
 
+def takes_text(estimator: Any) -> bool:
+    """Whether the input is a sequence of documents, for which a frame yields its column names."""
+    for step, _ in input_steps(estimator, ["text"]):
+        kinds = {base.__name__ for base in type(step).__mro__}
+        if kinds & {"ColumnTransformer", *VECTORIZERS}:
+            return "ColumnTransformer" not in kinds
+    return False
+
+
+def are_rounded(values: Any) -> bool:
+    """Whether the numbers come from a float32 column, in which 0.1 is another number."""
+    return bool(values.dtype.kind == "f" and (values % 1 != 0).any()
+                and (values.astype("float32") == values).all())
+
+
 class PipelineFrames:
     def __init__(self, estimator: Any, declared: dict[str, Categories]) -> None:
         self.names = feature_names(estimator)
@@ -70,8 +87,23 @@ class PipelineFrames:
         self.lists = [known.values for known in declared.values()]
         self.categories: dict[str, Categories] = {}
         self.missing: dict[str, list[Any]] = {}  # None or NaN, as far as the steps know them
-        for step, columns in input_steps(estimator, self.names):
+        self.rounded: set[str] = set()
+        self.takes_text = not self.names and takes_text(estimator)
+        self.steps = list(input_steps(estimator, self.names))
+        for step, columns in self.steps:
             self.learn(step, columns)
+
+    def later_encoders(self, parts: Iterable[Any]) -> Iterator[tuple[Any, PipelineFrames]]:
+        """The encoders that follow the model's own code, whose input is restored there."""
+        first = {id(step) for step, _ in self.steps}
+        for part in parts:
+            if type(part).__name__ in ENCODERS and feature_names(part) and id(part) not in first:
+                frames = PipelineFrames(part, {})
+                for known in frames.categories.values():
+                    codes = [known.codes[text] for text in MISSING_AS_TEXT if text in known.codes]
+                    if len(codes) == 1:
+                        known.codes.update(dict.fromkeys(MISSING_AS_TEXT, codes[0]))
+                yield part, frames
 
     def learn(self, step: Any, columns: list[str]) -> None:
         kind = type(step).__name__
@@ -83,12 +115,14 @@ class PipelineFrames:
                 is_missing = pandas.isna(values)
                 self.missing.setdefault(name, []).extend(values[is_missing])
                 self.categories[name] = Categories(name, values[~is_missing])
+                if are_rounded(values[~is_missing]):
+                    self.rounded.add(name)
 
     def restore(self, name: str, column: Any) -> Any:
         known = self.categories.get(name)
         if known is not None and known.dtype.categories.dtype.kind != "O":
-            # Numbers keep a numeric dtype, as in training.
-            if column.dtype.kind != "O":
+            # Numbers and times keep their dtype, as in training.
+            if column.dtype.kind != "O" and name not in self.rounded and not known.times:
                 return column
             return known.respell(column).infer_objects()
         if known is None and column.dtype.kind != "O":
@@ -100,9 +134,18 @@ class PipelineFrames:
             values[is_missing] = column.to_numpy(object)[is_missing]
         else:
             values[is_missing] = None if any(is_none) else numpy.nan
+        if known is not None and not is_none and "" in known.codes:
+            # An empty cell of a table arrives as NaN, and JSON's null as None.
+            values[is_missing & numpy.array([cell is not None for cell in column])] = ""
         return pandas.Series(values, index=column.index, dtype=object)
 
     def prepare(self, frame: Any) -> Any:
+        if self.takes_text:
+            if frame.shape[1] != 1:
+                raise Refusal(f"the model takes one column of text, but got {frame.shape[1]}: "
+                              "send only that column, or name it in the model's signature")
+            return frame.iloc[:, 0]
+        frame = frame.copy(deep=False)
         if self.names and frame.columns.dtype.kind == "i":
             frame = select(frame, self.names)
         elif self.names and frame.columns.tolist() != self.names:
