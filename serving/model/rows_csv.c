@@ -34,15 +34,15 @@ static bool needs_sample(const struct table_reader *table)
 }
 
 static enum err_code read_header(const struct signature *signature,
+                                 struct map_str *inputs,
                                  struct str text,
                                  struct table_reader *table,
                                  struct names *names,
                                  struct err *err)
 {
     static const struct table_options detect;
-    CLEANUP(map_str_fini) struct map_str inputs = { 0 };
-    const struct table_config config = { &detect, &inputs, .is_request = true };
-    table_inputs_index(signature, &inputs);
+    const struct table_config config = { &detect, inputs, .is_request = true };
+    table_inputs_index(signature, inputs);
     enum err_code code = bad_csv(table_reader_open(table, &config, text, err), err);
     for (size_t i = 0; i < table->columns.len && code == ERR_OK; i++) {
         char unnamed[NUM_TEXT_SIZE];
@@ -51,7 +51,7 @@ static enum err_code read_header(const struct signature *signature,
             int len = snprintf(unnamed, sizeof unnamed, "Unnamed: %zu", i);
             name = str_from_n(unnamed, (size_t)len);
         }
-        table_inputs_declare(signature, &inputs, name, i, &table->columns.ptr[i]);
+        table_inputs_declare(signature, inputs, name, i, &table->columns.ptr[i]);
         code = names_add(names, name, err);
     }
     if (code == ERR_OK && needs_sample(table)) {
@@ -103,6 +103,8 @@ enum err_code rows_csv(const struct request_context *context,
                        struct work *out,
                        struct err *err)
 {
+    /* The reader borrows it until the last row. */
+    CLEANUP(map_str_fini) struct map_str inputs = { 0 };
     AUTO_TABLE_READER struct table_reader table = { .cells = NULL };
     AUTO_NAMES struct names names = { .len = 0 };
     AUTO_ROW_WRITER struct row_writer writer = { .context = context };
@@ -110,7 +112,7 @@ enum err_code rows_csv(const struct request_context *context,
         return err_set(err, ERR_USAGE, "CSV: not UTF-8");
     }
     enum err_code code =
-        read_header(context->model->signature, text, &table, &names, err);
+        read_header(context->model->signature, &inputs, text, &table, &names, err);
     if (code == ERR_OK) {
         code = row_writer_open(&writer, context, &names, false, err);
         if (code != ERR_OK && names.len == 1
