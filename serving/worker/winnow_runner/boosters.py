@@ -125,7 +125,7 @@ def other_spellings(value: int) -> set[str]:
 class CatBoostFrames:
     def __init__(self, model: Any) -> None:
         # The base class's method is not intercepted, and a ranker's takes no prediction_type.
-        base = [kind for kind in type(model).__mro__ if "predict" in vars(kind)][-1]
+        base: Any = [kind for kind in type(model).__mro__ if "predict" in vars(kind)][-1]
         self.raw_predict = functools.partial(base.predict, model)
         self.names: list[str] = model.feature_names_
         self.lists: list[Any] = []  # it hashes the values themselves
