@@ -63,6 +63,21 @@ static int fit(double rate, long terms)
     return fclose(file) != 0;
 }
 
+/* `row` is "ID,X", up to `end`. */
+static void predict(const double *weights, long terms, char *row, const char *end)
+{
+    char *x = memchr(row, ',', (size_t)(end - row));
+    if (x == NULL) {
+        return;
+    }
+    *x++ = '\0'; /* `row` is now the id */
+    if (x == end) {
+        printf("%s null\n", row); /* a missing value is an empty cell */
+    } else {
+        printf("%s %.9g\n", row, value(weights, terms, strtod(x, NULL)));
+    }
+}
+
 /* The rows of a batch arrive together. Writing their predictions together instead of
  * line by line halves the cost. */
 static int answer(const double *weights, long terms)
@@ -76,14 +91,8 @@ static int answer(const double *weights, long terms)
         char *row = rows;
         len += (size_t)n;
         for (char *end; (end = memchr(row, '\n', len)) != NULL; row = end + 1) {
-            char *x = memchr(row, ',', (size_t)(end - row));
-            if (!is_head && x != NULL) {
-                *x++ = '\0'; /* `row` is now the id */
-                if (x == end) {
-                    printf("%s null\n", row); /* a missing value is an empty cell */
-                } else {
-                    printf("%s %.9g\n", row, value(weights, terms, strtod(x, NULL)));
-                }
+            if (!is_head) {
+                predict(weights, terms, row, end);
             }
             is_head = false;
             len -= (size_t)(end + 1 - row);

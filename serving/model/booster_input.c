@@ -4,7 +4,6 @@
 #include "serving/model/booster_input.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/json_reader.h"
@@ -140,16 +139,18 @@ static bool is_missing(struct str cell)
     return cell.ptr[0] == 'n' || cell.ptr[0] == 'N';
 }
 
-/* strtod reads 1e999 as infinity, as intended. */
+/* Infinity arrives as 1e999. */
 static bool read_number(struct str cell, double *out)
 {
-    char *end = NULL;
     if (cell.ptr[0] == 't' || cell.ptr[0] == 'f') {
         *out = cell.ptr[0] == 't' ? 1 : 0;
         return true;
     }
-    *out = strtod(cell.ptr, &end);
-    return end != cell.ptr;
+    enum err_code code = num_parse_f64_ext(cell, out);
+    if (code == ERR_TOOBIG) {
+        *out = cell.ptr[0] == '-' ? -HUGE_VAL : HUGE_VAL;
+    }
+    return code == ERR_OK || code == ERR_TOOBIG;
 }
 
 /* Splits the next line into `cells`, one per column. */

@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdint.h>
 
+#include "base/assert.h"
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
@@ -253,6 +254,7 @@ static enum err_code xgboost_predict(void *model,
     if (code != ERR_OK) {
         return code;
     }
+    ASSERT(result.values != NULL);
     out->width = result.dimensions > 1 ? (size_t)result.shape[1] : 0;
     size_t len = table->rows * (out->width > 0 ? out->width : 1);
     out->values = mem_alloc_array(len, sizeof(double));

@@ -233,9 +233,9 @@ static void errors(void **state)
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
         struct err err = { 0 };
-        assert_code(compare(table[i].labels, table[i].predictions, NULL,
-                            &table[i].options, &report, &err),
-                    ERR_INVALID);
+        assert_int_equal(compare(table[i].labels, table[i].predictions, NULL,
+                                 &table[i].options, &report, &err),
+                         ERR_INVALID);
         assert_has(err.msg, table[i].message);
     }
 }
@@ -263,9 +263,9 @@ static void undefined_metrics(void **state)
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
         struct err err = { 0 };
-        assert_ok(compare(table[i].labels, table[i].predictions, NULL, &options,
-                          &report, &err),
-                  &err);
+        assert_int_equal(compare(table[i].labels, table[i].predictions, NULL, &options,
+                                 &report, &err),
+                         ERR_OK);
         assert_true(isnan(report.versions[0].metrics.values[table[i].metric]));
         assert_has(report.versions[0].metrics.reasons[table[i].metric],
                    table[i].reason);
@@ -292,8 +292,8 @@ static void warnings(void **state)
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
         struct err err = { 0 };
-        assert_ok(compare(table[i][0], table[i][1], NULL, &inferred, &report, &err),
-                  &err);
+        assert_int_equal(
+            compare(table[i][0], table[i][1], NULL, &inferred, &report, &err), ERR_OK);
         assert_has(json_string_value(json_array_get(report.warnings, 0)), table[i][2]);
     }
 }
@@ -326,9 +326,9 @@ static void class_identity_and_order(void **state)
                                                  .classes = table[i].classes };
         AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
         struct err err = { 0 };
-        assert_ok(compare(table[i].labels, table[i].predictions, NULL, &options,
-                          &report, &err),
-                  &err);
+        assert_int_equal(compare(table[i].labels, table[i].predictions, NULL, &options,
+                                 &report, &err),
+                         ERR_OK);
         assert_true(report.versions[0].metrics.values[METRIC_ACCURACY]
                     == table[i].accuracy);
         assert_int_equal(json_array_size(report.warnings), table[i].warnings);

@@ -186,7 +186,7 @@ static void lines_are_compared_with_the_outputs(void **unused)
         AUTO_JSON json_t *json = json_loads(cases[i].outputs, 0, NULL);
         struct signature *outputs = NULL;
         struct err err = { 0 };
-        assert_ok(signature_read(json, NULL, &outputs, &err), &err);
+        assert_int_equal(signature_read(json, NULL, &outputs, &err), ERR_OK);
         if (output_fits(outputs, str_from(cases[i].line)) != cases[i].fits) {
             fail_msg("%s", cases[i].line);
         }
