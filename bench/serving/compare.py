@@ -120,7 +120,7 @@ def main() -> int:
                         help="of the program to test, then of the baseline")
     parser.add_argument("--python", default="/usr/bin/python3")
     parser.add_argument("--rows", type=int, default=500_000)
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--models", nargs="+", choices=MODELS, default=MODELS)
     parser.add_argument("--at-least", type=float, default=0.9, metavar="RATIO")
     args = parser.parse_args()

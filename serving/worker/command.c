@@ -14,6 +14,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -38,7 +39,7 @@
 #define SETTLING_MS  3000
 #define FINISHING_MS 3000
 /* It is usually idle microseconds after its last line, sooner than a timer can fire. */
-#define QUICK_POLLS   4
+#define QUICK_POLLS   16
 #define QUICK_POLL_NS 10000
 /* Later polls are apart by this share of the time waited. */
 #define POLL_SHARE 8
@@ -188,14 +189,22 @@ static bool is_idle(struct command *command)
                && idle_probe_is_idle(&command->probe));
 }
 
+/* sched_yield would give a whole time slice to any other busy process. The default
+ * timer slack of 50 microseconds would be a third of a fast model's latency. */
+static void pause_briefly(void)
+{
+    IGNORE_ERR(prctl(PR_SET_TIMERSLACK, 1UL), "then the pause is longer");
+    nanosleep(&(struct timespec){ .tv_nsec = QUICK_POLL_NS }, NULL);
+    IGNORE_ERR(prctl(PR_SET_TIMERSLACK, 0UL), "0 restores the default");
+}
+
 static bool becomes_idle(struct command *command)
 {
     for (int i = 0; i < QUICK_POLLS; i++) {
         if (is_idle(command)) {
             return true;
         }
-        /* sched_yield would give a whole time slice to any other busy process. */
-        nanosleep(&(struct timespec){ .tv_nsec = QUICK_POLL_NS }, NULL);
+        pause_briefly();
     }
     return false;
 }
