@@ -130,10 +130,10 @@ class Dependencies:
             function = function.func
         for name, value in keywords.items():  # They take the place of the defaults.
             self._add(name, value, (id(function), name))
-        if type(function) is types.MethodType:
+        if type(function) is types.MethodType:  # noqa: E721
             self._digester.digest(function.__func__)
             function = function.__self__
-        if type(function) is types.FunctionType:
+        if type(function) is types.FunctionType:  # noqa: E721
             self._digester.digest(function)
         else:
             self._add("self", function, "self")

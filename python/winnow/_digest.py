@@ -16,7 +16,9 @@ import sys
 import types
 import zlib
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, TypeVar
+
+_T = TypeVar("_T")
 
 # Larger values are sampled evenly.
 ARRAY_BYTES_MAX = 32 << 20
@@ -58,11 +60,17 @@ def instance_dict(value: Any) -> dict[str, Any]:
         return {}
 
 
-@functools.lru_cache(maxsize=1000)
+def _cached(function: Callable[[type], _T]) -> Callable[[type], _T]:
+    """Keeps the signature, since mypy does not know that classes are hashable."""
+    return functools.lru_cache(maxsize=1000)(function)
+
+
+@_cached
 def _descriptors(kind: type) -> list[tuple[str, Any]]:
     return [(name, member) for base in kind.__mro__ for name, member in vars(base).items()
             if type(member) is functools.cached_property
-            or (type(member) is types.MemberDescriptorType and "__slots__" in vars(base))]
+            or (type(member) is types.MemberDescriptorType  # noqa: E721
+                and "__slots__" in vars(base))]
 
 
 def attributes(value: Any) -> dict[str, Any]:
@@ -77,7 +85,7 @@ def attributes(value: Any) -> dict[str, Any]:
     return {name: one for name, one in found.items() if not str(name).startswith("__")}
 
 
-@functools.lru_cache(maxsize=1000)
+@_cached
 def _packages(kind: type) -> frozenset[str]:
     """Those of a class and its bases."""
     return frozenset(str(base.__module__).partition(".")[0] for base in kind.__mro__)
@@ -113,7 +121,7 @@ def _is_service(value: Any) -> bool:
 
 def _pickled_content(value: Any) -> Any:
     """What pickle would store, without caches."""
-    reducer = copyreg.dispatch_table.get(type(value))  # type: ignore[attr-defined]
+    reducer = copyreg.dispatch_table.get(type(value))
     reduced = reducer(value) if reducer else value.__reduce_ex__(4)
     if isinstance(reduced, str):
         return reduced
@@ -238,13 +246,13 @@ class Digester:
     def _code(self, value: Any) -> str | None:
         """Describes functions, classes, modules, and what wraps a function."""
         kind = type(value)
-        if kind is types.FunctionType:
+        if kind is types.FunctionType:  # noqa: E721
             if self.is_user_file(value.__code__.co_filename):
                 self.found.append(value)
             else:  # It may be a library's decorator.
                 for cell in value.__closure__ or ():
                     with contextlib.suppress(ValueError):  # not assigned yet
-                        if type(cell.cell_contents) is types.FunctionType:
+                        if type(cell.cell_contents) is types.FunctionType:  # noqa: E721
                             self._describe(cell.cell_contents)
                 self._describe(vars(value).get("__wrapped__"))
             return str(value.__qualname__)
@@ -256,7 +264,7 @@ class Digester:
             if self.is_user_module(value):
                 self.found.append(value)
             return str(instance_dict(value).get("__name__"))
-        if kind is types.BuiltinFunctionType:
+        if kind is types.BuiltinFunctionType:  # noqa: E721
             owner = value.__self__  # as in `record = results.append`
             return self._items([value.__name__, owner if type(owner) in (list, dict) else None])
         for base, names in _WRAPPERS.items():

@@ -103,7 +103,8 @@ class Fingerprint:
             _add_choices(used, name, objects)
         self.words = used.words
         self.name, root = _unwrap(function)
-        self.root = _code_hash(root.__code__, ranges) if type(root) is types.FunctionType else ""
+        is_function = type(root) is types.FunctionType  # noqa: E721
+        self.root = _code_hash(root.__code__, ranges) if is_function else ""
         self.code = {name: _code_hash(one.__code__, ranges)
                      for name, one in used.functions.items() if one is not root}
         self._add_modules(used.imports, ranges)

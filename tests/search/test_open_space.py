@@ -197,7 +197,8 @@ echo loss=$(winnow suggest code '{choice: [007, 1.10]}' --value 007)
 
 def analyses_know_branches_and_removed_parameters(lab):
     run(lab, script(lab, """
-if [ $(winnow suggest kind '{choice: [a, b]}' --value $([ $WINNOW_TRIAL -lt 12 ] && echo a || echo b)) = a ]
+kind=$([ $WINNOW_TRIAL -lt 12 ] && echo a || echo b)
+if [ $(winnow suggest kind '{choice: [a, b]}' --value $kind) = a ]
 then echo loss=$(winnow suggest x '{float: [0, 1]}'); else echo loss=2; fi
 """, "budget: {trials: 18}\nsearch: {sampler: random}"))
     rows = {row["parameter"]: row for row in lab.json("importance", "s")}

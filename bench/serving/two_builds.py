@@ -5,7 +5,7 @@ score`, for a command model, an XGBoost model in the C library and a Python mode
 alternate, so that both see the same load on the machine. The exit status is 1 if a ratio is
 below --at-least. Needs wrk, gcc, and a Python with xgboost and scikit-learn:
 
-bench/serving/compare.py build BASELINE
+bench/serving/two_builds.py build BASELINE
 """
 
 import argparse
