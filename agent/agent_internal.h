@@ -106,6 +106,7 @@ struct trial {
     bool files_cut;        /* the agent had to exit while it captured them */
     bool marked;           /* see recovery_mark */
     bool spoiled;          /* see work_dir_spoils_end */
+    char *failure;         /* why it fails even with exit status 0; owned; or NULL */
     bool has_objective;    /* it has reported that metric */
     bool gone;             /* nothing of its program runs any more */
     uint64_t gpu_mask;

@@ -79,6 +79,7 @@ static void trial_free(struct trial *trial)
     vec_fini(&trial->points.items);
     sweep_file_unref(trial->sweep);
     mem_free(trial->checkpoint_dir);
+    mem_free(trial->failure);
     mem_free(trial->name);
     mem_free(trial);
 }
@@ -192,6 +193,7 @@ static void tell_exited(struct trial *trial,
         .wall_ms = news->wall_ms,
         .memory = memory,
         .spoiled = trial->spoiled,
+        .failure = trial->failure,
         .files_lost = trial->lost_files || trial->files_cut,
         .resumable = trial->checkpoint_dir != NULL,
         .ended = { .exit_status = news->exit_code,

@@ -239,6 +239,10 @@ struct agent_ev_exited {
     bool self_pruned; /* the program logged that state, or followed advice to stop */
     uint64_t wall_ms; /* that the program ran */
     enum agent_memory memory;
+    const char *failure; /* why it fails even with exit status 0; NULL: it does not */
+    /* An input changed while it ran, so no result of it counts; NULL: none did. */
+    const char *input_change;
+    bool input_was_shared; /* another program may have changed it: try again */
     /* As it is reported: the shell says exit_status (-1 when a signal ended it),
      * signal, what was used, and names_refused. max_rss_bytes is of its largest
      * process, or of all together where that was looked at. */

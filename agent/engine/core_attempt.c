@@ -502,8 +502,11 @@ void on_exited(struct agent_core *core,
     struct rec_ended *ended = &ending.ended;
     ended->exit_status = ev->unknown ? -1 : ended->exit_status;
     cpus_learn(core, attempt->key.sweep, ev->wall_ms);
-    if (attempt->stop != ATTEMPT_STOP_NONE
-        && (ev->term_sent || ev->kill_sent || ev->signalled || ev->unknown)) {
+    if (ev->input_change != NULL) {
+        ended->end = ev->input_was_shared ? END_LOST : END_FAILED;
+        ending.cause = mem_strdup(ev->input_change);
+    } else if (attempt->stop != ATTEMPT_STOP_NONE
+               && (ev->term_sent || ev->kill_sent || ev->signalled || ev->unknown)) {
         ended->end = end_of_stop(attempt->stop);
         ending.cause = mem_strdup(attempt->stop_cause);
         limits_ended(&attempt->limits, &ending);
@@ -524,7 +527,8 @@ void on_exited(struct agent_core *core,
         ended->end = END_PRUNED;
         ending.cause = advice_end_cause(attempt);
     } else if (ended->exit_status == 0) {
-        ended->end = END_EXITED;
+        ended->end = ev->failure != NULL ? END_FAILED : END_EXITED;
+        ending.cause = mem_strdup(ev->failure);
     } else {
         ended->end = END_FAILED;
         ending.cause = mem_printf("exit status %d", (int)ended->exit_status);
