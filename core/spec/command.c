@@ -80,6 +80,9 @@ static enum err_code unknown_name(const struct builder *b, struct str name)
     for (size_t i = 0; names->declared == NULL && i < names->space->len; i++) {
         vec_push(&known, names->space->params[i].name);
     }
+    for (size_t i = 0; names->inputs != NULL && i < names->inputs->len; i++) {
+        vec_push(&known, names->inputs->ptr[i].name);
+    }
     for (size_t i = PLACEHOLDER_NONE + 1; i < PLACEHOLDER_NR; i++) {
         vec_push(&known, placeholder_names[i]);
     }
@@ -99,6 +102,7 @@ static const char *find_code(const struct piece *piece, const struct space *spac
 {
     struct strbuf AUTO_STRBUF quoted = STRBUF_INIT((size_t)2 * PARAM_VALUE_BYTES_MAX);
     if (piece->literal != NULL && piece->placeholder == PLACEHOLDER_NONE
+        && piece->input == 0
         && !shell_quote(piece->place, str_from(piece->literal), &quoted)) {
         return piece->literal;
     }
@@ -139,7 +143,10 @@ static enum err_code add_value(struct builder *b, struct piece piece, struct str
 static enum err_code add_placeholder(struct builder *b, struct str name)
 {
     struct piece piece = { .param = -1, .placeholder = placeholder_find(name) };
-    if (piece.placeholder == PLACEHOLDER_NONE) {
+    const struct input_spec *input = input_list_find(b->names->inputs, name);
+    if (input != NULL) {
+        piece.input = (size_t)(input - b->names->inputs->ptr) + 1;
+    } else if (piece.placeholder == PLACEHOLDER_NONE) {
         return unknown_name(b, name);
     }
     piece.literal = mem_printf("{%.*s}", STR_ARG(name));
@@ -199,6 +206,9 @@ static enum err_code add_name(struct builder *b, struct str rest, size_t *used_o
     }
     struct str name = str_sub(rest, 0, len);
     *used_out = len + 1;
+    if (input_list_find(b->names->inputs, name) != NULL) {
+        return add_placeholder(b, name);
+    }
     if (b->names->declared == NULL) {
         return add_space_param(b, name);
     }
@@ -317,13 +327,12 @@ enum err_code command_add_word(struct command_template *command,
 }
 
 enum err_code command_add_text(struct command_template *command,
-                               const struct space *space,
+                               const struct command_names *names,
                                struct str text,
                                struct err *err)
 {
-    const struct command_names names = { .space = space };
     struct builder b = { .command = command,
-                         .names = &names,
+                         .names = names,
                          .scan = { .at = SHELL_NOT },
                          .literal = STRBUF_INIT(text.len),
                          .err = err };

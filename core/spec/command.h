@@ -97,6 +97,7 @@ struct command_setting {
     const char *checkpoint_dir;
     const char *config;
     const char *args_json_file;
+    const char *const *inputs; /* the path of each input, in the order of the file */
 };
 
 /* Fills in the point x; `setting` may be NULL. The result is the caller's: free with

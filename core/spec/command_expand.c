@@ -113,6 +113,12 @@ bool command_piece_text(const struct piece *piece,
                         const struct command_place *place,
                         struct strbuf *out)
 {
+    if (piece->input > 0) {
+        const char *const *paths = place->setting.inputs;
+        const char *path = paths != NULL ? paths[piece->input - 1] : NULL;
+        strbuf_adds(out, path != NULL ? path : piece->literal);
+        return path != NULL;
+    }
     bool placeholder = piece->placeholder != PLACEHOLDER_NONE;
     if (placeholder && print_placeholder(piece->placeholder, &place->setting, out)) {
         return true;

@@ -12,6 +12,7 @@
 #include "base/str.h"
 #include "base/vec.h"
 #include "core/spec/command.h"
+#include "core/spec/data/input_spec.h"
 #include "core/spec/shell_text.h"
 
 /* ---- splitting ---- */
@@ -51,6 +52,7 @@ struct piece {
     char *literal; /* owned; with a parameter: its text when inactive, may be NULL */
     int32_t param; /* index in the space, or -1 */
     enum placeholder placeholder;
+    size_t input; /* index among the inputs, plus one; 0: none */
     enum piece_format format;
     bool declared;          /* by an MLproject entry point */
     enum shell_place place; /* how its value is quoted */
@@ -86,6 +88,7 @@ struct command_names {
     const struct space *space;
     const struct declared *declared; /* NULL: the space's parameters, in brackets */
     size_t declared_len;
+    const struct input_list *inputs; /* may be NULL */
 };
 
 struct command_template *command_create(void);
@@ -101,7 +104,7 @@ enum err_code command_add_word(struct command_template *command,
 /* Appends a word that no shell reads and that may name conditional parameters. */
 MUST_USE
 enum err_code command_add_text(struct command_template *command,
-                               const struct space *space,
+                               const struct command_names *names,
                                struct str text,
                                struct err *err);
 

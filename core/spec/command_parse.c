@@ -122,7 +122,8 @@ static bool build(const struct command_source *source,
                   const struct space *space,
                   struct command_template *command)
 {
-    const struct command_names names = { .space = space };
+    const struct command_names names = { .space = space,
+                                         .inputs = source->item.r->inputs };
     struct group_state group = { .current = -1 };
     if (source->words.list.len == 0) {
         return spec_fail(source->item, "'command' is empty");

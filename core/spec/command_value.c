@@ -67,7 +67,7 @@ void value_print_config(struct value value, struct strbuf *out)
 
 struct parser {
     struct value_template *value;
-    const struct space *space;
+    struct command_names names;
     bool whole_only;
 };
 
@@ -111,13 +111,15 @@ static void escape_interpolations(struct str text, struct strbuf *out)
 }
 
 /* "{name}" of a parameter or placeholder, or a likely misspelling of a parameter. */
-static bool is_reference(const struct space *space, struct str text)
+static bool is_reference(const struct command_names *names, struct str text)
 {
+    const struct space *space = names->space;
     if (!str_starts(text, STR_LIT("{")) || str_chr(text, '}') != text.len - 1) {
         return false;
     }
     struct str name = str_sub(text, 1, text.len - 2);
-    bool found = placeholder_find(name) != PLACEHOLDER_NONE;
+    bool found = placeholder_find(name) != PLACEHOLDER_NONE
+                 || input_list_find(names->inputs, name) != NULL;
     for (size_t i = 0; i < space->len && !found; i++) {
         const char *known = space->params[i].name;
         found = str_eq_c(name, known)
@@ -129,7 +131,7 @@ static bool is_reference(const struct space *space, struct str text)
 static bool add_scalar(const struct parser *p, struct spec_item item, const char *key)
 {
     struct str text = str_from_n(item.node->text, item.node->text_len);
-    bool has_names = p->whole_only ? is_reference(p->space, text)
+    bool has_names = p->whole_only ? is_reference(&p->names, text)
                                    : str_contains(text, "{") || str_contains(text, "}");
     struct token token = { .kind = has_names ? TOKEN_WORD : TOKEN_CONSTANT,
                            .key = mem_strdup(key),
@@ -142,7 +144,7 @@ static bool add_scalar(const struct parser *p, struct spec_item item, const char
     AUTO_STRBUF struct strbuf escaped = STRBUF_INIT(2 * text.len);
     struct err problem = { 0 };
     escape_interpolations(text, &escaped);
-    return command_add_text(p->value->words, p->space, strbuf_str(&escaped), &problem)
+    return command_add_text(p->value->words, &p->names, strbuf_str(&escaped), &problem)
                == ERR_OK
            || spec_fail(item, "%s", problem.msg);
 }
@@ -193,7 +195,9 @@ struct value_template *
 value_template_parse(struct spec_item item, const struct space *space, bool whole_only)
 {
     struct value_template *value = mem_alloc(sizeof *value);
-    const struct parser p = { value, space, whole_only };
+    const struct parser p = { value,
+                              { .space = space, .inputs = item.r->inputs },
+                              whole_only };
     value->words = command_create();
     if (!add_tree(&p, item)) {
         value_template_destroy(value);

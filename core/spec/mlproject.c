@@ -207,7 +207,8 @@ static bool check_values(const struct entry *e)
     struct strbuf AUTO_STRBUF missing = STRBUF_INIT(ERR_MSG_SIZE);
     for (size_t i = 0; i < e->declared.len; i++) {
         const struct declared *declared = &e->declared.ptr[i];
-        if (declared->param < 0 && declared->preset == NULL) {
+        if (declared->param < 0 && declared->preset == NULL
+            && input_list_find(e->item.r->inputs, str_from(declared->name)) == NULL) {
             strbuf_addf(&missing, "%s'%s'", missing.len > 0 ? ", " : "",
                         declared->name);
         }
@@ -338,6 +339,7 @@ static bool read_command(const struct entry *e, struct command_template *command
         .space = e->space,
         .declared = e->declared.len > 0 ? e->declared.ptr : &none,
         .declared_len = e->declared.len,
+        .inputs = e->item.r->inputs,
     };
     enum err_code code =
         shell_needed(str_from(text))

@@ -172,9 +172,22 @@ void sweep_spec_print_param(const struct space *space, size_t i, struct strbuf *
     strbuf_addc(out, '}');
 }
 
+static void put_fixed(const struct space *space, struct strbuf *out)
+{
+    for (size_t i = 0; i < space->len; i++) {
+        strbuf_addf(out, "%s  %s: ", i == 0 ? "params:\n" : "", space->params[i].name);
+        put_value(space->params[i].items[0], out);
+        strbuf_addc(out, '\n');
+    }
+}
+
 void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out)
 {
     const struct space *space = spec->space;
+    if (spec->once) {
+        put_fixed(space, out);
+        return;
+    }
     strbuf_adds(out, space->len > 0 ? "space:\n" : "space: open\n");
     for (size_t i = 0; i < space->len; i++) {
         strbuf_addf(out, "  %s: ", space->params[i].name);
@@ -393,6 +406,7 @@ void sweep_spec_print(const struct sweep_spec *spec, struct strbuf *out)
     strbuf_addc(out, '\n');
     spec_print_experiment(spec, out);
     put_program(spec, out);
+    spec_print_files(spec, out);
     spec_print_config(spec, out);
     spec_print_wandb(spec, out);
     spec_print_objectives(spec, out);

@@ -37,6 +37,8 @@ struct spec_faults {
 MUST_USE
 enum err_code spec_faults_first(const struct spec_faults *faults, struct err *err);
 
+struct input_list;
+
 struct spec_reader {
     const char *source; /* the file's name, for messages */
     struct str text;    /* its bytes, to find columns inside a scalar; may be empty */
@@ -44,6 +46,7 @@ struct spec_reader {
     bool old_rules;           /* see struct space */
     bool previous_algorithms; /* before SWEEP_RULES 3, see sampler_ops.previous */
     bool keeps_spelling;      /* from SWEEP_RULES 4 on, see struct value */
+    const struct input_list *inputs; /* that templates may name; may be NULL */
 };
 
 /* A value in the file, and what messages call it: "budget.trials". */
@@ -99,7 +102,7 @@ bool spec_unknown(struct spec_item item,
 
 /* ---- maps ---- */
 
-#define SPEC_KEYS_MAX   32
+#define SPEC_KEYS_MAX   40
 #define SPEC_NEEDED_MAX 8
 struct spec_map {
     struct spec_item item; /* its node is NULL also when it is no map */

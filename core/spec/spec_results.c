@@ -184,10 +184,15 @@ void spec_read_objectives(struct spec_map *file, struct sweep_spec *spec)
 {
     bool several = spec_get(file->item, "objectives").node != NULL;
     struct spec_item one =
-        several ? spec_key(file, "objective")
-                : spec_need(file, "objective",
-                            ", such as 'objective: {metric: loss, goal: min}'");
+        several || spec->no_objective
+            ? spec_key(file, "objective")
+            : spec_need(file, "objective",
+                        ", such as 'objective: {metric: loss, goal: min}'");
     struct spec_item list = spec_key(file, "objectives");
+    if (spec->no_objective) {
+        spec->objective.metric = mem_strdup(NO_OBJECTIVE_METRIC);
+        return;
+    }
     if (!several) {
         read_objective(one, 0, spec);
         return;
@@ -384,6 +389,9 @@ static void put_objective(const struct sweep_spec *spec, size_t i, struct strbuf
 
 void spec_print_objectives(const struct sweep_spec *spec, struct strbuf *out)
 {
+    if (spec->no_objective) {
+        return;
+    }
     if (spec->more_len == 0) {
         strbuf_adds(out, "objective: ");
         put_objective(spec, 0, out);

@@ -91,7 +91,8 @@ static void preset_search(struct sweep_spec *spec, const struct sampler_ops *ops
     option_presets(ops->options, ops->options_len, spec->sampler_options);
     /* A sampler that counts its points gives each of them once. */
     spec->avoid_duplicates =
-        (space_size(spec->space) != 0 && !spec->space->open) || ops->count != NULL;
+        (space_size(spec->space) != 0 && !spec->space->open && !spec->once)
+        || ops->count != NULL;
 }
 
 static bool has_options_of(struct spec_item search, const struct sampler_ops *ops)
@@ -123,7 +124,8 @@ void spec_read_search(struct spec_item item,
                       struct sweep_spec *spec)
 {
     static const char *const duplicates_words[] = { "allow", "avoid" };
-    const struct sampler_ops *ops = preset_sampler(item, samplers);
+    const struct sampler_ops *ops =
+        spec->once ? sampler_find(samplers, "random") : preset_sampler(item, samplers);
     struct spec_map map = spec_map(item);
     struct spec_item sampler = spec_key(&map, "sampler");
     struct spec_item seed = spec_key(&map, "seed");

@@ -98,6 +98,18 @@ void spec_read_pools(struct spec_item item, struct sweep_spec *spec);
 /* Appends its lines, if there are any. */
 void spec_print_pools(const struct sweep_spec *spec, struct strbuf *out);
 
+/* data/spec_files.c: `outputs` and `code`, after `inputs` and all other sections. */
+void spec_read_files(struct spec_map *file, struct sweep_spec *spec);
+/* Appends the lines of these three keys, if there are any. */
+void spec_print_files(const struct sweep_spec *spec, struct strbuf *out);
+void spec_files_fini(struct sweep_spec *spec);
+
+/* data/spec_once.c: whether the file leaves out `space`, or `objective`, and may. */
+bool spec_runs_once(struct spec_item root);
+bool spec_lacks_objective(struct spec_item root);
+/* Applies what follows from that to a spec without faults. */
+void spec_finish_once(struct spec_item root, struct sweep_spec *spec);
+
 void spec_read_tags(struct spec_item item, struct sweep_spec *spec);
 
 /* The entry point when `project.entry` is not given. */

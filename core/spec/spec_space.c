@@ -13,10 +13,13 @@
 #include "core/spec/spec_bounds.h"
 #include "core/spec/spec_param.h"
 #include "core/spec/spec_relate.h"
+#include "core/spec/spec_sections.h"
 
 #include <string.h>
 
 static const char *const reserved[] = { "and", "or", "not", "in", "true", "false" };
+
+static const struct yaml_node no_params = { .kind = YAML_MAP };
 
 /* ---- names ---- */
 
@@ -231,7 +234,7 @@ static void find_relations(struct space *space)
     }
 }
 
-static bool check_node(struct spec_item item, bool open)
+static bool check_node(struct spec_item item, bool may_be_empty)
 {
     const struct yaml_node *node = item.node;
     char found[SPEC_DESCRIBE_SIZE];
@@ -242,7 +245,7 @@ static bool check_node(struct spec_item item, bool open)
         return spec_fail(item, "'space' must be a map of parameters or 'open', not %s",
                          spec_describe(node, found));
     }
-    if (node->len == 0 && !open) {
+    if (node->len == 0 && !may_be_empty) {
         return spec_fail(item, "'space' needs at least one parameter");
     }
     if (node->len > PARAMS_MAX) {
@@ -255,7 +258,6 @@ static bool check_node(struct spec_item item, bool open)
 /* `space: open` is short for an empty map and `open: true`. */
 static bool read_open(struct spec_item *item, struct spec_item key)
 {
-    static const struct yaml_node no_params = { .kind = YAML_MAP };
     bool open = false;
     bool given = spec_bool(key, &open);
     if (!spec_is(*item, "open")) {
@@ -268,15 +270,77 @@ static bool read_open(struct spec_item *item, struct spec_item key)
     return true;
 }
 
+/* The nodes of `space`, followed by a list of one choice for each of `params`. */
+struct merged_space {
+    struct yaml_node map;
+    struct yaml_node *lists;
+};
+
+static void merged_space_fini(struct merged_space *merged)
+{
+    mem_free(merged->map.keys);
+    mem_free(merged->map.items);
+    mem_free(merged->lists);
+}
+
+/* A name in `space` wins, so a second search can vary some of the fixed parameters. */
+static void merge_fixed(const struct yaml_node *space,
+                        const struct yaml_node *fixed,
+                        struct merged_space *out)
+{
+    struct yaml_node *map = &out->map;
+    *map = *space;
+    map->keys = mem_alloc_array(space->len + fixed->len, sizeof(void *));
+    map->items = mem_alloc_array(space->len + fixed->len, sizeof(void *));
+    out->lists = mem_alloc_array(fixed->len, sizeof *out->lists);
+    for (size_t i = 0; i < space->len; i++) {
+        map->keys[i] = space->keys[i];
+        map->items[i] = space->items[i];
+    }
+    for (size_t i = 0; i < fixed->len; i++) {
+        if (yaml_get(space, fixed->keys[i]->text) == NULL) {
+            out->lists[i] = (struct yaml_node){ .kind = YAML_SEQ,
+                                                .line = fixed->items[i]->line,
+                                                .col = fixed->items[i]->col,
+                                                .items = &fixed->items[i],
+                                                .len = 1 };
+            map->keys[map->len] = fixed->keys[i];
+            map->items[map->len++] = &out->lists[i];
+        }
+    }
+}
+
+static void
+add_fixed(struct spec_item *space, struct spec_item fixed, struct merged_space *merged)
+{
+    if (!spec_has_value(fixed) || space->node == NULL
+        || space->node->kind != YAML_MAP) {
+        return;
+    }
+    if (fixed.node->kind != YAML_MAP || fixed.node->len > PARAMS_MAX) {
+        spec_fail(fixed,
+                  "'params' must be a map of at most %d values, such as {lr: 0.01}; "
+                  "only a step of a workflow can name another step here",
+                  PARAMS_MAX);
+        return;
+    }
+    merge_fixed(space->node, fixed.node, merged);
+    space->node = &merged->map;
+}
+
 struct space *spec_read_space(struct spec_item item, struct spec_map *file)
 {
+    CLEANUP(merged_space_fini) struct merged_space merged = { .lists = NULL };
+    bool once = item.node == NULL && spec_runs_once(file->item);
     const struct spec_item forbid = spec_key(file, "forbid");
     const struct spec_item order = spec_key(file, "order");
     const struct spec_item sum = spec_key(file, "sum");
     const struct spec_faults *faults = item.r->faults;
     size_t before = faults->len;
     bool open = read_open(&item, spec_get(file->item, "open"));
-    if (!check_node(item, open)) {
+    item.node = once ? &no_params : item.node;
+    add_fixed(&item, spec_get(file->item, "params"), &merged);
+    if (!check_node(item, open || once)) {
         return NULL;
     }
     struct space *space = mem_alloc(sizeof *space);

@@ -117,6 +117,7 @@ static void read_program(struct spec_item root,
         .source = input->mlproject_source,
         .text = str_from_n(input->mlproject, input->mlproject_len),
         .faults = root.r->faults,
+        .inputs = &spec->inputs,
     };
     spec->has_mlproject = input->mlproject != NULL;
     if (!spec_read_project(project, &spec->project) || spec->space == NULL) {
@@ -213,10 +214,15 @@ static void read_all(struct spec_item root,
     spec_read_experiment(spec_key(&file, "experiment"), spec);
     spec_key(&file, "project"); /* see read_program */
     spec_key(&file, "command");
+    spec->once = spec_runs_once(root);
+    spec->no_objective = spec_lacks_objective(root);
+    spec_read_inputs(spec_get(root, "inputs"), &spec->inputs);
     spec_read_objectives(&file, spec);
     spec_read_constraints(spec_key(&file, "constraints"), spec);
     struct spec_item space =
-        spec_need(&file, "space", ", such as 'space: {lr: {float: [0.001, 1]}}'");
+        spec->once
+            ? spec_key(&file, "space")
+            : spec_need(&file, "space", ", such as 'space: {lr: {float: [0.001, 1]}}'");
     spec->space = spec_read_space(space, &file);
     read_program(root, input, spec);
     spec_read_config(root, spec);
@@ -244,12 +250,15 @@ static void read_all(struct spec_item root,
     spec_read_notify(spec_key(&file, "notify"), spec);
     spec_read_pools(spec_key(&file, "pools"), spec);
     spec_read_tags(spec_key(&file, "tags"), spec);
+    spec_read_files(&file, spec);
+    spec_key(&file, "params"); /* see spec_read_space */
     spec_key(&file, "config"); /* read above; errors list the common keys first */
     spec_key(&file, "wandb");
     spec_key(&file, "open");
     spec_key(&file, CONFIG_HASH_KEY);
     spec_read_guess(space, spec);
     if (spec_map_end(&file)) {
+        spec_finish_once(root, spec);
         check_bound(root, input, spec);
     }
 }
@@ -275,13 +284,14 @@ enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
     }
     struct spec_faults faults = { .len = 0 };
     uint32_t rules = input->rules != NULL ? *input->rules : SWEEP_RULES;
+    struct sweep_spec *spec = mem_alloc(sizeof *spec);
     const struct spec_reader r = { .source = input->source,
                                    .text = str_from(text),
                                    .faults = &faults,
                                    .old_rules = rules < 2,
                                    .previous_algorithms = rules < 3,
-                                   .keeps_spelling = rules >= 4 };
-    struct sweep_spec *spec = mem_alloc(sizeof *spec);
+                                   .keeps_spelling = rules >= 4,
+                                   .inputs = &spec->inputs };
     spec->text = mem_strdup(text);
     spec->rules = rules;
     read_all(spec_item(&r, root, NULL), input, spec);
@@ -355,6 +365,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
         mem_free(spec->imports[i].study);
         mem_free(spec->imports[i].metric);
     }
+    spec_files_fini(spec);
     command_destroy(spec->command);
     config_spec_destroy(spec->config);
     wandb_spec_destroy(spec->wandb);

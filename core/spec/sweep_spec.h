@@ -19,6 +19,7 @@
 #include "core/repeat.h"
 #include "core/sampler.h"
 #include "core/spec/command.h"
+#include "core/spec/data/input_spec.h"
 #include "core/spec/environment.h"
 #include "core/spec/space.h"
 #include "core/states.h"
@@ -167,7 +168,7 @@ struct artifact_rule {
     char *path; /* base/glob.h, relative to the working directory */
     enum artifact_keep keep;
     uint32_t keep_len; /* how many; 0 with KEEP_ALL */
-    bool implied;      /* by `model`; the file does not say it */
+    bool implied;      /* by `model` or `outputs`; the file does not say it */
 };
 
 /* What the best trial leaves becomes a version of a registered model. */
@@ -175,6 +176,19 @@ struct model_rule {
     char *path; /* a file or folder among its artifacts; NULL: nothing is registered */
     char *name; /* of the registered model */
 };
+
+/* A file or directory that the program must leave in its working directory. */
+struct output_spec {
+    char *path;
+    char *shared; /* absolute directory that it is moved to; NULL: it is uploaded */
+};
+
+/* Where outputs are among a trial's artifacts. */
+#define OUTPUTS_DIR     "winnow-outputs"
+#define OUTPUTS_PATTERN OUTPUTS_DIR "/**"
+
+/* The metric of a sweep without `objective`. It is 0 for every finished trial. */
+#define NO_OBJECTIVE_METRIC "exit_status"
 
 /* Whether each attempt works in a copy of its own. */
 enum project_copying {
@@ -271,6 +285,13 @@ struct sweep_spec {
     size_t imports_len;
     struct tag *tags;
     size_t tags_len;
+    struct input_list inputs;
+    struct output_spec *outputs;
+    size_t outputs_len;
+    char **code; /* patterns (base/glob.h) in the project, or "." */
+    size_t code_len;
+    bool once;         /* no `space`: one trial, whose parameters are `params` */
+    bool no_objective; /* the objective is NO_OBJECTIVE_METRIC */
 };
 
 struct spec_faults;
