@@ -238,6 +238,11 @@ static void insert_run(struct store *store, const struct run_change *run)
     bind_i64_or_null(stmt, run->end_ms != 0, run->end_ms);
     stmt_do(stmt);
     sweeps_place_artifacts(store, sweep, run->run);
+    if (sweep.has_inputs) {
+        stmt = stmt_of(&store->db, SQL_TRIAL_INPUTS_INSERT, run->run);
+        bind_u64(stmt, sweep.run);
+        stmt_do(stmt);
+    }
     if (of.run > 1) {
         stmt_do(stmt_of(&store->db, SQL_RUN_REPEAT_NAME, run->run));
     }

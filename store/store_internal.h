@@ -374,6 +374,7 @@ struct sweep_ref {
     struct run_id run_id;
     int64_t experiment;
     bool has_location; /* the experiment has its own place for artifacts */
+    bool has_inputs;   /* its trials get its datasets */
 };
 
 void sweeps_insert(struct store *store, const struct record *record);
@@ -402,6 +403,16 @@ void sweep_experiments_read(struct db *db,
 
 /* Marks an experiment and all its runs as deleted, or as active. */
 void track_experiment_mark(struct db *db, int64_t id, bool deleted, int64_t time_ms);
+
+/* ---- sweep_links.c ---- */
+
+/* Logs the inputs of a new sweep as datasets of its run. */
+void sweep_links_inputs(struct db *db,
+                        const struct record *created,
+                        int64_t experiment);
+/* Nests a workflow's step under the run that its tag names; after its tags are stored.
+ */
+void sweep_links_parent(struct store *store, const struct record *created);
 
 /* ---- track.c ---- */
 

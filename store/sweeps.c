@@ -43,6 +43,7 @@ static void insert_run(struct store *store, const struct record *record)
     bind_i64(stmt, record->time.ms);
     bind_i64(stmt, experiment);
     stmt_do(stmt);
+    sweep_links_inputs(&store->db, record, experiment);
 }
 
 void sweeps_place_artifacts(struct store *store, struct sweep_ref sweep, uint64_t run)
@@ -130,6 +131,7 @@ void sweeps_insert(struct store *store, const struct record *record)
     restore_experiment(&store->db, ref.experiment, record->time);
     sweeps_place_artifacts(store, ref, ref.run);
     put_sweep_tags(store, record->run_key, sweep->tags, sweep->tags_len);
+    sweep_links_parent(store, record);
     insert_revision(store, record, &first);
 }
 
@@ -191,6 +193,7 @@ struct sweep_ref sweeps_ref(struct store *store, uint32_t sweep)
         col_uuid(row, 1, ref.run_id.hex);
         ref.experiment = col_i64(row, 2);
         ref.has_location = col_i64(row, 3) != 0;
+        ref.has_inputs = col_i64(row, 4) != 0;
         stmt_end(row);
         remember(store, sweep, ref);
     } else {

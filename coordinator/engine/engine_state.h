@@ -278,6 +278,7 @@ struct sweep {
     struct run_id run_id;
     uint64_t run_key;
     char *directory;
+    char *step_key; /* its tag TAG_STEP_KEY; NULL: it is no step of a workflow */
     VEC(struct revision *) revisions; /* index = number - 1 */
     const struct sweep_spec *spec;    /* of the newest */
     const struct revision *gathers;   /* its results are gathered from points */

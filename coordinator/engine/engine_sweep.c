@@ -22,6 +22,7 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/agents/quarantine.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/commands/engine_data.h"
 #include "coordinator/engine/commands/engine_edit.h"
 #include "coordinator/engine/commands/engine_points.h"
 #include "coordinator/engine/commands/engine_reproduce.h"
@@ -336,8 +337,17 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
                && !sweep_goes_on(sweep)) {
         end = SWEEP_END_TRIED;
     }
-    if (end != SWEEP_END_NONE && sweep->live == 0
-        && sweep->queue.len + sweep->held.len == 0) {
+    if (end == SWEEP_END_NONE || sweep->live > 0
+        || sweep->queue.len + sweep->held.len > 0) {
+        return;
+    }
+    if (sweep->spec->once && sweep->counts[TRIAL_FINISHED] == 0) {
+        engine_set_sweep_state(engine, sweep, SWEEP_FAILED,
+                               sweep->counts[TRIAL_FAILED] > 0
+                                   ? "its command failed"
+                                   : "its command did not finish",
+                               effects);
+    } else {
         AUTO_FREE char *cause = cause_of(sweep, end);
         set_state(engine, sweep,
                   (struct rec_sweep_state){ .state = SWEEP_FINISHED, .end = end },
@@ -354,6 +364,11 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
     }
     if (sweep->state == SWEEP_RUNNING) {
         reconcile_running(engine, sweep, effects);
+    } else if (sweep->state == SWEEP_PAUSED && sweep->spec->once
+               && sweep->counts[TRIAL_FAILED] > 0) {
+        /* Resuming would run nothing, since its only trial has failed. */
+        AUTO_FREE char *cause = mem_strdup(sweep->cause);
+        engine_set_sweep_state(engine, sweep, SWEEP_FAILED, cause, effects);
     }
     if (sweep_state_is_final(sweep->state)) {
         wind_down(engine, sweep, sweep->cause, sweep->drain, effects);
@@ -460,6 +475,16 @@ static struct sweep *create_sweep(struct engine *engine,
     return engine_sweep(engine, record.key.sweep);
 }
 
+static void
+resume_submitted(struct engine *engine, struct sweep *sweep, struct effects *effects)
+{
+    if (sweep->state == SWEEP_PAUSED) {
+        set_state(engine, sweep,
+                  (struct rec_sweep_state){ .state = SWEEP_RUNNING, .by_user = true },
+                  "submitted again", effects);
+    }
+}
+
 /* The sweep of that name goes on, unless its file says something else. */
 static void submit_again(struct engine *engine,
                          struct sweep *sweep,
@@ -468,6 +493,11 @@ static void submit_again(struct engine *engine,
                          struct effects *effects)
 {
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
+    struct err err = { 0 };
+    if (data_check_same(sweep->spec, spec, &err) != ERR_OK) {
+        engine_reply(effects, event->token, ERR_EXISTS, mem_strdup(err.msg));
+        return;
+    }
     if (sweep_spec_diff(sweep->spec, spec, &keys) > 0) {
         engine_reply(
             effects, event->token, ERR_EXISTS,
@@ -478,11 +508,7 @@ static void submit_again(struct engine *engine,
                 spec->name, strbuf_cstr(&keys), spec->name));
         return;
     }
-    if (sweep->state == SWEEP_PAUSED) {
-        set_state(engine, sweep,
-                  (struct rec_sweep_state){ .state = SWEEP_RUNNING, .by_user = true },
-                  "submitted again", effects);
-    }
+    resume_submitted(engine, sweep, effects);
     reply_sweep(effects, event, sweep, "resumed");
 }
 
@@ -506,6 +532,27 @@ static bool submit_finished(struct engine *engine,
         engine_reply(effects, event->token, code, mem_strdup(err.msg));
     }
     return shown || code != ERR_NOTFOUND;
+}
+
+static void submit_step(struct engine *engine,
+                        struct sweep *sweep,
+                        struct sweep_spec *spec,
+                        const struct event *event,
+                        struct effects *effects)
+{
+    struct err err = { 0 };
+    enum err_code code = data_check_same(sweep->spec, spec, &err);
+    if (code == ERR_OK) {
+        code =
+            engine_continue_step(engine, sweep, spec, &event->as.submit, effects, &err);
+    }
+    if (code != ERR_OK) {
+        engine_reply(effects, event->token, code, mem_strdup(err.msg));
+        return;
+    }
+    resume_submitted(engine, sweep, effects);
+    reply_sweep(effects, event, sweep,
+                sweep->state == SWEEP_FINISHED ? "finished" : "resumed");
 }
 
 static struct sweep_spec_input submitted_input(const struct engine *engine,
@@ -536,16 +583,20 @@ static enum err_code parse_submitted(const struct engine *engine,
     return sweep_spec_parse(&input, spec_out, err);
 }
 
-/* Continues the sweep of the file's name, if it can; false: a new one is needed. */
+/* Continues the sweep of the file's name or step key, if it can; false: a new one is
+ * needed. */
 static bool submit_to_existing(struct engine *engine,
                                const struct event *event,
                                struct sweep_spec *spec,
                                struct effects *effects)
 {
     const struct ev_submit *submit = &event->as.submit;
-    struct sweep *same =
-        submit->force_new ? NULL : engine_sweep_by_name(engine, spec->name);
-    if (same == NULL || internal_sweep_matches(spec->name, same->spec->text)) {
+    bool is_step = step_is_submitted(submit, spec);
+    struct sweep *same = is_step             ? step_find_sweep(engine, submit, spec)
+                         : submit->force_new ? NULL
+                                             : engine_sweep_by_name(engine, spec->name);
+    if (same == NULL
+        || (!is_step && internal_sweep_matches(spec->name, same->spec->text))) {
         return false; /* an internal sweep does not reserve its name */
     }
     /* Under other rules the same text could seem to differ from the stored file. */
@@ -557,6 +608,10 @@ static bool submit_to_existing(struct engine *engine,
     AUTO_SWEEP_SPEC struct sweep_spec *grown =
         sweep_keep_learned(same, spec, submitted_input(engine, submit));
     spec = grown != NULL ? grown : spec;
+    if (is_step) {
+        submit_step(engine, same, spec, event, effects);
+        return true;
+    }
     if (!sweep_state_is_final(same->state)) {
         submit_again(engine, same, spec, event, effects);
         return true;
@@ -610,6 +665,7 @@ void engine_on_submit(struct engine *engine,
     struct err err = { 0 };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     enum err_code code = parse_submitted(engine, &event->as.submit, NULL, &spec, &err);
+    code = code == ERR_OK ? data_check_pinned(spec, &err) : code;
     if (code == ERR_OK && !submit_to_existing(engine, event, spec, effects)) {
         code = submit_new(engine, event, spec, effects, &err);
     }

@@ -176,7 +176,11 @@ static void put_fixed(const struct space *space, struct strbuf *out)
 {
     for (size_t i = 0; i < space->len; i++) {
         strbuf_addf(out, "%s  %s: ", i == 0 ? "params:\n" : "", space->params[i].name);
-        put_value(space->params[i].items[0], out);
+        if (space->params[i].when != NULL) {
+            sweep_spec_print_param(space, i, out);
+        } else {
+            put_value(space->params[i].items[0], out);
+        }
         strbuf_addc(out, '\n');
     }
 }

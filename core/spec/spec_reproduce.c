@@ -13,6 +13,7 @@
 #include "core/record.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/sweep_spec.h"
+#include "core/step_tags.h"
 
 #define TAG_TRIAL "winnow.reproduces.trial"
 
@@ -77,6 +78,8 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
                    "it does not say that");
         IGNORE_ERR(spec_text_replace(&text, "model", NULL, NULL), "likewise");
         IGNORE_ERR(spec_text_replace(&text, "import", NULL, NULL), "likewise");
+        IGNORE_ERR(spec_text_replace(&text, "tags." TAG_STEP_KEY, NULL, NULL),
+                   "likewise");
         *text_out = mem_take(&text);
     }
     return code;

@@ -56,7 +56,7 @@ static void put_key(const struct yaml_node *key, struct strbuf *out)
     strbuf_adds(out, ": ");
 }
 
-static void put_flow(const struct yaml_node *root, struct strbuf *out)
+void spec_print_flow(const struct yaml_node *root, struct strbuf *out)
 {
     struct frame frames[YAML_DEPTH_MAX + SEGMENTS_MAX];
     size_t depth = 0;
@@ -94,7 +94,7 @@ static void put_section(const struct yaml_node *key,
 {
     if (strcmp(key->text, "space") != 0 || node->kind != YAML_MAP || node->len == 0) {
         put_key(key, out);
-        put_flow(node, out);
+        spec_print_flow(node, out);
         strbuf_addc(out, '\n');
         return;
     }
@@ -102,7 +102,7 @@ static void put_section(const struct yaml_node *key,
     for (size_t i = 0; i < node->len; i++) {
         strbuf_adds(out, "  ");
         put_key(node->keys[i], out);
-        put_flow(node->items[i], out);
+        spec_print_flow(node->items[i], out);
         strbuf_addc(out, '\n');
     }
 }

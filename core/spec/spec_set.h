@@ -32,4 +32,8 @@ enum err_code spec_text_replace(char **text,
                                 const char *value,
                                 struct err *err) MUST_USE;
 
+struct yaml_node;
+/* Appends the node as YAML on one line. */
+void spec_print_flow(const struct yaml_node *root, struct strbuf *out);
+
 #endif

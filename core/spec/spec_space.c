@@ -305,7 +305,8 @@ static void merge_fixed(const struct yaml_node *space,
                                                 .items = &fixed->items[i],
                                                 .len = 1 };
             map->keys[map->len] = fixed->keys[i];
-            map->items[map->len++] = &out->lists[i];
+            bool is_definition = fixed->items[i]->kind == YAML_MAP;
+            map->items[map->len++] = is_definition ? fixed->items[i] : &out->lists[i];
         }
     }
 }
@@ -323,6 +324,17 @@ add_fixed(struct spec_item *space, struct spec_item fixed, struct merged_space *
                   "only a step of a workflow can name another step here",
                   PARAMS_MAX);
         return;
+    }
+    /* The long form can make a parameter inactive: {choice: [1], when: false}. */
+    for (size_t i = 0; i < fixed.node->len; i++) {
+        const struct yaml_node *value = fixed.node->items[i];
+        const struct yaml_node *choices = yaml_get(value, "choice");
+        if (value->kind == YAML_MAP && (choices == NULL || choices->len != 1)) {
+            spec_fail(
+                spec_at(fixed, value),
+                "'params.%s' must be one value; a range or choices belong in 'space'",
+                fixed.node->keys[i]->text);
+        }
     }
     merge_fixed(space->node, fixed.node, merged);
     space->node = &merged->map;

@@ -292,6 +292,8 @@ struct sweep_spec {
     size_t code_len;
     bool once;         /* no `space`: one trial, whose parameters are `params` */
     bool no_objective; /* the objective is NO_OBJECTIVE_METRIC */
+    bool
+        has_step_keys; /* any of the above, or `params`: older agents reject the file */
 };
 
 struct spec_faults;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* outdated.c – agents that predate SWEEP_RULES 4 pass 1.0 as 1, and parse steps and
  * series by older rules. They still get such trials, because a cluster must keep
- * working while it is upgraded. Open and advisory sweeps and model checks they cannot
- * run at all. */
+ * working while it is upgraded. Some kinds of sweeps they cannot run at all
+ * (outdated_lacks). */
 #include "coordinator/engine/agents/outdated.h"
 
 #include <string.h>
@@ -93,24 +93,31 @@ void outdated_check(struct engine *engine,
     }
 }
 
-static bool needs_current_agent(const struct sweep *sweep)
+const char *outdated_lacks(const struct sweep *sweep)
 {
     const struct sweep_spec *spec = sweep->spec;
+    if (spec->command == NULL) {
+        return NULL;
+    }
     bool is_check = strcmp(spec->name, INTERNAL_CHECK_NAME) == 0
                     && strstr(spec->text, INTERNAL_CHECK_RESULTS) != NULL;
-    return spec->command != NULL
-           && (spec->space->open || spec->stop_advisory || is_check);
+    if (spec->space->open || spec->stop_advisory || is_check) {
+        return "open or advisory sweeps or of model checks";
+    }
+    return spec->has_step_keys ? "sweeps with inputs, outputs, code or params, or "
+                                 "without a space or an objective"
+                               : NULL;
 }
 
 bool outdated_cannot_run(const struct agent *agent, const struct sweep *sweep)
 {
-    return agent->predates_suggest && needs_current_agent(sweep);
+    return agent->predates_suggest && outdated_lacks(sweep) != NULL;
 }
 
 const struct agent *outdated_find(const struct engine *engine,
                                   const struct sweep *sweep)
 {
-    return needs_current_agent(sweep) ? engine_agent_without_suggest(engine) : NULL;
+    return outdated_lacks(sweep) != NULL ? engine_agent_without_suggest(engine) : NULL;
 }
 
 void outdated_warn_unused(struct engine *engine,
@@ -121,9 +128,8 @@ void outdated_warn_unused(struct engine *engine,
         sweep->spelling_warned ? NULL : outdated_find(engine, sweep);
     if (agent != NULL) {
         AUTO_FREE char *warning = mem_printf(
-            "the agent on %s is outdated and gets no trials of open or advisory "
-            "sweeps or of model checks; upgrade it",
-            agent->host);
+            "the agent on %s is outdated and gets no trials of %s; upgrade it",
+            agent->host, outdated_lacks(sweep));
         warn_of_agent(engine, sweep, warning, effects);
     }
 }

@@ -153,6 +153,9 @@ static bool keeps_results(const struct trial *trial)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
     double results[RESULTS_MAX];
+    if (spec->outputs_len > 0) {
+        return false; /* it was stopped before it wrote them */
+    }
     trial_results(trial, results);
     for (size_t i = 0; i < results_len(spec); i++) {
         if (!objective_keeps_best(results_at(spec, i)) || isnan(results[i])) {
@@ -397,6 +400,7 @@ apply_sweep_created(struct engine *engine, const struct record *record, struct e
     sweep->rules = created->rules;
     sweep->run_key = record->run_key;
     sweep->directory = mem_strdup(created->directory);
+    sweep_read_step_key(sweep, created->tags, created->tags_len);
     sweep_add_revision(sweep, created->text, created->mlproject, created->project,
                        spec);
     sweep->state = SWEEP_RUNNING;
@@ -767,6 +771,7 @@ void sweep_destroy(struct sweep *sweep)
     vec_fini(&sweep->left);
     sweep_free_revisions(sweep);
     mem_free(sweep->directory);
+    mem_free(sweep->step_key);
     mem_free(sweep->cause);
     mem_free(sweep->model.cause);
     mem_free(sweep);

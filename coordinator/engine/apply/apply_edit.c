@@ -24,6 +24,7 @@
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
+#include "core/step_tags.h"
 
 struct sweep_spec_input engine_spec_input(const struct engine *engine,
                                           const char *source,
@@ -297,6 +298,16 @@ static bool same_model(const struct model_rule *a, const struct model_rule *b)
            && str_eq(str_from(a->name), str_from(b->name));
 }
 
+void sweep_read_step_key(struct sweep *sweep, const struct rec_note *tags, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (strcmp(tags[i].name, TAG_STEP_KEY) == 0) {
+            mem_free(sweep->step_key);
+            sweep->step_key = mem_strdup(tags[i].value);
+        }
+    }
+}
+
 static enum err_code apply_edited(const struct engine *engine,
                                   struct sweep *sweep,
                                   const struct record *record,
@@ -323,6 +334,7 @@ static enum err_code apply_edited(const struct engine *engine,
     }
     const struct sweep_spec *before = sweep->spec;
     sweep_add_revision(sweep, edited->text, edited->mlproject, edited->project, spec);
+    sweep_read_step_key(sweep, edited->tags, edited->tags_len);
     sweep->cursor = edited->cursor;
     sweep->enqueued_used = edited->enqueued_used;
     sweep->exhausted = false;

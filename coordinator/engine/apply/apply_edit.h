@@ -31,4 +31,7 @@ enum err_code apply_to_sweep(const struct engine *engine,
                              const struct record *record,
                              struct err *err);
 
+/* Sets or removes sweep->step_key if these tags of a record do. */
+void sweep_read_step_key(struct sweep *sweep, const struct rec_note *tags, size_t len);
+
 #endif

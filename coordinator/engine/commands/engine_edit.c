@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/commands/engine_data.h"
 #include "coordinator/engine/commands/engine_points.h"
 #include "coordinator/engine/commands/engine_retry.h"
 #include "coordinator/engine/engine_model.h"
@@ -30,6 +31,7 @@
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_sections.h"
+#include "core/step_tags.h"
 
 /* An edit under way. */
 struct edit {
@@ -40,9 +42,10 @@ struct edit {
     const struct origin *origin;
     const char *project;                  /* hash of the package; NULL: none */
     bool space, sampler, enqueue, budget; /* what differs */
-    bool step_unit;     /* a pruner would compare steps of different units */
-    size_t differing;   /* keys */
-    struct strbuf keys; /* their names, as many as fit */
+    bool step_unit;      /* a pruner would compare steps of different units */
+    bool drops_step_key; /* its results are no longer those of its workflow's step */
+    size_t differing;    /* keys */
+    struct strbuf keys;  /* their names, as many as fit */
 };
 
 /* ---- what may be edited ---- */
@@ -138,6 +141,29 @@ static bool enumerates(const struct sweep_spec *spec)
     return spec->sampler->count != NULL;
 }
 
+static enum err_code check_data(const struct edit *edit, struct err *err)
+{
+    const struct sweep_spec *was = edit->was;
+    const struct sweep_spec *spec = edit->spec;
+    bool same = was->outputs_len == spec->outputs_len;
+    for (size_t i = 0; same && i < was->outputs_len; i++) {
+        same = strcmp(was->outputs[i].path, spec->outputs[i].path) == 0;
+    }
+    if (!same) {
+        return err_set(
+            err, ERR_STATE,
+            "'outputs' cannot be edited, because earlier trials did not keep "
+            "them; submit the file with --new");
+    }
+    if (was->once != spec->once || was->no_objective != spec->no_objective) {
+        return err_set(err, ERR_STATE,
+                       "'space' and 'objective' cannot be added or removed; submit the "
+                       "file with --new");
+    }
+    enum err_code code = data_check_pinned(spec, err);
+    return code == ERR_OK ? data_check_same(was, spec, err) : code;
+}
+
 static enum err_code check_changes(const struct edit *edit, struct err *err)
 {
     if (strcmp(edit->was->name, edit->spec->name) != 0) {
@@ -152,7 +178,8 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
             "'experiment' cannot be edited, because runs stay in the "
             "experiment in which they were created; submit the file with --new");
     }
-    enum err_code code = check_objective(edit, err);
+    enum err_code code = check_data(edit, err);
+    code = code == ERR_OK ? check_objective(edit, err) : code;
     if (code != ERR_OK) {
         return code;
     }
@@ -266,7 +293,7 @@ static size_t removed_tags(const struct edit *edit, struct rec_note *tags, size_
     return len;
 }
 
-/* tags has room for those of both files and of the origin. */
+/* tags has room for those of both files and of the origin, and one more. */
 static size_t changed_tags(const struct edit *edit, struct rec_note *tags)
 {
     size_t len = 0;
@@ -280,6 +307,9 @@ static size_t changed_tags(const struct edit *edit, struct rec_note *tags)
         }
     }
     len += origin_add_tags(edit->spec, edit->origin, tags + len);
+    if (edit->drops_step_key) {
+        tags[len++] = (struct rec_note){ .kind = NOTE_TAG, .name = TAG_STEP_KEY };
+    }
     return removed_tags(edit, tags, len);
 }
 
@@ -288,7 +318,7 @@ emit_edited(struct engine *engine, const struct edit *edit, struct effects *effe
 {
     struct sweep *sweep = edit->sweep;
     size_t tags_max =
-        edit->was->tags_len + edit->spec->tags_len + edit->origin->tags_len;
+        edit->was->tags_len + edit->spec->tags_len + edit->origin->tags_len + 1;
     AUTO_FREE struct rec_note *tags = mem_alloc_array(tags_max, sizeof *tags);
     struct record record = {
         .kind = REC_SWEEP_EDITED,
@@ -486,6 +516,13 @@ static enum err_code edit_prepare(struct engine *engine,
         strbuf_adds(&edit->keys, "project (its files)");
         edit->differing++;
     }
+    static const char *const outside_key[] = { "budget", "run", "notify", "tags",
+                                               "pools" };
+    edit->drops_step_key =
+        edit->sweep->step_key != NULL
+        && (origin_differs(edit->sweep, edit->origin)
+            || !sweep_spec_differs_only_in(edit->was, edit->spec, outside_key,
+                                           ARRAY_LEN(outside_key)));
     return check_changes(edit, err);
 }
 
@@ -539,6 +576,40 @@ enum err_code engine_raise_budget(struct engine *engine,
     if (code == ERR_OK) {
         edit.differing = sweep_spec_diff(edit.was, spec, &edit.keys);
         emit_edited(engine, &edit, effects);
+        run_again(engine, sweep, effects);
+    }
+    strbuf_fini(&edit.keys);
+    return code;
+}
+
+enum err_code engine_continue_step(struct engine *engine,
+                                   struct sweep *sweep,
+                                   struct sweep_spec *spec,
+                                   const struct ev_submit *submit,
+                                   struct effects *effects,
+                                   struct err *err)
+{
+    /* Without the request's tags, so that the sweep keeps its first parent. */
+    const struct origin origin = { .package = submit->origin.package };
+    const struct steer_edit ev = { .resume = sweep->state == SWEEP_STOPPED };
+    struct edit edit = { .sweep = sweep,
+                         .was = sweep->spec,
+                         .spec = spec,
+                         .mlproject = submit->mlproject,
+                         .origin = &origin,
+                         .project = origin_package(sweep, spec, &origin),
+                         .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
+    find_differences(&edit);
+    bool reopens = runs_again(engine, &edit, &ev);
+    bool edits = (reopens || sweep->state != SWEEP_FINISHED)
+                 && sweep_spec_diff(edit.was, spec, &edit.keys) > 0;
+    enum err_code code = edits ? check_state(sweep, &ev, err) : ERR_OK;
+    code = edits && code == ERR_OK ? check_changes(&edit, err) : code;
+    if (code == ERR_OK && edits) {
+        emit_edited(engine, &edit, effects);
+        recall_if_needs_differ(engine, &edit, effects);
+    }
+    if (code == ERR_OK && reopens) {
         run_again(engine, sweep, effects);
     }
     strbuf_fini(&edit.keys);

@@ -22,4 +22,14 @@ enum err_code engine_raise_budget(struct engine *engine,
                                   struct effects *effects,
                                   struct err *err) MUST_USE;
 
+/* Applies the file of a submission with the sweep's step key: to a finished sweep only
+ * if its budget gives it more to do. A stopped sweep runs again. */
+MUST_USE
+enum err_code engine_continue_step(struct engine *engine,
+                                   struct sweep *sweep,
+                                   struct sweep_spec *spec,
+                                   const struct ev_submit *submit,
+                                   struct effects *effects,
+                                   struct err *err);
+
 #endif

@@ -522,12 +522,10 @@ static void tell_outdated(const struct asking *ask)
 {
     const struct agent *agent = outdated_find(ask->engine, ask->sweep);
     if (agent != NULL) {
-        because(
-            ask, EXPLAIN_OUTDATED,
-            mem_printf(
-                "agent '%s' is too old for open or advisory sweeps and model checks",
-                agent->id),
-            mem_strdup("upgrade winnow on that machine and restart the agent"));
+        because(ask, EXPLAIN_OUTDATED,
+                mem_printf("agent '%s' is too old for trials of %s", agent->id,
+                           outdated_lacks(ask->sweep)),
+                mem_strdup("upgrade winnow on that machine and restart the agent"));
     }
 }
 

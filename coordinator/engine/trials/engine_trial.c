@@ -200,6 +200,11 @@ static bool result_so_far(const struct attempt *attempt,
     const struct trial *trial = attempt->trial;
     const struct objective *of = results_at(trial->sweep->gathers->spec, i);
     const struct joined *joined = trial->joined;
+    if (i == 0 && trial->sweep->spec->no_objective) {
+        *value_out = 0;
+        *step_out = 0;
+        return true;
+    }
     if (joined != NULL) {
         return joined_value(i == 0 ? joined : &joined->more[i - 1], of,
                             joined->steps_counted || attempt->steps_counted, value_out,

@@ -46,6 +46,9 @@ static const char *find_comparison(const struct sweep_spec *spec)
 
 void spec_finish_once(struct spec_item root, struct sweep_spec *spec)
 {
+    spec->has_step_keys = spec->once || spec->no_objective || has(root, "inputs")
+                          || has(root, "outputs") || has(root, "code")
+                          || has(root, "params");
     if (spec->once) {
         spec->budget.trials = 1;
         spec->budget.count_failed = true;
