@@ -2,6 +2,8 @@
 /* final_report.c – builds the final report. It must not delay the end of a run, so
  * expensive queries are skipped. */
 #include "cli/tables/final_report.h"
+#include "base/yaml.h"
+#include "core/spec/sweep_spec.h"
 
 #include <string.h>
 
@@ -187,6 +189,42 @@ add_front(const struct final_report *report, struct strbuf *out, struct err *err
     return table_print(&table, front, out, err);
 }
 
+static bool lacks_objective(const json_t *sweep)
+{
+    const char *text = json_text(sweep, "text");
+    AUTO_YAML struct yaml_node *root = NULL;
+    return strcmp(json_text(sweep, "metric"), NO_OBJECTIVE_METRIC) == 0
+           && yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
+           && yaml_get(root, "objective") == NULL
+           && yaml_get(root, "objectives") == NULL;
+}
+
+/* Without an objective no trial is the best, but a single one has results to show. */
+static void
+add_finished(const struct final_report *report, const json_t *first, struct strbuf *out)
+{
+    long long finished = json_int(json_object_get(report->sweep, "trials"), "finished");
+    AUTO_JSON json_t *run = NULL;
+    const char *name = NULL;
+    json_t *value = NULL;
+    strbuf_addf(out, "%lld trial%s finished\n", finished, finished == 1 ? "" : "s");
+    if (finished > 1
+        || look_ask(report->look, "show", "ref", json_text(first, "run_id"), &run, NULL)
+               != ERR_OK) {
+        return;
+    }
+    json_object_foreach(json_object_get(run, "metrics"), name, value)
+    {
+        if (!str_starts(str_from(name), STR_LIT(SYSTEM_METRICS))) {
+            strbuf_adds(out, "  ");
+            output_clean(name, out);
+            strbuf_adds(out, ": ");
+            output_cell(value, out);
+            strbuf_addc(out, '\n');
+        }
+    }
+}
+
 enum err_code final_report_best(const struct final_report *report,
                                 bool *found_out,
                                 struct strbuf *out,
@@ -205,6 +243,9 @@ enum err_code final_report_best(const struct final_report *report,
     }
     if (json_object_get(first, "missed") != NULL) {
         strbuf_adds(out, "no trial meets all constraints; ");
+    } else if (lacks_objective(report->sweep)) {
+        add_finished(report, first, out);
+        return code;
     } else if (json_object_get(report->sweep, "objectives") != NULL) {
         code = add_front(report, out, err);
         add_importance(report, first, out);
@@ -356,6 +397,10 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
         out[0] = rerun;
         out[1] = (struct proposal){ "explain", -1, "why it is not running" };
         out[2] = (struct proposal){ "trials", -1, "results so far" };
+    } else if (best >= 0 && lacks_objective(report->sweep)) {
+        out[0] = (struct proposal){ "logs", best, "output of the command" };
+        out[1] = (struct proposal){ "show", best, "its parameters, metrics and files" };
+        out[2] = why;
     } else if (best >= 0) {
         out[0] = report->has_plot
                      ? (struct proposal){ "plot history", -1, "optimization history" }

@@ -63,6 +63,7 @@ PARTS = {
     "wandb-loggers": Part(f"wandb {LIGHTNING} {TRAINER}", "wandb_loggers.check_all"),
     "optuna": Part("optuna numpy", "optuna_runner.check"),
     "optuna-import": Part("optuna", "import_optuna.check_all"),
+    "datasets": Part("mlflow", "mlflow_datasets.check"),
     "models": Part("mlflow xgboost lightgbm catboost scikit-learn pandas", "models.run.check_all"),
 }
 

@@ -8,6 +8,7 @@ add_unit_test(engine_open test_engine_open.c ../../../lib/engine_rig.c LIBS engi
 add_unit_test(engine_patience test_engine_patience.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_project test_engine_project.c ../../../lib/engine_rig.c LIBS engine pruners)
 add_unit_test(engine_found test_engine_found.c ../../../lib/engine_rig.c LIBS engine)
+add_unit_test(engine_data test_engine_data.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_quarantine test_engine_quarantine.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_backoff test_engine_backoff.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_clock test_engine_clock.c ../../../lib/engine_rig.c LIBS engine)
