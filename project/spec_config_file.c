@@ -82,7 +82,8 @@ static enum err_code check_command(const struct spec_file *file,
 static void
 warn_large_copy(const struct spec_file *file, const char *path, warn_fn *warn)
 {
-    const struct package_limits limits = { COPY_BYTES_QUIET_MAX, COPY_FILES_QUIET_MAX };
+    const struct package_limits limits = { .bytes_max = COPY_BYTES_QUIET_MAX,
+                                           .files_max = COPY_FILES_QUIET_MAX };
     struct package_info info;
     if (package_measure(file->project.folder, &limits, &info, NULL) == ERR_TOOBIG) {
         warn("each trial copies the project to replace '%s', and the project is large; "

@@ -12,10 +12,21 @@
 #include "base/err.h"
 #include "project/package/blob.h"
 
+/* A part of a directory. Paths are relative to it, and include everything below them.
+ */
+struct package_filter {
+    char **only; /* patterns of base/glob.h; none: everything */
+    size_t only_len;
+    char **without; /* paths */
+    size_t without_len;
+    bool may_miss; /* a pattern that matches nothing is no error */
+};
+
 /* What a package may hold, packed or unpacked. 0: the maximum of base/limits.h. */
 struct package_limits {
-    uint64_t bytes_max; /* content of all files together */
-    uint64_t files_max; /* files, folders and links */
+    uint64_t bytes_max;                  /* content of all files together */
+    uint64_t files_max;                  /* files, folders and links */
+    const struct package_filter *filter; /* for packing; NULL: none */
 };
 
 struct package_info {

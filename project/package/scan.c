@@ -7,11 +7,13 @@
  * is sorted at the end, a folder directly before what it holds. */
 #include "project/package/scan.h"
 
+#include "base/glob.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "project/package/ignore.h"
 #include "project/package/link.h"
 #include "project/package/show.h"
@@ -29,9 +31,58 @@
 struct scanner {
     struct scan *scan;
     struct ignore *ignore;
+    const struct package_filter *filter;
     uint64_t files_max;
     struct err *err;
 };
+
+/* ---- the filter ---- */
+
+/* Whether the pattern matches the path or a directory above it. */
+static bool pattern_covers(const char *pattern, const char *path)
+{
+    for (size_t len = 1; path[len - 1] != '\0'; len++) {
+        if ((path[len] == '/' || path[len] == '\0')
+            && glob_match(str_from(pattern), str_from_n(path, len))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+filter_passes(const struct package_filter *filter, const char *path, bool is_directory)
+{
+    if (filter == NULL) {
+        return true;
+    }
+    bool passes = filter->only_len == 0;
+    for (size_t i = 0; i < filter->only_len && !passes; i++) {
+        passes = pattern_covers(filter->only[i], path)
+                 || (is_directory
+                     && glob_reaches(str_from(filter->only[i]), str_from(path)));
+    }
+    return passes
+           && !text_is_one_of(path, (const char *const *)filter->without,
+                              filter->without_len);
+}
+
+static enum err_code check_patterns_match(const struct scanner *s)
+{
+    for (size_t i = 0; s->filter != NULL && i < s->filter->only_len; i++) {
+        bool found = s->filter->may_miss;
+        for (size_t k = 0; k < s->scan->entries.len && !found; k++) {
+            found = pattern_covers(s->filter->only[i], s->scan->entries.ptr[k].path);
+        }
+        if (!found) {
+            return err_set(s->err, ERR_NOTFOUND,
+                           "'code' needs '%s', which matches no file; check the name, "
+                           "and that it is neither an input nor in " IGNORE_FILE,
+                           show_path(s->filter->only[i]).text);
+        }
+    }
+    return ERR_OK;
+}
 
 /* ---- one entry ---- */
 
@@ -111,7 +162,8 @@ static enum err_code add_entry(struct scanner *s, char *path)
         return why == ENOENT ? ERR_OK
                              : err_set_errno(s->err, why, "cannot look at a file");
     }
-    if (ignore_matches(s->ignore, path, S_ISDIR(entry.stat.st_mode))) {
+    if (ignore_matches(s->ignore, path, S_ISDIR(entry.stat.st_mode))
+        || !filter_passes(s->filter, path, S_ISDIR(entry.stat.st_mode))) {
         mem_free(path);
         return ERR_OK;
     }
@@ -280,12 +332,18 @@ enum err_code scan_folder(const char *folder,
         return err_set_errno(err, errno, "cannot open the project's folder '%s'",
                              folder);
     }
-    struct scanner s = { .scan = &scan, .files_max = bounds.files_max, .err = err };
+    struct scanner s = { .scan = &scan,
+                         .filter = bounds.filter,
+                         .files_max = bounds.files_max,
+                         .err = err };
     enum err_code code = scan_all(&s);
     ignore_destroy(s.ignore);
     put_in_order(&scan);
     if (code == ERR_OK) {
         code = weigh_check(&scan, &bounds, err);
+    }
+    if (code == ERR_OK) {
+        code = check_patterns_match(&s);
     }
     if (code != ERR_OK) {
         scan_fini(&scan);
