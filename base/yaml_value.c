@@ -172,6 +172,9 @@ size_t yaml_find(const struct yaml_node *node, const char *key)
 
 const struct yaml_node *yaml_get(const struct yaml_node *node, const char *key)
 {
+    if (node == NULL) {
+        return NULL;
+    }
     size_t at = yaml_find(node, key);
     return node->kind == YAML_MAP && at < node->len ? node->items[at] : NULL;
 }

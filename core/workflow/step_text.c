@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* step_text.c – writes a step's sweep file from its own keys, the shared ones and the
+ * results of earlier steps, and maps positions in that file back to the workflow's. */
+#include "core/workflow/step_text.h"
+
+#include "base/num.h"
+#include "base/text.h"
+#include "core/spec/spec_set.h"
+
+/* Maps that a step extends key by key. It replaces all other shared values whole. */
+static bool is_merged(const char *key)
+{
+    static const char *const keys[] = { "project", "budget",    "tags",
+                                        "run",     "resources", "retry" };
+    return text_is_one_of(key, keys, ARRAY_LEN(keys));
+}
+
+/* Starts an entry of a flow map. */
+static void put_name(const char *name, struct strbuf *out)
+{
+    strbuf_adds(out, str_ends(strbuf_str(out), STR_LIT("{")) ? "" : ", ");
+    json_emit_str(str_from(name), out);
+    strbuf_adds(out, ": ");
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth is at most YAML_DEPTH_MAX */
+static void put_merged(const char *key,
+                       const struct yaml_node *own,
+                       const struct yaml_node *shared,
+                       struct strbuf *out)
+{
+    if (own == NULL || shared == NULL || own->kind != YAML_MAP
+        || shared->kind != YAML_MAP || !is_merged(key)) {
+        spec_print_flow(own != NULL ? own : shared, out);
+        return;
+    }
+    strbuf_addc(out, '{');
+    for (size_t i = 0; i < shared->len + own->len; i++) {
+        bool is_own = i >= shared->len;
+        const char *name =
+            (is_own ? own->keys[i - shared->len] : shared->keys[i])->text;
+        if (is_own || yaml_get(own, name) == NULL) {
+            put_name(name, out);
+            put_merged(name, yaml_get(own, name), yaml_get(shared, name), out);
+        }
+    }
+    strbuf_addc(out, '}');
+}
+
+bool step_hides(const struct workflow *workflow, size_t step, const char *path)
+{
+    const struct step *self = &workflow->steps[step];
+    const struct yaml_node *own = self->node;
+    struct str rest = str_from(path);
+    struct str part;
+    while (own != NULL && str_split_next(&rest, '.', &part)) {
+        AUTO_FREE char *key = mem_strndup(part.ptr, part.len);
+        own = yaml_get(own, key);
+        if (!is_merged(key)) {
+            return own != NULL && strcmp(key, "inputs") != 0;
+        }
+    }
+    return false;
+}
+
+/* ---- results of other steps ---- */
+
+static void put_input(const struct workflow *workflow,
+                      const struct step_input *input,
+                      json_t *const *results,
+                      struct strbuf *out)
+{
+    put_name(input->name, out);
+    if (input->step == STEP_NONE) {
+        input_spec_print(&workflow->inputs.ptr[input->input], out);
+    } else if (results == NULL) {
+        strbuf_adds(out, "{hash: \"00000000\"}");
+    } else {
+        const json_t *outputs = json_object_get(results[input->step], "outputs");
+        const json_t *pin = json_object_get(outputs, input->output);
+        json_emit(pin != NULL ? pin : json_null(), out, false);
+    }
+}
+
+enum err_code step_input_resolve(const struct workflow *workflow,
+                                 const struct step_input *input,
+                                 json_t *const *results,
+                                 struct input_spec *out,
+                                 struct err *err)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    struct input_list list = { 0 };
+    strbuf_adds(&text, "inputs: {");
+    put_input(workflow, input, results, &text);
+    strbuf_adds(&text, "}\n");
+    enum err_code code = input_list_of_text(strbuf_cstr(&text), &list, err);
+    if (code == ERR_OK) {
+        *out = list.ptr[0];
+        mem_free(list.ptr);
+    }
+    return code;
+}
+
+/* Any value of the right type for a parameter's definition. */
+static void put_sample(const struct yaml_node *definition, struct strbuf *out)
+{
+    const struct yaml_node *choices =
+        definition->kind == YAML_SEQ ? definition : yaml_get(definition, "choice");
+    if (choices != NULL && choices->len > 0) {
+        spec_print_flow(choices->items[0], out);
+    } else {
+        strbuf_adds(out, yaml_get(definition, "int") != NULL ? "1" : "0.5");
+    }
+}
+
+/* An inactive parameter stays declared, since the command may name it in a group. For
+ * validation, all conditional ones are inactive. */
+static void put_searched(const char *name,
+                         const struct yaml_node *definition,
+                         const json_t *trial,
+                         struct strbuf *out)
+{
+    const json_t *value = json_object_get(json_object_get(trial, "params"), name);
+    const char *spelled =
+        json_string_value(json_object_get(json_object_get(trial, "spelled"), name));
+    if (trial != NULL ? value == NULL : yaml_get(definition, "when") != NULL) {
+        strbuf_adds(out, "{choice: [");
+        put_sample(definition, out);
+        strbuf_adds(out, "], when: false}");
+    } else if (trial == NULL) {
+        put_sample(definition, out);
+    } else if (spelled == NULL || json_is_string(value) || json_is_null(value)) {
+        json_emit(value, out, false);
+    } else {
+        strbuf_adds(out, spelled);
+    }
+}
+
+static void
+put_params(const struct step *source, const json_t *trial, struct strbuf *out)
+{
+    const struct yaml_node *space = yaml_get(source->node, "space");
+    const struct yaml_node *fixed = yaml_get(source->node, "params");
+    strbuf_adds(out, "params: {");
+    for (size_t i = 0; space->kind == YAML_MAP && i < space->len; i++) {
+        put_name(space->keys[i]->text, out);
+        put_searched(space->keys[i]->text, space->items[i], trial, out);
+    }
+    for (size_t i = 0; fixed != NULL && fixed->kind == YAML_MAP && i < fixed->len;
+         i++) {
+        if (yaml_get(space, fixed->keys[i]->text) == NULL) {
+            put_name(fixed->keys[i]->text, out);
+            spec_print_flow(fixed->items[i], out);
+        }
+    }
+    strbuf_adds(out, "}\n");
+}
+
+/* ---- the sweep file ---- */
+
+static void put_section(const struct workflow *workflow,
+                        const struct step *step,
+                        const char *key,
+                        struct strbuf *out)
+{
+    const struct yaml_node *own = yaml_get(step->node, key);
+    const struct yaml_node *shared = workflow_shared(workflow, step, key);
+    bool is_resolved = strcmp(key, "inputs") == 0 || strcmp(key, "cache") == 0
+                       || (step->kind == STEP_REFIT && strcmp(key, "params") == 0);
+    if (!is_resolved && (own != NULL || shared != NULL)) {
+        strbuf_addf(out, "%s: ", key);
+        put_merged(key, own, shared, out);
+        strbuf_addc(out, '\n');
+    }
+}
+
+char *step_text(const struct workflow *workflow, size_t step, json_t *const *results)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
+    const struct step *self = &workflow->steps[step];
+    const struct yaml_node *root = workflow->root;
+    strbuf_adds(&out, "sweep: ");
+    spec_print_flow(yaml_get(root, "sweep"), &out);
+    strbuf_adds(&out, "\nname: ");
+    json_emit_str(str_from(self->sweep_name), &out);
+    strbuf_addc(&out, '\n');
+    for (size_t i = 0; i < self->node->len; i++) {
+        put_section(workflow, self, self->node->keys[i]->text, &out);
+    }
+    for (size_t i = 0; i < root->len; i++) {
+        if (yaml_get(self->node, root->keys[i]->text) == NULL) {
+            put_section(workflow, self, root->keys[i]->text, &out);
+        }
+    }
+    if (self->kind == STEP_REFIT) {
+        put_params(&workflow->steps[self->source],
+                   results != NULL ? json_object_get(results[self->source], "trial")
+                                   : NULL,
+                   &out);
+    }
+    for (size_t i = 0; i < self->inputs.len; i++) {
+        strbuf_adds(&out, i == 0 ? "inputs: {" : "");
+        put_input(workflow, &self->inputs.ptr[i], results, &out);
+        strbuf_adds(&out, i + 1 == self->inputs.len ? "}\n" : "");
+    }
+    return strbuf_take(&out);
+}
+
+/* ---- positions ---- */
+
+/* Takes "SOURCE:LINE:COLUMN: ", or as much of it as there is, from the message. */
+static const char *
+take_position(const char *message, const char *source, struct yaml_node *place)
+{
+    uint32_t *fields[] = { &place->line, &place->col };
+    if (!text_has_head(message, source, ':')) {
+        return message;
+    }
+    message += strlen(source) + 1;
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        size_t len = strspn(message, "0123456789");
+        uint64_t number = 0;
+        if (message[len] == ':'
+            && num_parse_u64(str_from_n(message, len), &number) == ERR_OK) {
+            *fields[i] = (uint32_t)number;
+            message += len + 1;
+        }
+    }
+    return message + strspn(message, " ");
+}
+
+static bool starts_by(const struct yaml_node *node, const struct yaml_node *place)
+{
+    return node->line != place->line ? node->line < place->line
+                                     : node->col <= place->col;
+}
+
+/* The entry of `original` that corresponds to entry i of `written`, or its key. */
+static const struct yaml_node *counterpart(const struct yaml_node *written,
+                                           size_t i,
+                                           const struct yaml_node *original,
+                                           bool is_key)
+{
+    if (original == NULL || original->kind != written->kind) {
+        return NULL;
+    }
+    size_t at =
+        written->kind == YAML_MAP ? yaml_find(original, written->keys[i]->text) : i;
+    return at >= original->len ? NULL
+           : is_key            ? original->keys[at]
+                               : original->items[at];
+}
+
+void step_locate(const struct workflow *workflow,
+                 size_t step,
+                 const char *text,
+                 const char *source,
+                 struct err *fault)
+{
+    const struct step *self = &workflow->steps[step];
+    AUTO_YAML struct yaml_node *root = NULL;
+    struct yaml_node place = { .line = 0 };
+    const char *message = take_position(fault->msg, source, &place);
+    IGNORE_ERR(yaml_parse(text, strlen(text), source, &root, NULL),
+               "then root is NULL");
+    /* Descend to the position, and follow the same path in the step and the top level.
+     * An error at the very start is about the whole step. */
+    const struct yaml_node *written = place.line + place.col > 2 ? root : NULL;
+    const struct yaml_node *own = self->node;
+    const struct yaml_node *shared = workflow->root;
+    const struct yaml_node *found = self->key;
+    while (written != NULL && written->len > 0) {
+        struct yaml_node *const *starts =
+            written->kind == YAML_MAP ? written->keys : written->items;
+        size_t i = written->len;
+        while (i > 0 && !starts_by(starts[i - 1], &place)) {
+            i--;
+        }
+        if (i-- == 0) {
+            break;
+        }
+        bool is_key = !starts_by(written->items[i], &place);
+        own = counterpart(written, i, own, is_key);
+        shared = counterpart(written, i, shared, is_key);
+        found = own != NULL ? own : shared != NULL ? shared : found;
+        written = is_key ? NULL : written->items[i];
+    }
+    size_t offset = 0;
+    if (written != NULL && written->kind == YAML_SCALAR && found->kind == YAML_SCALAR
+        && place.col > written->col) {
+        size_t chars = place.col - written->col - (written->quoted ? 1 : 0);
+        offset = str_head(str_from(found->text), chars).len;
+    }
+    /* Without the step's name, errors in a shared value are equal for all steps. */
+    AUTO_FREE char *told = found == shared
+                               ? mem_strdup(message)
+                               : mem_printf("step '%s': %s", self->name, message);
+    struct spec_faults faults = { .len = 0 };
+    const struct spec_reader r = { .source = workflow->source,
+                                   .text = str_from(workflow->text),
+                                   .faults = &faults };
+    if (offset > 0) {
+        spec_fail_at(spec_item(&r, found, NULL), offset, told);
+    } else {
+        spec_fail(spec_item(&r, found, NULL), "%s", told);
+    }
+    *fault = faults.list[0];
+}
