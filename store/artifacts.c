@@ -18,6 +18,7 @@
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "core/output_names.h"
 #include "store/offloaded.h"
 #include "store/shared_home.h"
 
@@ -138,9 +139,12 @@ void artifacts_keep(struct store *store, const struct record *record)
     struct stmt *row = stmt_of(&store->db, SQL_ARTIFACTS_NEWEST, record->run_key);
     VEC(char *) paths = { 0 };
     uint32_t kept = 0;
+    /* A rule such as `*.csv` or `**` must not remove what the next step needs. */
+    bool of_outputs = strcmp(dropped->path, OUTPUTS_PATTERN) == 0;
     while (stmt_next(row)) {
         const char *path = col_text(row, 0);
-        if (glob_match(str_from(dropped->path), str_from(path))
+        if (of_outputs == str_starts(str_from(path), STR_LIT(OUTPUTS_DIR "/"))
+            && glob_match(str_from(dropped->path), str_from(path))
             && kept++ >= dropped->keep) {
             vec_push(&paths, mem_strdup(path));
         }

@@ -76,6 +76,37 @@ static void check_below(struct store *store, uint64_t root, struct removal *remo
     }
 }
 
+/* A workflow's run names the sweeps that it reused in tags. The sweep's own parent does
+ * not count, because it can only be removed after the sweep. */
+static void check_reused(struct store *store, uint64_t sweep, struct removal *removal)
+{
+    static const char sql[] =
+        "SELECT lower(hex(c.uuid)), count(*) OVER () FROM runs c"
+        " CROSS JOIN tags t ON t.run = c.id JOIN names n ON n.id = t.key"
+        " WHERE c.kind = 0 AND c.lifecycle = 0"
+        " AND c.id IS NOT (SELECT parent FROM runs WHERE id = ?1)"
+        " AND n.name GLOB 'winnow.workflow.step.*' AND instr(t.value, ?2) > 0"
+        " AND EXISTS (SELECT 1 FROM tags s JOIN names k ON k.id = s.key"
+        " WHERE s.run = ?1 AND k.name = 'winnow.step') ORDER BY c.id DESC LIMIT 1";
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    DB_TRY(&store->db, stmt_open(&row, &store->db, sql, &store->db.failure));
+    if (!db_ok(&store->db)) {
+        return;
+    }
+    bind_u64(&row, sweep);
+    bind_text(&row, removal->run_id.hex);
+    if (stmt_next(&row)) {
+        IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
+                           "%lld later workflow run%s reused this sweep: remove %s "
+                           "first with winnow rm %s",
+                           (long long)col_i64(&row, 1),
+                           col_i64(&row, 1) == 1 ? "" : "s",
+                           col_i64(&row, 1) == 1 ? "it" : "them, the newest",
+                           col_text(&row, 0)),
+                   "it is the outcome");
+    }
+}
+
 /* Key of the run, whose parts are then in `gone`; 0: it stays. */
 static uint64_t find(struct store *store, struct removal *removal)
 {
@@ -102,6 +133,7 @@ static uint64_t find(struct store *store, struct removal *removal)
     stmt_do(stmt_of(&store->db, SQL_GONE_RUNS, run));
     removal->runs = (uint64_t)db_changes(&store->db);
     check_below(store, run, removal);
+    check_reused(store, run, removal);
     return removal->code == ERR_OK ? run : 0;
 }
 

@@ -5,19 +5,28 @@
  * not know: sweeps and runs; what none of them names is removed by others. */
 #include "coordinator/files/packages.h"
 
+#include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
+#include "coordinator/files/s3_read.h"
 #include "project/package/blob.h"
+#include "store/s3/bucket.h"
+#include "store/s3/home.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 /* Left free for the store, which must be able to write on. */
 #define SPARE_BYTES ((uint64_t)64 * 1024 * 1024)
 /* A tar has a header for each entry beside the contents. */
 #define SIZE_MAX_BYTES (PACKAGE_BYTES_MAX + PACKAGE_FILES_MAX * 2048)
+/* A request copies from an artifact for about so long, well within clients' timeouts.
+ */
+#define COPY_MS 2000
 
 struct put {
     struct blob_hash hash;
@@ -104,6 +113,61 @@ static enum err_code take(const char *home,
     return code;
 }
 
+static enum err_code copy_artifact(const char *home,
+                                   const struct shelf *shelf,
+                                   struct blob_part *part,
+                                   struct put put,
+                                   struct err *err)
+{
+    struct bucket_source source = { .home = home };
+    struct mono start = clock_mono();
+    enum err_code code = ERR_OK;
+    do {
+        AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(ARTIFACT_READ_MAX);
+        put.offset = blob_part_have(part);
+        struct artifact_piece piece = { put.hash, put.offset, ARTIFACT_READ_MAX };
+        code = put.offset < put.size ? s3_read(&source, &piece, &bytes, err) : ERR_OK;
+        if (code == ERR_OK && put.offset < put.size && bytes.len == 0) {
+            code = err_set(err, ERR_CORRUPT, "the stored file is truncated");
+        }
+        if (code == ERR_OK) {
+            code = take_piece(home, shelf, part, &put, strbuf_str(&bytes), err);
+        }
+    } while (code == ERR_OK && blob_part_have(part) < put.size
+             && mono_diff_ms(clock_mono(), start) < COPY_MS);
+    bucket_close(source.bucket);
+    return code;
+}
+
+/* The blob outlives the artifact, which goes with its run or by a `keep` rule. A hard
+ * link takes no space; a file in the bucket is copied. */
+static enum err_code take_artifact(const char *home,
+                                   const struct shelf *shelf,
+                                   const struct put *put,
+                                   uint64_t *have_out,
+                                   struct err *err)
+{
+    AUTO_FREE char *artifacts = artifact_files_dir(home);
+    AUTO_FREE char *from = blob_path(artifacts, &put->hash);
+    AUTO_FREE char *to = blob_path(shelf->dir, &put->hash);
+    AUTO_FREE char *unfinished = mem_printf("%s.part", to);
+    struct blob_part *part = NULL;
+    enum err_code code = blob_part_open(shelf->dir, &put->hash, put->size, &part, err);
+    if (code != ERR_OK) {
+        return code == ERR_EXISTS ? ERR_OK : code;
+    }
+    blob_touch(artifacts, &put->hash); /* gc must not take the link for an old blob */
+    if (link(from, to) == 0) {
+        unlink(unfinished);
+        code = fsx_sync_parent(to, err);
+    } else {
+        code = copy_artifact(home, shelf, part, *put, err);
+        *have_out = blob_part_have(part);
+    }
+    blob_part_close(part);
+    return code;
+}
+
 static void answer(const struct put *put, uint64_t have, struct strbuf *out)
 {
     strbuf_addf(out, "{\"have\":%" PRIu64 ",\"whole\":%s}", have,
@@ -124,7 +188,11 @@ enum err_code package_put(const char *home,
     AUTO_FREE char *dir = fsx_path_join(home, BLOB_FOLDER);
     const struct shelf shelf = { .dir = dir, .check = check_package };
     uint64_t have = put.size;
-    code = code == ERR_OK ? take(home, &shelf, &put, piece, &have, err) : code;
+    if (code == ERR_OK) {
+        code = json_flag(args, "from_artifact")
+                   ? take_artifact(home, &shelf, &put, &have, err)
+                   : take(home, &shelf, &put, piece, &have, err);
+    }
     if (code == ERR_OK) {
         answer(&put, have, out);
     }

@@ -19,7 +19,10 @@
  * how much is there. Appends {"have": bytes that need not be sent, "whole": bool};
  * whole: it is on disk, and its hash was right. ERR_LOCKED   another client sends it,
  * or it is being finished: ask again ERR_CORRUPT  the bytes have another hash: begin
- * again ERR_FULL     there is no room for it beside the store */
+ * again ERR_FULL     there is no room for it beside the store
+ *
+ * With "from_artifact": true the bytes come from the home's artifact with that hash.
+ * Repeat the request until it is whole. */
 enum err_code package_put(const char *home,
                           const json_t *args,
                           struct str piece,

@@ -699,6 +699,7 @@ static enum err_code on_blob(const struct request *request, struct err *err)
     X(log, on_query)                                                                   \
     X(logs, on_query)                                                                  \
     X(artifacts, on_query)                                                             \
+    X(outputs, on_query)                                                               \
     X(artifact_bytes, on_artifact_bytes)                                               \
     X(progress, on_query)                                                              \
     X(summary, on_query)                                                               \

@@ -142,9 +142,10 @@ static void push_entry(void *ctx, const char *path, struct stmt *row)
     json_push(level->array, object);
 }
 
-/* The file `path`, or all files below the folder of that name. */
-static void
-push_below(struct store_reader *reader, uint64_t run, const char *path, json_t *array)
+void push_artifacts_below(struct store_reader *reader,
+                          uint64_t run,
+                          const char *path,
+                          json_t *array)
 {
     AUTO_FREE char *first = mem_printf("%s/", path);
     AUTO_FREE char *end = mem_printf("%s" BEHIND_SLASH, path);
@@ -178,7 +179,7 @@ json_t *query_artifacts(struct store_reader *reader, struct json_reader *args)
         struct level entries = { .reader = reader, .array = array };
         artifacts_level(&reader->db, ref.run, folder, push_entry, &entries);
     } else if (path[0] != '\0') {
-        push_below(reader, ref.run, path, array);
+        push_artifacts_below(reader, ref.run, path, array);
     } else {
         enum sql_id all =
             ref.kind == RUN_SWEEP ? SQL_ARTIFACTS_OF_SWEEP : SQL_ARTIFACTS_OF;

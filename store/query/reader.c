@@ -47,6 +47,7 @@ static const struct verb {
     { "timeline", query_timeline },
     { "order", query_order },
     { "rows", query_rows },
+    { "outputs", query_outputs },
     { "search_trials", query_search_trials },
     { "deleted", query_deleted },
     { "importance", query_importance },

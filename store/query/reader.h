@@ -39,6 +39,11 @@ enum err_code audit_db(struct db *db,
                        struct strbuf *findings,
                        struct err *err) MUST_USE;
 
+/* Calls fn for each stored input of each sweep revision, with a name for messages.
+ * Errors are the connection's. */
+typedef void (*input_blob_fn)(void *ctx, const char *hash, const char *name);
+void input_blobs_each(struct db *db, input_blob_fn fn, void *ctx);
+
 /* What a reference turned out to name. */
 struct ref {
     uint64_t run; /* key */
@@ -99,6 +104,7 @@ json_t *query_ls(struct store_reader *reader, struct json_reader *args);
 json_t *query_metrics(struct store_reader *reader, struct json_reader *args);
 json_t *query_names(struct store_reader *reader, struct json_reader *args);
 json_t *query_order(struct store_reader *reader, struct json_reader *args);
+json_t *query_outputs(struct store_reader *reader, struct json_reader *args);
 json_t *query_progress(struct store_reader *reader, struct json_reader *args);
 json_t *query_resolve(struct store_reader *reader, struct json_reader *args);
 json_t *query_revisions(struct store_reader *reader, struct json_reader *args);
@@ -206,6 +212,11 @@ json_t *history_event(struct stmt *row, const struct record *record) MUST_USE;
 /* Append the trials of a statement with SQL_TRIAL_COLUMNS, the runs of one with
  * SQL_RUN_COLUMNS; bound already. */
 void push_trials(struct store_reader *reader, struct stmt *row, json_t *array);
+/* Appends a run's artifact `path`, or all below the directory of that name. */
+void push_artifacts_below(struct store_reader *reader,
+                          uint64_t run,
+                          const char *path,
+                          json_t *array);
 /* With the last value of each metric. */
 void push_trials_measured(struct store_reader *reader, struct stmt *row, json_t *array);
 void push_runs(struct store_reader *reader, struct stmt *row, json_t *array);

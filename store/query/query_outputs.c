@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* query_outputs.c – the `outputs` query: a sweep's result as the next step needs it.
+ * coordinator/client/outputs.h describes the response. */
+#include "store/query/reader.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+#include "base/yaml.h"
+#include "core/output_names.h"
+#include "core/record.h"
+#include "core/states.h"
+#include "store/track/trial_ranking.h"
+
+/* An output of which nothing has arrived for so long counts as lost. */
+#define UPLOAD_SILENCE_MS ((int64_t)120 * MS_PER_S)
+
+/* Of equally good trials, the engine keeps the files and registers the model of the
+ * first to finish, which need not have the lowest number. */
+static const char tie_sql[] =
+    "SELECT id FROM (SELECT r.id, r.number, EXISTS (SELECT 1 FROM artifacts a"
+    " WHERE a.run = r.id AND a.path GLOB '" OUTPUTS_DIR "/*') AS kept"
+    " FROM runs best JOIN runs r ON r.parent = best.parent AND r.number >= 0"
+    " AND r.value = best.value WHERE best.id = ?1 AND r.kind = 2)"
+    " WHERE id = ?1 OR number = ?2 OR kept"
+    " ORDER BY number = ?2 DESC, kept DESC, id = ?1 DESC LIMIT 1";
+static const char text_sql[] =
+    "SELECT v.text FROM sweep_revisions v JOIN sweeps s ON s.id = v.sweep"
+    " WHERE s.run = ? ORDER BY v.revision DESC LIMIT 1";
+static const char registration_sql[] =
+    SQL_EVENT_COLUMNS " FROM events e WHERE e." SQL_EVENTS_RARE
+                      " AND e.run = ? AND +e.kind = ? ORDER BY e.id DESC LIMIT 1";
+static const char started_sql[] =
+    "SELECT time_ms FROM events WHERE " SQL_EVENTS_RARE
+    " AND +kind = ? AND state = 0 ORDER BY id DESC LIMIT 1";
+static const char version_sql[] =
+    "SELECT m.name FROM model_versions v JOIN models m ON m.id = v.model"
+    " WHERE v.run_id = ? AND v.version = ?";
+
+struct result {
+    struct store_reader *reader;
+    json_t *response;
+    json_t *trial; /* borrowed from the response */
+    uint64_t trial_run;
+    bool registered; /* the engine has recorded `model` */
+    struct rec_model model;
+    char *model_cause;
+};
+
+static void open_stmt(struct stmt *stmt, struct db *db, const char *sql)
+{
+    stmt->db = db; /* after a failure it has no rows */
+    DB_TRY(db, stmt_open(stmt, db, sql, &db->failure));
+}
+
+/* Takes the reason. A state that is final replaces "pending"; else the first stays. */
+static void set_state(const struct result *result, const char *state, char *reason)
+{
+    const char *was = json_text(result->response, "state");
+    if (strcmp(was, "ready") == 0 || strcmp(was, "pending") == 0) {
+        json_put_str(result->response, "state", state);
+        json_put(result->response, "reason", json_utf8(reason));
+    }
+    mem_free(reason);
+}
+
+/* ---- the sweep ---- */
+
+static struct yaml_node *read_sweep_file(struct db *db, uint64_t sweep)
+{
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    struct yaml_node *root = NULL;
+    open_stmt(&row, db, text_sql);
+    bind_u64(&row, sweep);
+    if (stmt_next(&row)) {
+        const char *text = col_text(&row, 0);
+        DB_TRY(db, yaml_parse(text, strlen(text), "sweep file", &root, &db->failure));
+    }
+    return root;
+}
+
+static void read_registration(struct result *result, uint64_t sweep)
+{
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    struct event_scratch scratch = { 0 };
+    struct record record;
+    open_stmt(&row, &result->reader->db, registration_sql);
+    bind_u64(&row, sweep);
+    bind_i64(&row, REC_MODEL);
+    result->registered = events_next(&row, &scratch, &record);
+    if (result->registered) {
+        result->model = record.as.model;
+        result->model_cause = mem_strdup(text_or(record.cause, ""));
+    }
+    event_scratch_fini(&scratch);
+}
+
+/* ---- its best trial ---- */
+
+static uint64_t best_by_value(struct store_reader *reader, uint64_t sweep, int state)
+{
+    struct stmt *row =
+        sweep_objective(reader, sweep).goal == GOAL_MAX
+            ? trials_of(reader, SQL_TRIAL_BEST_MAX, SQL_TRIAL_BEST_MAX_PASSED, sweep)
+            : trials_of(reader, SQL_TRIAL_BEST_MIN, SQL_TRIAL_BEST_MIN_PASSED, sweep);
+    bind_i64(row, state);
+    bind_i64(row, 1);
+    return stmt_u64(row);
+}
+
+/* Key of the best trial that meets the constraints; 0: none. A pruned trial was stopped
+ * before it wrote its outputs, so it counts only where there are none. */
+static uint64_t best_run(struct store_reader *reader, uint64_t sweep, bool has_outputs)
+{
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    if (trial_ranking_read(&reader->db, sweep, &ranking)) {
+        for (size_t i = 0; i < ranking.trials.len; i++) {
+            const struct ranked_trial *trial = &ranking.trials.ptr[i];
+            if (trial->missed == 0.0 && !(has_outputs && trial->pruned)) {
+                return trial->run;
+            }
+        }
+        return 0;
+    }
+    AUTO_JSON json_t *best = has_outputs ? NULL : best_trials(reader, sweep, 1);
+    bool pruned = strcmp(json_text(json_array_get(best, 0), "state"), "pruned") == 0;
+    return best_by_value(reader, sweep, pruned ? TRIAL_PRUNED : TRIAL_FINISHED);
+}
+
+static uint64_t break_tie(const struct result *result, uint64_t best)
+{
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    open_stmt(&row, &result->reader->db, tie_sql);
+    bind_u64(&row, best);
+    bind_i64(&row, result->registered ? (int64_t)result->model.trial : -1);
+    return (uint64_t)stmt_i64(&row, (int64_t)best);
+}
+
+static void put_trial(struct result *result)
+{
+    struct store_reader *reader = result->reader;
+    AUTO_JSON json_t *trials = json_array();
+    push_trials(reader, stmt_of(&reader->db, SQL_TRIAL_ONE, result->trial_run), trials);
+    result->trial = json_array_get(trials, 0);
+    if (result->trial == NULL) {
+        return;
+    }
+    json_put(result->response, "trial", json_incref(result->trial));
+    json_t *spelled = json_object();
+    json_put(result->trial, "spelled", spelled);
+    struct stmt *row = stmt_of(&reader->db, SQL_PARAMS_OF, result->trial_run);
+    while (stmt_next(row)) {
+        if (col_i64(row, 1) != VALUE_NONE) {
+            json_put(spelled, col_text(row, 0), json_utf8(col_text(row, 2)));
+        }
+    }
+}
+
+static void put_model(const struct result *result)
+{
+    if (!result->registered
+        || result->model.trial != json_int(result->trial, "number")) {
+        set_state(result, "pending", mem_strdup("its model is being registered"));
+        return;
+    }
+    if (result->model.version == 0) {
+        set_state(result, "missing", mem_strdup(result->model_cause));
+        return;
+    }
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    open_stmt(&row, &result->reader->db, version_sql);
+    bind_text(&row, json_text(result->trial, "run_id"));
+    bind_i64(&row, result->model.version);
+    if (stmt_next(&row)) {
+        json_t *model = json_object_with("name", col_text(&row, 0));
+        json_put_i64(model, "version", result->model.version);
+        json_put(result->response, "model", model);
+    } else {
+        set_state(result, "removed",
+                  mem_printf("version %lld of its model was deleted",
+                             (long long)result->model.version));
+    }
+}
+
+/* ---- the trial's files ---- */
+
+/* When the file with that suffix beside an artifact was last written; 0: it is absent.
+ */
+static int64_t
+written_ms(const struct result *result, const json_t *file, const char *suffix)
+{
+    struct artifact_hash hash = { { 0 } };
+    struct stat status;
+    IGNORE_ERR(artifact_hash_parse(json_text(file, "hash"), &hash), "it was printed");
+    AUTO_FREE char *artifact = artifact_file(result->reader->home, &hash);
+    AUTO_FREE char *path = mem_printf("%s%s", artifact, suffix);
+    return stat(path, &status) == 0
+               ? status.st_mtim.tv_sec * MS_PER_S + status.st_mtim.tv_nsec / NS_PER_MS
+               : 0;
+}
+
+/* Agents offer their files again to each new coordinator, so only what happened since
+ * its start shows that a file will not arrive. `what` names the file in messages. */
+static void check_arrival(const struct result *result, json_t *file, const char *what)
+{
+    if (strcmp(json_text(file, "state"), "here") == 0) {
+        return;
+    }
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    open_stmt(&row, &result->reader->db, started_sql);
+    bind_i64(&row, REC_SESSION);
+    int64_t now_ms = clock_wall().ms;
+    int64_t started_ms =
+        store_reader_is_held(result->reader) ? stmt_i64(&row, 0) : now_ms;
+    int64_t received_ms = written_ms(result, file, ".part");
+    int64_t since_ms = now_ms - UPLOAD_SILENCE_MS;
+    int64_t refused_ms = written_ms(result, file, ".refused");
+    if (refused_ms >= started_ms && refused_ms >= received_ms) {
+        set_state(result, "refused",
+                  mem_printf("%s was not stored: %s; free space or raise "
+                             "--artifact-quota, then run the command again",
+                             what, json_text(file, "cause")));
+    } else if (started_ms < since_ms && received_ms < since_ms
+               && json_int(result->trial, "end_time") < since_ms) {
+        set_state(result, "removed", mem_printf("%s was lost or never arrived", what));
+    } else {
+        set_state(result, "pending", mem_printf("%s has not arrived yet", what));
+    }
+}
+
+static void check_output(const struct result *result, const char *name, json_t *pin)
+{
+    AUTO_FREE char *what = mem_printf("output '%s'", name);
+    const char *blob = json_str(pin, "blob");
+    if (blob == NULL) {
+        if (!fsx_exists(json_text(pin, "path"))) {
+            set_state(result, "removed",
+                      mem_printf("%s is no longer at '%s', or the coordinator cannot "
+                                 "access it",
+                                 what, json_text(pin, "path")));
+        }
+        return;
+    }
+    bool is_tar = strcmp(json_text(pin, "kind"), "directory") == 0;
+    AUTO_FREE char *path = mem_printf(OUTPUTS_DIR "/%s%s", name, is_tar ? ".tar" : "");
+    AUTO_JSON json_t *files = json_array();
+    push_artifacts_below(result->reader, result->trial_run, path, files);
+    json_t *file = json_array_get(files, 0);
+    if (strcmp(json_text(file, "hash"), blob) != 0) {
+        set_state(result, "removed", mem_printf("%s was removed", what));
+        return;
+    }
+    check_arrival(result, file, what);
+    json_push(json_object_get(result->response, "files"), json_incref(file));
+}
+
+static void put_outputs(const struct result *result, const struct yaml_node *declared)
+{
+    AUTO_JSON json_t *run = json_object();
+    put_tags(result->reader, run, result->trial_run);
+    for (size_t i = 0; i < declared->len; i++) {
+        const struct yaml_node *path = yaml_get(declared->items[i], "path");
+        AUTO_FREE char *tag = mem_printf(TAG_OUTPUT_PREFIX "%zu", i);
+        const char *text = json_text(json_object_get(run, "tags"), tag);
+        AUTO_JSON json_t *entry = json_loads(text, 0, NULL);
+        const char *name = NULL;
+        json_t *pin = NULL;
+        if (json_object_size(entry) != 1) {
+            set_state(result, "missing",
+                      mem_printf("trial %lld, the best, has no output '%s'",
+                                 (long long)json_int(result->trial, "number"),
+                                 (path != NULL ? path : declared->items[i])->text));
+            continue;
+        }
+        json_object_foreach(entry, name, pin)
+        {
+            json_put(json_object_get(result->response, "outputs"), name,
+                     json_incref(pin));
+            check_output(result, name, pin);
+        }
+    }
+}
+
+/* A later step may load the model as soon as this one counts as done. */
+static void check_model_files(const struct result *result,
+                              const struct yaml_node *model)
+{
+    const struct yaml_node *node = yaml_get(model, "path");
+    const char *text = text_or((node != NULL ? node : model)->text, "");
+    while (strncmp(text, "./", 2) == 0) {
+        text += 2;
+    }
+    AUTO_FREE char *path = mem_strdup(text);
+    for (size_t len = strlen(path); len > 0 && path[len - 1] == '/'; len--) {
+        path[len - 1] = '\0';
+    }
+    AUTO_JSON json_t *files = json_array();
+    push_artifacts_below(result->reader, result->trial_run, path, files);
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        json_t *file = json_array_get(files, i);
+        AUTO_FREE char *what = mem_printf("model file '%s'", json_text(file, "path"));
+        check_arrival(result, file, what);
+    }
+}
+
+json_t *query_outputs(struct store_reader *reader, struct json_reader *args)
+{
+    AUTO_REF struct ref sweep = ref_find_sweep(reader, json_read_str(args, "sweep"));
+    AUTO_YAML struct yaml_node *file = read_sweep_file(&reader->db, sweep.run);
+    const struct yaml_node *outputs = yaml_get(file, "outputs");
+    const struct yaml_node *model = yaml_get(file, "model");
+    bool has_outputs = outputs != NULL && outputs->len > 0;
+    bool has_model =
+        model != NULL && (model->len > 0 || yaml_scalar_kind(model) != YAML_NULL);
+    struct result result = { .reader = reader,
+                             .response = json_object_with("state", "ready") };
+    json_put(result.response, "outputs", json_object());
+    put_array(result.response, "files");
+    if (has_model) {
+        read_registration(&result, sweep.run);
+    }
+    result.trial_run = break_tie(&result, best_run(reader, sweep.run, has_outputs));
+    put_trial(&result);
+    if (result.trial == NULL) {
+        set_state(&result, "missing",
+                  mem_strdup("no trial finished with a valid result that meets the "
+                             "sweep's constraints"));
+    }
+    if (result.trial != NULL && has_outputs) {
+        put_outputs(&result, outputs);
+    }
+    if (result.trial != NULL && has_model) {
+        put_model(&result);
+        check_model_files(&result, model);
+    }
+    mem_free(result.model_cause);
+    return result.response;
+}
