@@ -7,6 +7,7 @@ option(WINNOW_TESTS "Build the tests, which need cmocka and Python" ON)
 option(WINNOW_FUZZ "Build the fuzz targets with libFuzzer (clang)" OFF)
 option(WINNOW_COVERAGE "Instrument for gcov" OFF)
 set(WINNOW_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize= (empty: none)")
+option(WINNOW_SANITIZE_TRAP "Undefined behaviour ends with a stack trace and no message" ON)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)

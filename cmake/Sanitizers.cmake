@@ -1,9 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
 # Sanitizers, coverage and hardening by preset.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=gold WINNOW_HAS_GOLD)
+if(WINNOW_HAS_GOLD)
+  # For test programs only: with a warm compiler cache, linking is most of a build.
+  set(WINNOW_FAST_LINKER -fuse-ld=gold)
+endif()
 if(WINNOW_SANITIZE)
   add_compile_options(
     "-fsanitize=${WINNOW_SANITIZE}" -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  add_link_options("-fsanitize=${WINNOW_SANITIZE}")
+  add_link_options("-fsanitize=${WINNOW_SANITIZE}" ${WINNOW_FAST_LINKER})
+  # The tests start the program thousands of times. The tables behind the messages about
+  # undefined behaviour, and loading the runtime as a library, each add to every start.
+  if(WINNOW_SANITIZE_TRAP)
+    add_compile_options(-fsanitize-undefined-trap-on-error)
+    add_link_options(-fsanitize-undefined-trap-on-error)
+  endif()
+  if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    add_link_options(
+      "$<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-static-libasan;-static-libubsan>")
+  endif()
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   # Fortify needs optimisation and disturbs the sanitizers' interceptors.
   add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
