@@ -19,6 +19,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "coordinator/chaos/chaos.h"
+#include "project/inputs/inputs.h"
 #include "project/spec_file.h"
 
 #define AGENTS_DEFAULT     3
@@ -292,7 +293,8 @@ static enum err_code read_sweep(const char *path,
                                 struct err *err)
 {
     enum err_code code = spec_file_read(path, file, err);
-    return code == ERR_OK ? spec_file_parse(file, output_say, spec, err) : code;
+    code = code == ERR_OK ? spec_file_parse(file, output_say, spec, err) : code;
+    return code == ERR_OK ? inputs_pin(file, spec, NULL, err) : code;
 }
 
 int cmd_chaos(const struct opts *opts)

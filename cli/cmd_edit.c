@@ -3,6 +3,7 @@
  * Owns the new text until the engine has it. Knows the three ways to give it: a file,
  * single keys, an editor. Does not know what may be edited
  * (coordinator/engine/commands/engine_edit.c). */
+#include "base/yaml.h"
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -16,9 +17,11 @@
 #include "cli/io/where_options.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_set.h"
+#include "project/inputs/inputs.h"
 #include "project/project_send.h"
 #include "project/spec_config_file.h"
 #include "project/spec_file.h"
+#include "project/spec_overrides.h"
 
 /* The sweep as it is, and its new file. */
 struct edited {
@@ -76,6 +79,9 @@ change_key(char **text, bool set, const char *word, struct err *err)
                        "budget.trials=500",
                        word);
     }
+    if (set && str_starts(str_from(word), STR_LIT("inputs."))) {
+        return spec_override_apply(text, word, err);
+    }
     AUTO_FREE char *key =
         set ? mem_strndup(word, (size_t)(equals - word)) : mem_strdup(word);
     enum err_code code =
@@ -125,7 +131,42 @@ make_text(const struct opts *opts, struct edited *edited, struct err *err)
     return editor_run(edited->text, &edited->kept, &edited->changed, err);
 }
 
-/* ---- the project ---- */
+/* ---- the project and the inputs ---- */
+
+static bool changes_key(const struct edited *edited, const char *text, const char *key)
+{
+    AUTO_YAML struct yaml_node *before = NULL;
+    AUTO_YAML struct yaml_node *after = NULL;
+    if (yaml_parse(edited->text, strlen(edited->text), "", &before, NULL) != ERR_OK
+        || yaml_parse(text, strlen(text), "", &after, NULL) != ERR_OK) {
+        return false; /* the engine reports that */
+    }
+    const struct yaml_node *was = yaml_get(before, key);
+    const struct yaml_node *is = yaml_get(after, key);
+    return was == NULL || is == NULL ? was != is : !yaml_equal(was, is);
+}
+
+/* The engine refuses an input whose hash has changed. */
+static enum err_code pin_inputs(const struct opts *opts,
+                                const struct where *where,
+                                struct edited *edited,
+                                struct err *err)
+{
+    CLEANUP(input_list_fini) struct input_list inputs = { .len = 0 };
+    char **text = edited->whole ? &edited->file.text : &edited->changed;
+    if (!changes_key(edited, *text, "inputs")) {
+        return opt_given(opts, OPT_RESUME)
+                   ? inputs_check(edited->text, edited->directory, where, err)
+                   : ERR_OK;
+    }
+    enum err_code code = inputs_pin_text(text, edited->directory, where, err);
+    edited->file.text_len = edited->whole ? strlen(*text) : 0;
+    code = code == ERR_OK ? input_list_of_text(*text, &inputs, err) : code;
+    for (size_t i = 0; code == ERR_OK && i < inputs.len; i++) {
+        code = input_send(&inputs.ptr[i], edited->directory, where, err);
+    }
+    return code;
+}
 
 static bool names_another(const struct edited *edited, const char *text)
 {
@@ -168,12 +209,12 @@ static enum err_code send_project(const struct where *where,
 }
 
 /* A whole new file takes the project as it is now; single keys only if they name
- * another. */
+ * another, or other files of it. */
 static enum err_code
 renew_project(const struct where *where, struct edited *edited, struct err *err)
 {
     const char *text = edited->whole ? edited->file.text : edited->changed;
-    bool another = names_another(edited, text);
+    bool another = names_another(edited, text) || changes_key(edited, text, "code");
     enum err_code code = ERR_OK;
     if (!edited->whole && !another) {
         return ERR_OK;
@@ -298,6 +339,7 @@ int cmd_edit(const struct opts *opts)
     bool done = output_format_get(opts, &format, &err) == ERR_OK
                 && show(&where, opts->args[0], &edited, &err) == ERR_OK
                 && make_text(opts, &edited, &err) == ERR_OK
+                && pin_inputs(opts, &where, &edited, &err) == ERR_OK
                 && check_config(&edited, &err) == ERR_OK
                 && renew_project(&where, &edited, &err) == ERR_OK
                 && send_edit(opts, &where, &edited, &held, &answer, &err) == ERR_OK;

@@ -171,7 +171,7 @@ static enum err_code plan_spec(const struct spec_file *file,
                                struct err *err)
 {
     AUTO_JSON json_t *samples = json_array();
-    AUTO_JSON json_t *project = preview_project(file->project.folder, spec);
+    AUTO_JSON json_t *project = preview_project(file, spec);
     enum err_code code = preview_samples(file->imports, spec, samples, err);
     if (code == ERR_OK && format == OUTPUT_TABLE) {
         print_plan(file, spec, samples, project, out);

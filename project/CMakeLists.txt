@@ -20,10 +20,10 @@ embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c" PREFIX python_tre
 add_library(python_tree STATIC "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c")
 
 # Loads a sweep file and its project, checks them, and submits them.
-add_module(project . follow_up)
+add_module(project . follow_up inputs)
 target_link_libraries(project PUBLIC findings infer points packages client agent
   PRIVATE python_tree)
 
 # Previews, simulates and tries a sweep for `winnow plan`.
 add_module(plan plan)
-target_link_libraries(plan PUBLIC reports agent_core)
+target_link_libraries(plan PUBLIC project reports agent_core)

@@ -11,6 +11,9 @@
 #include "base/sys/fsx.h"
 #include "coordinator/client/upload.h"
 #include "core/entry.h"
+#include "project/inputs/code.h"
+#include "project/inputs/inputs.h"
+#include "project/package/scan.h"
 
 /* ---- tags ---- */
 
@@ -81,13 +84,21 @@ static enum err_code keep_diff(struct git_state *git,
 }
 
 static enum err_code pack_folder(const struct spec_file *file,
+                                 const struct sweep_spec *spec,
                                  const char *blob_dir,
                                  const struct package_limits *limits,
                                  struct sent_project *out,
                                  struct err *err)
 {
+    AUTO_CODE_FILTER struct package_filter filter = code_filter(file, spec);
+    struct package_limits filtered = package_limits_filled(limits);
+    filtered.filter = &filter;
     enum err_code code =
-        package_pack(file->project.folder, limits, blob_dir, &out->info, err);
+        package_pack(file->project.folder, &filtered, blob_dir, &out->info, err);
+    if (code == ERR_OK && file->code_hash != NULL) {
+        AUTO_FREE char *tar = blob_path(blob_dir, &out->info.hash);
+        code = code_check_package(tar, file->code_hash, err);
+    }
     if (code == ERR_OK) {
         out->origin.package = out->info.hash.hex;
     } else if (err != NULL) {
@@ -124,8 +135,9 @@ enum err_code project_pack(const struct spec_file *file,
 {
     *out = (struct sent_project){ .diff = { "" } };
     out->origin.tags = out->tags;
-    enum err_code code =
-        spec->project.package ? pack_folder(file, blob_dir, limits, out, err) : ERR_OK;
+    enum err_code code = spec->project.package
+                             ? pack_folder(file, spec, blob_dir, limits, out, err)
+                             : ERR_OK;
     return code == ERR_OK ? describe(file, spec, blob_dir, out, err) : code;
 }
 
@@ -139,7 +151,7 @@ void project_pack_if_possible(const struct spec_file *file,
     *out = (struct sent_project){ .diff = { "" } };
     out->origin.tags = out->tags;
     if (spec->project.package
-        && pack_folder(file, blob_dir, limits, out, &err) != ERR_OK) {
+        && pack_folder(file, spec, blob_dir, limits, out, &err) != ERR_OK) {
         add_tag(out, "winnow.project.not_packed", err.msg);
     }
     IGNORE_ERR(describe(file, spec, blob_dir, out, NULL), "then there is no diff");
@@ -197,7 +209,7 @@ enum err_code project_send(const struct where *where,
     if (code == ERR_OK && out->problem != NULL && where->warn != NULL) {
         where->warn("%s", out->problem);
     }
-    return code;
+    return code == ERR_OK ? inputs_send(where, file, spec, err) : code;
 }
 
 enum err_code project_submit(const struct where *where,

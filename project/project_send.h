@@ -42,8 +42,8 @@ void project_pack_if_possible(const struct spec_file *file,
                               const struct package_limits *limits,
                               struct sent_project *out);
 
-/* Packs, and brings what is not there yet: into the home itself, or to the coordinator
- * in pieces that go on where an earlier try was cut. */
+/* Packs, and brings what is not there yet, pinned inputs included: into the home
+ * itself, or to the coordinator in pieces that go on where an earlier try was cut. */
 enum err_code project_send(const struct where *where,
                            const struct spec_file *file,
                            const struct sweep_spec *spec,

@@ -95,7 +95,7 @@ static enum err_code read_manifest(struct viewer *viewer,
                                    struct err *err)
 {
     if (may_be_folder && fsx_is_dir(name)) {
-        return manifest_read_folder(name, out, err);
+        return manifest_read_folder(name, NULL, out, err);
     }
     AUTO_FREE char *path = NULL;
     enum err_code code = find_package(viewer, name, &path, err);

@@ -9,7 +9,7 @@
 #include "base/sys/fsx.h"
 #include "core/config/trial_config.h"
 #include "core/spec/spec_set.h"
-#include "project/package/pack.h"
+#include "project/inputs/code.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -79,17 +79,20 @@ static enum err_code check_command(const struct spec_file *file,
     return ERR_OK;
 }
 
-static void
-warn_large_copy(const struct spec_file *file, const char *path, warn_fn *warn)
+static void warn_large_copy(const struct spec_file *file,
+                            const struct sweep_spec *spec,
+                            warn_fn *warn)
 {
-    const struct package_limits limits = { .bytes_max = COPY_BYTES_QUIET_MAX,
+    AUTO_CODE_FILTER struct package_filter filter = code_filter(file, spec);
+    const struct package_limits limits = { .filter = &filter,
+                                           .bytes_max = COPY_BYTES_QUIET_MAX,
                                            .files_max = COPY_FILES_QUIET_MAX };
     struct package_info info;
     if (package_measure(file->project.folder, &limits, &info, NULL) == ERR_TOOBIG) {
         warn("each trial copies the project to replace '%s', and the project is large; "
              "list its data directories in .winnowignore, or pass {config} in the "
              "command",
-             path);
+             spec->config->path);
     }
 }
 
@@ -119,7 +122,7 @@ enum err_code spec_config_check(const struct spec_file *file,
         return code;
     }
     if (warn != NULL) {
-        warn_large_copy(file, path, warn);
+        warn_large_copy(file, spec, warn);
     }
     return check_command(file, spec, err);
 }

@@ -24,6 +24,10 @@ struct spec_file {
     char *mlproject_source;
     struct project_source project; /* folder NULL: not on this machine */
     bool config_changed; /* the text had another hash for its base config file */
+    /* Borrowed, and set only for a step of a workflow: */
+    const char *const *left_out; /* paths that are not code, written like an input's */
+    size_t left_out_len;
+    const char *code_hash; /* the code_version that the package must have */
     /* After spec_file_read_imports: */
     char *imports, *imports_error; /* as in struct ev_submit */
     json_t *import_lines;          /* describe what was read */

@@ -22,6 +22,53 @@ static char *key_of(const char *item)
     return mem_strndup(item, strcspn(item, "="));
 }
 
+/* A path on the command line is relative to the current directory if it exists there.
+ */
+static void
+print_input(const struct yaml_node *was, const char *path, struct strbuf *out)
+{
+    AUTO_FREE char *here = NULL;
+    const struct yaml_node *package = yaml_get(was, "package");
+    bool is_here = fsx_exists(path) && fsx_real_path(".", &here, NULL) == ERR_OK;
+    AUTO_FREE char *full = is_here ? fsx_path_join(here, path) : mem_strdup(path);
+    strbuf_adds(out, "{path: ");
+    json_emit_str(str_from(full), out);
+    if (package != NULL && package->kind == YAML_SCALAR) {
+        strbuf_addf(out, ", package: %s", package->text);
+    }
+    strbuf_addc(out, '}');
+}
+
+/* A misspelled name would add an input, and leave the intended one at its old data. */
+static enum err_code
+set_input(char **text, const char *key, const char *value, struct err *err)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    AUTO_YAML struct yaml_node *quoted = NULL;
+    AUTO_STRBUF struct strbuf printed = STRBUF_INIT(SIZE_MAX / 2);
+    const char *name = key + strlen("inputs.");
+    const char *dot = strrchr(name, '.');
+    AUTO_FREE char *head = mem_strndup(name, dot != NULL ? (size_t)(dot - name) : 0);
+    if (yaml_parse(*text, strlen(*text), "sweep.yaml", &root, err) != ERR_OK) {
+        return err->code;
+    }
+    const struct yaml_node *inputs = yaml_get(root, "inputs");
+    const struct yaml_node *was = inputs != NULL ? yaml_get(inputs, name) : NULL;
+    if (was == NULL && (inputs == NULL || yaml_get(inputs, head) == NULL)) {
+        return err_set(err, ERR_INVALID,
+                       "the file has no input '%s'; correct the name, or add the input "
+                       "to 'inputs'",
+                       name);
+    }
+    if (was == NULL || value[0] == '{') {
+        return spec_text_replace(text, key, value, err);
+    }
+    bool is_quoted = yaml_parse(value, strlen(value), key, &quoted, NULL) == ERR_OK
+                     && quoted->quoted;
+    print_input(was, is_quoted ? quoted->text : value, &printed);
+    return spec_text_replace(text, key, strbuf_cstr(&printed), err);
+}
+
 /* `section` is put in front of the key. */
 static enum err_code
 apply_override(char **text, const char *section, const char *item, struct err *err)
@@ -33,9 +80,15 @@ apply_override(char **text, const char *section, const char *item, struct err *e
                        "--set '%s': expected KEY=VALUE, such as budget.trials=6", key);
     }
     AUTO_FREE char *path = mem_printf("%s%s", section, key + (key[0] == '.'));
-    return spec_text_replace(text, path, equals + 1, err) == ERR_OK
-               ? ERR_OK
-               : err_wrap(err, "--set");
+    enum err_code code = str_starts(str_from(path), STR_LIT("inputs."))
+                             ? set_input(text, path, equals + 1, err)
+                             : spec_text_replace(text, path, equals + 1, err);
+    return code == ERR_OK ? code : err_wrap(err, "--set");
+}
+
+enum err_code spec_override_apply(char **text, const char *item, struct err *err)
+{
+    return apply_override(text, "", item, err);
 }
 
 /* Parses `text` as if it were the content of `file`. */

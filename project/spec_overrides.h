@@ -19,6 +19,11 @@ struct spec_overrides {
     warn_fn *warn;
 };
 
+/* Applies one KEY=VALUE to the text of a sweep or workflow file; *text is owned.
+ * inputs.NAME=PATH must name an existing input, and keeps its `package`. */
+enum err_code
+spec_override_apply(char **text, const char *item, struct err *err) MUST_USE;
+
 /* As spec_file_read. If an override makes the file invalid, the error names that
  * override instead of a line. The file on disk is not written. */
 enum err_code spec_file_read_with(const char *path,

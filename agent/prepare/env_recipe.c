@@ -70,6 +70,7 @@ static enum err_code add_links(struct reader *r, const char *dir, const char *pa
         return err_set(r->err, ERR_NOTFOUND,
                        "the project has no folder '%s' to find packages in", path);
     }
+    env_texts_add(&r->recipe->paths, full);
     enum err_code code = tree_sum(full, is_wheel, &hash, r->err);
     if (code == ERR_OK) {
         note(r, "links", hash.hex);
@@ -89,6 +90,7 @@ add_local(struct reader *r, const struct requirement *local, struct strbuf *out)
         return err_set(r->err, ERR_NOTFOUND, "the project has no '%s' to install",
                        path);
     }
+    env_texts_add(&r->recipe->paths, full);
     enum err_code code = tree_sum(full, NULL, &hash, r->err);
     if (code != ERR_OK) {
         return code;
@@ -164,6 +166,7 @@ read_file(struct reader *r, const char *path, struct strbuf *out, struct queue *
                        ENV_FILES_MAX);
     }
     env_texts_add(&r->files, path);
+    env_texts_add(&r->recipe->paths, path);
     enum err_code code = read_text(path, &bytes, r->err);
     struct str rest = strbuf_str(&bytes);
     while (code == ERR_OK && requirement_next(&rest, &line)) {
@@ -280,6 +283,9 @@ enum err_code env_recipe_read(const struct sweep_spec *spec,
     note(&r, "winnow environment 1", env_kind_name(out->kind));
     AUTO_FREE char *path = name != NULL ? fsx_path_join(folder, name) : NULL;
     enum err_code code = ERR_OK;
+    if (path != NULL) {
+        env_texts_add(&out->paths, path);
+    }
     if (out->kind == ENV_CONDA) {
         code = read_conda_file(&r, path);
     } else if (out->kind == ENV_PYTHON) {
@@ -307,6 +313,7 @@ void env_recipe_fini(struct env_recipe *recipe)
     strbuf_fini(&recipe->constraints);
     env_texts_fini(&recipe->sources);
     env_texts_fini(&recipe->links);
+    env_texts_fini(&recipe->paths);
     mem_free(recipe->version);
     mem_free(recipe->from);
     mem_free(recipe->file);

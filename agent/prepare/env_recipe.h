@@ -24,6 +24,7 @@ struct env_recipe {
     struct env_texts sources; /* PYTHON: folders that stand there as src-0, src-1, … */
     struct env_texts links;   /* PYTHON: folders (absolute) and URLs of wheels */
     char *file;               /* CONDA: absolute */
+    struct env_texts paths;   /* all files and directories that were read */
 };
 
 /* Name of the i-th source in the environment's folder. */

@@ -13,6 +13,7 @@
 #include "cli/run/resume.h"
 #include "coordinator/reports/confirm.h"
 #include "core/spec/results.h"
+#include "project/inputs/inputs.h"
 #include "project/project_changes.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
@@ -222,6 +223,11 @@ static enum err_code check_project(const struct opts *opts,
                                    struct err *err)
 {
     int64_t since_ms = 0;
+    /* Before any repeat is queued. Notes are left to resume_sweep. */
+    const struct where silent = { where->connect, where->home, where->key, NULL };
+    if (inputs_check_resume(&silent, steer->sweep, err) != ERR_OK) {
+        return err->code;
+    }
     if (!confirm_runs_here(where, steer, &since_ms)
         || resume_is_in_pool(opts, where->home, steer->sweep)) {
         opt_warn_unused(opts, OPTS(OPT_CURRENT),

@@ -21,6 +21,8 @@
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
 #include "core/suggest/open_space.h"
+#include "project/inputs/code.h"
+#include "project/inputs/inputs.h"
 #include "project/package/blob.h"
 #include "project/project_send.h"
 #include "pruners/registry.h"
@@ -235,6 +237,10 @@ open_files(struct reproduction *repro, bool current, struct err *err)
     const char *directory = json_text(repro->sweep, "directory");
     struct err gone = { 0 };
     enum err_code code = make_text(repro, &text, err);
+    if (code == ERR_OK) {
+        code = current ? inputs_renew(&text, directory, &repro->where, err)
+                       : inputs_check(text, directory, &repro->where, err);
+    }
     if (code != ERR_OK) {
         return code;
     }
@@ -277,7 +283,8 @@ static int run(struct reproduction *repro, const struct opts *opts)
     };
     if (offer_read(opts, &config.offer, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
-        || spec_file_parse(repro->file, output_say, &spec, &err) != ERR_OK) {
+        || spec_file_parse(repro->file, output_say, &spec, &err) != ERR_OK
+        || inputs_send(&repro->where, repro->file, spec, &err) != ERR_OK) {
         return output_fail(&err);
     }
     config.cache_dir = cache_dir;
@@ -330,9 +337,17 @@ compare(struct reproduction *repro, json_t *report, struct err *err)
         || run_diff(look, repro->trial, repro->new_id, report, err) != ERR_OK) {
         return err->code;
     }
-    return repro->has_snapshot && current != NULL
-               ? run_diff_files(repro->then_file.project.folder, current, report, err)
-               : ERR_OK;
+    if (!repro->has_snapshot || current == NULL) {
+        return ERR_OK;
+    }
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    AUTO_CODE_FILTER struct package_filter filter = { .only = NULL };
+    if (spec_file_parse(repro->file, NULL, &spec, err) == ERR_OK) {
+        filter = code_filter(&repro->now_file, spec);
+    }
+    filter.may_miss = true;
+    return run_diff_files(repro->then_file.project.folder, current, &filter, report,
+                          err);
 }
 
 /* ---- telling ---- */

@@ -13,6 +13,7 @@
 #include "cli/io/where_options.h"
 #include "cli/run/start.h"
 #include "coordinator/launch/coordinator_job.h"
+#include "project/inputs/inputs.h"
 #include "project/project_changes.h"
 
 /* The home's sweeps, newest first; NULL if none of them has a launch. */
@@ -146,6 +147,7 @@ int resume_sweep(const struct opts *opts,
     if (offer_read(opts, &config.offer, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
         || check_has_program(where, sweep, &err) != ERR_OK
+        || inputs_check_resume(where, sweep, &err) != ERR_OK
         || project_check_config(where->home, sweep, PROJECT_LAST_REVISION, &err)
                != ERR_OK) {
         return output_fail(&err);

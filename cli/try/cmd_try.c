@@ -12,9 +12,12 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
+#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/sweep_option.h"
 #include "cli/try/try_text.h"
+#include "project/inputs/inputs.h"
+#include "project/package/data_hash.h"
 #include "project/plan/saved_files.h"
 #include "project/plan/try_point.h"
 #include "project/plan/try_report.h"
@@ -22,6 +25,7 @@
 #include "project/spec_warnings.h"
 
 struct try_run {
+    struct where where;          /* the user's home, for earlier versions of inputs */
     const char *http;            /* --http; NULL: the default */
     struct spec_file file;       /* as the user wrote it */
     struct spec_file single;     /* with one trial */
@@ -52,9 +56,11 @@ static enum err_code
 read_file(struct try_run *run, const struct opts *opts, struct err *err)
 {
     AUTO_FREE char *text = NULL;
+    where_resolve(opts, &run->where);
     if (sweep_option_read(opts, &run->file, err) != ERR_OK
         || spec_file_parse(&run->file, output_say, &run->original, err) != ERR_OK
-        || spec_file_warn(&run->file, run->original, true, output_say, err) != ERR_OK) {
+        || spec_file_warn(&run->file, run->original, true, output_say, err) != ERR_OK
+        || inputs_pin(&run->file, &run->original, &run->where, err) != ERR_OK) {
         return err->code;
     }
     AUTO_FREE double *x = mem_alloc_array(run->original->space->len, sizeof *x);
@@ -85,6 +91,24 @@ static enum err_code make_home(struct try_run *run, struct err *err)
     return ERR_OK;
 }
 
+/* An earlier version of an input exists only in the user's home. */
+static enum err_code
+bring_inputs(struct try_run *run, const char *blobs, struct err *err)
+{
+    const struct where temporary = { .home = run->home };
+    AUTO_FREE char *stored = fsx_path_join(run->where.home, BLOB_FOLDER);
+    for (size_t i = 0; i < run->spec->inputs.len; i++) {
+        const char *hash = run->spec->inputs.ptr[i].blob;
+        struct blob_hash blob;
+        struct data_version copy;
+        if (hash != NULL && blob_hash_parse(str_from(hash), &blob)) {
+            AUTO_FREE char *from = blob_path(stored, &blob);
+            IGNORE_ERR(data_store(from, blobs, &copy, err), "then its path is packed");
+        }
+    }
+    return inputs_send(&temporary, &run->single, run->spec, err);
+}
+
 /* Returns the exit status. There is a trial to report if `sweep_id` is set afterwards.
  */
 static int run_trial(struct try_run *run, struct err *err)
@@ -102,9 +126,12 @@ static int run_trial(struct try_run *run, struct err *err)
         .observer = saved_files_observer(run->files),
         .sweep_id_out = &run->sweep_id,
     };
-    /* As in `run`, a project fetched from git or an archive must be packaged. */
-    if (run->single.project.scratch != NULL
-        && project_pack(&run->single, run->spec, blobs, NULL, &sent, err) != ERR_OK) {
+    /* As in `run`, a project from git or an archive, or a part of one, is packaged. */
+    bool packs = run->single.project.scratch != NULL || run->spec->code_len > 0;
+    if (bring_inputs(run, blobs, err) != ERR_OK
+        || (packs
+            && project_pack(&run->single, run->spec, blobs, NULL, &sent, err)
+                   != ERR_OK)) {
         return output_fail(err);
     }
     output_say("running one trial for at most " TRY_LIMIT "; press Ctrl-C to stop it");

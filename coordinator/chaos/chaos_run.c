@@ -261,7 +261,8 @@ static enum err_code submit(struct chaos_cluster *self, struct err *err)
     AUTO_JSON json_t *answer = NULL;
     const char *id = NULL;
     enum err_code code = ERR_OK;
-    if (project->git != NULL || project->archive != NULL) {
+    if (project->git != NULL || project->archive != NULL || config->spec->inputs.len > 0
+        || config->spec->code_len > 0) {
         code = project_send(&where, config->file, config->spec, &sent, err);
     }
     if (code == ERR_OK) {

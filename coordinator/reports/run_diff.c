@@ -141,15 +141,16 @@ enum err_code run_diff(struct look *look,
 
 enum err_code run_diff_files(const char *original,
                              const char *current,
+                             const struct package_filter *filter,
                              json_t *report,
                              struct err *err)
 {
     struct manifest then = { .place = NULL };
     struct manifest now = { .place = NULL };
     struct manifest_changes changes = { .all = { 0 } };
-    enum err_code code = manifest_read_folder(original, &then, err);
+    enum err_code code = manifest_read_folder(original, NULL, &then, err);
     if (code == ERR_OK) {
-        code = manifest_read_folder(current, &now, err);
+        code = manifest_read_folder(current, filter, &now, err);
     }
     if (code == ERR_OK) {
         manifest_compare(&then, &now, &changes);

@@ -22,9 +22,12 @@ enum err_code run_diff(struct look *look,
                        json_t *report,
                        struct err *err) MUST_USE;
 
-/* Adds the files that differ between two project directories to that report. */
+struct package_filter;
+/* Adds the files that differ between two project directories to that report. `filter`
+ * applies to the current one. */
 enum err_code run_diff_files(const char *original,
                              const char *current,
+                             const struct package_filter *filter,
                              json_t *report,
                              struct err *err) MUST_USE;
 

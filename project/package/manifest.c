@@ -159,11 +159,14 @@ hash_file(int root, const char *path, struct manifest_entry *out, struct err *er
     return blob_of_fd(fd, &out->hash, &out->size, err);
 }
 
-enum err_code
-manifest_read_folder(const char *folder, struct manifest *out, struct err *err)
+enum err_code manifest_read_folder(const char *folder,
+                                   const struct package_filter *filter,
+                                   struct manifest *out,
+                                   struct err *err)
 {
     struct scan scan;
-    enum err_code code = scan_folder(folder, NULL, &scan, err);
+    const struct package_limits limits = { .filter = filter };
+    enum err_code code = scan_folder(folder, &limits, &scan, err);
     if (code != ERR_OK) {
         return code;
     }

@@ -30,10 +30,12 @@ struct manifest {
     VEC(struct manifest_entry) entries; /* in the order of a package */
 };
 
-/* Reads all of it. The errors are those of unpacking or packing. */
+/* Reads all of it. The errors are those of unpacking or packing. `filter` may be NULL.
+ */
 enum err_code
 manifest_read_package(const char *tar, struct manifest *out, struct err *err) MUST_USE;
 enum err_code manifest_read_folder(const char *folder,
+                                   const struct package_filter *filter,
                                    struct manifest *out,
                                    struct err *err) MUST_USE;
 /* A zeroed one is allowed. */

@@ -14,7 +14,7 @@
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
 #include "core/suggest/open_space.h"
-#include "project/package/pack.h"
+#include "project/inputs/code.h"
 #include "project/plan/rungs.h"
 #include "samplers/cells.h"
 #include "samplers/fresh.h"
@@ -201,15 +201,17 @@ static void add_count(json_t *plan, const char *key, uint64_t count)
     }
 }
 
-json_t *preview_project(const char *directory, const struct sweep_spec *spec)
+json_t *preview_project(const struct spec_file *file, const struct sweep_spec *spec)
 {
     struct package_info info = { .files = 0 };
     struct err err = { 0 };
     json_t *project = json_object();
-    if (!spec->project.package || directory == NULL) {
+    if (!spec->project.package || file->project.folder == NULL) {
         return project;
     }
-    if (package_measure(directory, NULL, &info, &err) == ERR_OK) {
+    AUTO_CODE_FILTER struct package_filter filter = code_filter(file, spec);
+    const struct package_limits limits = { .filter = &filter };
+    if (package_measure(file->project.folder, &limits, &info, &err) == ERR_OK) {
         json_put_i64(project, "files", (int64_t)info.files);
         json_put_i64(project, "bytes", (int64_t)info.content_bytes);
     } else {

@@ -11,6 +11,8 @@
 #include "base/json.h"
 #include "core/spec/sweep_spec.h"
 
+struct spec_file;
+
 struct point_count {
     uint64_t len;
     bool
@@ -33,8 +35,8 @@ enum err_code preview_samples(const char *imports,
 json_t *preview_guess(const struct sweep_spec *spec);
 
 /* The package that agents would receive: {files, bytes} or {problem}. Empty if the
- * project is not packaged or `directory` is NULL. */
-json_t *preview_project(const char *directory, const struct sweep_spec *spec);
+ * project is not packaged or not on this machine. */
+json_t *preview_project(const struct spec_file *file, const struct sweep_spec *spec);
 
 /* The output of `winnow plan -o json`. Takes `samples`. */
 json_t *

@@ -47,7 +47,7 @@ static void lab_fini(struct lab *lab)
 static char *changes(struct lab *lab)
 {
     struct strbuf out = STRBUF_INIT(10000);
-    assert_ok(manifest_read_folder(lab->project, &lab->is, &lab->err), &lab->err);
+    assert_ok(manifest_read_folder(lab->project, NULL, &lab->is, &lab->err), &lab->err);
     manifest_compare(&lab->was, &lab->is, &lab->changes);
     for (size_t i = 0; i < lab->changes.all.len; i++) {
         const struct manifest_change *change = &lab->changes.all.ptr[i];
