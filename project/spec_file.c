@@ -12,6 +12,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/spec/spec_read.h"
+#include "core/workflow/workflow.h"
 #include "project/convert/convert.h"
 #include "project/points/import.h"
 #include "project/project_check.h"
@@ -56,6 +57,12 @@ open_project(struct spec_file *file, bool elsewhere, struct err *err)
         return err_set(err, ERR_INVALID,
                        "%s is %s: convert it to a sweep file with `winnow convert %s`",
                        file->source, format, file->source);
+    }
+    if (workflow_text_is(str_from_n(file->text, file->text_len))) {
+        return err_set(err, ERR_INVALID,
+                       "%s is a workflow (it has 'steps'), but this command needs a "
+                       "single sweep; workflows work with winnow run, submit and plan",
+                       file->source);
     }
     enum err_code code = sweep_spec_parse_project(file->text, file->text_len,
                                                   file->source, &project, err);
