@@ -323,7 +323,7 @@ void trial_abandoned(struct trial *trial);
 
 /* The working directory is as the program finds it, and nothing was written there in
  * the last tick of the clock that dates files. Blocks for one; any thread. */
-void artifacts_settle(const struct trial *trial);
+void artifacts_settle(struct trial *trial);
 /* Adds lines about files that are missing to the attempt's log. */
 void artifacts_warn(struct trial *trial, struct str lines);
 /* Moves the captured files into the depot. `files` has room for all and receives those

@@ -17,12 +17,14 @@
 #include <unistd.h>
 
 #include "agent/capture.h"
+#include "agent/declared_outputs.h"
 #include "agent/helper/protocol.h"
 #include "agent/observer.h"
 #include "base/limits.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/times.h"
+#include "core/output_names.h"
 
 /* The longest wait for the clock that dates files: it may have been set back. */
 #define SETTLE_MS_MAX 100
@@ -37,6 +39,8 @@ struct taking {
     char *run;  /* whose it is; NULL: the trial's */
     char *as;   /* its name; NULL: it is all that the attempt left */
     struct capture capture;
+    json_t *pins; /* of the declared outputs; NULL: they were not taken */
+    struct err outputs_err;
 };
 
 /* ---- taking, on the pool ----------------------------------------------------------
@@ -62,6 +66,19 @@ static void take_what_is_left(const struct trial *trial, struct capture *capture
     }
 }
 
+/* They come first, so that other files cannot use up the space that they need. */
+static void take_outputs(struct taking *taking)
+{
+    const struct trial *trial = taking->trial;
+    if (trial->sweep->spec->outputs_len > 0 && trial->end.exit_code == 0
+        && trial->end.outcome == HELPER_OUTCOME_ENDED) {
+        taking->pins = json_array();
+        IGNORE_ERR(declared_outputs_take(trial, &taking->capture, taking->pins,
+                                         &taking->outputs_err),
+                   "it fails the attempt on the loop's thread");
+    }
+}
+
 static void taking_run(uv_work_t *work)
 {
     struct taking *taking = container_of(work, struct taking, work);
@@ -70,6 +87,7 @@ static void taking_run(uv_work_t *work)
     } else if (taking->fd >= 0) {
         capture_open(&taking->capture, taking->fd, taking->as);
     } else {
+        take_outputs(taking);
         take_what_is_left(taking->trial, &taking->capture);
     }
 }
@@ -158,6 +176,39 @@ static void hand_over(struct taking *taking)
                    told ? str_sub(said, str_chr(said, '\n') + 1, said.len) : said);
 }
 
+/* Reports the outputs' pins after their files, or else fails the attempt. */
+static void report_outputs(struct taking *taking)
+{
+    struct trial *trial = taking->trial;
+    struct err *err = &taking->outputs_err;
+    for (size_t i = 0; i < taking->capture.files.len; i++) {
+        const struct captured *file = &taking->capture.files.ptr[i];
+        if (file->kept != NULL && err->code == ERR_OK
+            && str_starts(str_from(file->path), STR_LIT(OUTPUTS_DIR "/"))) {
+            err_set(err, ERR_FULL,
+                    "the agent could not store '%s': the attempt's log has the reason",
+                    file->path);
+        }
+    }
+    if (err->code != ERR_OK) {
+        if (trial->failure == NULL) {
+            trial->failure = mem_strdup(err->msg);
+        }
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(taking->pins); i++) {
+        AUTO_JSON json_t *entry = json_object();
+        json_put(entry, trial->sweep->spec->outputs[i].path,
+                 json_incref(json_array_get(taking->pins, i)));
+        AUTO_FREE char *name = mem_printf(TAG_OUTPUT_PREFIX "%zu", i);
+        AUTO_FREE char *value = json_dump_line(entry);
+        struct agent_event event = { .kind = AGENT_EV_NOTE,
+                                     .serial = trial->serial,
+                                     .as.note = { NOTE_TAG, name, value } };
+        agent_feed(trial->agent, &event);
+    }
+}
+
 static void answer(const struct taking *taking)
 {
     const struct taking_waiter *waiter = &taking->waiter;
@@ -177,6 +228,7 @@ static void taking_free(struct taking *taking)
     if (taking->body != NULL) {
         unlink(taking->body); /* it was not moved */
     }
+    json_decref(taking->pins);
     mem_free(taking->body);
     mem_free(taking->run);
     mem_free(taking->as);
@@ -193,6 +245,9 @@ static void taking_done(uv_work_t *work, int status)
     trial->files_cut = atomic_load(&trial->agent->hurry);
     if (!trial->abandoned) {
         hand_over(taking);
+        if (taking->pins != NULL) {
+            report_outputs(taking);
+        }
         answer(taking);
     }
     taking_free(taking);
@@ -268,9 +323,13 @@ static struct timespec file_clock(void)
     return now;
 }
 
-void artifacts_settle(const struct trial *trial)
+void artifacts_settle(struct trial *trial)
 {
     static const struct timespec pause = { .tv_nsec = NS_PER_MS };
+    if (trial->copy_err.code == ERR_OK) {
+        IGNORE_ERR(declared_outputs_clear(trial, &trial->copy_err),
+                   "it fails the start on the loop's thread");
+    }
     int rounds = trial->sweep->spec->artifacts_len > 0 ? SETTLE_MS_MAX : 0;
     struct timespec from = { 0 };
     struct timespec now = file_clock();

@@ -484,6 +484,33 @@ void capture_own(struct capture *capture, const char *path, const char *as)
     }
 }
 
+enum err_code capture_hashed(struct capture *capture,
+                             const char *path,
+                             const struct captured *file,
+                             struct err *err)
+{
+    const char *fault = capture_name_fault(file->path);
+    if (fault != NULL) {
+        return err_set(err, ERR_INVALID, "it %s", fault);
+    }
+    if (file->size > capture->room) {
+        return err_set(err, ERR_FULL,
+                       "it exceeds the agent's storage for artifacts: free space on "
+                       "the disk of its work-dir");
+    }
+    struct captured named = file_named(capture, file->path);
+    named.hash = file->hash;
+    named.size = file->size;
+    named.time_ms = file->time_ms;
+    if (rename(path, named.kept) != 0) {
+        enum err_code code = err_set_errno(err, errno, "cannot move '%s'", path);
+        captured_fini(&named);
+        return code;
+    }
+    file_add(capture, &named, ERR_OK, err);
+    return ERR_OK;
+}
+
 void capture_init(struct capture *capture,
                   const char *dir,
                   uint64_t id,

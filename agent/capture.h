@@ -69,6 +69,13 @@ void capture_open(struct capture *capture, int fd, const char *as);
 /* A file of the agent's own, which is moved, under the name `as`. */
 void capture_own(struct capture *capture, const char *path, const char *as);
 
+/* Moves a file of the agent's own, whose name, hash, size and time are in `file`. It
+ * does not count against files_max. */
+enum err_code capture_hashed(struct capture *capture,
+                             const char *path,
+                             const struct captured *file,
+                             struct err *err) MUST_USE;
+
 /* Why a name cannot be that of an artifact: NULL when it can. */
 const char *capture_name_fault(const char *path);
 

@@ -617,7 +617,7 @@ static const struct verb commands[] = {
               REF_TEXT,
       .example = "  winnow rm digits --dry-run\n" },
     { .name = "gc", .fn = cmd_gc, .options = OPTS(QUERY, OPT_DRY_RUN, OPT_DELETED),
-      .summary = "Delete project packages that no sweep uses",
+      .summary = "Delete project packages and inputs that no sweep uses",
       .text = "Packages uploaded in the last hour are kept, because a new sweep may be about to\n"
               "use them. With --deleted, it first purges runs and experiments that were marked\n"
               "as deleted, which frees their files and names.\n",

@@ -444,6 +444,18 @@ json_t *query_resolve(struct store_reader *reader, struct json_reader *args)
     return found;
 }
 
+struct blob_visitor {
+    store_blob_fn fn;
+    void *ctx;
+};
+
+static void visit_input_blob(void *ctx, const char *hash, const char *name)
+{
+    const struct blob_visitor *visitor = ctx;
+    UNUSED(name);
+    visitor->fn(visitor->ctx, hash);
+}
+
 enum err_code store_named_blobs(struct store_reader *reader,
                                 store_blob_fn fn,
                                 void *ctx,
@@ -453,5 +465,6 @@ enum err_code store_named_blobs(struct store_reader *reader,
     while (stmt_next(row)) {
         fn(ctx, col_text(row, 0));
     }
+    input_blobs_each(&reader->db, visit_input_blob, &(struct blob_visitor){ fn, ctx });
     return db_end(&reader->db, err);
 }

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/map.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -240,6 +241,23 @@ static enum file_state check_file(struct verifier *verifier, const struct file *
 
 /* ---- all files ---- */
 
+struct input_listing {
+    struct verifier *verifier;
+    struct map_str seen; /* hashes: many sweeps share an input */
+};
+
+static void list_input(void *ctx, const char *hash, const char *name)
+{
+    struct input_listing *listing = ctx;
+    struct file file = { .state = FILE_MISSING, .is_package = true };
+    if (!map_str_has(&listing->seen, str_from(hash))
+        && blob_hash_parse(str_from(hash), &file.hash)) {
+        map_str_set(&listing->seen, str_from(hash), listing);
+        file.name = mem_strdup(name);
+        vec_push(&listing->verifier->files, file);
+    }
+}
+
 /* They are listed first: a transaction that lasts as long as the hashing would keep a
  * writer's WAL from being reset. */
 static enum err_code
@@ -258,7 +276,14 @@ list_files(struct verifier *verifier, struct db *db, struct err *err)
             vec_push(&verifier->files, file);
         }
     }
-    return code == ERR_OK ? db_end(db, err) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct input_listing listing = { .verifier = verifier };
+    map_str_init(&listing.seen);
+    input_blobs_each(db, list_input, &listing);
+    map_str_fini(&listing.seen);
+    return db_end(db, err);
 }
 
 static void files_fini(struct verifier *verifier)
