@@ -97,7 +97,7 @@
                  "  zcat rows.jsonl.gz | winnow score ./model --keep-going >out.jsonl\n" }
 
 #define EVALUATE_COMMAND \
-    { .name = "evaluate", .fn = cmd_evaluate, .hidden = true, .args = "FILE COLUMN", .args_min = 2, \
+    { .name = "evaluate", .fn = cmd_evaluate, .hidden = true, .args = "FILE [COLUMN]", .args_min = 1, \
       .args_max = 2, .options = OPTS(OPT_TO, EVALUATE_OPTIONS), \
       .summary = "Evaluate a model inside a trial of `winnow models check`" }
 

@@ -13,39 +13,25 @@
 #include "cli/serve/check_options.h"
 #include "cli/serve/check_wait.h"
 #include "cli/serve/cluster.h"
-#include "serving/check/check.h"
+#include "serving/check/check_json.h"
 
 /* Both versions are evaluated concurrently. */
 #define SLOTS 2
-
-/* Why the task was chosen; owned. */
-static char *task_reason(const struct check *check)
-{
-    if (check->report.task_reason != NULL) {
-        return mem_strdup(check->report.task_reason);
-    }
-    if (check->task_metric < METRIC_NR) {
-        return mem_printf("--require names %s", metric_name(check->task_metric));
-    }
-    if (check->config.options->measure.task != TASK_ANY) {
-        return mem_strdup("--task");
-    }
-    return mem_strdup(check->measure.pos_label != NULL ? "--pos-label" : "--classes");
-}
 
 /* ---- for people ---- */
 
 static void print_metrics(const struct check *check, struct strbuf *out)
 {
-    const char *other = check->other_name != NULL ? check->other.name : "";
+    const char *other = check->baseline == BASELINE_OTHER ? check->other.name : "";
     const struct output_column columns[] = { { "metric", "metric", OUTPUT_TEXT },
                                              { "own", check->own.name, OUTPUT_TEXT },
                                              { "other", other, OUTPUT_TEXT } };
     AUTO_JSON json_t *rows = json_array();
     for (enum metric i = 0; i < METRIC_NR; i++) {
         double values[] = { check->own.metrics->values[i],
-                            check->other_name != NULL ? check->other.metrics->values[i]
-                                                      : (double)NAN };
+                            check->baseline == BASELINE_OTHER
+                                ? check->other.metrics->values[i]
+                                : (double)NAN };
         json_t *row = json_object_with("metric", metric_name(i));
         if (!isnan(values[0])) {
             json_put_f64(row, "own", values[0]);
@@ -66,11 +52,11 @@ static void print_metrics(const struct check *check, struct strbuf *out)
 static void print_task(const struct check *check, struct strbuf *out)
 {
     const struct measure_report *report = &check->report;
-    AUTO_FREE char *reason = task_reason(check);
+    AUTO_FREE char *reason = check_task_reason(check);
     strbuf_addf(out, "\ntask: %s (%s)\n", task_name(report->task), reason);
     if (report->task == TASK_CLASSIFICATION) {
         strbuf_addf(out, "%s predicts %s\n", check->own.name, check->own.form);
-        if (check->other_name != NULL) {
+        if (check->baseline == BASELINE_OTHER) {
             strbuf_addf(out, "%s predicts %s\n", check->other.name, check->other.form);
         }
         strbuf_adds(out, "positive class: ");
@@ -86,8 +72,9 @@ static void print_task(const struct check *check, struct strbuf *out)
     }
     if ((double)report->measured_rows < check->own.metrics->values[METRIC_ROWS]) {
         strbuf_addf(out, "measured rows: %zu (%s)\n", report->measured_rows,
-                    check->other_name != NULL ? "those that neither version rejects"
-                                              : "without the rejected ones");
+                    check->baseline == BASELINE_OTHER
+                        ? "those that neither version rejects"
+                        : "without the rejected ones");
     }
 }
 
@@ -99,21 +86,11 @@ static void print_notes(const struct check *check, bool quiet)
     if (!quiet) {
         output_say("runtime: %s", runtime);
     }
-    if (!quiet && check->other_name != NULL && strcmp(runtime, other) != 0) {
+    if (!quiet && check->baseline == BASELINE_OTHER && strcmp(runtime, other) != 0) {
         output_say("runtime of %s: %s", check->other.name, other);
     }
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         output_say("%s", json_string_value(json_array_get(warnings, i)));
-    }
-}
-
-static void print_alias(const struct check *check, struct strbuf *out)
-{
-    if (check->moved) {
-        strbuf_addf(out, "%s is now %s@%s\n", check->own.name, check->own.ref.name,
-                    check->alias);
-    } else if (check->alias != NULL) {
-        strbuf_addf(out, "%s@%s was not moved\n", check->own.ref.name, check->alias);
     }
 }
 
@@ -125,32 +102,22 @@ static void print_text(const struct check *check, struct strbuf *out)
         strbuf_addc(out, '\n');
     }
     for (size_t i = 0; i < check->conditions.len; i++) {
-        strbuf_addf(out, "%s  %s\n",
-                    check->conditions.ptr[i].holds ? "passed" : "failed",
-                    requirement_text(check->conditions.ptr[i].requirement));
+        const struct condition *condition = &check->conditions.ptr[i];
+        const char *result = condition->holds ? "passed" : "failed";
+        strbuf_addf(out, "%s  %s\n", condition->is_waived ? "waived" : result,
+                    requirement_text(condition->requirement));
     }
-    print_alias(check, out);
+    if (check->baseline == BASELINE_ITSELF) {
+        strbuf_addf(out, "comparisons with '%s' are waived, because it is %s itself\n",
+                    check->other_name, check->own.name);
+    }
+    AUTO_FREE char *alias = check_alias_text(check);
+    if (alias != NULL) {
+        strbuf_addf(out, "%s\n", alias);
+    }
 }
 
 /* ---- for programs ---- */
-
-static json_t *side_object(const struct side *side)
-{
-    json_t *object = json_object();
-    json_t *metrics = json_object();
-    json_put_str(object, "name", side->ref.name);
-    json_put_i64(object, "version", side->ref.version);
-    json_put_str(object, "run_id", side->run);
-    for (enum metric i = 0; i < METRIC_NR; i++) {
-        if (!isnan(side->metrics->values[i])) {
-            json_put_f64(metrics, metric_name(i), side->metrics->values[i]);
-        }
-    }
-    json_put(object, "metrics", metrics);
-    json_put_str(object, "predictions", side->form);
-    json_copy_member(side->summary, "runtime", object, "runtime");
-    return object;
-}
 
 /* Scripts select the first release's CSV columns by position, so these follow them. */
 static void move_new_columns_last(json_t *object)
@@ -178,37 +145,7 @@ static void move_new_columns_last(json_t *object)
 static void
 print_object(const struct check *check, enum output_format format, struct strbuf *out)
 {
-    AUTO_JSON json_t *object = side_object(&check->own);
-    json_t *required = json_array();
-    json_put_str(object, "data", check->data.path);
-    json_put_str(object, "label", check->data.label);
-    if (check->other_name != NULL) {
-        json_put(object, "against", side_object(&check->other));
-    }
-    for (size_t i = 0; i < check->conditions.len; i++) {
-        json_t *row = json_object_with(
-            "text", requirement_text(check->conditions.ptr[i].requirement));
-        json_put_bool(row, "holds", check->conditions.ptr[i].holds);
-        json_push(required, row);
-    }
-    json_put(object, "required", required);
-    if (check->conditions.len > 0) {
-        json_put_bool(object, "passed", check->passed);
-    }
-    if (check->alias != NULL) {
-        json_put_str(object, "alias", check->alias);
-        json_put_bool(object, "moved", check->moved);
-    }
-    AUTO_FREE char *reason = task_reason(check);
-    json_put_str(object, "task", task_name(check->report.task));
-    json_put_str(object, "task_reason", reason);
-    if (check->report.pos_label != NULL) {
-        json_put(object, "pos_label", json_utf8(check->report.pos_label));
-    }
-    json_put_i64(object, "measured_rows", (int64_t)check->report.measured_rows);
-    if (json_array_size(check->report.warnings) > 0) {
-        json_put(object, "warnings", json_incref(check->report.warnings));
-    }
+    AUTO_JSON json_t *object = check_json(check);
     if (format != OUTPUT_JSON) {
         move_new_columns_last(object);
     }

@@ -9,7 +9,9 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/text.h"
 #include "mlflow/registry/check_tags.h"
+#include "serving/check/alias.h"
 #include "serving/check/held_out.h"
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
@@ -37,6 +39,7 @@ void check_fini(struct check *check)
     side_fini(&check->own);
     side_fini(&check->other);
     mem_free(check->label);
+    mem_free(check->rollback);
     measure_report_fini(&check->report);
 }
 
@@ -57,32 +60,54 @@ find_side(struct look *look, const char *text, struct side *side, struct err *er
     return code;
 }
 
+static bool is_alias(const char *against)
+{
+    return against != NULL && strpbrk(against, "/@") == NULL
+           && against[strspn(against, "0123456789")] != '\0';
+}
+
+static void choose_names(struct check *check)
+{
+    const char *against = check->config.against;
+    check->alias = check->config.alias;
+    if (against != NULL) {
+        check->other_name = is_alias(against) ? against : "other";
+    }
+    if (is_alias(against) && check->alias == NULL
+        && check->config.requirements_len > 0) {
+        check->alias = against;
+    }
+}
+
+/* Whether the alias to be moved is also the baseline. */
+static bool replaces_baseline(const struct check *check)
+{
+    return check->alias != NULL && check->config.against != NULL
+           && strcmp(check->config.against, check->alias) == 0;
+}
+
 /* `--against champion` is an alias of the same model, `5` a version of it. */
 static enum err_code find_other(struct check *check, struct look *look, struct err *err)
 {
+    const struct model_ref *own = &check->own.ref;
     const char *text = check->config.against;
     if (text == NULL) {
         return ERR_OK;
     }
-    bool is_whole = strpbrk(text, "/@") != NULL;
-    bool is_number = text[strspn(text, "0123456789")] == '\0';
-    AUTO_FREE char *name = is_whole ? mem_strdup(text)
-                                    : mem_printf("%s%c%s", check->own.ref.name,
-                                                 is_number ? '/' : '@', text);
-    bool is_alias = !is_whole && !is_number;
-    check->other_name = is_alias ? text : "other";
-    if (is_alias && check->alias == NULL && check->config.requirements_len > 0) {
-        check->alias = text;
+    if (check->config.step != NULL && is_alias(text) && alias_holder(own, text) == 0) {
+        check->baseline = BASELINE_VACANT;
+        return alias_check_spelling(own, text, err);
     }
+    AUTO_FREE char *name =
+        strpbrk(text, "/@") != NULL
+            ? mem_strdup(text)
+            : mem_printf("%s%c%s", own->name, is_alias(text) ? '@' : '/', text);
     enum err_code code = find_side(look, name, &check->other, err);
-    bool is_itself = code == ERR_OK
-                     && check->other.ref.version == check->own.ref.version
-                     && strcmp(check->other.ref.name, check->own.ref.name) == 0;
-    return is_itself
-               ? err_set(err, ERR_STATE,
-                         "cannot compare a version with itself: '%s' is %s/%lld", name,
-                         check->own.ref.name, (long long)check->own.ref.version)
-               : code;
+    if (code == ERR_OK) {
+        bool is_itself = strcmp(check->other.name, check->own.name) == 0;
+        check->baseline = is_itself ? BASELINE_ITSELF : BASELINE_OTHER;
+    }
+    return code;
 }
 
 static enum err_code require(struct check *check, const char *text, struct err *err)
@@ -114,7 +139,7 @@ static enum err_code read_requirements(struct check *check, struct err *err)
         return code;
     }
     AUTO_FREE char *usual =
-        check->other_name != NULL
+        check->other_name != NULL && check->baseline != BASELINE_VACANT
             ? mem_printf("rejected <= %s.rejected", check->other_name)
             : mem_strdup("rejected == 0");
     return require(check, usual, err);
@@ -173,6 +198,11 @@ static enum err_code find_versions(struct check *check, struct err *err)
         || find_other(check, look, err) != ERR_OK) {
         return err->code;
     }
+    if (check->alias != NULL) {
+        check->holder = replaces_baseline(check)
+                            ? check->other.ref.version
+                            : alias_holder(&check->own.ref, check->alias);
+    }
     return ERR_OK;
 }
 
@@ -207,13 +237,56 @@ static enum err_code read_data(struct check *check, struct err *err)
     return code;
 }
 
+static struct check_trial_config
+trial_config(const struct check *check, const struct side *side, bool is_remote)
+{
+    return (struct check_trial_config){ .folder = &side->folder,
+                                        .data = &check->data,
+                                        .measure = &check->measure,
+                                        .env = check->config.env,
+                                        .is_remote = is_remote,
+                                        .step = check->config.step };
+}
+
+/* A step evaluates a version only if no earlier evaluation can be reused. */
+static enum err_code
+prepare_in_step(struct check *check, struct side *side, struct err *err)
+{
+    const struct where *where = check->config.where;
+    const struct check_trial_config config = trial_config(check, side, true);
+    if (check_trial_find(where, side->name, &config, &side->trial, err) != ERR_OK) {
+        return err->code;
+    }
+    if (side->trial.run != NULL) {
+        side->run = mem_strdup(side->trial.run);
+        return ERR_OK;
+    }
+    AUTO_JSON json_t *response = NULL;
+    enum err_code code = where_request(where, "ping", NULL, &response, err);
+    return code == ERR_OK ? open_folder(check, side, err) : code;
+}
+
+/* The command always evaluates the checked version. */
+static enum err_code prepare_own(struct check *check, struct err *err)
+{
+    if (check->config.step != NULL) {
+        check->data.label = check->config.label;
+        return prepare_in_step(check, &check->own, err);
+    }
+    enum err_code code = open_folder(check, &check->own, err);
+    return code == ERR_OK ? read_data(check, err) : code;
+}
+
 /* The baseline is evaluated only if its last evaluation cannot be reused. */
 static enum err_code prepare_other(struct check *check, struct err *err)
 {
     struct side *other = &check->other;
     const char *run = version_tag(other->version, CHECK_TAG_RUN);
-    if (other->ref.model == NULL) {
+    if (check->baseline != BASELINE_OTHER) {
         return ERR_OK;
+    }
+    if (check->config.step != NULL) {
+        return prepare_in_step(check, other, err);
     }
     if (check_trial_cached(check->config.where, run, &check->data)) {
         other->run = mem_strdup(run);
@@ -222,15 +295,22 @@ static enum err_code prepare_other(struct check *check, struct err *err)
     return open_folder(check, other, err);
 }
 
+enum err_code check_validate(struct check *check, struct err *err)
+{
+    choose_names(check);
+    if (read_requirements(check, err) != ERR_OK || choose_task(check, err) != ERR_OK) {
+        return err->code;
+    }
+    return check->alias != NULL ? alias_validate(check->alias, err) : ERR_OK;
+}
+
 enum err_code check_prepare(struct check *check, struct err *err)
 {
     check->data.path = check->config.data;
     check->data.options = check->config.forwarded;
-    check->alias = check->config.alias;
+    choose_names(check);
     if (find_versions(check, err) != ERR_OK || read_requirements(check, err) != ERR_OK
-        || choose_task(check, err) != ERR_OK
-        || open_folder(check, &check->own, err) != ERR_OK
-        || read_data(check, err) != ERR_OK) {
+        || choose_task(check, err) != ERR_OK || prepare_own(check, err) != ERR_OK) {
         return err->code;
     }
     return prepare_other(check, err);
@@ -239,12 +319,10 @@ enum err_code check_prepare(struct check *check, struct err *err)
 static enum err_code
 begin(struct check *check, bool is_remote, struct side *side, struct err *err)
 {
-    const struct check_trial_config config = { .folder = &side->folder,
-                                               .data = &check->data,
-                                               .measure = &check->measure,
-                                               .env = check->config.env,
-                                               .is_remote = is_remote };
-    return check_trial_begin(check->config.where, &config, &side->trial, err);
+    const struct check_trial_config config = trial_config(check, side, is_remote);
+    return side->folder.path != NULL
+               ? check_trial_begin(check->config.where, &config, &side->trial, err)
+               : ERR_OK;
 }
 
 static enum err_code end(struct check *check, struct side *side, struct err *err)
@@ -281,12 +359,28 @@ static void add_warnings(const struct side *side, json_t *all)
     }
 }
 
+/* In a step without a label, each evaluation has chosen the column itself. */
+static enum err_code read_label(struct check *check, struct err *err)
+{
+    const char *other = json_str(check->other.summary, "label");
+    if (check->data.label != NULL) {
+        return ERR_OK;
+    }
+    check->data.label = json_text(check->own.summary, "label");
+    return other == NULL || strcmp(other, check->data.label) == 0
+               ? ERR_OK
+               : err_set(
+                   err, ERR_USAGE,
+                   "the label column is '%s' for %s, but '%s' for %s: set --label",
+                   check->data.label, check->own.name, other, check->other.name);
+}
+
 static enum err_code compute_metrics(struct check *check, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
     struct side *sides[] = { &check->own, &check->other };
     const char *names[] = { check->own.name, check->other.name };
-    size_t len = check->other_name != NULL ? 2 : 1;
+    size_t len = check->baseline == BASELINE_OTHER ? 2 : 1;
     struct measure *measure = measure_create(names, len);
     enum err_code code = look_open(check->config.where, &look, err);
     for (size_t i = 0; i < len && code == ERR_OK; i++) {
@@ -296,6 +390,7 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
             err_wrap(err, "%s cannot be evaluated", names[i]);
         }
     }
+    code = code == ERR_OK ? read_label(check, err) : code;
     if (code == ERR_OK) {
         code = measure_end(measure, &check->measure, &check->report, err);
         if (code == ERR_INVALID && check->task_metric < METRIC_NR) {
@@ -311,10 +406,12 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
     return code;
 }
 
-/* Nobody would read its result, so it must not remain to be resumed. */
+/* Nobody would read its result, so it must not remain to be resumed. That of a step
+ * does remain, for the next call and for other callers. */
 static void abandon(const struct check *check, const struct side *side)
 {
-    if (side->trial.sweep != NULL && side->trial.run == NULL) {
+    if (check->config.step == NULL && side->trial.sweep != NULL
+        && side->trial.run == NULL) {
         workers_stop_sweep(check->config.where, side->trial.sweep,
                            "models check has ended");
     }
@@ -323,7 +420,7 @@ static void abandon(const struct check *check, const struct side *side)
 enum err_code check_evaluate(struct check *check, bool is_remote, struct err *err)
 {
     enum err_code code = begin(check, is_remote, &check->own, err);
-    if (code == ERR_OK && check->other.folder.path != NULL) {
+    if (code == ERR_OK) {
         code = begin(check, is_remote, &check->other, err);
     }
     if (code == ERR_OK) {
@@ -350,6 +447,9 @@ static enum err_code set_tag(const struct check *check,
 {
     AUTO_JSON json_t *request = model_ref_args(&side->ref);
     AUTO_JSON json_t *response = NULL;
+    if (strcmp(version_tag(side->version, key), value) == 0) {
+        return ERR_OK;
+    }
     json_put_str(request, "key", key);
     json_put_str(request, "value", value);
     return where_track(check->config.where, EP_VERSION_SET_TAG, request, &response,
@@ -374,9 +474,6 @@ keep(const struct check *check, const struct side *side, struct err *err)
 {
     AUTO_STRBUF struct strbuf metrics = STRBUF_INIT(TEXT_BYTES_MAX);
     const char *slash = strrchr(check->data.path, '/');
-    if (side->trial.sweep == NULL) {
-        return ERR_OK;
-    }
     add_metrics(side->metrics, &metrics);
     enum err_code code = set_tag(check, side, CHECK_TAG_DATA,
                                  slash != NULL ? slash + 1 : check->data.path, err);
@@ -388,23 +485,36 @@ keep(const struct check *check, const struct side *side, struct err *err)
 
 /* ---- the gate ---- */
 
-/* "passed: …", or "failed: …" with the requirements that do not hold; owned. */
-static char *check_result(const struct check *check)
+char *check_verdict(const struct check *check)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     const char *before = check->passed ? "passed: " : "failed: ";
+    if (check->conditions.len == 0) {
+        return mem_strdup("evaluated without requirements");
+    }
     for (size_t i = 0; i < check->conditions.len; i++) {
-        if (check->conditions.ptr[i].holds == check->passed) {
-            strbuf_addf(&text, "%s%s", before,
-                        requirement_text(check->conditions.ptr[i].requirement));
+        const struct condition *condition = &check->conditions.ptr[i];
+        if (condition->holds == check->passed) {
+            strbuf_addf(&text, "%s%s%s", before,
+                        requirement_text(condition->requirement),
+                        condition->is_waived ? " [waived]" : "");
             before = "; ";
         }
     }
     if (check->other_name != NULL) {
-        strbuf_addf(&text, " (%s: %s/%lld)", check->other_name, check->other.ref.name,
-                    (long long)check->other.ref.version);
+        strbuf_addf(&text, " (%s: %s)", check->other_name,
+                    text_or(check->other.name, "no version"));
     }
     return mem_strdup(strbuf_cstr(&text));
+}
+
+/* A repetition must not replace the record of the comparison that the version won. */
+static bool repeats_pass(const struct check *check)
+{
+    const json_t *version = check->own.version;
+    return check->baseline == BASELINE_ITSELF && check->passed
+           && strcmp(version_tag(version, CHECK_TAG_RUN), check->own.run) == 0
+           && text_has_head(version_tag(version, CHECK_TAG_RESULT), "passed", ':');
 }
 
 static enum err_code judge(struct check *check, struct err *err)
@@ -418,57 +528,60 @@ static enum err_code judge(struct check *check, struct err *err)
         if (code != ERR_OK) {
             return code;
         }
+        condition->is_waived = condition->holds && check->baseline != BASELINE_OTHER
+                               && requirement_compares(condition->requirement);
         check->passed = check->passed && condition->holds;
     }
-    AUTO_FREE char *result = check_result(check);
-    return check->conditions.len > 0
+    AUTO_FREE char *result = check_verdict(check);
+    return check->conditions.len > 0 && !repeats_pass(check)
                ? set_tag(check, &check->own, CHECK_TAG_RESULT, result, err)
                : ERR_OK;
 }
 
-/* The alias must still point to the version that was compared. */
-static enum err_code check_unmoved(const struct check *check, struct err *err)
+static void warn_not_compared(struct check *check)
 {
-    AUTO_LOOK struct look *look = NULL;
-    AUTO_MODEL struct model_ref now = { .model = NULL };
-    const char *against = check->config.against;
-    AUTO_FREE char *name = mem_printf("%s@%s", check->own.ref.name, check->alias);
-    if (against == NULL || strcmp(against, check->alias) != 0) {
-        return ERR_OK;
-    }
-    enum err_code code = look_open(check->config.where, &look, err);
-    if (code == ERR_OK) {
-        code = model_find_version(look, name, &now, err);
-    }
-    return code == ERR_OK && now.version != check->other.ref.version
-               ? err_set(err, ERR_STATE,
-                         "'%s' moved to version %lld during the check, which compared "
-                         "with version %lld: run the check again",
-                         name, (long long)now.version,
-                         (long long)check->other.ref.version)
-               : code;
+    AUTO_FREE char *text =
+        mem_printf("%s got the alias '%s' without a comparison, because %s '%s'",
+                   check->own.name, check->alias,
+                   check->baseline == BASELINE_VACANT ? "no version had the alias"
+                                                      : "it is itself the baseline",
+                   check->config.against);
+    json_push(check->report.warnings, json_utf8(text));
 }
 
 static enum err_code move_alias(struct check *check, struct err *err)
 {
-    AUTO_JSON json_t *response = NULL;
-    if (!check->passed || check->alias == NULL) {
+    const struct where *where = check->config.where;
+    const struct check_trial_step *step = check->config.step;
+    bool is_guarded = step != NULL || replaces_baseline(check);
+    if (!check->passed || check->alias == NULL
+        || (is_guarded && check->holder == check->own.ref.version)) {
         return ERR_OK;
     }
-    enum err_code code = check_unmoved(check, err);
-    if (code == ERR_OK) {
-        AUTO_JSON json_t *request = model_ref_args(&check->own.ref);
-        json_put_str(request, "alias", check->alias);
-        code = where_track(check->config.where, EP_ALIAS_SET, request, &response, err);
+    if (step != NULL && !step->again) {
+        enum err_code code = alias_find_rollback(where, check->own.version,
+                                                 check->alias, &check->rollback, err);
+        if (code != ERR_OK || check->rollback != NULL) {
+            return code;
+        }
     }
+    enum err_code code = alias_move(where, &check->own.ref, check->alias,
+                                    is_guarded ? check->holder : ALIAS_ANY_HOLDER, err);
     check->moved = code == ERR_OK;
+    check->is_overtaken = code == ERR_STATE;
+    if (check->moved
+        && (check->baseline == BASELINE_VACANT || check->baseline == BASELINE_ITSELF)) {
+        warn_not_compared(check);
+    }
     return code;
 }
 
 enum err_code check_record(struct check *check, struct err *err)
 {
     if (keep(check, &check->own, err) != ERR_OK
-        || keep(check, &check->other, err) != ERR_OK || judge(check, err) != ERR_OK) {
+        || (check->other.trial.sweep != NULL
+            && keep(check, &check->other, err) != ERR_OK)
+        || judge(check, err) != ERR_OK) {
         return err->code;
     }
     return move_alias(check, err);

@@ -33,6 +33,15 @@ struct side {
 struct condition {
     struct requirement *requirement; /* owned */
     bool holds;
+    bool is_waived; /* it holds without the comparisons in it */
+};
+
+/* Comparisons with the last two are waived. */
+enum baseline {
+    BASELINE_NONE,
+    BASELINE_OTHER,
+    BASELINE_ITSELF,
+    BASELINE_VACANT /* an alias that no version has; only in a step */
 };
 
 /* All borrowed. */
@@ -49,6 +58,9 @@ struct check_config {
     const json_t *forwarded; /* `options` of struct check_data */
     const char *const *requirements;
     size_t requirements_len;
+    /* For a step of a workflow, which reuses evaluations, does not read the data itself
+     * and does not undo a rollback. NULL otherwise. */
+    const struct check_trial_step *step;
     /* Blocks until the sweep has stopped running. */
     enum err_code (*wait)(void *ctx, const char *sweep, struct err *err);
     void *ctx;
@@ -58,17 +70,24 @@ struct check {
     struct check_config config;
     struct side own;
     struct side other;
+    enum baseline baseline;
     const char *other_name; /* how requirements call it; NULL: there is none */
     const char *alias;      /* to be given when all holds; NULL: none */
+    int64_t holder;         /* the version that had it at the start; 0: none */
     struct check_data data;
     char *label;                    /* for it; owned */
     struct measure_options measure; /* with the task that the requirements imply */
     enum metric task_metric;        /* the metric that implies it; METRIC_NR: none */
     struct measure_report report;   /* its warnings include those of the trials */
     VEC(struct condition) conditions;
-    bool passed; /* all of them hold, and there are some */
-    bool moved;  /* the alias is given now */
+    bool passed;       /* all of them hold, and there are some */
+    bool moved;        /* the alias is given now */
+    char *rollback;    /* why it is not, although all hold; owned; NULL: no such case */
+    bool is_overtaken; /* check_record failed, because the alias moved meanwhile */
 };
+
+/* Instead of the three steps: only parses the requirements and the alias. No I/O. */
+enum err_code check_validate(struct check *check, struct err *err) MUST_USE;
 
 /* Resolves the versions, parses the requirements and opens the data, so that mistakes
  * are found before a trial starts. */
@@ -80,6 +99,8 @@ check_evaluate(struct check *check, bool is_remote, struct err *err) MUST_USE;
 /* Tags the versions with their results, applies the requirements and moves the alias.
  */
 enum err_code check_record(struct check *check, struct err *err) MUST_USE;
+/* "passed: …", or "failed: …" with the requirements that do not hold; owned. */
+char *check_verdict(const struct check *check) MUST_USE;
 void check_fini(struct check *check);
 
 #endif

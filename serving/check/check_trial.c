@@ -16,7 +16,9 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/internal_sweep.h"
-#include "project/spec_file.h"
+#include "core/spec/data/input_spec.h"
+#include "core/step_tags.h"
+#include "project/project_send.h"
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
 
@@ -33,6 +35,7 @@ void check_trial_fini(struct check_trial *trial)
     mem_free(trial->scratch);
     mem_free(trial->sweep);
     mem_free(trial->run);
+    mem_free(trial->earlier);
 }
 
 /* ---- the project ---- */
@@ -66,16 +69,51 @@ static enum err_code make_project(const struct check_trial_config *config,
 {
     *out = fsx_path_join(scratch, "model");
     enum err_code code = fsx_copy_tree(config->folder->path, *out, NULL, 0, err);
-    return code == ERR_OK ? copy_data(config->data, *out, err) : code;
+    return code == ERR_OK && config->step == NULL ? copy_data(config->data, *out, err)
+                                                  : code;
 }
 
 /* ---- the sweep ---- */
 
-static void add_param(struct strbuf *out, const char *name, const char *value)
+/* A step's evaluation is a single command, so that a failed one is not resumed. */
+static void add_param(const struct check_trial_config *config,
+                      struct strbuf *out,
+                      const char *name,
+                      const char *value)
 {
-    strbuf_addf(out, "  %s: {choice: [", name);
-    json_emit_str(str_from(value), out);
-    strbuf_adds(out, "]}\n");
+    if (value != NULL) {
+        strbuf_addf(out, "  %s: %s", name, config->step != NULL ? "" : "{choice: [");
+        json_emit_str(str_from(value), out);
+        strbuf_adds(out, config->step != NULL ? "\n" : "]}\n");
+    }
+}
+
+/* The input's name in the sweep, where no parameter may have the same; owned. */
+static char *input_name(const struct input_spec *input)
+{
+    static const char *const taken[] = { "model", "label", "sha256", "pos_label",
+                                         "classes" };
+    bool is_taken = text_is_one_of(input->name, taken, ARRAY_LEN(taken))
+                    || str_starts(str_from(input->name), str_from("option"));
+    return mem_printf("%s%s", is_taken ? "inputs/" : "", input->name);
+}
+
+static void add_step(const struct check_trial_step *step, struct strbuf *out)
+{
+    struct input_spec input = *step->input;
+    AUTO_FREE char *name = input_name(&input);
+    AUTO_FREE char *path = fsx_path_join(step->directory, input.path);
+    if (input.run == NULL && input.path[0] != '/' && input.path[0] != '~') {
+        input.path = path;
+    }
+    if (step->experiment != NULL) {
+        strbuf_adds(out, "experiment: ");
+        json_emit_str(str_from(step->experiment), out);
+        strbuf_addc(out, '\n');
+    }
+    strbuf_addf(out, "inputs:\n  '%s': ", name);
+    input_spec_print(&input, out);
+    strbuf_addc(out, '\n');
 }
 
 /* Values are parameters, because braces in the command itself would be placeholders. */
@@ -94,7 +132,13 @@ static void add_command(const struct check_trial_config *config, struct strbuf *
     for (size_t i = 0; i < json_array_size(config->data->options); i++) {
         strbuf_addf(out, "'{" OPTION_PARAM "}', ", i);
     }
-    strbuf_adds(out, "'--', '" DATA_FOLDER "/{data}', '{label}']\n");
+    if (config->step == NULL) {
+        strbuf_adds(out, "'--', '" DATA_FOLDER "/{data}'");
+    } else {
+        AUTO_FREE char *name = input_name(config->step->input);
+        strbuf_addf(out, "'--', '{%s}'", name);
+    }
+    strbuf_adds(out, config->data->label != NULL ? ", '{label}']\n" : "]\n");
 }
 
 static void write_file(const struct check_trial_config *config, struct strbuf *out)
@@ -108,24 +152,27 @@ static void write_file(const struct check_trial_config *config, struct strbuf *o
     add_command(config, out);
     strbuf_addf(out,
                 "project: {package: %s, copy: false, env: %s}\n"
-                "objective: {metric: rows, goal: max}\n"
-                "search: {sampler: grid}\n"
-                "space:\n",
+                "objective: {metric: rows, goal: max}\n",
                 config->is_remote ? "true" : "false",
                 config->env != NULL ? config->env : "auto");
-    add_param(out, "model", model);
-    add_param(out, "data", text_base_name(config->data->path));
-    add_param(out, "label", config->data->label);
-    add_param(out, "sha256", config->data->hash.hex);
-    if (config->measure->pos_label != NULL) {
-        add_param(out, "pos_label", config->measure->pos_label);
+    if (config->step != NULL) {
+        add_step(config->step, out);
     }
-    if (config->measure->classes != NULL) {
-        add_param(out, "classes", config->measure->classes);
+    strbuf_adds(out, config->step != NULL ? "params:\n"
+                                          : "search: {sampler: grid}\nspace:\n");
+    add_param(config, out, "model", model);
+    if (config->step == NULL) {
+        add_param(config, out, "data", text_base_name(config->data->path));
     }
+    add_param(config, out, "label", config->data->label);
+    add_param(config, out, "sha256",
+              config->step != NULL ? config->step->input->hash
+                                   : config->data->hash.hex);
+    add_param(config, out, "pos_label", config->measure->pos_label);
+    add_param(config, out, "classes", config->measure->classes);
     for (size_t i = 0; i < json_array_size(config->data->options); i++) {
         AUTO_FREE char *name = mem_printf(OPTION_PARAM, i);
-        add_param(out, name,
+        add_param(config, out, name,
                   json_string_value(json_array_get(config->data->options, i)));
     }
 }
@@ -150,6 +197,40 @@ check_agents(const struct where *where, const char *sweep, struct err *err)
                    json_text(reason, "text"), json_text(reason, "change"));
 }
 
+/* The coordinator joins a running sweep with the same key. An earlier one that has
+ * ended is of no use, or check_trial_find would have returned its run. */
+static enum err_code submit_step(const struct where *where,
+                                 const struct check_trial_step *step,
+                                 const struct check_trial *trial,
+                                 const struct spec_file *file,
+                                 json_t **response_out,
+                                 struct err *err)
+{
+    AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    const char *const own[][2] = { { TAG_STEP, step->name },
+                                   { TAG_STEP_KEY, trial->key.hex },
+                                   { TAG_STEP_PARENT, step->parent_run },
+                                   { TAG_STEP_REPLACES, trial->earlier } };
+    struct rec_note tags[SENT_TAGS_MAX + ARRAY_LEN(own)];
+    if (spec_file_parse(file, where->warn, &spec, err) != ERR_OK
+        || project_send(where, file, spec, &sent, err) != ERR_OK) {
+        return err->code;
+    }
+    struct ev_submit submit = spec_file_submit(file, step->again);
+    memcpy(tags, sent.tags, sizeof sent.tags);
+    submit.origin = sent.origin;
+    submit.origin.tags = tags;
+    for (size_t i = 0; i < ARRAY_LEN(own); i++) {
+        if (own[i][1] != NULL) {
+            tags[submit.origin.tags_len++] = (struct rec_note){ .kind = NOTE_TAG,
+                                                                .name = own[i][0],
+                                                                .value = own[i][1] };
+        }
+    }
+    return where_submit(where, &submit, response_out, err);
+}
+
 enum err_code check_trial_begin(const struct where *where,
                                 const struct check_trial_config *config,
                                 struct check_trial *out,
@@ -167,9 +248,15 @@ enum err_code check_trial_begin(const struct where *where,
         || make_project(config, out->scratch, &project, err) != ERR_OK
         || spec_file_from_text(strbuf_cstr(&text), "the evaluation", project, &file,
                                err)
-               != ERR_OK
-        || workers_submit(where, &file, &response, err) != ERR_OK) {
+               != ERR_OK) {
         return err->code;
+    }
+    enum err_code code =
+        config->step != NULL
+            ? submit_step(where, config->step, out, &file, &response, err)
+            : workers_submit(where, &file, &response, err);
+    if (code != ERR_OK) {
+        return code;
     }
     out->sweep = mem_strdup(json_text(response, "id"));
     return check_agents(where, out->sweep, err);
@@ -209,6 +296,62 @@ check_trial_end(const struct where *where, struct check_trial *trial, struct err
                             err);
     }
     trial->run = mem_strdup(json_text(found, "run_id"));
+    return ERR_OK;
+}
+
+/* The hash of everything that decides the predictions. */
+static enum err_code make_key(const struct where *where,
+                              const char *version,
+                              const struct check_trial_config *config,
+                              struct blob_hash *out,
+                              struct err *err)
+{
+    struct model_identity identity;
+    if (model_folder_identify(where, version, &identity, err) != ERR_OK) {
+        return err->code;
+    }
+    AUTO_JSON json_t *parts = json_object_with("model", version);
+    json_put_str(parts, "files", identity.files.hex);
+    json_put_str(parts, "data", config->step->input->hash);
+    json_put_optional(parts, "label", config->data->label);
+    json_put_optional(parts, "env", config->env);
+    json_put(parts, "options", json_deep_copy(config->data->options));
+    AUTO_FREE char *text = json_dump_line(parts);
+    blob_of_bytes(text, strlen(text), out);
+    return ERR_OK;
+}
+
+enum err_code check_trial_find(const struct where *where,
+                               const char *version,
+                               const struct check_trial_config *config,
+                               struct check_trial *out,
+                               struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *found = NULL;
+    AUTO_JSON json_t *trial = NULL;
+    if (make_key(where, version, config, &out->key, err) != ERR_OK
+        || look_open(where, &look, err) != ERR_OK) {
+        return err->code;
+    }
+    AUTO_FREE char *filter =
+        mem_printf("kind = 'sweep' and tags.`" TAG_STEP_KEY "` = '%s'", out->key.hex);
+    enum err_code code = look_ask(look, "search", "filter", filter, &found, err);
+    const char *sweep =
+        json_str(json_array_get(json_object_get(found, "runs"), 0), "run_id");
+    if (sweep == NULL) {
+        return code;
+    }
+    AUTO_FREE char *only = mem_printf("%s/0", sweep);
+    IGNORE_ERR(look_ask(look, "show", "ref", only, &trial, NULL),
+               "it may have no trial");
+    if (strcmp(json_text(trial, "state"), "finished") != 0) {
+        return ERR_OK;
+    }
+    out->earlier = mem_strdup(sweep);
+    if (!config->step->again && result_files_exist(look, json_text(trial, "run_id"))) {
+        out->run = mem_strdup(json_text(trial, "run_id"));
+    }
     return ERR_OK;
 }
 

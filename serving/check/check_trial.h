@@ -18,15 +18,30 @@
 struct check_data {
     const char *path;
     struct blob_hash hash;
-    const char *label;     /* the column */
+    const char *label;     /* the column; NULL in a step: the trial chooses it */
     const json_t *options; /* "--name=value", for `winnow evaluate` */
+};
+
+struct input_spec;
+
+/* The evaluation of a workflow's step is a sweep with a key, which equal evaluations
+ * share, and agents fetch its data as an input. All borrowed. */
+struct check_trial_step {
+    const char *name;
+    const struct input_spec *input; /* pinned; replaces check_data's path and hash */
+    const char *directory;          /* of a relative path in it */
+    const char *experiment;         /* NULL: the default */
+    const char *parent_run;         /* NULL: none */
+    bool again;                     /* reuse nothing */
 };
 
 /* All owned. */
 struct check_trial {
     char *scratch; /* the project */
     char *sweep;
-    char *run; /* once it has ended well */
+    char *run;            /* once it has ended well */
+    struct blob_hash key; /* in a step */
+    char *earlier;        /* a finished sweep with this key; NULL: none */
 };
 void check_trial_fini(struct check_trial *trial);
 
@@ -36,7 +51,16 @@ struct check_trial_config {
     const struct measure_options *measure; /* for the run's own metrics */
     const char *env; /* `project.env` of its sweep; NULL: the model's own */
     bool is_remote;  /* agents elsewhere need the files sent */
+    const struct check_trial_step *step; /* NULL: none */
 };
+
+/* In a step, before check_trial_begin: sets `key` and `earlier`, and also `run` if the
+ * earlier results can be reused. Does not read config->folder. */
+enum err_code check_trial_find(const struct where *where,
+                               const char *version,
+                               const struct check_trial_config *config,
+                               struct check_trial *out,
+                               struct err *err) MUST_USE;
 
 /* Submits the sweep. A coordinator must be running. ERR_STATE: all its agents are too
  * old. */

@@ -312,6 +312,7 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
         add_warning(e,
                     str_from(batch_verdict_text(BATCH_UNVERIFIABLE, BATCH_CHECK_ROWS)));
     }
+    json_put(e->summary, "label", json_utf8(e->file.label));
     enum err_code code =
         measure_end(e->measure, &config->options->measure, &report, e->err);
     *out = report.versions[0].metrics;

@@ -23,7 +23,7 @@ struct evaluate_options {
 struct evaluate_config {
     const struct model_folder *folder;
     const char *data;  /* path of the rows */
-    const char *label; /* their label column */
+    const char *label; /* their label column; NULL: as in held_out.h */
     const struct evaluate_options *options;
     const char *results; /* directory for result_files.h; NULL: only the metrics */
     warn_fn *log;

@@ -4,7 +4,7 @@
  *
  *   predictions.jsonl   per row: {"line", "label", "prediction"}, or "error" instead
  *                       of "prediction"
- *   evaluation.json     {"runtime", "warnings"}; written last
+ *   evaluation.json     {"runtime", "label", "warnings"}; written last
  *
  * The check computes the metrics from them, because the rows and the task depend on
  * both versions. Blocking. */

@@ -72,6 +72,15 @@ bool requirement_uses(const struct requirement *requirement, enum metric metric)
     return has_name(requirement, OWN + metric) || has_name(requirement, OTHER + metric);
 }
 
+bool requirement_compares(const struct requirement *requirement)
+{
+    bool found = false;
+    for (size_t name = OTHER; name < NAMES_NR; name++) {
+        found = found || has_name(requirement, name);
+    }
+    return found;
+}
+
 /* Finds the metric that a bare OTHER means. */
 static enum err_code
 find_same(struct requirement *requirement, const char *other, struct err *err)
@@ -135,7 +144,7 @@ static enum err_code fail_unmeasured(const struct requirement *requirement,
 {
     enum metric metric =
         name == SAME ? requirement->same : (enum metric)(name % METRIC_NR);
-    const char *reason = metrics != NULL ? metrics->reasons[metric] : NULL;
+    const char *reason = metrics->reasons[metric];
     return err_set(err, ERR_INVALID,
                    "cannot evaluate '%.40s': %s%s%s was not measured%s%s",
                    requirement_text(requirement), requirement->space->params[name].name,
@@ -157,13 +166,14 @@ enum err_code requirement_holds(const struct requirement *requirement,
     }
     values[SAME] = values[OTHER + (size_t)requirement->same];
     for (size_t i = 0; i < NAMES_NR; i++) {
-        known[i] = !isnan(values[i]);
+        known[i] = !isnan(values[i]) || (i >= OTHER && other == NULL);
     }
     int32_t missing = expr_first_outside(requirement->expr, known);
     if (missing >= 0) {
         return fail_unmeasured(requirement, (size_t)missing,
                                missing < OTHER ? own : other, err);
     }
-    *out = expr_eval(requirement->expr, requirement->space, values) == TRUTH_TRUE;
+    /* Only a waived comparison is unknown. */
+    *out = expr_eval(requirement->expr, requirement->space, values) != TRUTH_FALSE;
     return ERR_OK;
 }

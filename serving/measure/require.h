@@ -29,8 +29,11 @@ bool requirement_names(const struct requirement *requirement, enum metric metric
 /* The same for either version. */
 bool requirement_uses(const struct requirement *requirement, enum metric metric);
 
-/* ERR_INVALID: it names a metric that was not measured. other: NULL if there is none.
- */
+/* Whether it refers to the other version. */
+bool requirement_compares(const struct requirement *requirement);
+
+/* ERR_INVALID: it names a metric that was not measured. other NULL: comparisons with it
+ * are waived, so the requirement holds unless its remaining parts make it false. */
 enum err_code requirement_holds(const struct requirement *requirement,
                                 const struct metrics *own,
                                 const struct metrics *other,

@@ -124,6 +124,15 @@ static struct stmt *alias_stmt(struct track *t, enum sql_id id, int64_t model)
 static void set_alias(struct track *t)
 {
     struct registry_model model = registry_version(t);
+    if (json_object_get(t->request, "replaces") != NULL) {
+        int64_t holder = stmt_i64(alias_stmt(t, SQL_ALIAS_ONE, model.id), 0);
+        if (holder != track_i64(t, "replaces") && holder != model.version) {
+            db_fail(t->db, ERR_STATE,
+                    "the alias '%.100s' has moved in the meantime: try again",
+                    track_text(t, "alias"));
+            return;
+        }
+    }
     struct stmt *stmt = alias_stmt(t, SQL_ALIAS_PUT, model.id);
     bind_i64(stmt, model.version);
     stmt_do(stmt);

@@ -81,8 +81,16 @@ def gate(lab):
     lab.write("rows.csv", table(ROWS[2:]))
     check(lab, "sizes/3", "--against", "2", "--require", "f1 < other.f1", "--alias", "second")
     equal((lab.json("models", "show", "sizes@second")["version"], evaluations(lab)), (3, 6))
-    lab.fails("models", "check", "sizes/2", "--data", lab.path("rows.csv"), "--against",
-              "champion", status=1, says=["with itself", "is sizes/2"])
+    # The champion against itself: only the comparisons are waived.
+    found = check(lab, "sizes/2", *better, "--require", "f1 > 0.9")
+    equal([row.get("waived") for row in found["required"]], [True, None, True])
+    equal((found["passed"], found["moved"], found["against"]["version"]), (True, False, 2))
+    out = lab.winnow("models", "check", "sizes/2", "--data", "rows.csv", *better, "--require",
+                     "f1 > champion and accuracy > 0.99", status=1).out
+    assert "waived  accuracy > champion + 0.05\nfailed  f1 > champion and" in out, out
+    equal(champion(lab), 2)
+    lab.fails("models", "check", "sizes/3", "--data", "rows.csv", "--against", "best",
+              "--require", "f1 > best", says="has no alias 'best'")
     header = lab.winnow("models", "check", "sizes/3", "--data", "rows.csv", *better, "-q", "-o",
                         "csv", "--pos-label", "big", status=1).out.splitlines()[0]
     assert header.startswith(RELEASED_COLUMNS) and ",metrics.recall," in header, header

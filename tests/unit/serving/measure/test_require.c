@@ -49,6 +49,34 @@ static void holds(void **state)
     }
 }
 
+static void waived(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *text;
+        bool holds;
+    } table[] = {
+        { "accuracy > champion + 1", true },
+        { "not accuracy <= champion", true },
+        { "f1 > champion.f1 and accuracy > 0.9", true },
+        { "f1 > champion.f1 and accuracy > 0.99", false },
+        { "not (f1 < champion.f1 or accuracy < 0.99)", false },
+        { "f1 > champion.f1 or accuracy > 0.99", true },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        struct requirement *requirement = NULL;
+        struct err err = { 0 };
+        bool found = false;
+        assert_ok(requirement_parse(table[i].text, "champion", &requirement, &err),
+                  &err);
+        assert_ok(requirement_holds(requirement, &own, NULL, &found, &err), &err);
+        if (found != table[i].holds || !requirement_compares(requirement)) {
+            fail_msg("%s", table[i].text);
+        }
+        requirement_destroy(requirement);
+    }
+}
+
 static void check_refused(const char *text, const char *name, const char *says)
 {
     struct requirement *requirement = NULL;
@@ -100,6 +128,7 @@ static void absent_metric(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(holds), TEST(wrong), TEST(absent_metric) };
+    const struct CMUnitTest tests[] = { TEST(holds), TEST(waived), TEST(wrong),
+                                        TEST(absent_metric) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* alias.c – a check moves an alias with the field `replaces`. The registry compares it
+ * with the holder in the same transaction, and keeps it in its log, where it
+ * distinguishes a check's move from a person's. */
+#include "serving/check/alias.h"
+
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/text.h"
+
+/* MLflow's JSON has some integers as strings. */
+static int64_t integer_of(const json_t *object, const char *key)
+{
+    int64_t value = 0;
+    IGNORE_ERR(json_opt_i64(object, key, "", &value, NULL), "the registry wrote it");
+    return value;
+}
+
+enum err_code alias_validate(const char *alias, struct err *err)
+{
+    AUTO_JSON json_t *request = json_object_with("name", "model");
+    json_put_str(request, "alias", alias);
+    json_put_i64(request, "version", 1);
+    return endpoint_check(EP_ALIAS_SET, request, err);
+}
+
+int64_t alias_holder(const struct model_ref *ref, const char *alias)
+{
+    const json_t *aliases = json_object_get(ref->model, "aliases");
+    for (size_t i = 0; i < json_array_size(aliases); i++) {
+        if (strcmp(json_text(json_array_get(aliases, i), "alias"), alias) == 0) {
+            return integer_of(json_array_get(aliases, i), "version");
+        }
+    }
+    return 0;
+}
+
+enum err_code
+alias_check_spelling(const struct model_ref *ref, const char *alias, struct err *err)
+{
+    const json_t *aliases = json_object_get(ref->model, "aliases");
+    for (size_t i = 0; i < json_array_size(aliases); i++) {
+        const char *name = json_text(json_array_get(aliases, i), "alias");
+        if (str_nearest(str_from(alias), &name, 1) != NULL) {
+            return err_set(err, ERR_NOTFOUND,
+                           "'%s' has no alias '%s', did you mean '%s'? If it is new, "
+                           "set it once with `winnow models alias %s/%lld %s`",
+                           ref->name, alias, name, ref->name, (long long)ref->version,
+                           alias);
+        }
+    }
+    return ERR_OK;
+}
+
+static char *describe_rollback(const json_t *version, const json_t *event)
+{
+    const char *alias = json_text(json_object_get(event, "request"), "alias");
+    long long holder = integer_of(event, "version");
+    AUTO_FREE char *change =
+        holder != 0 ? mem_printf("moved it to version %lld", holder) : NULL;
+    return mem_printf(
+        "%s/%lld had the alias '%s' before %s %s", json_text(version, "name"),
+        (long long)integer_of(version, "version"), alias,
+        text_or(json_str(event, "user_id"), "a client"), text_or(change, "removed it"));
+}
+
+/* Reads a page of the log, newest first, and keeps the oldest move so far that no check
+ * made in *manual. True: older pages do not matter. */
+static bool scan_events(const json_t *events,
+                        const json_t *version,
+                        const char *alias,
+                        json_t **manual,
+                        char **out)
+{
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        json_t *event = json_array_get(events, i);
+        const json_t *request = json_object_get(event, "request");
+        if (integer_of(event, "timestamp")
+            < integer_of(version, "creation_timestamp")) {
+            return true;
+        }
+        if (strcmp(json_text(request, "alias"), alias) != 0) {
+            continue;
+        }
+        if (integer_of(event, "version") == integer_of(version, "version")) {
+            *out = *manual != NULL ? describe_rollback(version, *manual) : NULL;
+            return true;
+        }
+        if (json_object_get(request, "replaces") == NULL) {
+            json_decref(*manual);
+            *manual = json_incref(event);
+        }
+    }
+    return false;
+}
+
+enum err_code alias_find_rollback(const struct where *where,
+                                  const json_t *version,
+                                  const char *alias,
+                                  char **out,
+                                  struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *manual = NULL;
+    AUTO_JSON json_t *request = json_object_with("name", json_text(version, "name"));
+    enum err_code code = look_open(where, &look, err);
+    while (code == ERR_OK) {
+        AUTO_JSON json_t *page = NULL;
+        code = look_track(look, EP_REGISTRY_EVENTS, request, &page, err);
+        if (scan_events(json_object_get(page, "events"), version, alias, &manual, out)
+            || json_str(page, "next_page_token") == NULL) {
+            break;
+        }
+        json_copy_member(page, "next_page_token", request, "page_token");
+    }
+    return code;
+}
+
+/* Coordinators of the first release ignore `replaces`, so the client checks too. */
+static enum err_code check_holder(const struct where *where,
+                                  const struct model_ref *ref,
+                                  const char *alias,
+                                  int64_t holder,
+                                  struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_MODEL struct model_ref model = { .model = NULL };
+    if (look_open(where, &look, err) != ERR_OK
+        || model_find(look, ref->name, &model, err) != ERR_OK) {
+        return err->code;
+    }
+    int64_t now = alias_holder(&model, alias);
+    if (now == holder || now == ref->version) {
+        return ERR_OK;
+    }
+    return now == 0
+               ? err_set(err, ERR_STATE,
+                         "'%s@%s' was removed during the check: run the check again",
+                         ref->name, alias)
+               : err_set(
+                   err, ERR_STATE,
+                   "'%s@%s' moved to version %lld during the check, which compared "
+                   "with version %lld: run the check again",
+                   ref->name, alias, (long long)now, (long long)holder);
+}
+
+enum err_code alias_move(const struct where *where,
+                         const struct model_ref *ref,
+                         const char *alias,
+                         int64_t holder,
+                         struct err *err)
+{
+    AUTO_JSON json_t *request = model_ref_args(ref);
+    AUTO_JSON json_t *response = NULL;
+    json_put_str(request, "alias", alias);
+    if (holder != ALIAS_ANY_HOLDER) {
+        json_put_i64(request, "replaces", holder);
+        if (check_holder(where, ref, alias, holder, err) != ERR_OK) {
+            return err->code;
+        }
+    }
+    return where_track(where, EP_ALIAS_SET, request, &response, err);
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* alias.h – the alias that a check guards: its holder, its history, and moving it.
+ * Blocking. */
+#ifndef SERVING_CHECK_ALIAS_H
+#define SERVING_CHECK_ALIAS_H
+
+#include "mlflow/registry/model_ref.h"
+
+/* Instead of a version: the alias moves whichever version has it. */
+#define ALIAS_ANY_HOLDER INT64_C(-1)
+
+/* ERR_INVALID if the registry would refuse the name. */
+enum err_code alias_validate(const char *alias, struct err *err) MUST_USE;
+/* The version that had the alias when the model was read; 0: none. */
+int64_t alias_holder(const struct model_ref *ref, const char *alias);
+/* For an alias that no version has: ERR_NOTFOUND if the model has a similar one. */
+enum err_code alias_check_spelling(const struct model_ref *ref,
+                                   const char *alias,
+                                   struct err *err) MUST_USE;
+
+/* Sets *out (owned) to a description if the version has had the alias, and something
+ * other than a check has moved or removed it since. `version` is as
+ * model-versions/get returns it. */
+enum err_code alias_find_rollback(const struct where *where,
+                                  const json_t *version,
+                                  const char *alias,
+                                  char **out,
+                                  struct err *err) MUST_USE;
+
+/* Gives the alias to `ref`. ERR_STATE if a version other than `ref` and `holder`
+ * (0: none) has it by now. */
+enum err_code alias_move(const struct where *where,
+                         const struct model_ref *ref,
+                         const char *alias,
+                         int64_t holder,
+                         struct err *err) MUST_USE;
+
+#endif
