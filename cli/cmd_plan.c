@@ -94,6 +94,10 @@ static void add_size_line(const struct sweep_spec *spec,
         strbuf_adds(out, "# space: open, it grows as trials ask for parameters\n");
         return;
     }
+    if (spec->once) {
+        strbuf_adds(out, "# space: none, the command runs once\n");
+        return;
+    }
     strbuf_addf(out, "# space: %zu parameter%s, ", spec->space->len,
                 spec->space->len == 1 ? "" : "s");
     if (points.len == 0 && !points.exact) {

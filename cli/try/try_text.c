@@ -175,6 +175,9 @@ static void add_warnings(json_t *warnings, struct strbuf *out)
 static void add_objective(const json_t *objective, struct strbuf *out)
 {
     const char *advice = json_text(objective, "advice");
+    if (json_object_get(objective, "metric") == NULL) {
+        return;
+    }
     strbuf_adds(out, "objective '");
     output_clean(json_text(objective, "metric"), out);
     if (json_flag(objective, "found")) {

@@ -608,6 +608,7 @@ void engine_summary(const struct engine *engine,
     if (summary_out->infeasible) {
         summary_out->best_trial = sweep->best->number;
     }
+    summary_out->has_best = summary_out->has_best && !sweep->spec->no_objective;
     if (summary_out->has_best) {
         summary_out->best_value = sweep->best->value;
         summary_out->best_trial = sweep->best->number;

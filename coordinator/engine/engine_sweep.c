@@ -20,6 +20,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/strbuf.h"
+#include "base/text.h"
 #include "coordinator/engine/agents/quarantine.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/commands/engine_data.h"
@@ -173,6 +174,9 @@ static char *cause_of(const struct sweep *sweep, enum sweep_end end)
 {
     const struct patience *patience = &sweep->spec->budget.patience;
     char gain[NUM_TEXT_SIZE];
+    if (sweep->spec->once) {
+        return mem_strdup("its command succeeded");
+    }
     if (end != SWEEP_END_PATIENCE) {
         return mem_strdup(sweep_end_text(end));
     }
@@ -343,10 +347,7 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
     }
     if (sweep->spec->once && sweep->counts[TRIAL_FINISHED] == 0) {
         engine_set_sweep_state(engine, sweep, SWEEP_FAILED,
-                               sweep->counts[TRIAL_FAILED] > 0
-                                   ? "its command failed"
-                                   : "its command did not finish",
-                               effects);
+                               "its command did not finish", effects);
     } else {
         AUTO_FREE char *cause = cause_of(sweep, end);
         set_state(engine, sweep,
@@ -364,11 +365,6 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
     }
     if (sweep->state == SWEEP_RUNNING) {
         reconcile_running(engine, sweep, effects);
-    } else if (sweep->state == SWEEP_PAUSED && sweep->spec->once
-               && sweep->counts[TRIAL_FAILED] > 0) {
-        /* Resuming would run nothing, since its only trial has failed. */
-        AUTO_FREE char *cause = mem_strdup(sweep->cause);
-        engine_set_sweep_state(engine, sweep, SWEEP_FAILED, cause, effects);
     }
     if (sweep_state_is_final(sweep->state)) {
         wind_down(engine, sweep, sweep->cause, sweep->drain, effects);
@@ -437,6 +433,23 @@ void engine_check_failures(struct engine *engine,
                             : mem_printf("%u of %u trials failed", failed, ended);
         engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
     }
+}
+
+void engine_on_trial_failed(struct engine *engine,
+                            struct sweep *sweep,
+                            const char *cause,
+                            struct effects *effects)
+{
+    if (!sweep->spec->once || sweep->counts[TRIAL_FAILED] == 0
+        || sweep_state_is_final(sweep->state)) {
+        engine_check_failures(engine, sweep, effects);
+        return;
+    }
+    /* If the failure has just paused the sweep, that cause includes a remedy. */
+    bool paused = sweep->state == SWEEP_PAUSED && !sweep->paused_by_user;
+    AUTO_FREE char *why =
+        mem_strdup(text_or(paused ? sweep->cause : cause, "its command failed"));
+    engine_set_sweep_state(engine, sweep, SWEEP_FAILED, why, effects);
 }
 
 /* ---- submitting ---- */

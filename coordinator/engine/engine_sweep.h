@@ -20,6 +20,11 @@ void engine_reply(struct effects *effects,
                   uint64_t token,
                   enum err_code code,
                   char *text_taken);
+/* Fails a single command's sweep with the trial's cause; else engine_check_failures. */
+void engine_on_trial_failed(struct engine *engine,
+                            struct sweep *sweep,
+                            const char *cause,
+                            struct effects *effects);
 /* The failure breaker; call after a trial has failed permanently. */
 void engine_check_failures(struct engine *engine,
                            struct sweep *sweep,

@@ -293,6 +293,10 @@ static void put_objective(const struct sweep_spec *spec,
     bool found = json_object_get(names, spec->objective.metric) != NULL;
     json_t *objective = json_object();
     json_put(report, "objective", objective);
+    if (spec->no_objective) {
+        json_put_bool(objective, "found", true); /* nothing is missing */
+        return;
+    }
     json_put_str(objective, "metric", spec->objective.metric);
     json_put_bool(objective, "found", found);
     const char *end = json_text(report, "end");

@@ -21,7 +21,9 @@ def test_runs_once_with_fixed_parameters(lab):
     (trial,) = lab.json("trials", "once")
     equal((trial["state"], trial["params"]), ("finished", {"lr": 1.0}))
     equal([point["value"] for point in lab.json("metrics", "once/0", "acc")], [0.75])
-    equal(lab.json("best", "once")["number"], 0)
+    best = lab.json("best", "once")
+    equal((best["number"], best.get("cause")), (0, None))
+    lab.winnow("plan", "p/s.yaml", "--try", "--http", "none")
 
 
 def test_failure_and_retry(lab):

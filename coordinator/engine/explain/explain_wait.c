@@ -26,6 +26,11 @@ static char *print_edit(const struct asking *ask, enum sweep_end end)
         [SWEEP_END_PATIENCE] = " --set budget.patience=N",
     };
     const struct sweep *sweep = ask->sweep;
+    if (sweep->spec->once && sweep->state != SWEEP_STOPPED) {
+        return mem_printf(sweep->state == SWEEP_FAILED ? "winnow retry %s"
+                                                       : "winnow reproduce %s/0",
+                          ask->name);
+    }
     bool ended_well = sweep->state == SWEEP_RUNNING || sweep->state == SWEEP_FINISHED;
     return mem_printf("winnow edit %s%s", ask->name,
                       ended_well ? edits[end] : " --resume");

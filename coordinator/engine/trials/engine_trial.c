@@ -320,7 +320,8 @@ static void warn_of_old_value(const struct attempt *attempt,
                               const struct rec_ended *ended,
                               struct strbuf *cause)
 {
-    if (ended->state == TRIAL_FINISHED && !attempt->seen.any && cause->len == 0) {
+    if (ended->state == TRIAL_FINISHED && !attempt->seen.any && cause->len == 0
+        && !attempt->trial->sweep->spec->no_objective) {
         strbuf_addf(
             cause,
             "attempt %u resumed and reported no '%s': the value is that of step %lld",
@@ -560,7 +561,7 @@ static void end_attempt(struct engine *engine,
                  cause != NULL ? cause : "a line of its output", effects);
     }
     if (trial->state == TRIAL_FAILED) {
-        engine_check_failures(engine, sweep, effects);
+        engine_on_trial_failed(engine, sweep, record.cause, effects);
     }
 }
 

@@ -567,7 +567,7 @@ bool joined_gap(const struct joined *joined,
     /* Reports arrive in order, so the objective's steps vouch for what is between. */
     struct joined_gap gap = { .metric = NULL };
     bool whole = !result_gap(joined, false, steps_counted, &gap);
-    for (size_t i = 0; i <= joined->more_len; i++) {
+    for (size_t i = gathers->no_objective ? 1 : 0; i <= joined->more_len; i++) {
         const struct joined *result = i == 0 ? joined : &joined->more[i - 1];
         const struct objective *of = results_at(gathers, i);
         if (!(whole && is_reported_once(result))
