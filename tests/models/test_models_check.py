@@ -86,8 +86,8 @@ def gate(lab):
     equal([row.get("waived") for row in found["required"]], [True, None, True])
     equal((found["passed"], found["moved"], found["against"]["version"]), (True, False, 2))
     out = lab.winnow("models", "check", "sizes/2", "--data", "rows.csv", *better, "--require",
-                     "f1 > champion and accuracy > 0.99", status=1).out
-    assert "waived  accuracy > champion + 0.05\nfailed  f1 > champion and" in out, out
+                     "f1 > champion.f1 and accuracy > 0.99", status=1).out
+    assert "waived  accuracy > champion + 0.05\nfailed  f1 > champion.f1 and" in out, out
     equal(champion(lab), 2)
     lab.fails("models", "check", "sizes/3", "--data", "rows.csv", "--against", "best",
               "--require", "f1 > best", says="has no alias 'best'")
