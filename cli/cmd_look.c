@@ -164,6 +164,12 @@ static const struct output_column rung_columns[] = {
     { "reached", "reached", OUTPUT_TEXT }, { "went_on", "continued", OUTPUT_TEXT },
 };
 
+static const struct output_column step_columns[] = {
+    { "name", "step", OUTPUT_TEXT },     { "state", "state", OUTPUT_TEXT },
+    { "run", "run", OUTPUT_ID },         { "model", "model", OUTPUT_TEXT },
+    { "reason", "reason", OUTPUT_TEXT },
+};
+
 static const struct output_column metric_columns[] = {
     { "key", "metric", OUTPUT_TEXT },   { "attempt", "attempt", OUTPUT_TEXT },
     { "step", "step", OUTPUT_TEXT },    { "value", "value", OUTPUT_TEXT },
@@ -210,6 +216,29 @@ static void show_interrupted(json_t *sweep)
     }
 }
 
+/* The table of steps replaces the tags that hold them as JSON. */
+static void show_steps(json_t *run)
+{
+    json_t *tags = json_object_get(run, "tags");
+    const json_t *steps = json_object_get(run, "steps");
+    json_object_del(tags, "winnow.step.parts");
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        json_t *step = json_array_get(steps, i);
+        const char *state =
+            json_flag(step, "reused") ? "reused" : json_text(step, "state");
+        const char *now = json_text(step, "run_state");
+        bool differs = now[0] != '\0' && strcmp(now, "finished") != 0
+                       && strcmp(now, json_text(step, "state")) != 0;
+        AUTO_FREE char *text =
+            differs ? mem_printf("%s (run %s)", state, now) : mem_strdup(state);
+        AUTO_FREE char *tag =
+            mem_printf("winnow.workflow.step.%s", json_text(step, "name"));
+        json_put_str(step, "state", text);
+        json_object_del(tags, tag);
+        json_object_del(tags, "winnow.workflow.steps");
+    }
+}
+
 static void print_object(json_t *object, enum output_format format, struct strbuf *out)
 {
     if (format != OUTPUT_TABLE) {
@@ -217,7 +246,10 @@ static void print_object(json_t *object, enum output_format format, struct strbu
         return;
     }
     show_interrupted(object);
+    show_steps(object);
     output_object(object, format, out);
+    print_list(json_object_get(object, "steps"), step_columns, ARRAY_LEN(step_columns),
+               out);
     print_list(json_object_get(object, "attempts_list"), attempt_columns,
                ARRAY_LEN(attempt_columns), out);
     print_list(json_object_get(object, "rungs"), rung_columns, ARRAY_LEN(rung_columns),

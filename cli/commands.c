@@ -507,6 +507,17 @@ static const struct verb commands[] = {
               REF_TEXT,
       .example = "  winnow compare last/3 last/17\n"
                  "  winnow compare study-a study-b --metric auc --goal max\n" },
+    { .name = "lineage", .fn = cmd_lineage, .args = "[MODEL|RUN|DATA]", .args_max = 1,
+      .options = OPTS(QUERY), .says = { { OPT_OUTPUT, "table (default) or json", "FORMAT" } },
+      .summary = "Trace a model to its data and code, or data to its models",
+      .text = "Prints what the argument was made from, and what was made from it. It is tried\n"
+              "in this order; a prefix selects one kind:\n\n"
+              "  models:/   a model version: NAME/3, NAME/latest or NAME@ALIAS\n"
+              "  runs:/     a sweep, trial, workflow or logged run (default: last)\n"
+              "  data:      the name of an input or dataset, or 6 or more digits of its hash\n"
+              "  ./ or /    a local file or directory, which is hashed\n",
+      .example = "  winnow lineage digits@champion\n"
+                 "  winnow lineage ./data/digits.csv -o json\n" },
     { .name = "report", .fn = cmd_report, .args = "[SWEEP]", .args_max = 1,
       .options = OPTS(QUERY, OPT_METRIC, OPT_GOAL),
       .says = { { OPT_OUTPUT, "output file (default report.html); - is stdout", "FILE" },

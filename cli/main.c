@@ -36,7 +36,7 @@ static const struct {
     const char *verbs;
 } groups[] = {
     { "Start a sweep", "init convert plan run optuna" },
-    { "Examine results", "ls best trials runs compare importance plot report export" },
+    { "Examine results", "ls best trials runs compare lineage importance plot report export" },
     { "Inspect and debug trials",
       "explain failures logs show metrics artifacts project replay" },
     { "Control a sweep",

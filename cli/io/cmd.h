@@ -38,6 +38,7 @@ int cmd_importance(const struct opts *opts);
 int cmd_failures(const struct opts *opts);
 int cmd_report(const struct opts *opts);
 int cmd_runs(const struct opts *opts);
+int cmd_lineage(const struct opts *opts);
 int cmd_compare(const struct opts *opts);
 int cmd_export(const struct opts *opts);
 int cmd_points_of(const struct opts *opts);

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "cli/io/pages.h"
+#include "cli/mlflow/lineage.h"
 #include "mlflow/registry/check_tags.h"
 
 static const struct output_column model_columns[] = {
@@ -230,7 +231,13 @@ show_version(struct models *models, const struct model_ref *ref, struct err *err
     if (code != ERR_OK) {
         return code;
     }
-    if (models->format != OUTPUT_JSON) {
+    AUTO_JSON json_t *lineage = NULL;
+    IGNORE_ERR(lineage_of_version(models->look, ref, &lineage, NULL),
+               "older coordinators lack this query");
+    const json_t *subject = json_array_get(json_object_get(lineage, "subjects"), 0);
+    if (models->format == OUTPUT_JSON) {
+        json_copy_member(subject, "upstream", row, "upstream");
+    } else {
         models_join(row, "aliases");
     }
     if (models->format == OUTPUT_TABLE) {
@@ -244,6 +251,9 @@ show_version(struct models *models, const struct model_ref *ref, struct err *err
         strbuf_addc(&models->out, '\n');
         output_rows(requests, request_columns, ARRAY_LEN(request_columns), OUTPUT_TABLE,
                     output_width(), &models->out);
+    }
+    if (models->format == OUTPUT_TABLE) {
+        lineage_add_tree(subject, true, &models->out);
     }
     return ERR_OK;
 }

@@ -59,6 +59,7 @@ static const struct v1_route routes[] = {
     { "GET", "runs/{run}/metrics", "metrics", "get the latest metrics of a run, or the history of the metric `key`" },
     { "GET", "runs/{run}/log", "log", "get a chunk of the captured output" },
     { "GET", "runs/{ref}/history", "history", "get the event history" },
+    { "GET", "lineage", "lineage", "get what a run, model version or data version was made from, and what was made from it" },
     { "GET", "agents", "agents", "list agents with their resources and running trials" },
     { "POST", "agents/{agent}/drain", "drain", "stop assigning trials to an agent, or start again with `undo`" },
 };
@@ -71,6 +72,7 @@ static const struct {
     { "tree", SELECTION_FIELDS " flat parents group_by group order_by offset limit columns" },
     { "groups", SELECTION_FIELDS " group_by order_by offset limit columns" },
     { "keys", SELECTION_FIELDS " q limit" },
+    { "lineage", "run model version data" },
     { "bulk", "action run_ids key value dry_run" },
 };
 /* clang-format on */

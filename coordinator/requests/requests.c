@@ -695,6 +695,7 @@ static enum err_code on_blob(const struct request *request, struct err *err)
     X(best, on_query)                                                                  \
     X(runs, on_query)                                                                  \
     X(descendants, on_query)                                                           \
+    X(lineage, on_query)                                                               \
     X(metrics, on_query)                                                               \
     X(log, on_query)                                                                   \
     X(logs, on_query)                                                                  \

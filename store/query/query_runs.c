@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "store/query/lineage/lineage.h"
+
 /* Columns of SQL_RUN_COLUMNS. */
 enum run_column {
     COL_RUN,
@@ -99,7 +101,8 @@ void put_children(struct store_reader *reader,
         return;
     }
     json_put_i64(run, "children", children);
-    if (strcmp(json_text(run, "kind"), "run") == 0) {
+    if (strcmp(json_text(run, "kind"), "run") == 0
+        && stmt_u64(stmt_of(&reader->db, SQL_LOGGED_CHILD_ANY, key)) != 0) {
         put_best_child(reader, run);
     } else if (strcmp(json_text(run, "kind"), "sweep") == 0) {
         AUTO_JSON json_t *best = best_trials(reader, key, 1);
@@ -200,6 +203,9 @@ json_t *run_show(struct store_reader *reader, const struct ref *ref)
     } else if (ref->state != NULL) {
         json_put_i64(json_array_get(runs, 0), "number", ref->number);
         json_put_str(json_array_get(runs, 0), "state", ref->state);
+    }
+    if (db_ok(&reader->db)) {
+        put_workflow_steps(&reader->db, json_array_get(runs, 0), ref->run);
     }
     return json_incref(json_array_get(runs, 0));
 }

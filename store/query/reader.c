@@ -25,6 +25,7 @@ static const struct verb {
     { "best", query_best },
     { "runs", query_runs },
     { "descendants", query_descendants },
+    { "lineage", query_lineage },
     { "metrics", query_metrics },
     { "log", query_log },
     { "logs", query_logs },

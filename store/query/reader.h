@@ -98,6 +98,7 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args);
 json_t *query_history(struct store_reader *reader, struct json_reader *args);
 json_t *query_results(struct store_reader *reader, struct json_reader *args);
 json_t *query_importance(struct store_reader *reader, struct json_reader *args);
+json_t *query_lineage(struct store_reader *reader, struct json_reader *args);
 json_t *query_log(struct store_reader *reader, struct json_reader *args);
 json_t *query_logs(struct store_reader *reader, struct json_reader *args);
 json_t *query_ls(struct store_reader *reader, struct json_reader *args);

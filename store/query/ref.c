@@ -193,6 +193,14 @@ static uint64_t find_sweep_name(struct store_reader *reader, const char *text)
     return stmt_u64(row);
 }
 
+/* As with sweeps, the name of a workflow means its newest run; 0: none. */
+static uint64_t find_workflow_name(struct store_reader *reader, const char *text)
+{
+    struct stmt *row = stmt_use(&reader->db, SQL_WORKFLOW_NEWEST);
+    bind_text(row, text);
+    return stmt_u64(row);
+}
+
 /* Of runs that share a name, the only active one with children is meant. */
 static uint64_t
 find_run_name(struct store_reader *reader, const char *text, bool *shared_out)
@@ -269,7 +277,8 @@ find_plain(struct store_reader *reader, const char *text, struct subject_ref *ou
     run = run != 0 ? run : find_prefix(reader, text);
     /* Programs test by a full id whether a run exists, so that is never a name. */
     if (run == 0 && experiment < 0 && !run_id_is_valid(text) && text[0] != '\0') {
-        run = find_run_name(reader, text, &shared);
+        run = find_workflow_name(reader, text);
+        run = run != 0 ? run : find_run_name(reader, text, &shared);
         experiment = run == 0 ? find_experiment(reader, text, false) : -1;
     }
     if (run != 0) {
@@ -448,6 +457,11 @@ struct subject_ref ref_find_subject(struct store_reader *reader, const char *tex
     struct subject_ref ref = find_any(reader, text);
     if (ref.kind == SUBJECT_RUN
         && stmt_u64(stmt_of(&reader->db, SQL_LOGGED_CHILD_ANY, ref.run.run)) == 0) {
+        if (find_workflow_name(reader, ref.run.name) != 0) {
+            db_fail(&reader->db, ERR_INVALID,
+                    "'%.60s' is a workflow; specify one of its steps, as '%.60s.STEP'",
+                    text, ref.run.name);
+        }
         db_fail(
             &reader->db, ERR_INVALID,
             ref.run.kind == RUN_TRIAL

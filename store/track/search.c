@@ -80,7 +80,7 @@ static void add_experiments(const struct search *search, struct sql *sql)
     sql_add(sql, "))");
 }
 
-/* The run itself and its descendants. Only a sweep has trials below it. */
+/* The run itself and its descendants. For trials, only their sweep is tested. */
 static void add_below(struct sql *sql, uint64_t run)
 {
     sql_add(sql, " AND (r.id = ");
@@ -89,9 +89,15 @@ static void add_below(struct sql *sql, uint64_t run)
     sql_add_i64(sql, (int64_t)run);
     sql_add(sql, " OR (r.kind <> 2 AND r.parent IS NOT NULL AND ");
     sql_add_i64(sql, (int64_t)run);
-    sql_add(sql, " IN (WITH RECURSIVE up (id) AS (SELECT r.parent UNION SELECT p.parent"
-                 " FROM runs p JOIN up ON p.id = up.id WHERE p.parent IS NOT NULL)"
-                 " SELECT id FROM up)))");
+    sql_add(sql,
+            " IN (WITH RECURSIVE up (id) AS (SELECT r.parent UNION SELECT p.parent"
+            " FROM runs p JOIN up ON p.id = up.id WHERE p.parent IS NOT NULL)"
+            " SELECT id FROM up)) OR (r.kind = 2 AND r.parent IN (WITH RECURSIVE"
+            " up (sweep, id) AS (SELECT run, run FROM sweeps UNION SELECT up.sweep,"
+            " p.parent FROM runs p JOIN up ON p.id = up.id) SELECT sweep FROM up"
+            " WHERE id = ");
+    sql_add_i64(sql, (int64_t)run);
+    sql_add(sql, ")))");
 }
 
 /* Whether the answer stands beside the run, not in its row. */

@@ -47,7 +47,7 @@ CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 
            "stop one", "edit one --set budget.trials=9", "enqueue g x=1 y=1",
            "import one results.csv", "retry g", "confirm g", "reproduce g/0", "submit g.yaml",
            "pool", "agents", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
-           "score m/1 rows.csv", "rm g", "gc", "init --from g"]
+           "lineage g", "score m/1 rows.csv", "rm g", "gc", "init --from g"]
 HOME_ONLY = ["run g.yaml", "replay", "coordinator", "invite", "keygen k", "ask-tell g.yaml",
              "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
 # The parent of this home is a file, so it can be neither opened nor created.
@@ -60,7 +60,7 @@ TARGETS += [Error(f"{line} --connect tcp://<taken> [--key no-key]", "no-key")
 FORMATS = [Effect(f"{line} [--output json]", JSON) for line in [
     "plan g.yaml", "ls", "best g", "trials g", "runs", "compare g/0 g/2", "importance study",
     "plot history g", "explain g", "failures g", "show g", "metrics g/0", "artifacts g/0",
-    "project g", "replay g", "pause one", "stop one", "edit one --set budget.trials=9",
+    "lineage g", "project g", "replay g", "pause one", "stop one", "edit one --set budget.trials=9",
     "enqueue g x=1 y=1", "import one results.csv", "retry g", "models", "gc", "doctor", "version",
     f"reproduce g/0 {NO_WEB}", f"confirm g -k 1 --repeats 2 {NO_WEB}"]]
 FORMATS += [Effect(f"{line} [--output json]", JSON, cluster="")

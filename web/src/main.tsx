@@ -5,6 +5,7 @@ import type { JSX } from "preact";
 import { useEffect, useErrorBoundary } from "preact/hooks";
 import { address } from "./address";
 import { setToken, token, tokenWanted } from "./api";
+import { DataView } from "./lineage/trees";
 import { Navigation } from "./ui";
 import { Agents } from "./views/agents";
 import { CompareView } from "./views/compare";
@@ -48,6 +49,8 @@ function routeOf([first = "sweeps", ...rest]: string[]): Route {
       return rest.length === 0 ? [Experiments, []] : [RunView, rest];
     case "compare":
       return [CompareView, rest];
+    case "data":
+      return rest.length === 0 ? [UnknownAddress, []] : [DataView, rest];
     case "agents":
       return [Agents, []];
     case "models":

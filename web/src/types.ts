@@ -82,6 +82,19 @@ export interface Attempt {
   signal?: string;
 }
 
+/** A step of a workflow's run. */
+export interface Step {
+  name: string;
+  needs: string[];
+  state: string;
+  reused: boolean;
+  run?: string;
+  /** The present state of that run. */
+  run_state?: string;
+  reason?: string;
+  model?: string;
+}
+
 /** What `show` gives of a trial or of a run that a client made. */
 export interface RunDetails {
   run_id: string;
@@ -99,6 +112,7 @@ export interface RunDetails {
   metrics?: Record<string, number>;
   tags?: Record<string, string>;
   attempts_list?: Attempt[];
+  steps?: Step[];
 }
 
 export interface Agent {

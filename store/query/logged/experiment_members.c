@@ -88,7 +88,7 @@ bool runs_are_search(struct db *db, const uint64_t *runs, size_t len)
 /* Indexes into the list of runs, which form a forest (store/track/nesting.h). */
 struct node {
     size_t parent, first_child, next_sibling;
-    bool member;
+    bool member, workflow;
 };
 
 static int compare_runs(const void *key, const void *item)
@@ -120,6 +120,20 @@ static struct node *build_tree(const member_list *runs)
     return nodes;
 }
 
+/* A workflow's run only groups the sweeps of its steps. */
+static void mark_workflows(struct db *db, const member_list *runs, struct node *nodes)
+{
+    struct stmt *row = stmt_use(db, SQL_WORKFLOW_RUNS);
+    while (runs->len > 0 && stmt_next(row)) {
+        uint64_t key = col_u64(row, 0);
+        const struct member *run =
+            bsearch(&key, runs->ptr, runs->len, sizeof *runs->ptr, compare_runs);
+        if (run != NULL) {
+            nodes[run - runs->ptr].workflow = true;
+        }
+    }
+}
+
 static bool children_differ(struct db *db,
                             const member_list *runs,
                             const struct node *nodes,
@@ -142,8 +156,8 @@ static bool
 is_search(struct db *db, const member_list *runs, const struct node *nodes, size_t at)
 {
     size_t child = nodes[at].first_child;
-    if (runs->ptr[at].kind != RUN_CLIENT || child == NO_NODE) {
-        return runs->ptr[at].kind == RUN_SWEEP;
+    if (runs->ptr[at].kind != RUN_CLIENT || child == NO_NODE || nodes[at].workflow) {
+        return runs->ptr[at].kind == RUN_SWEEP || nodes[at].workflow;
     }
     return children_differ(db, runs, nodes, at)
            || (!has_params(db, runs->ptr[at].run)
@@ -168,6 +182,7 @@ void experiment_select_members(struct db *db,
 {
     AUTO_FREE struct node *nodes = build_tree(runs);
     AUTO_VEC VEC(size_t) pending = { 0 };
+    mark_workflows(db, runs, nodes);
     for (size_t i = 0; i < runs->len; i++) {
         if (nodes[i].parent == NO_NODE) {
             vec_push(&pending, i);

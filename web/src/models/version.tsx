@@ -144,7 +144,8 @@ export function VersionRow(props: Props): JSX.Element {
   const { version } = props;
   return (
     <tr>
-      <th scope="row">{version.version}</th>
+      <th scope="row"><a href={linkTo(["models", version.name, "versions", version.version])}>
+        {version.version}</a></th>
       <td><Stage {...props} /></td>
       <td><Aliases {...props} /></td>
       <td class="words"><Check version={version} /></td>

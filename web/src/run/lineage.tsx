@@ -39,7 +39,9 @@ export function Datasets({ run }: { run: TrackedRun }): JSX.Element | null {
         <thead><tr><th>Dataset</th><th>Used for</th><th>Profile</th><th>Source</th></tr></thead>
         <tbody>{inputs.map(({ dataset, tags }, i) => (
           <tr key={i}>
-            <th scope="row">{dataset.name} <span class="id quiet">{dataset.digest}</span></th>
+            <th scope="row">{window.winnowReport !== undefined ? dataset.name
+              : <a href={linkTo(["data", dataset.digest])}>{dataset.name}</a>}{" "}
+              <span class="id quiet">{dataset.digest}</span></th>
             <td>{tagOf(tags, "mlflow.data.context")}</td>
             <td class="words">{described(dataset.profile)}</td>
             <td class="words" title={dataset.source}>{dataset.source_type === "code" ? "code"

@@ -15,6 +15,8 @@ const ALERT = "M6 2.3v4.2M6 9.4v.1";
 const STATES = new Map<string, [string, string]>([
   ["finished", ["good", CHECK]],
   ["ready", ["good", CHECK]],
+  ["reused", ["good", CHECK]],
+  ["refused", ["warn", CROSS]],
   ["running", ["active", PLAY]],
   ["answering", ["active", PLAY]],
   ["failed", ["bad", CROSS]],

@@ -7,6 +7,7 @@ import { useTracking } from "../answer";
 import { getTracking } from "../api";
 import { Failure } from "../failure";
 import { cell, time } from "../format";
+import { Lineage } from "../lineage/trees";
 import { useLoad } from "../load";
 import { Served } from "../models/served";
 import { VersionRow } from "../models/version";
@@ -148,6 +149,8 @@ export function Models({ path: [only, part, number = ""] }: { path: string[] }):
           <code>mlflow.register_model()</code>.</Empty></Card>
       )}
       {shown.map((model) => <ModelPart key={model.name} {...{ model, version }} />)}
+      {only === undefined || version === undefined ? null
+        : <Lineage of={{ model: only, version }} />}
       {footer}
     </>
   );

@@ -6,6 +6,8 @@ import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { ApiError } from "../api";
 import { Failure } from "../failure";
+import { Lineage } from "../lineage/trees";
+import { WorkflowGraph } from "../lineage/workflow";
 import { useLoad } from "../load";
 import { Attempts } from "../run/attempts";
 import { Children, useChildren } from "../run/children";
@@ -63,7 +65,8 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const { data: files } = useLoad((signal) => listArtifacts(id, "", signal), [id, state]);
   const metrics = useMetrics(run, live);
   const family = useChildren(id, live);
-  const hasChildren = family !== undefined && family.runs.length > 0;
+  const { steps } = run;
+  const hasChildren = family !== undefined && family.runs.length > 0 && steps === undefined;
   const bare = metrics?.length === 0 && family?.runs.length === 0 && trial === undefined &&
     Object.keys(run.params).length === 0;
   const fixed = window.winnowReport !== undefined || tracked?.info.lifecycle_stage === "deleted";
@@ -72,11 +75,13 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       <Header {...{ run, tracked, state, position, trial, hasChildren, onChange }}
         argv={explanation?.trial?.argv} />
       <Why {...{ run, explanation, history }} />
-      {bare ? <NothingLogged live={live} /> : null}
+      {steps !== undefined ? <WorkflowGraph steps={steps} />
+        : bare ? <NothingLogged live={live} /> : null}
       <div class="grid"><Params run={run} sweep={sweep} /><Metrics metrics={metrics ?? []} /></div>
       <Curves runs={[{ run_id: id, label: run.name ?? "" }]} live={state === "running"}
         metrics={(metrics ?? []).filter(({ count }) => count !== 1).map(({ key }) => key)} />
-      {family === undefined ? null : <Children {...family} />}
+      {hasChildren ? <Children {...family} /> : null}
+      <Lineage of={{ run: id }} version={JSON.stringify([state, steps])} />
       {files === undefined ? null
         : <div class="grid"><Images run={id} files={files} /><Files run={id} files={files} /></div>}
       {attempts === undefined ? null : <Output run={id} attempts={attempts.length} />}

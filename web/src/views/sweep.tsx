@@ -6,6 +6,7 @@ import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { Failure } from "../failure";
 import { shortened } from "../format";
+import { Lineage } from "../lineage/trees";
 import { Analysis } from "../sweep/analysis";
 import { Header } from "../sweep/header";
 import { requestedObjective, subjectOf, trialCount } from "../sweep/subject";
@@ -58,6 +59,7 @@ export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Elem
         {notes.map((note) => <li key={note}>{shortened(note)}</li>)}</ul>}
       {trialCount(subject) === 0 ? <NoTrials subject={subject} />
         : <Analysis key={JSON.stringify([subject.id, metric, goal, ranked])} subject={subject} />}
+      {subject.logged ? null : <Lineage of={{ run: subject.id }} version={subject.state} />}
     </>
   );
 }

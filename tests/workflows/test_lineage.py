@@ -1,0 +1,124 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Lineage in both directions, of a workflow and of runs that MLflow clients logged."""
+import hashlib
+import json
+import urllib.request
+
+from lab import equal, main
+
+WORKFLOW = """sweep: 1
+name: flow
+inputs: {raw: raw.txt}
+steps:
+  prepare:
+    command: [sh, -c, 'sort {raw} > train.txt']
+    code: [code.txt]
+    outputs: [train.txt]
+  search:
+    command: [sh, -c, 'test -s {prepare/train.txt} && echo loss={x}']
+    code: [code.txt]
+    objective: {metric: loss, goal: min}
+    space: {x: [3, 1, 2]}
+    search: {sampler: grid}
+  refit:
+    params: search
+    command: [sh, -c, 'echo {x} > model.txt']
+    code: [code.txt]
+    model: {path: model.txt, register: best}
+"""
+
+
+def sha256(text):
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def outline(subject, direction):
+    return [(row["depth"], row["role"], row.get("name")) for row in subject[direction]]
+
+
+def subject_of(lab, *args):
+    (subject,) = lab.json("lineage", *args)["subjects"]
+    return subject
+
+
+def workflow(lab):
+    lab.write("flow/flow.yaml", WORKFLOW)
+    lab.write("flow/code.txt", "code")
+    for raw in ["b\na\n", "a\nb\n"]:  # both sort to the same bytes
+        lab.write("flow/raw.txt", raw)
+        lab.winnow("run", "flow/flow.yaml", "-q", "--http", "none")
+    best = f"flow.search/{lab.json('best', 'flow.search')['number']}"
+    model = subject_of(lab, "best/1")
+    equal(outline(model, "upstream"),
+          [(1, "producer", "flow.refit/0"), (2, "params", best), (3, "input", "prepare/train.txt"),
+           (4, "producer", "flow.prepare/0"), (5, "input", "raw")])
+    equal([row["hash"] for row in model["upstream"] if row["kind"] == "data"],
+          [sha256("a\nb\n"), sha256("b\na\n")])
+    equal(model["upstream"][0]["reused_by"], 1)
+    equal(model["upstream"][0]["code"]["package"], lab.json("show", "flow.refit")["project"])
+    equal(lab.json("models", "show", "best/1")["upstream"], model["upstream"])
+
+    versions = lab.json("lineage", "raw")["subjects"]
+    equal([version["hash"] for version in versions], [sha256("a\nb\n"), sha256("b\na\n")])
+    for version in versions:
+        equal(outline(version, "downstream"),
+              [(1, "consumer", "flow.prepare"), (2, "output", "prepare/train.txt"),
+               (3, "consumer", "flow.search"), (4, "params", "flow.refit"), (5, "model", "best")])
+    equal(subject_of(lab, sha256("b\na\n")[:6]), versions[1])
+    equal(subject_of(lab, "./flow/raw.txt"), versions[0])
+    lab.fails("lineage", "flow/code.txt", says=sha256("code")[:12])
+
+    equal([(step["name"], step["reused"]) for step in lab.json("show", "flow")["steps"]],
+          [("prepare", False), ("search", True), ("refit", True)])
+    first = model["upstream"][0]["workflow"]["run_id"]
+    equal(len(lab.json("show", first, "--descendants")["descendants"]), 3 + 5)
+    equal(len(lab.json("trials", "experiment:0")), 1 + 5)
+    lab.fails("best", "flow", says="flow.STEP")
+
+
+def logged_runs(lab):
+    url = lab.tracking()[1]
+
+    def post(path, **body):
+        request = urllib.request.Request(f"{url}/api/2.0/mlflow/{path}", json.dumps(body).encode(),
+                                         {"Content-Type": "application/json"})
+        with urllib.request.urlopen(request) as response:
+            return json.load(response)
+
+    def log_run(name, dataset=None, **tags):
+        run = post("runs/create", experiment_id="0", run_name=name,
+                   tags=[{"key": key, "value": value} for key, value in tags.items()])
+        run_id = run["run"]["info"]["run_id"]
+        if dataset is not None:
+            post("runs/log-inputs", run_id=run_id, datasets=[{"dataset": {
+                "name": dataset, "digest": "0a1b2c3d", "source_type": "code", "source": "{"}}])
+        return run_id
+
+    study = log_run("study\x1b[2J", "rows")
+    fit = log_run("fit", **{"mlflow.parentRunId": study})
+    log_run("unrelated", "other rows")
+    for _ in range(22):
+        log_run("leaf", "rows")
+    post("registered-models/create", name="m")
+    post("model-versions/create", name="m", run_id=fit, source=f"runs:/{fit}/model")
+    post("model-versions/create", name="m", run_id="0" * 32, source="s3://bucket/model")
+    post("runs/delete", run_id=fit)
+
+    model = subject_of(lab, "m/1")
+    equal(outline(model, "upstream"),
+          [(1, "producer", "fit"), (2, "parent", "study\x1b[2J"), (3, "input", "rows")])
+    equal(model["upstream"][0]["state"], "deleted")
+    equal(subject_of(lab, "m/2")["upstream"][0]["state"], "removed")
+    assert "\x1b" not in lab.winnow("lineage", "m/1").out
+    data = subject_of(lab, "rows")
+    equal(outline(data, "downstream"),
+          [(1, "consumer", "leaf")] * 20 + [(1, "consumer", "study\x1b[2J"), (2, "model", "m")])
+    equal(data["more_runs"], 2)
+    with urllib.request.urlopen(f"{url}/api/winnow/v1/lineage?model=m&version=1") as response:
+        equal(json.load(response)["subjects"], [model])
+    lab.fails("lineage", "m/3", says="has no version 3")
+    lab.fails("lineage", "data:rowz", says="did you mean 'rows'")
+
+
+main(workflow, logged_runs)
