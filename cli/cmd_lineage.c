@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "cli/mlflow/lineage.h"
 #include "cli/tables/list.h"
+#include "project/inputs/inputs.h"
 #include "project/package/data_hash.h"
 
 #define LINEAGE_TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -42,7 +43,10 @@ static enum err_code
 find_path(struct look *look, const char *path, json_t **out, struct err *err)
 {
     struct data_version version;
-    enum err_code code = data_hash(path, NULL, &version, err);
+    AUTO_FREE char *cache_dir = inputs_cache_dir();
+    const struct data_options options = { .cache_dir = cache_dir,
+                                          .notify = output_say };
+    enum err_code code = data_hash(path, &options, &version, err);
     if (code == ERR_OK && find_data(look, version.hash.hex, out, err) != ERR_OK) {
         return err->code != ERR_NOTFOUND
                    ? err->code

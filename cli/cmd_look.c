@@ -22,6 +22,7 @@
 #include "cli/tables/list.h"
 #include "coordinator/launch/wait_reasons.h"
 #include "core/states.h"
+#include "core/step_tags.h"
 
 /* A page of JSON or csv for a million trials. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
@@ -221,7 +222,7 @@ static void show_steps(json_t *run)
 {
     json_t *tags = json_object_get(run, "tags");
     const json_t *steps = json_object_get(run, "steps");
-    json_object_del(tags, "winnow.step.parts");
+    json_object_del(tags, TAG_STEP_PARTS);
     for (size_t i = 0; i < json_array_size(steps); i++) {
         json_t *step = json_array_get(steps, i);
         const char *state =

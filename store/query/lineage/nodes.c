@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "core/step_tags.h"
 #include "store/track/track.h"
 
 /* `package` is the one that a trial started with; NULL: unknown. The tags describe the
@@ -47,10 +48,10 @@ json_t *lineage_run(struct lineage *lineage, const char *run_id)
     if (json_str(tags, "winnow.workflow") != NULL && run.kind == RUN_CLIENT) {
         json_put_str(node, "kind", "workflow");
     }
-    if (json_str(tags, "winnow.step") != NULL) {
+    if (json_str(tags, TAG_STEP) != NULL) {
         const json_t *uses = lineage_step_uses(
             lineage, run.kind == RUN_TRIAL ? json_text(node, "parent_id") : run_id);
-        json_copy_member(tags, "winnow.step", node, "step");
+        json_copy_member(tags, TAG_STEP, node, "step");
         json_copy_member(tags, "winnow.step.params", node, "params_from");
         json_copy_member(uses, "workflow", node, "workflow");
         json_copy_member(uses, "reused_by", node, "reused_by");
