@@ -43,6 +43,7 @@
 struct agent;
 struct capture;
 struct trial;
+struct trial_data;
 struct trial_inputs;
 
 /* How many processes the kernel has killed because memory was short. */
@@ -81,9 +82,10 @@ struct trial {
     struct scratch *scratch;     /* until its process has ended */
     struct work_copy *project;   /* the same; NULL: it works in the folder itself */
     struct trial_inputs *inputs; /* the same; NULL: it needs no files */
+    struct trial_data *data; /* the same; NULL: the sweep has no `inputs` */
     int64_t grace_ms;
     struct trial_launch launch; /* kept until the program runs, for messages */
-    uv_work_t copy; /* of the project, or the check for preemption, while `copying` */
+    uv_work_t copy; /* of the project, or a check after its exit, while `copying` */
     struct err copy_err;
     bool copying;
     char *checkpoint_dir;       /* NULL: it has none */
@@ -107,6 +109,8 @@ struct trial {
     bool marked;           /* see recovery_mark */
     bool spoiled;          /* see work_dir_spoils_end */
     char *failure;         /* why it fails even with exit status 0; owned; or NULL */
+    char *input_change; /* as in agent_ev_exited; owned */
+    bool input_was_shared;
     bool has_objective;    /* it has reported that metric */
     bool gone;             /* nothing of its program runs any more */
     uint64_t gpu_mask;
@@ -268,7 +272,7 @@ work_dir_link(struct agent *agent, char **bin_out, struct err *err) MUST_USE;
 void work_dir_repair(struct agent *agent);
 /* Call about twice a second: repairs the work-dir of trials, refreshes claims. */
 void work_dir_upkeep(struct agent *agent);
-/* The start has failed: true if removed files explain that, and it may be repeated. */
+/* The start has failed: true if removed files or a changed input explain that, and it may be repeated. */
 bool work_dir_spoils_start(struct trial *trial);
 /* The program has exited: true if files were removed under it, and it either failed or
  * was to leave results in files. */

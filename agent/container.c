@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container.c – the command line of `docker run` (or podman) for a trial.
  *
- * The container sees the project, its scratch and checkpoint folders, the agent's
+ * The container sees the project, its inputs, its scratch and checkpoint folders, the agent's
  * socket and `winnow log` at their usual paths, works as the agent's user on the
  * machine's network, and gets the trial's own variables, not those of the agent.
  *
@@ -36,13 +36,27 @@ static void add_pair(struct wrap *wrap, const char *option, const char *value)
     add(wrap, value);
 }
 
-/* As --mount, which takes colons in paths; commas it does not. */
+/* The value of --mount is a line of CSV. */
+static void add_mount_field(struct strbuf *out, const char *key, const char *path)
+{
+    const char *quote = strpbrk(path, ",\"\n") != NULL ? "\"" : "";
+    strbuf_addf(out, ",%s%s=", quote, key);
+    for (const char *c = path; *c != '\0'; c++) {
+        strbuf_add(out, *c == '"' ? "\"\"" : c, *c == '"' ? 2 : 1);
+    }
+    strbuf_adds(out, quote);
+}
+
+/* As --mount, which takes colons in paths. */
 static void
 add_mount_as(struct wrap *wrap, const char *from, const char *to, const char *options)
 {
-    AUTO_FREE char *text =
-        mem_printf("type=bind,source=%s,target=%s%s", from, to, options);
-    add_pair(wrap, "--mount", text);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(wrap->words.max);
+    strbuf_adds(&text, "type=bind");
+    add_mount_field(&text, "source", from);
+    add_mount_field(&text, "target", to);
+    strbuf_adds(&text, options);
+    add_pair(wrap, "--mount", strbuf_cstr(&text));
 }
 
 static void add_mount(struct wrap *wrap, const char *from, const char *to)
@@ -63,6 +77,15 @@ static void add_places(struct wrap *wrap,
     add_mount(wrap, words->checkpoint_dir, words->checkpoint_dir);
     add_mount(wrap, env->socket_path, env->socket_path);
     add_mount(wrap, env->helper_path, link);
+    for (size_t i = 0; i < words->spec->inputs.len; i++) {
+        size_t first = 0; /* engines refuse two mounts with one target */
+        while (strcmp(words->inputs[first], words->inputs[i]) != 0) {
+            first++;
+        }
+        if (first == i) {
+            add_mount_as(wrap, words->inputs[i], words->inputs[i], ",readonly");
+        }
+    }
     for (size_t i = 0; i < docker->mounts_len; i++) {
         AUTO_FREE char *from = fsx_path_join(words->work_dir, docker->mounts[i].from);
         AUTO_FREE char *to = fsx_path_join(words->work_dir, docker->mounts[i].to);

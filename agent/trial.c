@@ -21,6 +21,7 @@
 #include "agent/helper/protocol.h"
 #include "agent/mirror/mirror.h"
 #include "agent/prepare/environment.h"
+#include "agent/trial_data.h"
 #include "agent/trial_inputs.h"
 #include "agent/usage.h"
 #include "base/limits.h"
@@ -46,6 +47,7 @@ static void process_close(struct trial *trial)
     output_fini(&trial->outputs[0]);
     output_fini(&trial->outputs[1]);
     trial_launch_fini(&trial->launch);
+    trial_data_destroy(mem_take(&trial->data));
     trial_inputs_destroy(mem_take(&trial->inputs));
     if (trial->project != NULL) {
         work_copy_release(trial->project);
@@ -80,6 +82,7 @@ static void trial_free(struct trial *trial)
     sweep_file_unref(trial->sweep);
     mem_free(trial->checkpoint_dir);
     mem_free(trial->failure);
+    mem_free(trial->input_change);
     mem_free(trial->name);
     mem_free(trial);
 }
@@ -194,6 +197,8 @@ static void tell_exited(struct trial *trial,
         .memory = memory,
         .spoiled = trial->spoiled,
         .failure = trial->failure,
+        .input_change = trial->input_change,
+        .input_was_shared = trial->input_was_shared,
         .files_lost = trial->lost_files || trial->files_cut,
         .resumable = trial->checkpoint_dir != NULL,
         .ended = { .exit_status = news->exit_code,
@@ -300,7 +305,7 @@ static bool may_be_preempted(const struct trial *trial)
            && !end->term_sent && !end->kill_sent && !end->signalled;
 }
 
-void trial_over(struct trial *trial)
+static void trial_finish(struct trial *trial)
 {
     process_close(trial);
     if (trial->end.outcome == HELPER_OUTCOME_ENDED) {
@@ -313,6 +318,36 @@ void trial_over(struct trial *trial)
     if (!trial->copying) {
         tell_exited(trial, &trial->end, trial->end_memory);
     }
+}
+
+static void data_check(uv_work_t *work)
+{
+    trial_data_check(container_of(work, struct trial, copy));
+}
+
+static void data_checked(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial *trial = container_of(work, struct trial, copy);
+    trial->copying = false;
+    if (trial->abandoned) {
+        trial_abandoned(trial);
+        return;
+    }
+    trial_data_report(trial);
+    trial_finish(trial);
+}
+
+void trial_over(struct trial *trial)
+{
+    if (trial->data == NULL) {
+        trial_finish(trial);
+        return;
+    }
+    trial_data_poll(trial);
+    trial->copying = true;
+    int rc = uv_queue_work(trial->agent->loop, &trial->copy, data_check, data_checked);
+    ASSERT(rc == 0); /* only a missing callback makes it fail */
 }
 
 /* The run's tags say in what it ran, with MLflow's names where it has some, and its
@@ -498,6 +533,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .checkpoint_dir = checkpoint.dir,
                                  .environment = trial->prepared->env,
                                  .resume = checkpoint.resume };
+    trial->data = trial_data_create(trial, &words);
     trial->inputs = trial_inputs_create(&words);
     code = trial_launch_init(&trial->launch, &trial->agent->env, &words, err);
     warn_idle_gpus(trial->agent, words.spec->run.resources.gpus);
@@ -573,6 +609,9 @@ static void copy_run(uv_work_t *work)
     if (trial->inputs != NULL && trial->copy_err.code == ERR_OK) {
         IGNORE_ERR(trial_inputs_write(trial, &trial->copy_err), "likewise");
     }
+    if (trial->data != NULL && trial->copy_err.code == ERR_OK) {
+        IGNORE_ERR(trial_data_ready(trial, &trial->copy_err), "likewise");
+    }
     artifacts_settle(trial);
 }
 
@@ -632,7 +671,8 @@ static void trial_launch(struct trial *trial, const struct agent_fx_start *start
         return;
     }
     bool is_made = trial->project == NULL || work_copy_is_made(trial->project);
-    if (!is_made || trial->inputs != NULL || trial->sweep->spec->artifacts_len > 0) {
+    if (!is_made || trial->inputs != NULL || trial->data != NULL || trial->sweep->spec->artifacts_len > 0) {
+        trial_data_poll(trial);
         trial->copying = true;
         trial->copy_err = (struct err){ 0 };
         int rc = uv_queue_work(trial->agent->loop, &trial->copy, copy_run, copy_done);

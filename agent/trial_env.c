@@ -319,6 +319,12 @@ static void add_inherited(struct trial_launch *launch,
             mem_printf("WANDB_SWEEP_PARAM_PATH=%s", words->wandb_path);
         env_texts_add(&changes, entry);
     }
+    for (size_t i = 0; i < words->spec->inputs.len; i++) {
+        AUTO_STRBUF struct strbuf entry = STRBUF_INIT((size_t)PAYLOAD_MAX);
+        input_env_name(words->spec->inputs.ptr[i].name, &entry);
+        strbuf_addf(&entry, "=%s", words->inputs[i]);
+        env_texts_add(&changes, strbuf_cstr(&entry));
+    }
     if (changes.len > 0) {
         add_changed(launch, env, &changes);
     } else {
@@ -391,6 +397,7 @@ struct command_setting trial_words_setting(const struct trial_words *words)
         .checkpoint_dir = text_or(words->checkpoint_dir, words->scratch_checkpoint_dir),
         .config = words->config_path,
         .args_json_file = words->args_json_path,
+        .inputs = words->inputs,
     };
 }
 

@@ -33,6 +33,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
+#include "base/text.h"
 #include "base/vec.h"
 
 #define DONE_BYTES_MAX ((size_t)64)
@@ -77,12 +78,19 @@ static void unclaim(struct cache_entry *entry)
     }
 }
 
+/* False if the lock's file was removed or replaced since it was opened. */
+static bool is_current(const struct cache_entry *entry)
+{
+    struct stat ours;
+    struct stat named;
+    return fstat(entry->fd, &ours) == 0 && stat(entry->log, &named) == 0
+           && ours.st_ino == named.st_ino && ours.st_dev == named.st_dev;
+}
+
 /* Opens the lock's file and takes it; ERR_LOCKED leaves it open and not taken.
  * ERR_AGAIN: it was removed meanwhile. */
 static enum err_code lock(struct cache_entry *entry, int how, struct err *err)
 {
-    struct stat ours;
-    struct stat named;
     if (entry->fd < 0) {
         entry->fd = open(entry->log, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     }
@@ -90,16 +98,16 @@ static enum err_code lock(struct cache_entry *entry, int how, struct err *err)
         return err_set_errno(err, errno, "cannot open '%s'", entry->log);
     }
     bool locked = flock(entry->fd, how | LOCK_NB) == 0;
-    if (!locked && !fsx_lacks_locks(errno)) {
-        return errno == EWOULDBLOCK
-                   ? ERR_LOCKED
-                   : err_set_errno(err, errno, "cannot lock '%s'", entry->log);
-    }
-    if (fstat(entry->fd, &ours) != 0 || stat(entry->log, &named) != 0
-        || ours.st_ino != named.st_ino || ours.st_dev != named.st_dev) {
+    int error = errno;
+    if (!is_current(entry)) {
         close(entry->fd);
         entry->fd = -1;
         return ERR_AGAIN;
+    }
+    if (!locked && !fsx_lacks_locks(error)) {
+        return error == EWOULDBLOCK
+                   ? ERR_LOCKED
+                   : err_set_errno(err, error, "cannot lock '%s'", entry->log);
     }
     entry->shared = !locked || network_fs_of(entry->log) != NULL;
     return entry->shared && how == LOCK_EX ? claim(entry, err) : ERR_OK;
@@ -192,6 +200,32 @@ void cache_spoil(struct cache_entry *entry)
     ASSERT(entry->state == CACHE_READY);
     unlink(entry->done);
     close(entry->fd);
+    entry->fd = -1;
+    entry->state = CACHE_BUSY;
+}
+
+/* The lock's file goes last, so that nobody makes the entry again before that. */
+static void remove_entry(struct uv_loop_s *loop, const struct cache_entry *entry)
+{
+    const char *name = text_base_name(entry->dir);
+    char *gone = mem_printf("%.*s" GONE_PREFIX "%s-%d-%" PRId64, (int)(name - entry->dir),
+                            entry->dir, name, (int)getpid(), clock_mono().ns);
+    if (rename(entry->dir, gone) == 0) {
+        tree_remove_later(loop, gone);
+    } else {
+        mem_free(gone);
+    }
+    unlink(entry->log);
+}
+
+void cache_discard(struct uv_loop_s *loop, struct cache_entry *entry)
+{
+    ASSERT(entry->state == CACHE_READY);
+    /* Of several agents that find it modified, only one can unlink this file. */
+    if (is_current(entry) && unlink(entry->done) == 0) {
+        remove_entry(loop, entry);
+    }
+    fsx_fd_cleanup(&entry->fd);
     entry->fd = -1;
     entry->state = CACHE_BUSY;
 }
@@ -334,16 +368,9 @@ remove_kept(struct uv_loop_s *loop, const char *root, const struct kept *kept)
     bool ours = lock(&entry, LOCK_EX, NULL) == ERR_OK
                 && !(entry.shared && was_used_lately(&entry));
     if (ours) {
-        char *gone =
-            mem_printf("%s/" GONE_PREFIX "%s-%d", folder, kept->name, (int)getpid());
         log_info("cache.remove", "path=%s bytes=%" PRIu64, entry.dir, kept->bytes);
         unlink(entry.done);
-        if (rename(entry.dir, gone) == 0) {
-            tree_remove_later(loop, gone);
-        } else {
-            mem_free(gone);
-        }
-        unlink(entry.log);
+        remove_entry(loop, &entry);
     }
     cache_close(&entry);
     return ours;

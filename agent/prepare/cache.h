@@ -56,6 +56,8 @@ cache_keep(struct cache_entry *entry, uint64_t bytes, struct err *err) MUST_USE;
 /* The folder of an entry that is READY is not as it should be: nobody takes it any
  * more. The entry is BUSY until all have let go of it, and then to be made anew. */
 void cache_spoil(struct cache_entry *entry);
+/* The same without waiting: the directory is removed under those who still use it. */
+void cache_discard(struct uv_loop_s *loop, struct cache_entry *entry);
 /* Reads the log at offset; what was read, or -1. */
 ssize_t
 cache_log_read(const struct cache_entry *entry, uint64_t offset, void *buf, size_t n);

@@ -21,7 +21,7 @@ enum err_code cache_root_choose(const char *given,
                                 struct err *err) MUST_USE;
 
 struct cache_usage {
-    size_t entries; /* projects and environments that are whole */
+    size_t entries; /* projects, inputs and environments that are whole */
     uint64_t bytes;
 };
 /* All zero when there is no cache yet. */

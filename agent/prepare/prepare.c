@@ -30,7 +30,7 @@
 #define NOT_DUE INT64_MAX
 #define NO_NEWS (-1)
 
-static const struct prepare_step *const STEPS[] = { &prepare_project, &prepare_config,
+static const struct prepare_step *const STEPS[] = { &prepare_project, &prepare_config, &prepare_inputs,
                                                     &prepare_environment };
 
 /* ---- what was made ----------------------------------------------------------------
@@ -50,6 +50,7 @@ void prepared_unref(struct prepared *prepared)
     work_copies_close(prepared->copies);
     environment_destroy(prepared->env);
     cache_close(&prepared->project);
+    prepared_inputs_fini(&prepared->inputs);
     strbuf_fini(&prepared->config);
     mem_free(prepared->directory);
     mem_free(prepared);
@@ -415,7 +416,7 @@ bool prepare_is_there(struct preparer *preparer, const struct sweep_file *sweep)
         return false;
     }
     const struct environment *env = prep->made->env;
-    if (fsx_is_dir(prep->made->directory)
+    if (fsx_is_dir(prep->made->directory) && !prepared_inputs_have_changed(&prep->made->inputs)
         && (env == NULL || env->kind == ENV_DOCKER || fsx_is_dir(env->prefix))) {
         return true;
     }
@@ -449,6 +450,9 @@ void preparations_refresh(const struct preparer *preparer)
         }
         if (prep->made != NULL) {
             cache_refresh_use(&prep->made->project);
+        }
+        for (size_t i = 0; prep->made != NULL && i < prep->made->inputs.len; i++) {
+            cache_refresh_use(&prep->made->inputs.ptr[i].entry);
         }
         if (prep->made != NULL && prep->made->env != NULL) {
             cache_refresh_use(&prep->made->env->entry);

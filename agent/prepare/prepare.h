@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* prepare.h – what must be there before programs of a sweep's revision can start: its
- * project, its config file, then its environment.
+ * project, its config file, its inputs, then its environment.
  *
  * One preparation a revision, shared by the attempts that wait for it (agent_core:
  * state `preparing`). Its steps run one after the other, without ever blocking the
@@ -16,6 +16,7 @@
 
 #include "agent/prepare/cache.h"
 #include "agent/prepare/fetch.h"
+#include "agent/prepare/prepare_inputs.h"
 #include "agent/prepare/tool.h"
 #include "base/compiler.h"
 #include "base/err.h"
@@ -47,6 +48,7 @@ struct prepared {
     struct cache_entry project; /* holds it, if it is in the cache */
     struct work_copies *copies; /* of directory; NULL: none was needed */
     struct environment *env;    /* NULL: the agent's own */
+    struct prepared_inputs inputs;
     struct strbuf config;       /* the bytes of the sweep's base config file */
     bool config_unread_told;    /* the user was warned that trials do not read it */
     bool sharing_told;          /* … or that they overwrite a file they share */
@@ -125,7 +127,7 @@ struct preparation {
 };
 
 /* False when what was prepared for the revision is not there any more: somebody removed
- * it from the disk. It is made anew for the next one who joins. */
+ * it from the disk, or changed an input. It is made anew for the next one who joins. */
 bool prepare_is_there(struct preparer *preparer, const struct sweep_file *sweep);
 
 /* ---- for steps ---- */
@@ -150,6 +152,8 @@ extern const struct prepare_step prepare_project;
 bool prepare_is_in_place(const struct preparation *prep);
 /* prepare_config.c */
 extern const struct prepare_step prepare_config;
+/* prepare_inputs.c */
+extern const struct prepare_step prepare_inputs;
 /* prepare_environment.c */
 extern const struct prepare_step prepare_environment;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* prepare_package.c – the package of a project, in the machine's cache.
+/* prepare_package.c – a project or an input, in the machine's cache.
  *
  *   cache ─┬─ READY: is it as it was? ─┬─ yes ───────────────────────────▶ done
  *     ▲    │                           └─ no: not READY any more ─┐
@@ -7,9 +7,7 @@
  *     └────┼───────────────┴──────────────────────────────────────┘
  *          └─ MINE: fetch, unpack, seal, keep ───────────────────────────▶ done
  *
- *   CACHE/projects/<hash>/tree/project/   which nobody may write
- *                         seal            how it looked when it was unpacked
- *                         package/        what was fetched; gone when it is unpacked
+ *   CACHE/KIND/KEY/package/   what was fetched; gone when it is unpacked
  *
  * An agent that is killed leaves its part behind, and the next one goes on from there.
  *
@@ -21,21 +19,12 @@
 #include "agent/prepare/cache.h"
 #include "agent/prepare/fetch.h"
 #include "agent/prepare/prepare.h"
-#include "agent/prepare/sweep_file.h"
 #include "base/assert.h"
-#include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "project/package/seal.h"
-#include "project/package/unpack.h"
 
-#define KIND    "projects"
-#define FOLDER  "tree"
-#define TREE    FOLDER "/project"
-#define SEAL    "seal"
 #define PACKAGE "package"
 /* How often a lock that is taken is tried. */
 #define RETRY_MS 200
@@ -48,6 +37,7 @@
 
 struct package_work {
     struct preparation *prep;
+    struct package_request request;
     struct cache_entry entry;
     struct fetch *fetch; /* NULL: not fetching */
     int64_t began_ns, said_ns;
@@ -69,11 +59,15 @@ static void fetch_begin(struct package_work *work);
 static void finish(struct package_work *work, enum err_code code, const struct err *err)
 {
     struct preparation *prep = work->prep;
+    const struct package_ops *ops = work->request.ops;
+    struct cache_entry entry = work->entry;
     struct err copy = *err;
     prep->work = NULL;
-    cache_close(&work->entry);
     mem_free(work);
-    prepare_done(prep, code, &copy);
+    if (code != ERR_OK) {
+        cache_close(&entry);
+    }
+    ops->done(prep, code == ERR_OK ? &entry : NULL, &copy);
 }
 
 static void on_full_retry(struct preparation *prep)
@@ -88,10 +82,11 @@ static void fail(struct package_work *work, enum err_code code, const struct err
     struct mono now = clock_mono();
     if (prepare_is_wanted(work->prep) && !fsx_exists(work->entry.log)) {
         struct preparation *prep = work->prep;
+        struct package_request request = work->request;
         prepare_say(prep, "the cache was removed; starting again");
         cache_close(&work->entry);
         mem_free(work);
-        package_begin(prep);
+        package_begin(prep, &request);
         return;
     }
     if (code != ERR_FULL || !prepare_is_wanted(work->prep)
@@ -148,19 +143,9 @@ static void job(struct package_work *work,
 /* ---- the tree ---------------------------------------------------------------------
  */
 
-/* On the pool: compares the tree with its seal. */
 static void run_check(struct package_work *work)
 {
-    AUTO_FREE char *tree = fsx_path_join(work->entry.dir, TREE);
-    AUTO_FREE char *path = fsx_path_join(work->entry.dir, SEAL);
-    AUTO_STRBUF struct strbuf sealed = STRBUF_INIT(BLOB_HEX_LEN);
-    struct blob_hash seal = { "" };
-    struct err why = { 0 };
-    enum err_code code = fsx_read_file(path, &sealed, &why);
-    if (code == ERR_OK) {
-        code = package_seal(tree, &seal, &work->bytes, &why);
-    }
-    work->damaged = code != ERR_OK || !str_eq_c(strbuf_str(&sealed), seal.hex);
+    work->damaged = !work->request.ops->is_intact(work->prep, work->entry.dir);
 }
 
 static void on_retry(struct preparation *prep);
@@ -169,42 +154,26 @@ static void after_check(struct package_work *work)
 {
     struct err err = { 0 };
     if (!work->damaged) {
-        work->prep->made->directory = fsx_path_join(work->entry.dir, TREE);
-        work->prep->made->project = work->entry;
-        work->entry = (struct cache_entry){ .fd = -1 };
         finish(work, ERR_OK, &err);
         return;
     }
-    prepare_say(work->prep, "the project in '%s' was modified; fetching it again",
-                work->entry.dir);
-    cache_spoil(&work->entry);
+    prepare_say(work->prep, "%s in '%s' was modified; fetching it again",
+                work->request.label, work->entry.dir);
+    if (work->request.ops->replaces_in_use) {
+        cache_discard(work->prep->preparer->loop, &work->entry);
+    } else {
+        cache_spoil(&work->entry);
+    }
     on_retry(work->prep);
 }
 
-/* On the pool: from the package to a tree with a seal. */
 static void run_unpack(struct package_work *work)
 {
-    struct err *err = &work->err;
     AUTO_FREE char *blobs = fsx_path_join(work->entry.dir, PACKAGE);
-    AUTO_FREE char *package = blob_path(blobs, &work->prep->sweep->package);
-    AUTO_FREE char *folder = fsx_path_join(work->entry.dir, FOLDER);
-    AUTO_FREE char *tree = fsx_path_join(work->entry.dir, TREE);
-    AUTO_FREE char *path = fsx_path_join(work->entry.dir, SEAL);
-    struct blob_hash seal;
-    enum err_code code = package_remove(folder, err); /* what a killed agent left */
-    if (code == ERR_OK) {
-        code = fsx_mkdirs(folder, 0700, err);
-    }
-    if (code == ERR_OK) {
-        code = package_unpack(package, tree, NULL, err);
-    }
-    if (code == ERR_OK) {
-        code = package_seal(tree, &seal, &work->bytes, err);
-    }
-    if (code == ERR_OK) {
-        code = fsx_write_atomic(path, seal.hex, BLOB_HEX_LEN, 0600, err);
-    }
-    if (code == ERR_OK) {
+    AUTO_FREE char *blob = blob_path(blobs, &work->request.blob);
+    if (work->request.ops->install(work->prep, work->entry.dir, blob, &work->bytes,
+                                   &work->err)
+        == ERR_OK) {
         IGNORE_ERR(fsx_remove_tree(blobs, NULL), "it only takes room");
     }
 }
@@ -222,7 +191,7 @@ static void after_unpack(struct package_work *work)
     int64_t took_ms = mono_diff_ms(clock_mono(), (struct mono){ work->began_ns });
     num_format_size_about(work->received, size);
     prepare_say(work->prep,
-                "the project is ready: %s fetched in %" PRId64 ".%" PRId64 " s", size,
+                "%s is ready: %s fetched in %" PRId64 ".%" PRId64 " s", work->request.label, size,
                 took_ms / 1000, took_ms % 1000 / 100);
     cache_trim(preparer->loop, preparer->cache_dir, preparer->cache_bytes_max);
     work->damaged = false;
@@ -257,7 +226,7 @@ static void on_look(struct preparation *prep)
         char all[NUM_TEXT_SIZE];
         work->said_ns = now.ns;
         num_format_size_about(fetch_have(work->fetch), have);
-        num_format_size_about(prep->sweep->package_bytes, all);
+        num_format_size_about(work->request.blob_bytes, all);
         prepare_say(prep, "%s of %s fetched%s", have, all,
                     prep->preparer->ops->is_away(prep->preparer->ctx)
                         ? "; the coordinator is unreachable"
@@ -270,8 +239,8 @@ static void fetch_begin(struct package_work *work)
 {
     AUTO_FREE char *blobs = fsx_path_join(work->entry.dir, PACKAGE);
     struct fetch_config config = { .fetcher = &work->prep->preparer->fetcher,
-                                   .hash = work->prep->sweep->package,
-                                   .size = work->prep->sweep->package_bytes,
+                                   .hash = work->request.blob,
+                                   .size = work->request.blob_bytes,
                                    .dir = blobs,
                                    .done = on_fetched,
                                    .ctx = work };
@@ -305,18 +274,18 @@ static void look(struct package_work *work)
         job(work, run_check, after_check);
         return;
     case CACHE_BUSY:
-        if (!work->waited) {
-            prepare_say(prep,
-                        work->damaged
-                            ? "waiting for the programs that use it to exit"
-                            : "another agent on this machine is fetching the project");
+        if (!work->waited && work->damaged && !work->request.ops->replaces_in_use) {
+            prepare_say(prep, "waiting for the programs that use it to exit");
+        } else if (!work->waited) {
+            prepare_say(prep, "another agent on this machine is fetching %s",
+                        work->request.label);
         }
         work->waited = true;
         prepare_wake(prep, RETRY_MS, on_retry);
         return;
     case CACHE_MINE:
-        num_format_size_about(prep->sweep->package_bytes, size);
-        prepare_say(prep, "fetching the project, %s", size);
+        num_format_size_about(work->request.blob_bytes, size);
+        prepare_say(prep, "fetching %s, %s", work->request.label, size);
         work->began_ns = work->said_ns = clock_mono().ns;
         fetch_begin(work);
         return;
@@ -324,33 +293,16 @@ static void look(struct package_work *work)
     UNREACHABLE();
 }
 
-static enum err_code check_size(const struct sweep_file *sweep, struct err *err)
-{
-    if (sweep->package_bytes == 0) {
-        return err_set(err, ERR_NOTFOUND,
-                       "the coordinator does not have the project's package %.12s…",
-                       sweep->package.hex);
-    }
-    if (sweep->package_bytes > PACKAGE_BYTES_MAX) {
-        return err_set(err, ERR_TOOBIG,
-                       "the project's package has %" PRIu64 " bytes, limit %" PRIu64,
-                       sweep->package_bytes, PACKAGE_BYTES_MAX);
-    }
-    return ERR_OK;
-}
-
-void package_begin(struct preparation *prep)
+void package_begin(struct preparation *prep, const struct package_request *request)
 {
     struct package_work *work = mem_alloc(sizeof *work);
     struct err err = { 0 };
     work->prep = prep;
+    work->request = *request;
     work->entry.fd = -1;
     prep->work = work;
-    enum err_code code = check_size(prep->sweep, &err);
-    if (code == ERR_OK) {
-        code = cache_open(prep->preparer->cache_dir, KIND, prep->sweep->package.hex,
+    enum err_code code = cache_open(prep->preparer->cache_dir, request->ops->kind, request->key.hex,
                           &work->entry, &err);
-    }
     if (code != ERR_OK) {
         finish(work, code, &err);
         return;

@@ -2,16 +2,112 @@
 /* prepare_project.c – the project of a sweep, as a folder on this machine: that of its
  * package, or the one that everybody sees.
  * Owns nothing. Looks whether a folder is there, each time anew: it may be mounted
- * late. Does not know what is in it. */
+ * late. Does not know what is in it.
+ *
+ *   CACHE/projects/<hash>/tree/project/   which nobody may write
+ *                         seal            how it looked when it was unpacked */
+
+#include <inttypes.h>
 
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/prepare_config.h"
 #include "agent/prepare/prepare_package.h"
 #include "agent/prepare/sweep_file.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/sweep_spec.h"
+#include "project/package/seal.h"
+#include "project/package/unpack.h"
+
+#define FOLDER "tree"
+#define TREE   FOLDER "/project"
+#define SEAL   "seal"
+
+static bool is_intact(const struct preparation *prep, const char *dir)
+{
+    UNUSED(prep);
+    AUTO_FREE char *tree = fsx_path_join(dir, TREE);
+    AUTO_FREE char *path = fsx_path_join(dir, SEAL);
+    AUTO_STRBUF struct strbuf sealed = STRBUF_INIT(BLOB_HEX_LEN);
+    struct blob_hash seal = { "" };
+    struct err why = { 0 };
+    uint64_t bytes = 0;
+    return fsx_read_file(path, &sealed, &why) == ERR_OK
+           && package_seal(tree, &seal, &bytes, &why) == ERR_OK
+           && str_eq_c(strbuf_str(&sealed), seal.hex);
+}
+
+static enum err_code install(const struct preparation *prep,
+                             const char *dir,
+                             const char *blob,
+                             uint64_t *bytes_out,
+                             struct err *err)
+{
+    UNUSED(prep);
+    AUTO_FREE char *folder = fsx_path_join(dir, FOLDER);
+    AUTO_FREE char *tree = fsx_path_join(dir, TREE);
+    AUTO_FREE char *path = fsx_path_join(dir, SEAL);
+    struct blob_hash seal;
+    enum err_code code = package_remove(folder, err); /* what a killed agent left */
+    if (code == ERR_OK) {
+        code = fsx_mkdirs(folder, 0700, err);
+    }
+    if (code == ERR_OK) {
+        code = package_unpack(blob, tree, NULL, err);
+    }
+    if (code == ERR_OK) {
+        code = package_seal(tree, &seal, bytes_out, err);
+    }
+    if (code == ERR_OK) {
+        code = fsx_write_atomic(path, seal.hex, BLOB_HEX_LEN, 0600, err);
+    }
+    return code;
+}
+
+static void
+on_cached(struct preparation *prep, struct cache_entry *entry, const struct err *err)
+{
+    if (entry != NULL) {
+        prep->made->directory = fsx_path_join(entry->dir, TREE);
+        prep->made->project = *entry;
+    }
+    prepare_done(prep, err->code, err);
+}
+
+static enum err_code check_size(const struct sweep_file *sweep, struct err *err)
+{
+    if (sweep->package_bytes == 0) {
+        return err_set(err, ERR_NOTFOUND,
+                       "the coordinator does not have the project's package %.12s…",
+                       sweep->package.hex);
+    }
+    if (sweep->package_bytes > PACKAGE_BYTES_MAX) {
+        return err_set(err, ERR_TOOBIG,
+                       "the project's package has %" PRIu64 " bytes, limit %" PRIu64,
+                       sweep->package_bytes, PACKAGE_BYTES_MAX);
+    }
+    return ERR_OK;
+}
+
+static void fetch_project(struct preparation *prep)
+{
+    static const struct package_ops ops = {
+        .kind = "projects", .install = install, .is_intact = is_intact, .done = on_cached
+    };
+    const struct package_request request = { .ops = &ops,
+                                             .label = "the project",
+                                             .key = prep->sweep->package,
+                                             .blob = prep->sweep->package,
+                                             .blob_bytes = prep->sweep->package_bytes };
+    struct err err = { 0 };
+    if (check_size(prep->sweep, &err) != ERR_OK) {
+        prepare_done(prep, err.code, &err);
+    } else {
+        package_begin(prep, &request);
+    }
+}
 
 static enum err_code look(const struct sweep_file *sweep, struct err *err)
 {
@@ -29,12 +125,13 @@ static enum err_code look(const struct sweep_file *sweep, struct err *err)
 }
 
 /* An agent that works beside the user uses the folder itself as long as it is there. A
- * revision or an archive is in no folder but its package. */
+ * revision or an archive is in no folder but its package, and neither is a project that
+ * is restricted to `code`. */
 bool prepare_is_in_place(const struct preparation *prep)
 {
     const struct sweep_file *sweep = prep->sweep;
     const struct project *project = &sweep->spec->project;
-    bool is_folder = project->git == NULL && project->archive == NULL;
+    bool is_folder = project->git == NULL && project->archive == NULL && sweep->spec->code_len == 0;
     return prep->preparer->in_place && is_folder && fsx_is_dir(sweep->directory);
 }
 
@@ -52,7 +149,7 @@ static void project_begin(struct preparation *prep)
 {
     struct err err = { 0 };
     if (needs_package(prep)) {
-        package_begin(prep);
+        fetch_project(prep);
         return;
     }
     enum err_code code = look(prep->sweep, &err);

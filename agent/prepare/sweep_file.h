@@ -37,6 +37,7 @@ struct sweep_file {
     bool takes_turns;        /* the user was told that its trials do not run at once */
     bool suggest_warned;     /* the user has seen a warning of `winnow suggest` */
     unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
+    uint64_t private_inputs; /* bit i % 64: attempts get a copy of input i */
     struct series_history series;
 };
 

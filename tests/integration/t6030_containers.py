@@ -4,6 +4,7 @@ containers are no children of the client that asked for them, and outlive it."""
 
 from lab import equal, main, process_alive, wait_for
 
+import csv
 import json
 import os
 import signal
@@ -141,6 +142,19 @@ def runs_in_the_image(lab):
     assert f"type=bind,source={project}/data,target=/kept,readonly" in mounts, mounts
     assert f"type=bind,source={project},target={project}" in mounts, mounts
     equal(dict(engine.options)["--user"], f"{os.getuid()}:{os.getgid()}")
+
+
+def inputs_are_mounted_read_only(lab):
+    engine = Engine(lab)
+    lab.write("a,b.txt", "value=7\n")
+    lab.winnow("run", prepare(lab, 'cat "$WINNOW_INPUT_RAW"\n',
+                              'inputs: {raw: "a,b.txt", same: "a,b.txt"}\n'))
+    equal(lab.json("best", "last")["value"], 7)
+    mounts = [next(csv.reader([value])) for option, value in engine.options
+              if option == "--mount" and "a,b.txt" in value]
+    path = mounts[0][1].removeprefix("source=")
+    equal(mounts, [["type=bind", f"source={path}", f"target={path}", "readonly"]])
+    equal(lab.read(path), "value=7\n")
 
 
 def it_works_as_who_runs_it(lab):

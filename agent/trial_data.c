@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_data.c – gives an attempt its inputs, and checks that they stay unchanged. */
+#include "agent/trial_data.h"
+
+#include <string.h>
+
+#include "agent/agent_internal.h"
+#include "agent/prepare/input_watch.h"
+#include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
+#include "base/text.h"
+#include "core/spec/sweep_spec.h"
+#include "project/package/show.h"
+
+struct attempt_input {
+    char *copy_dir;            /* of its private copy; NULL: it uses the shared one */
+    struct input_watch *watch; /* of the private copy */
+};
+
+struct trial_data {
+    size_t len;
+    char **paths;
+    struct attempt_input *inputs;
+    size_t changed;      /* index of an input that has changed; len: none */
+    char *changed_entry; /* in that input; NULL: unknown */
+};
+
+static uint64_t input_bit(size_t index)
+{
+    return (uint64_t)1 << index % 64;
+}
+
+/* The other nodes of a trial do not see a local cache, but may see its work-dir. */
+static bool other_nodes_need_copy(const struct trial *trial)
+{
+    return trial->sweep->spec->run.resources.nodes > 1
+           && network_fs_of(trial->agent->preparer.cache_dir) == NULL
+           && network_fs_of(trial->agent->work_dir) != NULL;
+}
+
+struct trial_data *trial_data_create(const struct trial *trial,
+                                     struct trial_words *words)
+{
+    const struct prepared_inputs *shared = &trial->prepared->inputs;
+    if (shared->len == 0) {
+        return NULL;
+    }
+    uint64_t copied =
+        other_nodes_need_copy(trial) ? UINT64_MAX : trial->sweep->private_inputs;
+    struct trial_data *data = mem_alloc(sizeof *data);
+    data->len = data->changed = shared->len;
+    data->paths = mem_alloc_array(data->len, sizeof *data->paths);
+    data->inputs = mem_alloc_array(data->len, sizeof *data->inputs);
+    for (size_t i = 0; i < data->len; i++) {
+        const char *path = shared->ptr[i].path;
+        if (shared->ptr[i].entry.fd >= 0 && (copied & input_bit(i)) != 0) {
+            char *dir = mem_printf("%s/input-%zu", words->tmp_dir, i);
+            data->inputs[i].copy_dir = dir;
+            data->paths[i] = fsx_path_join(dir, text_base_name(path));
+        } else {
+            data->paths[i] = mem_strdup(path);
+        }
+    }
+    words->inputs = (const char *const *)data->paths;
+    return data;
+}
+
+void trial_data_poll(const struct trial *trial)
+{
+    const struct prepared_inputs *shared = &trial->prepared->inputs;
+    for (size_t i = 0; i < shared->len; i++) {
+        input_watch_poll(shared->ptr[i].watch);
+    }
+}
+
+static enum err_code copy_input(const struct trial *trial, size_t i, struct err *err)
+{
+    const struct input_spec *spec = &trial->sweep->spec->inputs.ptr[i];
+    const char *path = trial->prepared->inputs.ptr[i].path;
+    struct attempt_input *input = &trial->data->inputs[i];
+    AUTO_FREE char *from = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
+    enum err_code code = fsx_copy_tree(from, input->copy_dir, NULL, 0, err);
+    if (code != ERR_OK) {
+        err_wrap(err, "cannot make a private copy of input '%s'", spec->name);
+        return code;
+    }
+    struct input_watch_config config = { .path = trial->data->paths[i],
+                                         .hash = spec->hash,
+                                         .always_scan = true };
+    input->watch = input_watch_create(&config);
+    return ERR_OK;
+}
+
+enum err_code trial_data_ready(const struct trial *trial, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < trial->data->len && code == ERR_OK; i++) {
+        AUTO_FREE char *entry = NULL;
+        bool is_copied = trial->data->inputs[i].copy_dir != NULL;
+        if (is_copied) {
+            code = copy_input(trial, i, err);
+        }
+        /* After copying, so that this also vouches for the copy. */
+        if (!input_watch_check(trial->prepared->inputs.ptr[i].watch, is_copied, &entry)) {
+            code = err_set(err, ERR_STATE, "input '%s' has changed",
+                           trial->sweep->spec->inputs.ptr[i].name);
+        }
+    }
+    return code;
+}
+
+void trial_data_check(const struct trial *trial)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    struct trial_data *data = trial->data;
+    /* No later trial would find a change, or inotify cannot have seen all writers. */
+    bool must_scan = spec->once || spec->run.resources.nodes > 1;
+    for (size_t i = 0; i < data->len && data->changed == data->len; i++) {
+        struct input_watch *own = data->inputs[i].watch;
+        if (!input_watch_check(own != NULL ? own : trial->prepared->inputs.ptr[i].watch,
+must_scan, &data->changed_entry)) {
+            data->changed = i;
+        }
+    }
+}
+
+void trial_data_report(struct trial *trial)
+{
+    const struct trial_data *data = trial->data;
+    size_t i = data->changed;
+    if (i == data->len) {
+        return;
+    }
+    const char *name = trial->sweep->spec->inputs.ptr[i].name;
+    AUTO_FREE char *entry = data->changed_entry != NULL
+                                ? mem_printf(" (%s)", show_path(data->changed_entry).text)
+                                : mem_strdup("");
+    /* A cleaner that removes the work-dir takes private copies with it. */
+    trial->input_was_shared = data->inputs[i].copy_dir == NULL || trial->saw_loss;
+    trial->input_change =
+        trial->input_was_shared
+            ? mem_printf("input '%s'%s was modified while the trial ran, by it or by "
+                         "another program, so its result is discarded",
+                         name, entry)
+            : mem_printf("the trial modified its input '%s'%s; inputs are read-only, "
+                         "so change a copy in $WINNOW_TMP instead",
+                         name, entry);
+    if ((trial->sweep->private_inputs & input_bit(i)) == 0) {
+        trial->sweep->private_inputs |= input_bit(i);
+        agent_tell(trial->agent, AGENT_NOTICE_TRIALS, trial->input_change);
+    }
+    artifacts_warn(trial, str_from(trial->input_change));
+    if (trial->checkpoint_dir != NULL) {
+        checkpoint_drop(trial->agent, trial->sweep, trial->key, &trial->run_id);
+    }
+}
+
+void trial_data_destroy(struct trial_data *data)
+{
+    if (data == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < data->len; i++) {
+        input_watch_destroy(data->inputs[i].watch);
+        mem_free(data->inputs[i].copy_dir);
+        mem_free(data->paths[i]);
+    }
+    mem_free(data->inputs);
+    mem_free(data->paths);
+    mem_free(data->changed_entry);
+    mem_free(data);
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_data.h – the sweep's `inputs` as one attempt sees them.
+ *
+ * Attempts share one copy, which is checked before each starts and after it exits. If
+ * it has changed, any of them may be the cause: those that ran are repeated, and the
+ * sweep's later attempts on this agent get private copies. An attempt that changes its
+ * private copy fails. */
+#ifndef AGENT_TRIAL_DATA_H
+#define AGENT_TRIAL_DATA_H
+
+#include "agent/trial_env.h"
+
+struct trial;
+struct trial_data;
+
+/* Chooses the paths, and adds them to `words`. NULL if the sweep has no inputs. */
+struct trial_data *trial_data_create(const struct trial *trial,
+                                     struct trial_words *words) MUST_USE;
+/* Call on the loop's thread before trial_data_ready or trial_data_check. */
+void trial_data_poll(const struct trial *trial);
+/* Before the program starts: makes private copies, and fails if an input has changed
+ * since it was prepared. Any thread. */
+enum err_code trial_data_ready(const struct trial *trial, struct err *err) MUST_USE;
+/* After the program has exited: looks for changes. Any thread. */
+void trial_data_check(const struct trial *trial);
+/* After the check: sets the trial's `input_change`, and discards its checkpoint. */
+void trial_data_report(struct trial *trial);
+/* NULL allowed. */
+void trial_data_destroy(struct trial_data *data);
+
+#endif
