@@ -82,7 +82,7 @@ struct trial {
     struct scratch *scratch;     /* until its process has ended */
     struct work_copy *project;   /* the same; NULL: it works in the folder itself */
     struct trial_inputs *inputs; /* the same; NULL: it needs no files */
-    struct trial_data *data; /* the same; NULL: the sweep has no `inputs` */
+    struct trial_data *data;     /* the same; NULL: the sweep has no `inputs` */
     int64_t grace_ms;
     struct trial_launch launch; /* kept until the program runs, for messages */
     uv_work_t copy; /* of the project, or a check after its exit, while `copying` */
@@ -109,10 +109,10 @@ struct trial {
     bool marked;           /* see recovery_mark */
     bool spoiled;          /* see work_dir_spoils_end */
     char *failure;         /* why it fails even with exit status 0; owned; or NULL */
-    char *input_change; /* as in agent_ev_exited; owned */
+    char *input_change;    /* as in agent_ev_exited; owned */
     bool input_was_shared;
-    bool has_objective;    /* it has reported that metric */
-    bool gone;             /* nothing of its program runs any more */
+    bool has_objective; /* it has reported that metric */
+    bool gone;          /* nothing of its program runs any more */
     uint64_t gpu_mask;
     struct mono started_at;
     struct mono looked_at; /* its usage, last … */
@@ -272,7 +272,8 @@ work_dir_link(struct agent *agent, char **bin_out, struct err *err) MUST_USE;
 void work_dir_repair(struct agent *agent);
 /* Call about twice a second: repairs the work-dir of trials, refreshes claims. */
 void work_dir_upkeep(struct agent *agent);
-/* The start has failed: true if removed files or a changed input explain that, and it may be repeated. */
+/* The start has failed: true if removed files or a changed input explain that, and it
+ * may be repeated. */
 bool work_dir_spoils_start(struct trial *trial);
 /* The program has exited: true if files were removed under it, and it either failed or
  * was to leave results in files. */

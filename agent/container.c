@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* container.c – the command line of `docker run` (or podman) for a trial.
  *
- * The container sees the project, its inputs, its scratch and checkpoint folders, the agent's
- * socket and `winnow log` at their usual paths, works as the agent's user on the
- * machine's network, and gets the trial's own variables, not those of the agent.
+ * The container sees the project, its inputs, its scratch and checkpoint folders, the
+ * agent's socket and `winnow log` at their usual paths, works as the agent's user on
+ * the machine's network, and gets the trial's own variables, not those of the agent.
  *
  * Owns nothing. Knows the engines' options. Does not know how they are found, or how a
  * container is ended (agent/helper/container.c). */

@@ -671,7 +671,8 @@ static void trial_launch(struct trial *trial, const struct agent_fx_start *start
         return;
     }
     bool is_made = trial->project == NULL || work_copy_is_made(trial->project);
-    if (!is_made || trial->inputs != NULL || trial->data != NULL || trial->sweep->spec->artifacts_len > 0) {
+    if (!is_made || trial->inputs != NULL || trial->data != NULL
+        || trial->sweep->spec->artifacts_len > 0) {
         trial_data_poll(trial);
         trial->copying = true;
         trial->copy_err = (struct err){ 0 };

@@ -101,7 +101,8 @@ enum err_code trial_data_ready(const struct trial *trial, struct err *err)
             code = copy_input(trial, i, err);
         }
         /* After copying, so that this also vouches for the copy. */
-        if (!input_watch_check(trial->prepared->inputs.ptr[i].watch, is_copied, &entry)) {
+        if (!input_watch_check(trial->prepared->inputs.ptr[i].watch, is_copied,
+                               &entry)) {
             code = err_set(err, ERR_STATE, "input '%s' has changed",
                            trial->sweep->spec->inputs.ptr[i].name);
         }
@@ -118,7 +119,7 @@ void trial_data_check(const struct trial *trial)
     for (size_t i = 0; i < data->len && data->changed == data->len; i++) {
         struct input_watch *own = data->inputs[i].watch;
         if (!input_watch_check(own != NULL ? own : trial->prepared->inputs.ptr[i].watch,
-must_scan, &data->changed_entry)) {
+                               must_scan, &data->changed_entry)) {
             data->changed = i;
         }
     }
@@ -132,9 +133,10 @@ void trial_data_report(struct trial *trial)
         return;
     }
     const char *name = trial->sweep->spec->inputs.ptr[i].name;
-    AUTO_FREE char *entry = data->changed_entry != NULL
-                                ? mem_printf(" (%s)", show_path(data->changed_entry).text)
-                                : mem_strdup("");
+    AUTO_FREE char *entry =
+        data->changed_entry != NULL
+            ? mem_printf(" (%s)", show_path(data->changed_entry).text)
+            : mem_strdup("");
     /* A cleaner that removes the work-dir takes private copies with it. */
     trial->input_was_shared = data->inputs[i].copy_dir == NULL || trial->saw_loss;
     trial->input_change =

@@ -71,7 +71,7 @@ struct trial_words {
     const char *artifacts_dir;             /* WINNOW_ARTIFACTS */
     const char *checkpoint_dir;            /* WINNOW_CHECKPOINT_DIR; NULL: none */
     const struct environment *environment; /* NULL: the agent's own */
-    bool resume; /* … holds something: WINNOW_RESUME=1, else 0 */
+    bool resume;               /* … holds something: WINNOW_RESUME=1, else 0 */
     const char *const *inputs; /* the path of each of spec->inputs */
     /* From trial_inputs_create; NULL: none. */
     const char *config_path;            /* WINNOW_CONFIG */

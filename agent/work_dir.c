@@ -200,9 +200,10 @@ static bool cache_was_lost(const struct prepared *prepared)
 
 bool work_dir_spoils_start(struct trial *trial)
 {
-    bool lost =
-        repair(trial->agent) || trial->saw_loss || cache_was_lost(trial->prepared)
- || (trial->prepared != NULL && prepared_inputs_have_changed(&trial->prepared->inputs));
+    bool lost = repair(trial->agent) || trial->saw_loss
+                || cache_was_lost(trial->prepared)
+                || (trial->prepared != NULL
+                    && prepared_inputs_have_changed(&trial->prepared->inputs));
     trial->saw_loss = false;
     trial->lost_files = false;
     return lost;

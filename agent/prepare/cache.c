@@ -208,8 +208,9 @@ void cache_spoil(struct cache_entry *entry)
 static void remove_entry(struct uv_loop_s *loop, const struct cache_entry *entry)
 {
     const char *name = text_base_name(entry->dir);
-    char *gone = mem_printf("%.*s" GONE_PREFIX "%s-%d-%" PRId64, (int)(name - entry->dir),
-                            entry->dir, name, (int)getpid(), clock_mono().ns);
+    char *gone =
+        mem_printf("%.*s" GONE_PREFIX "%s-%d-%" PRId64, (int)(name - entry->dir),
+                   entry->dir, name, (int)getpid(), clock_mono().ns);
     if (rename(entry->dir, gone) == 0) {
         tree_remove_later(loop, gone);
     } else {

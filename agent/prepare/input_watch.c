@@ -197,8 +197,8 @@ bool input_watch_check(struct input_watch *watch, bool must_scan, char **entry_o
     uint64_t root = root_identity(watch->path);
     struct mono began = clock_mono();
     *entry_out = NULL;
-    if (watch->is_large && !must_scan && events == watch->events_checked && root == watch->root
-        && began.ns < watch->scan_due_ns) {
+    if (watch->is_large && !must_scan && events == watch->events_checked
+        && root == watch->root && began.ns < watch->scan_due_ns) {
         return !watch->changed;
     }
     struct summary sum = { 0 };

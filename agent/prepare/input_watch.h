@@ -50,7 +50,9 @@ void input_watch_poll(struct input_watch *watch);
 /* False if the input has changed; it then stays false. *entry_out (owned) is the name
  * of the entry that changed last, or NULL if that is the input itself or unknown.
  * `must_scan` forces the scan of a large directory. */
-bool input_watch_check(struct input_watch *watch, bool must_scan, char **entry_out) MUST_USE;
+bool input_watch_check(struct input_watch *watch,
+                       bool must_scan,
+                       char **entry_out) MUST_USE;
 /* True once a check has failed. Does not block. */
 bool input_watch_has_changed(const struct input_watch *watch);
 

@@ -30,7 +30,8 @@
 #define NOT_DUE INT64_MAX
 #define NO_NEWS (-1)
 
-static const struct prepare_step *const STEPS[] = { &prepare_project, &prepare_config, &prepare_inputs,
+static const struct prepare_step *const STEPS[] = { &prepare_project, &prepare_config,
+                                                    &prepare_inputs,
                                                     &prepare_environment };
 
 /* ---- what was made ----------------------------------------------------------------
@@ -416,7 +417,8 @@ bool prepare_is_there(struct preparer *preparer, const struct sweep_file *sweep)
         return false;
     }
     const struct environment *env = prep->made->env;
-    if (fsx_is_dir(prep->made->directory) && !prepared_inputs_have_changed(&prep->made->inputs)
+    if (fsx_is_dir(prep->made->directory)
+        && !prepared_inputs_have_changed(&prep->made->inputs)
         && (env == NULL || env->kind == ENV_DOCKER || fsx_is_dir(env->prefix))) {
         return true;
     }

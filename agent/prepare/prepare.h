@@ -49,9 +49,9 @@ struct prepared {
     struct work_copies *copies; /* of directory; NULL: none was needed */
     struct environment *env;    /* NULL: the agent's own */
     struct prepared_inputs inputs;
-    struct strbuf config;       /* the bytes of the sweep's base config file */
-    bool config_unread_told;    /* the user was warned that trials do not read it */
-    bool sharing_told;          /* … or that they overwrite a file they share */
+    struct strbuf config;    /* the bytes of the sweep's base config file */
+    bool config_unread_told; /* the user was warned that trials do not read it */
+    bool sharing_told;       /* … or that they overwrite a file they share */
 };
 struct prepared *prepared_ref(struct prepared *prepared) MUST_USE;
 /* NULL allowed. */

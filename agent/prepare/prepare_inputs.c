@@ -204,10 +204,11 @@ static void verify_run(uv_work_t *job)
                 "and resume, or start a new sweep with --new",
                 spec->name, why.msg, show_path(spec->path).text);
     } else if (code == ERR_NOTFOUND && !fsx_exists(spec->path)) {
-        err_set(&work->err, code,
-                "input '%s' has package: false, but '%s' does not exist on this agent's "
-                "machine; mount it there, or remove package: false",
-                spec->name, show_path(spec->path).text);
+        err_set(
+            &work->err, code,
+            "input '%s' has package: false, but '%s' does not exist on this agent's "
+            "machine; mount it there, or remove package: false",
+            spec->name, show_path(spec->path).text);
     } else if (code != ERR_OK) {
         err_set(&work->err, code, "cannot verify input '%s': %s", spec->name, why.msg);
     }

@@ -190,9 +190,8 @@ static void after_unpack(struct package_work *work)
     }
     int64_t took_ms = mono_diff_ms(clock_mono(), (struct mono){ work->began_ns });
     num_format_size_about(work->received, size);
-    prepare_say(work->prep,
-                "%s is ready: %s fetched in %" PRId64 ".%" PRId64 " s", work->request.label, size,
-                took_ms / 1000, took_ms % 1000 / 100);
+    prepare_say(work->prep, "%s is ready: %s fetched in %" PRId64 ".%" PRId64 " s",
+                work->request.label, size, took_ms / 1000, took_ms % 1000 / 100);
     cache_trim(preparer->loop, preparer->cache_dir, preparer->cache_bytes_max);
     work->damaged = false;
     after_check(work);
@@ -301,8 +300,8 @@ void package_begin(struct preparation *prep, const struct package_request *reque
     work->request = *request;
     work->entry.fd = -1;
     prep->work = work;
-    enum err_code code = cache_open(prep->preparer->cache_dir, request->ops->kind, request->key.hex,
-                          &work->entry, &err);
+    enum err_code code = cache_open(prep->preparer->cache_dir, request->ops->kind,
+                                    request->key.hex, &work->entry, &err);
     if (code != ERR_OK) {
         finish(work, code, &err);
         return;

@@ -41,7 +41,8 @@ struct package_request {
     uint64_t blob_bytes;
 };
 
-/* Fetches and installs the blob unless the cache has it. Uses prep->work until `done`. */
+/* Fetches and installs the blob unless the cache has it. Uses prep->work until `done`.
+ */
 void package_begin(struct preparation *prep, const struct package_request *request);
 void package_hurry(struct preparation *prep);
 

@@ -93,9 +93,10 @@ static enum err_code check_size(const struct sweep_file *sweep, struct err *err)
 
 static void fetch_project(struct preparation *prep)
 {
-    static const struct package_ops ops = {
-        .kind = "projects", .install = install, .is_intact = is_intact, .done = on_cached
-    };
+    static const struct package_ops ops = { .kind = "projects",
+                                            .install = install,
+                                            .is_intact = is_intact,
+                                            .done = on_cached };
     const struct package_request request = { .ops = &ops,
                                              .label = "the project",
                                              .key = prep->sweep->package,
@@ -131,7 +132,8 @@ bool prepare_is_in_place(const struct preparation *prep)
 {
     const struct sweep_file *sweep = prep->sweep;
     const struct project *project = &sweep->spec->project;
-    bool is_folder = project->git == NULL && project->archive == NULL && sweep->spec->code_len == 0;
+    bool is_folder =
+        project->git == NULL && project->archive == NULL && sweep->spec->code_len == 0;
     return prep->preparer->in_place && is_folder && fsx_is_dir(sweep->directory);
 }
 

@@ -218,5 +218,5 @@ def what_is_missing_is_named(lab):
     assert "the variable 'PASSED'" in trial["cause"], trial
 
 
-main(runs_in_the_image, it_works_as_who_runs_it, a_stop_reaches_it, it_ends_with_its_agent,
-     what_is_missing_is_named)
+main(runs_in_the_image, inputs_are_mounted_read_only, it_works_as_who_runs_it, a_stop_reaches_it,
+     it_ends_with_its_agent, what_is_missing_is_named)

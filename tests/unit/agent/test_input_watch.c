@@ -116,10 +116,14 @@ static bool holds_after(void (*change)(void), size_t files)
 static void test_changes_are_detected(void **state)
 {
     UNUSED(state);
-    static void (*const changes[])(void) = {
-        overwrite, overwrite_and_restore, overwrite_and_backdate, replace,
-        add,       remove_file,           move_root,              overwrite_through_link
-    };
+    static void (*const changes[])(void) = { overwrite,
+                                             overwrite_and_restore,
+                                             overwrite_and_backdate,
+                                             replace,
+                                             add,
+                                             remove_file,
+                                             move_root,
+                                             overwrite_through_link };
     for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
         assert_false(holds_after(changes[i], 0));
         assert_false(holds_after(changes[i], INPUT_SCAN_ENTRIES_MAX));
@@ -136,8 +140,8 @@ static void test_linking_and_opening_are_no_changes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changes_are_detected),
-        cmocka_unit_test(test_linking_and_opening_are_no_changes),
+        TEST(test_changes_are_detected),
+        TEST(test_linking_and_opening_are_no_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
