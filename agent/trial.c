@@ -320,34 +320,9 @@ static void trial_finish(struct trial *trial)
     }
 }
 
-static void data_check(uv_work_t *work)
-{
-    trial_data_check(container_of(work, struct trial, copy));
-}
-
-static void data_checked(uv_work_t *work, int status)
-{
-    UNUSED(status);
-    struct trial *trial = container_of(work, struct trial, copy);
-    trial->copying = false;
-    if (trial->abandoned) {
-        trial_abandoned(trial);
-        return;
-    }
-    trial_data_report(trial);
-    trial_finish(trial);
-}
-
 void trial_over(struct trial *trial)
 {
-    if (trial->data == NULL) {
-        trial_finish(trial);
-        return;
-    }
-    trial_data_poll(trial);
-    trial->copying = true;
-    int rc = uv_queue_work(trial->agent->loop, &trial->copy, data_check, data_checked);
-    ASSERT(rc == 0); /* only a missing callback makes it fail */
+    trial_data_check(trial, trial_finish);
 }
 
 /* The run's tags say in what it ran, with MLflow's names where it has some, and its

@@ -23,6 +23,7 @@ struct trial_data {
     struct attempt_input *inputs;
     size_t changed;      /* index of an input that has changed; len: none */
     char *changed_entry; /* in that input; NULL: unknown */
+    void (*done)(struct trial *trial);
 };
 
 static uint64_t input_bit(size_t index)
@@ -110,8 +111,9 @@ enum err_code trial_data_ready(const struct trial *trial, struct err *err)
     return code;
 }
 
-void trial_data_check(const struct trial *trial)
+static void check_run(uv_work_t *work)
 {
+    const struct trial *trial = container_of(work, struct trial, copy);
     const struct sweep_spec *spec = trial->sweep->spec;
     struct trial_data *data = trial->data;
     /* No later trial would find a change, or inotify cannot have seen all writers. */
@@ -125,7 +127,7 @@ void trial_data_check(const struct trial *trial)
     }
 }
 
-void trial_data_report(struct trial *trial)
+static void report_change(struct trial *trial)
 {
     const struct trial_data *data = trial->data;
     size_t i = data->changed;
@@ -155,6 +157,32 @@ void trial_data_report(struct trial *trial)
     if (trial->checkpoint_dir != NULL) {
         checkpoint_drop(trial->agent, trial->sweep, trial->key, &trial->run_id);
     }
+}
+
+static void check_done(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial *trial = container_of(work, struct trial, copy);
+    trial->copying = false;
+    if (trial->abandoned) {
+        trial_abandoned(trial);
+        return;
+    }
+    report_change(trial);
+    trial->data->done(trial);
+}
+
+void trial_data_check(struct trial *trial, void (*done)(struct trial *trial))
+{
+    if (trial->data == NULL) {
+        done(trial);
+        return;
+    }
+    trial_data_poll(trial);
+    trial->data->done = done;
+    trial->copying = true;
+    int rc = uv_queue_work(trial->agent->loop, &trial->copy, check_run, check_done);
+    ASSERT(rc == 0); /* only a missing callback makes it fail */
 }
 
 void trial_data_destroy(struct trial_data *data)

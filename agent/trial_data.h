@@ -16,15 +16,15 @@ struct trial_data;
 /* Chooses the paths, and adds them to `words`. NULL if the sweep has no inputs. */
 struct trial_data *trial_data_create(const struct trial *trial,
                                      struct trial_words *words) MUST_USE;
-/* Call on the loop's thread before trial_data_ready or trial_data_check. */
+/* Call on the loop's thread before trial_data_ready. */
 void trial_data_poll(const struct trial *trial);
 /* Before the program starts: makes private copies, and fails if an input has changed
  * since it was prepared. Any thread. */
 enum err_code trial_data_ready(const struct trial *trial, struct err *err) MUST_USE;
-/* After the program has exited: looks for changes. Any thread. */
-void trial_data_check(const struct trial *trial);
-/* After the check: sets the trial's `input_change`, and discards its checkpoint. */
-void trial_data_report(struct trial *trial);
+/* After the program has exited: looks for changes on the thread pool. If there is one,
+ * it sets the trial's `input_change` and discards its checkpoint. Then calls `done`,
+ * unless the trial was abandoned; without inputs it does so immediately. */
+void trial_data_check(struct trial *trial, void (*done)(struct trial *trial));
 /* NULL allowed. */
 void trial_data_destroy(struct trial_data *data);
 
