@@ -307,6 +307,18 @@ static void check_model_files(const struct result *result,
     }
 }
 
+static char *explain_no_result(struct store_reader *reader, uint64_t sweep)
+{
+    AUTO_JSON json_t *found = json_object();
+    put_failure(reader, found, sweep);
+    const json_t *failure = json_object_get(found, "failure");
+    return failure != NULL
+               ? mem_printf("no trial has a usable result; trial %lld failed: %s",
+                            (long long)json_int(failure, "trial"),
+                            json_text(failure, "reason"))
+               : mem_strdup("no trial has a result that meets the sweep's constraints");
+}
+
 json_t *query_outputs(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_REF struct ref sweep = ref_find_sweep(reader, json_read_str(args, "sweep"));
@@ -326,9 +338,7 @@ json_t *query_outputs(struct store_reader *reader, struct json_reader *args)
     result.trial_run = break_tie(&result, best_run(reader, sweep.run, has_outputs));
     put_trial(&result);
     if (result.trial == NULL) {
-        set_state(&result, "missing",
-                  mem_strdup("no trial finished with a valid result that meets the "
-                             "sweep's constraints"));
+        set_state(&result, "missing", explain_no_result(reader, sweep.run));
     }
     if (result.trial != NULL && has_outputs) {
         put_outputs(&result, outputs);
