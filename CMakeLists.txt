@@ -47,7 +47,7 @@ enable_testing()
 # builds a part, with its tests: -DWINNOW_ONLY="base;core".
 set(WINNOW_FOLDERS
   base core analysis figure samplers pruners store mlflow proto project http serving agent coordinator
-  cli bench)
+  workflow cli bench)
 if(WINNOW_ONLY)
   set(WINNOW_FOLDERS ${WINNOW_ONLY})
 endif()

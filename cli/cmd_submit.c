@@ -14,7 +14,9 @@
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/sweep_option.h"
+#include "cli/workflow/run.h"
 #include "coordinator/launch/pool_setup.h"
+#include "project/inputs/inputs.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
 
@@ -26,9 +28,10 @@ static void say_outside(const struct sweep_spec *spec, const char *folder)
         const char *word = command_word(spec->command, i);
         AUTO_FREE char *path = fsx_path_join(folder, word);
         if (strncmp(word, "../", 3) == 0 && fsx_exists(path)) {
-            output_say("'%s' is outside the project and is not sent to agents: set "
-                       "'project.path' to a directory that contains it",
-                       word);
+            output_say(
+                "'%s' is outside the project and is not sent to agents: list "
+                "it in 'inputs', or set 'project.path' to a directory that contains it",
+                word);
         }
     }
 }
@@ -69,8 +72,10 @@ static enum err_code submit(const struct opts *opts,
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     if (sweep_option_read(opts, &file, err) != ERR_OK
+        || workflow_refuse_options(opts, err) != ERR_OK
         || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
         || spec_file_warn(&file, spec, false, output_say, err) != ERR_OK
+        || inputs_pin(&file, &spec, where, err) != ERR_OK
         || spec_file_read_imports(&file, spec, where, opt_given(opts, OPT_NEW), err)
                != ERR_OK) {
         return err->code;
@@ -112,6 +117,9 @@ int cmd_submit(const struct opts *opts)
     uint64_t total = 0;
     struct err err = { 0 };
     where_resolve(opts, &where);
+    if (workflow_file_is(opts->args[0])) {
+        return workflow_run(opts, &where, NULL);
+    }
     if (submit(opts, &where, &total, &answer, &err) != ERR_OK
         || json_get_str(answer, "id", "", &id, &err) != ERR_OK) {
         return output_fail(&err);

@@ -51,6 +51,8 @@
     "--set overrides a key of FILE for this sweep; VALUE is YAML, and FILE is not\n" \
     "changed. Pass the same --set options to resume the sweep, or use `winnow resume`.\n\n"
 
+#define WORKFLOW_OUTPUT_HELP { OPT_OUTPUT, "for a workflow: table (default), json (one line), csv or tsv" }
+
 #define GOAL_HELP { OPT_GOAL, "min or max: whether low or high values are better" }
 
 static const struct verb commands[] = {
@@ -88,9 +90,9 @@ static const struct verb commands[] = {
       .args_max = OPT_ARGS_MAX,
       .options = OPTS(OPT_HOME, OFFER_OPTIONS, CACHE_OPTIONS, OPT_NEW, OPT_HTTP, OPT_QUIET,
                       OPT_ARTIFACTS, OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT, OPT_LOG_AGE, OPT_POOL,
-                      OPT_LISTEN, POOL_OPTIONS, START_OPTIONS),
-      .says = { { OPT_LISTEN, "with --pool, the address for its agents" } },
-      .summary = "Run a sweep, or resume it",
+                      OPT_LISTEN, POOL_OPTIONS, START_OPTIONS, OPT_AGAIN, OPT_REUSE, OPT_OUTPUT),
+      .says = { { OPT_LISTEN, "with --pool, the address for its agents" }, WORKFLOW_OUTPUT_HELP },
+      .summary = "Run a sweep or a workflow, or resume it",
       .text = "Starts a coordinator and an agent in one process, shows progress, and prints the\n"
               "best trial. If the home has a sweep of the same name, it is resumed, or shown if\n"
               "it has finished. The first Ctrl-C lets running trials finish, and a second one\n"
@@ -106,8 +108,13 @@ static const struct verb commands[] = {
               "pool, the coordinator runs as a one-CPU job that resubmits itself before its\n"
               "time limit and after a crash. Otherwise it runs in the background on this\n"
               "machine. Run the same command again to attach to the sweep.\n\n"
+              "A FILE with `steps` is a workflow. Each step that has changed runs as soon as\n"
+              "the steps that it refers to have finished, and a failure stops only the steps\n"
+              "that depend on it. A coordinator that is running in the home is used. After an\n"
+              "interruption, the same command continues. With --detach, a workflow always runs\n"
+              "in the background on this machine.\n\n"
               "Exit status: 0 finished; 1 failed, stopped or paused automatically; 2 invalid\n"
-              "sweep file; 130 interrupted.\n",
+              "file; 99 a workflow's check refused the model; 130 interrupted.\n",
       .example = "  winnow run examples/xgboost-digits/sweep.yaml --slots 2\n"
                  "  winnow run sweep.yaml --set budget.trials=6 --set space.epochs=1\n"
                  "  winnow run sweep.yaml --pool slurm -- --account=lab\n"
@@ -180,12 +187,15 @@ static const struct verb commands[] = {
               "token has expired.\n",
       .example = "  winnow agent --connect tcp://10.0.0.5:5570 --slots 4 --key node7.key\n" },
     { .name = "submit", .fn = cmd_submit, .args = "FILE", .args_min = 1, .args_max = 1,
-      .options = OPTS(TARGET, OPT_FOLLOW, OPT_NEW, OPT_QUIET, OPT_SET),
-      .says = { { OPT_FOLLOW, "show progress until the sweep ends" } },
-      .summary = "Submit a sweep to a running coordinator",
+      .options = OPTS(TARGET, OPT_FOLLOW, OPT_NEW, OPT_QUIET, OPT_SET, OPT_AGAIN, OPT_REUSE,
+                      OPT_OUTPUT),
+      .says = { { OPT_FOLLOW, "show progress until the sweep ends" }, WORKFLOW_OUTPUT_HELP },
+      .summary = "Submit a sweep or a workflow to a running coordinator",
       .text = "Prints the id of the sweep. Submitting the same file again returns the same\n"
               "sweep. With --follow, it shows progress and exits with the same status as\n"
-              "`winnow run`. --set overrides a key of FILE, as for `winnow run`.\n",
+              "`winnow run`. --set overrides a key of FILE, as for `winnow run`.\n\n"
+              "A workflow is always followed, because this command submits each step when its\n"
+              "inputs exist.\n",
       .example = "  winnow submit sweep.yaml --connect tcp://127.0.0.1:5570 --follow\n" },
     { .name = "ask-tell", .fn = cmd_ask_tell, .args = "FILE", .args_min = 1,
       .args_max = 1, .options = OPTS(OPT_HOME, OPT_NEW),

@@ -44,6 +44,7 @@
 
 /* Below the redraw time of progress, so that it is the one that decides. */
 #define TICK_MS          100
+#define HOST_TICK_MS     20
 #define EXIT_INTERRUPTED 130
 
 enum local_phase {
@@ -209,7 +210,8 @@ static void pool_tick(struct local *local)
 
 static bool is_running(const struct local *local)
 {
-    return local->phase == LOCAL_SWEEPING || local->phase == LOCAL_DRAINING;
+    return local->config->host == NULL
+           && (local->phase == LOCAL_SWEEPING || local->phase == LOCAL_DRAINING);
 }
 
 static bool serves_another(const struct local *local)
@@ -247,12 +249,23 @@ static void report_warnings(struct local *local)
     }
 }
 
+static bool is_released(const struct local *local)
+{
+    const struct local_run_config *config = local->config;
+    return config->host != NULL && config->host->is_released
+           && (!config->serves_later_sweeps
+               || coordinator_attempts_live(local->cluster.coordinator) == 0);
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct local *local = timer->data;
     keep_if_due(local);
     if (local->closing) {
         return;
+    }
+    if (is_released(local)) {
+        local_end(local, 0);
     }
     if (local->has_pool) {
         pool_tick(local);
@@ -312,12 +325,15 @@ static void on_signal(void *ctx, enum end_level level)
 {
     struct local *local = ctx;
     progress_clear(&local->progress);
+    if (local->config->host != NULL) {
+        local->config->host->is_draining = true;
+    }
     /* Only Ctrl-C comes from a person: the others mean that a terminal was lost, or
      * that a watchdog or a time limit ends this process. */
     bool leaves_pool = local->has_pool && local->signals.signum != SIGINT;
     if (leaves_pool && local->phase != LOCAL_ENDING) {
-        output_say("exiting; the pool's jobs keep running, and winnow resume continues "
-                   "with them");
+        output_say("exiting; the pool's jobs keep running, and %s continues with them",
+                   local->config->host != NULL ? "the same command" : "winnow resume");
         local->keeps_jobs = true;
         local_end(local, EXIT_INTERRUPTED);
     } else if (leaves_pool) { /* it was waiting for cancelled jobs to disappear */
@@ -467,6 +483,15 @@ static void on_reply(void *ctx, enum err_code code, const char *text)
 static void ask(struct local *local)
 {
     const struct local_run_config *config = local->config;
+    if (config->mode == LOCAL_RUN_HOST) {
+        const char *http = coordinator_http_address(local->cluster.coordinator);
+        if (http != NULL && !config->quiet) {
+            output_say("watch it at http://%s/", http);
+        }
+        local->phase = LOCAL_SWEEPING;
+        config->host->is_ready = true;
+        return;
+    }
     if (config->mode == LOCAL_RUN_CONTINUE) {
         sweep_begin(local, config->sweep, "resumed");
         return;
@@ -547,7 +572,8 @@ static void make_handles(struct local *local)
     local->timer.data = local;
     end_signals_init(&local->signals, &local->loop, !local->config->once, on_signal,
                      local);
-    uv_timer_start(&local->timer, on_tick, TICK_MS, TICK_MS);
+    uint64_t tick_ms = local->config->host != NULL ? HOST_TICK_MS : TICK_MS;
+    uv_timer_start(&local->timer, on_tick, tick_ms, tick_ms);
 }
 
 /* ---- the result ------------------------------------------------------------------ */
@@ -674,6 +700,10 @@ static int local_open(struct local *local, const char *home)
     enum err_code code = make_coordinator(local, &cluster, &err);
     if (code != ERR_OK) {
         on_coordinator_closed(local);
+        if (code == ERR_LOCKED && local->config->host != NULL) {
+            local->config->host->is_locked = true;
+            return err_exit_status(code);
+        }
         int status = output_fail(&err);
         if (code == ERR_LOCKED) {
             output_say("control the running sweeps with winnow pause, resume or stop, "
@@ -731,6 +761,7 @@ int local_run(const struct local_run_config *config)
     log_set_level(LOG_LEVEL_WARN); /* the agent's own lines too */
     local.keep.ctx = &local;
     progress_init(&local.progress, config->quiet);
+    local.progress.is_shared = config->host != NULL;
     if (!local.has_pool) { /* the agent in this process prints these itself */
         live_warnings_skip(&local.warnings, "series");
         live_warnings_skip(&local.warnings, "config");

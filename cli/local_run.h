@@ -4,6 +4,7 @@
 #ifndef CLI_LOCAL_RUN_H
 #define CLI_LOCAL_RUN_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -20,7 +21,18 @@ enum local_run_mode {
     LOCAL_RUN_SUBMIT_ONLY,
     /* Does what is left of `sweep` without changing its state. The exit status is 0
      * once it rests, in whichever state. */
-    LOCAL_RUN_CONTINUE
+    LOCAL_RUN_CONTINUE,
+    /* Has no sweep of its own, and runs those that are submitted until it is released.
+     */
+    LOCAL_RUN_HOST
+};
+
+/* Shared with the thread that uses a LOCAL_RUN_HOST. Zeroed at first. */
+struct local_run_host {
+    atomic_bool is_ready;    /* it accepts requests */
+    atomic_bool is_locked;   /* another process holds the home; nothing was printed */
+    atomic_bool is_draining; /* after a signal */
+    atomic_bool is_released; /* set by the other thread */
 };
 
 /* Each may be NULL. */
@@ -57,6 +69,7 @@ struct local_run_config {
     bool
         serves_later_sweeps; /* stays until those that were submitted to it rest, too */
     struct local_run_hooks hooks;
+    struct local_run_host *host;           /* for LOCAL_RUN_HOST; else NULL */
     struct driver_pipe *driver;            /* may be NULL */
     const struct trial_observer *observer; /* of its agent; may be NULL */
     bool has_pool;      /* jobs run the trials, and not this process */

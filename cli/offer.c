@@ -77,6 +77,21 @@ void offer_warn_unused(const struct opts *opts, enum opt_id web)
                     "keep their options");
 }
 
+void offer_warn_of_pool(const struct opts *opts, bool has_pool)
+{
+    if (!has_pool) {
+        opt_warn_unused(opts, OPTS(OPT_LISTEN),
+                        "without a pool; to accept agents, use winnow coordinator");
+        return;
+    }
+    opt_warn_unused(opts, OPTS(RESOURCE_OPTIONS, CACHE_OPTIONS),
+                    "with a pool: no trial runs in this process");
+    if (!opt_given(opts, OPT_POOL)) {
+        opt_warn_unused(opts, OPTS(OPT_SLOTS),
+                        "on the pools of the sweep file, which have the key 'slots'");
+    }
+}
+
 void offer_say_shortage(const struct offer *offer,
                         const struct agent_status *status,
                         const struct resources *need)

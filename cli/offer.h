@@ -17,6 +17,8 @@
 /* For a command that starts a coordinator and an agent only if none is running: warns
  * of their options. `web` is the option with the address of the web page. */
 void offer_warn_unused(const struct opts *opts, enum opt_id web);
+/* Warns of options that have no effect with, or without, a pool. */
+void offer_warn_of_pool(const struct opts *opts, bool has_pool);
 
 enum err_code
 offer_read(const struct opts *opts, struct offer *out, struct err *err) MUST_USE;

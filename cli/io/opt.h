@@ -65,6 +65,10 @@
       "submit arguments for the coordinator's job, such as '-p cpu -A lab'")           \
     X(NO_BIND, "no-bind", 0, NULL, "do not pin trials to CPUs")                        \
     X(NEW, "new", 0, NULL, "start a new sweep even if one with this name exists")      \
+    X(AGAIN, "again", 0, "STEP",                                                       \
+      "run a workflow's step even if it is unchanged (repeatable)")                    \
+    X(REUSE, "reuse", 0, "STEP",                                                       \
+      "accept a step's last result although it has changed (repeatable)")              \
     X(QUIET, "quiet", 'q', NULL, "do not show progress")                               \
     X(LISTEN, "listen", 0, "ENDPOINT",                                                 \
       "address for agents (default tcp://127.0.0.1:5570; port * picks one)")           \

@@ -11,13 +11,15 @@
 #include "cli/pool/pool_options.h"
 #include "cli/run/resume.h"
 #include "cli/sweep_option.h"
+#include "cli/workflow/run.h"
 #include "coordinator/launch/pool_setup.h"
+#include "project/inputs/inputs.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
 
 /* A folder is used where it lies, and packed while its trials run. What was only
  * brought here to be read must be a package before the first one, and so must what
- * other machines run. */
+ * other machines run, and a selection of files (`code`). */
 static enum err_code pack_first(const struct spec_file *file,
                                 const struct sweep_spec *spec,
                                 bool elsewhere,
@@ -25,7 +27,7 @@ static enum err_code pack_first(const struct spec_file *file,
                                 struct sent_project *sent,
                                 struct err *err)
 {
-    if (file->project.scratch == NULL && !elsewhere) {
+    if (file->project.scratch == NULL && !elsewhere && spec->code_len == 0) {
         return ERR_OK;
     }
     AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
@@ -93,21 +95,29 @@ int cmd_run(const struct opts *opts)
     if (offer_read(opts, &config.offer, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
         || read_limits(opts, &config, &err) != ERR_OK
-        || read_pool(opts, &pool, &err) != ERR_OK
-        || sweep_option_read(opts, &file, &err) != ERR_OK
+        || read_pool(opts, &pool, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    config.pool = pool;
+    config.listen = opts->values[OPT_LISTEN];
+    config.cache_dir = cache_dir;
+    if (workflow_file_is(opts->args[0])) {
+        return workflow_run(opts, &where, &config);
+    }
+    if (sweep_option_read(opts, &file, &err) != ERR_OK
+        || workflow_refuse_options(opts, &err) != ERR_OK
         || spec_file_parse(&file, output_say, &spec, &err) != ERR_OK
         || spec_file_warn(&file, spec, false, output_say, &err) != ERR_OK
+        || inputs_pin(&file, &spec, &where, &err) != ERR_OK
         || spec_file_read_imports(&file, spec, &where, config.force_new, &err) != ERR_OK
         || where_prepare_home(&where, &err) != ERR_OK
+        || inputs_send(&where, &file, spec, &err) != ERR_OK
         || pack_first(&file, spec, pool != NULL || spec->pools_len > 0, where.home,
                       &sent, &err)
                != ERR_OK) {
         return output_fail(&err);
     }
     pool_warn_idle_gpus(spec, pool, output_say);
-    config.pool = pool;
-    config.listen = opts->values[OPT_LISTEN];
-    config.cache_dir = cache_dir;
     config.spec = spec;
     config.origin = sent.origin.package != NULL ? &sent.origin : NULL;
     if (config.origin == NULL) {

@@ -9,6 +9,8 @@
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/run/resume.h"
+#include "project/inputs/inputs.h"
+#include "workflow/call_run.h"
 
 /* Prints the answer: one line for people, or the object. */
 static int print_answer(const json_t *answer, enum output_format format)
@@ -22,6 +24,31 @@ static int print_answer(const json_t *answer, enum output_format format)
         output_object(answer, format, &out);
     }
     return output_flush_as(&out, format);
+}
+
+/* A call starts no step after those that it waits for have stopped. */
+static int steer_workflow(const struct where *where,
+                          const json_t *call,
+                          struct ev_steer steer,
+                          enum output_format format)
+{
+    AUTO_JSON json_t *sweeps = call_run_open_sweeps(call);
+    struct err err = { 0 };
+    int status = 0;
+    if (json_array_size(sweeps) == 0) {
+        err_set(&err, ERR_STATE, "no step of workflow '%s' is running",
+                json_text(call, "name"));
+        return output_fail(&err);
+    }
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        AUTO_JSON json_t *response = NULL;
+        steer.sweep = json_string_value(json_array_get(sweeps, i));
+        int result = where_steer(where, &steer, NULL, &response, &err) == ERR_OK
+                         ? print_answer(response, format)
+                         : output_fail(&err);
+        status = status != 0 ? status : result;
+    }
+    return status;
 }
 
 static int steer(const struct opts *opts, enum steer_verb verb, const char *cause)
@@ -39,6 +66,11 @@ static int steer(const struct opts *opts, enum steer_verb verb, const char *caus
     enum err_code code = output_format_get(opts, &format, &err);
     if (code == ERR_OK) {
         code = where_steer(&where, &steer, &held, &answer, &err);
+    }
+    AUTO_JSON json_t *call =
+        code == ERR_NOTFOUND ? call_run_find(&where, steer.sweep) : NULL;
+    if (call != NULL) {
+        return steer_workflow(&where, call, steer, format);
     }
     int status = code == ERR_OK ? print_answer(answer, format) : output_fail(&err);
     return status == 0 && !held && verb == STEER_STOP && !steer.drain
@@ -68,6 +100,19 @@ int cmd_resume(const struct opts *opts)
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || (where.connect == NULL && where_check_home(&where, &err) != ERR_OK)) {
+        return output_fail(&err);
+    }
+    AUTO_JSON json_t *call = call_run_find(&where, opts->args[0]);
+    if (call != NULL) {
+        err_set(&err, ERR_USAGE,
+                "'%s' is a workflow: continue it by running the same command again, "
+                "with the file %s",
+                opts->args[0],
+                json_text(json_object_get(call, "tags"), "mlflow.source.name"));
+        return output_fail(&err);
+    }
+    if (where_request(&where, "ping", NULL, NULL, NULL) == ERR_OK
+        && inputs_check_resume(&where, opts->args[0], &err) != ERR_OK) {
         return output_fail(&err);
     }
     json_put_str(args, "sweep", opts->args[0]);

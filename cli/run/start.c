@@ -9,10 +9,10 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"
+#include "cli/background.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/run/attach.h"
-#include "cli/run/background.h"
 #include "coordinator/launch/coordinator_job.h"
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
@@ -300,22 +300,6 @@ static int run_as_job(struct start *start)
     return 0;
 }
 
-static void warn_of_unused_options(const struct opts *opts,
-                                   const struct local_run_config *config)
-{
-    if (!config->has_pool) {
-        opt_warn_unused(opts, OPTS(OPT_LISTEN),
-                        "without a pool; to accept agents, use winnow coordinator");
-        return;
-    }
-    opt_warn_unused(opts, OPTS(RESOURCE_OPTIONS, CACHE_OPTIONS),
-                    "with a pool: no trial runs in this process");
-    if (!opt_given(opts, OPT_POOL)) {
-        opt_warn_unused(opts, OPTS(OPT_SLOTS),
-                        "on the pools of the sweep file, which have the key 'slots'");
-    }
-}
-
 int start_sweep(const struct opts *opts,
                 const struct launch *earlier,
                 struct local_run_config *config)
@@ -330,7 +314,7 @@ int start_sweep(const struct opts *opts,
     if (attach(opts, config, &status)) {
         return status;
     }
-    warn_of_unused_options(opts, config);
+    offer_warn_of_pool(opts, config->has_pool);
     if (earlier != NULL && !config->quiet) {
         output_say("continuing in the sweep's pool; with --slots N trials run on this "
                    "machine");

@@ -106,7 +106,7 @@ static size_t stderr_width(void)
 
 void progress_clear(struct progress *progress)
 {
-    if (progress->drawn > 0) {
+    if (progress->drawn > 0 || (progress->is_shared && progress->tty)) {
         output_chatter("\r\033[K");
         progress->drawn = 0;
     }

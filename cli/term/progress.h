@@ -29,6 +29,7 @@ struct progress_view {
 struct progress {
     bool quiet;
     bool tty;
+    bool is_shared; /* another thread draws the status line */
     bool begun;
     struct mono start;   /* of this process's share */
     uint64_t done_start; /* done before it */

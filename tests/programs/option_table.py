@@ -130,6 +130,9 @@ STARTING = [
     Effect(f"run new.yaml {NO_WEB} [--artifact-quota 1B]", "refused", then="artifacts fresh/0"),
     TestedIn("run [--log-limit]", "integration/t1145_logs_sweep.py:long"),
     Error("run new.yaml [--log-age 0s]", "--log-age is '0s'"),
+    *[TestedIn(f"{command} [{option}]", f"workflows/test_run.py:{test}")
+      for command, test in [("run", "again_and_reuse"), ("submit", "through_a_coordinator")]
+      for option in ["--again", "--reuse", "--output"]],
     Effect("submit new.yaml [--set name=other]", "^other$", then="ls --columns name", cluster=""),
     Effect("submit g.yaml [--new]", r"^g +running", then="ls --columns name,state", cluster=""),
     Effect("submit new.yaml [--follow]", "best trial", cluster="", agent=True),

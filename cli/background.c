@@ -3,7 +3,7 @@
  *
  * _GNU_SOURCE for pipe2. */
 #define _GNU_SOURCE
-#include "cli/run/background.h"
+#include "cli/background.h"
 
 #include <errno.h>
 #include <fcntl.h>

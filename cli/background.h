@@ -2,8 +2,8 @@
 /* background.h – a child process that outlives the terminal. Until it reports that it
  * has started, it prints to the terminal and its parent waits, so errors are seen as
  * usual. */
-#ifndef CLI_RUN_BACKGROUND_H
-#define CLI_RUN_BACKGROUND_H
+#ifndef CLI_BACKGROUND_H
+#define CLI_BACKGROUND_H
 
 #include <stdbool.h>
 

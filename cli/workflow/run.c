@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* run.c – `winnow run` and `winnow submit` for a workflow file.
+ *
+ * A coordinator is looked for only when a step must run. `run` starts one if there is
+ * none, also when the one that it was using exits. */
+#include "cli/workflow/run.h"
+
+#include <signal.h>
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/sys/process.h"
+#include "cli/background.h"
+#include "cli/io/output.h"
+#include "cli/workflow/host.h"
+#include "cli/workflow/view.h"
+#include "coordinator/launch/coordinator_job.h"
+#include "coordinator/launch/pool_setup.h"
+#include "coordinator/local_cluster/takeover.h"
+#include "core/spec/pool_spec.h"
+#include "workflow/step_sweep.h"
+
+/* Airflow's BashOperator reports this status as "skipped". */
+#define EXIT_REFUSED     99
+#define EXIT_INTERRUPTED 130
+
+struct runner {
+    const struct opts *opts;
+    const struct where *where;
+    enum output_format format;
+    struct call call;
+    struct progress progress;
+    bool may_host;
+    struct local_run_config config; /* of the host */
+    char *pool;                     /* from the file, for `config` */
+    struct host *host;              /* NULL: another process has the coordinator */
+    bool was_connected;
+    bool is_lost;     /* … and that has been reported */
+    bool must_detach; /* as soon as a step runs */
+    struct background background;
+};
+
+static atomic_bool is_signalled;
+
+static void on_signal(int signum)
+{
+    UNUSED(signum);
+    is_signalled = true;
+}
+
+/* The first signal ends the call in order. A host replaces these handlers. */
+static void catch_signals(void)
+{
+    static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
+    const struct sigaction action = { .sa_handler = on_signal,
+                                      .sa_flags = (int)(SA_RESETHAND | SA_RESTART) };
+    for (size_t i = 0; i < ARRAY_LEN(signals); i++) {
+        struct sigaction before;
+        if (signals[i] != SIGHUP
+            || (sigaction(SIGHUP, NULL, &before) == 0
+                && before.sa_handler != SIG_IGN)) {
+            IGNORE_ERR(sigaction(signals[i], &action, NULL),
+                       "it ends the process then");
+        }
+    }
+}
+
+/* ---- the coordinator ---- */
+
+/* With pools there is no local agent. So steps without a pool get the first one. */
+static enum err_code choose_pools(struct runner *self, struct err *err)
+{
+    const struct workflow_file *file = resolver_file(self->call.run.resolver);
+    AUTO_STRBUF struct strbuf first = STRBUF_INIT(YAML_BYTES_MAX);
+    bool all_have_pools = true;
+    for (size_t i = 0; i < file->workflow->len; i++) {
+        AUTO_SPEC_FILE struct spec_file step = { .text = NULL };
+        AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+        if (file->workflow->steps[i].kind != STEP_CHECK
+            && workflow_file_step(file, i, NULL, &step, &spec, err) != ERR_OK) {
+            return err->code;
+        }
+        bool has_pool = spec != NULL && spec->pools_len > 0;
+        all_have_pools = all_have_pools && has_pool;
+        if (has_pool && first.len == 0) {
+            pool_spec_print(spec->pools[0], &first);
+        }
+    }
+    self->config.has_pool = self->config.pool != NULL || first.len > 0;
+    if (self->config.pool == NULL && first.len > 0 && !all_have_pools) {
+        self->pool = strbuf_take(&first);
+        self->config.pool = self->pool;
+    }
+    return ERR_OK;
+}
+
+static enum err_code start_host(struct runner *self, struct err *err)
+{
+    if (where_prepare_home(self->where, err) != ERR_OK
+        || choose_pools(self, err) != ERR_OK) {
+        return err->code;
+    }
+    step_sweeps_pause(self->call.run.resolver, self->where->home);
+    resolver_disconnect(self->call.run.resolver);
+    if (host_start(&self->config, &self->host, err) != ERR_OK) {
+        catch_signals();
+        return err->code;
+    }
+    self->call.has_fixed_agents = !self->config.has_pool;
+    if (self->was_connected) {
+        output_say("the coordinator of this home has exited; taking over");
+    }
+    offer_warn_of_pool(self->opts, self->config.has_pool);
+    return ERR_OK;
+}
+
+static enum err_code on_connect(void *ctx, struct err *err)
+{
+    struct runner *self = ctx;
+    bool can_host = self->may_host && self->host == NULL;
+    enum err_code code = can_host && takeover_is_active(self->where->home)
+                             ? ERR_CLOSED
+                             : where_request(self->where, "ping", NULL, NULL, err);
+    progress_clear(&self->progress);
+    if (code == ERR_CLOSED && can_host) {
+        code = start_host(self, err);
+    } else if (code == ERR_OK && !self->was_connected) {
+        offer_warn_unused(self->opts, OPT_HTTP);
+        opt_warn_unused(self->opts, OPTS(OPT_POOL),
+                        "on a running coordinator: use winnow pool add");
+    } else if (code == ERR_CLOSED && !self->was_connected) {
+        return self->where->connect != NULL
+                   ? err_set(err, ERR_STATE, "%s", err->msg)
+                   : err_set(err, ERR_STATE,
+                             "no coordinator is running in the home '%s': start winnow "
+                             "coordinator there, pass --connect, or use winnow run",
+                             self->where->home);
+    } else if (code != ERR_OK && !self->is_lost && self->host == NULL) {
+        output_say("%s; trying again", err->msg);
+    }
+    self->is_lost = code != ERR_OK;
+    self->was_connected = self->was_connected || code == ERR_OK;
+    return code;
+}
+
+/* ---- the call ---- */
+
+static enum err_code leave_terminal(struct runner *self, struct err *err)
+{
+    AUTO_FREE char *log = fsx_path_join(self->where->home, COORDINATOR_LOG_FILE);
+    AUTO_FREE char *process = process_describe_self();
+    self->must_detach = false;
+    self->progress.tty = false;
+    if (call_run_flush(&self->call.run, err) != ERR_OK) {
+        return err->code;
+    }
+    output_say(
+        "the workflow continues in the background as %s, with its output in %s; "
+        "follow it with the same command without --detach, or end it with winnow "
+        "stop %.8s",
+        process, log, self->call.run.id);
+    IGNORE_ERR(view_result(&self->call, "running", self->format),
+               "it continues anyway");
+    return background_leave_terminal(&self->background, log, err);
+}
+
+static enum err_code on_tick(void *ctx, struct err *err)
+{
+    struct runner *self = ctx;
+    self->call.is_draining = self->host != NULL && host_is_draining(self->host);
+    if (is_signalled || (self->host != NULL && host_has_exited(self->host))) {
+        self->call.is_draining = self->call.is_draining || is_signalled;
+        return err_set(
+            err, ERR_STATE, "%s; run the same command again to continue",
+            !self->call.is_draining ? "the coordinator has exited"
+            : self->host != NULL
+                ? "interrupted"
+                : "interrupted: running steps continue, but no further one starts");
+    }
+    if (self->must_detach && self->call.is_connected
+        && call_count(&self->call, STEP_RUNNING) > 0) {
+        return leave_terminal(self, err);
+    }
+    if (!self->must_detach) {
+        view_status(&self->progress, &self->call);
+    }
+    return ERR_OK;
+}
+
+static void on_changed(void *ctx, const struct call_step *step)
+{
+    struct runner *self = ctx;
+    view_step(&self->progress, &self->call, step);
+}
+
+static int run_call(struct runner *self)
+{
+    static const struct outcome {
+        const char *state, *run_status;
+        int status;
+    } finished = { "finished", "FINISHED", 0 }, failed = { "failed", "FAILED", 1 },
+      refused = { "refused", "FINISHED", EXIT_REFUSED },
+      interrupted = { "interrupted", "KILLED", EXIT_INTERRUPTED };
+    struct call *call = &self->call;
+    struct err err = { 0 };
+    catch_signals();
+    enum err_code code = call_run_steps(call, &err);
+    progress_clear(&self->progress);
+    int status = code != ERR_OK ? output_fail(&err) : 0;
+    const struct outcome *outcome =
+        code != ERR_OK && call->is_draining                   ? &interrupted
+        : code != ERR_OK || call_count(call, STEP_FAILED) > 0 ? &failed
+        : call_count(call, STEP_REFUSED) > 0                  ? &refused
+                                                              : &finished;
+    if (outcome != &failed || status == 0) {
+        status = outcome->status;
+    }
+    bool has_run = call->run.id != NULL || outcome != &failed;
+    if (call_run_end(&call->run, outcome->run_status, &err) != ERR_OK && has_run) {
+        output_say("%s", err.msg);
+        outcome = status == 0 ? &failed : outcome;
+        status = outcome->status;
+    }
+    int written = view_result(call, outcome->state, self->format);
+    host_stop(self->host);
+    return status != 0 ? status : written;
+}
+
+static enum err_code read_options(struct runner *self, struct err *err)
+{
+    const struct opts *opts = self->opts;
+    const char *place = opts->values[OPT_COORDINATOR];
+    if (opt_given(opts, OPT_NEW)) {
+        return err_set(err, ERR_USAGE,
+                       "--new does not apply to a workflow: use --again STEP");
+    }
+    if ((place != NULL && (strcmp(place, "here") != 0 || !opt_given(opts, OPT_DETACH)))
+        || opt_given(opts, OPT_COORDINATOR_ARGS)) {
+        return err_set(
+            err, ERR_USAGE,
+            "a workflow takes only --coordinator here, with --detach: to run "
+            "it in a job, put winnow run into a batch script");
+    }
+    return output_format_get(opts, &self->format, err);
+}
+
+int workflow_run(const struct opts *opts,
+                 const struct where *where,
+                 const struct local_run_config *local)
+{
+    static const struct call_ops ops = { on_connect, on_changed, on_tick };
+    AUTO_RESOLVER struct resolver *resolver = NULL;
+    struct runner self = { .opts = opts,
+                           .where = where,
+                           .may_host = local != NULL,
+                           .must_detach = opt_given(opts, OPT_DETACH) };
+    struct err err = { 0 };
+    int status = 0;
+    if (read_options(&self, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (self.must_detach && !background_fork(&self.background, &status)) {
+        return status;
+    }
+    if (workflow_options_open(opts, where, &resolver, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (local != NULL) {
+        self.config = *local;
+        self.config.serves_later_sweeps = self.must_detach;
+        pool_warn_idle_gpus(NULL, local->pool, output_say);
+    }
+    self.call = (struct call){
+        .ops = &ops,
+        .ctx = &self,
+        .run = { .where = where, .resolver = resolver, .path = opts->args[0] },
+    };
+    progress_init(&self.progress, opt_given(opts, OPT_QUIET));
+    call_init(&self.call);
+    status = run_call(&self);
+    call_fini(&self.call);
+    mem_free(self.pool);
+    return status;
+}
+
+enum err_code workflow_refuse_options(const struct opts *opts, struct err *err)
+{
+    static const enum opt_id ids[] = { WORKFLOW_OPTIONS, OPT_OUTPUT };
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        if (opt_given(opts, ids[i])) {
+            return err_set(err, ERR_USAGE,
+                           "%s applies to workflows, and '%s' has no 'steps'",
+                           opt_name(ids[i]), opts->args[0]);
+        }
+    }
+    return ERR_OK;
+}
