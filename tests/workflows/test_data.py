@@ -42,7 +42,7 @@ def stored_inputs_keep_their_version(lab):
     assert old in lab.json("show", "data")["text"]
     lab.write("p/raw.txt", "22\n")
 
-    assert "raw" in lab.winnow("edit", "data", "p/sweep.yaml", status=2).err
+    assert "input 'raw' has changed" in lab.winnow("edit", "data", "p/sweep.yaml", status=1).err
     lab.winnow("edit", "data", "--set", "budget.trials=2", "--resume")
     resumed = lab.winnow("resume", "data", "--http", "none")
     assert f"differs from the recorded version {old[:12]}" in resumed.err, resumed
@@ -52,7 +52,7 @@ def stored_inputs_keep_their_version(lab):
     assert "differs from the recorded" in again.err and "raw.txt" not in again.out, again
     again = lab.winnow("reproduce", "data/0", "--current", "--http", "none", status=1)
     assert "input 'raw' has changed" in again.err, again
-    equal(values(lab), [22])
+    equal(values(lab, lab.json("ls")[0]["id"]), [22])
 
     earlier = f"inputs.raw={{hash: {old[:8]}}}"
     run(lab, "--new", "--set", earlier)
@@ -115,7 +115,8 @@ def code_includes_the_environment(lab):
     lab.write("p/python_env.yaml", "dependencies: ['-r req[1].txt']\n")
     lab.write("p/req[1].txt", "./w.whl\n")
     lab.write("p/w.whl", "wheel")
-    write_sweep(lab, "{raw: raw.txt}", more="code: [train.sh]\nproject: {env: auto}")
+    write_sweep(lab, "{raw: raw.txt}",
+                more="code: [train.sh]\nproject: {env: {python_env: python_env.yaml}}")
     lab.coordinator()
     lab.winnow("submit", "p/sweep.yaml")
     equal(packaged_files(lab), ["python_env.yaml", "req[1].txt", "train.sh", "w.whl"])
