@@ -12,12 +12,15 @@
 #include "cli/io/where_options.h"
 #include "cli/plan_simulate.h"
 #include "cli/sweep_option.h"
+#include "cli/workflow/plan.h"
 #include "core/suggest/open_space.h"
+#include "project/inputs/inputs.h"
 #include "project/plan/preview.h"
 #include "project/plan/rungs.h"
 #include "project/spec_file.h"
 #include "project/spec_warnings.h"
 #include "samplers/fresh.h"
+#include "workflow/workflow_file.h"
 
 static void add_guess_line(const struct sweep_spec *spec, struct strbuf *out)
 {
@@ -142,17 +145,26 @@ static void print_plan(const struct spec_file *file,
                        const struct sweep_spec *spec,
                        const json_t *samples,
                        const json_t *project,
+                       const json_t *hashes,
                        struct strbuf *out)
 {
     sweep_spec_print(spec, out);
     strbuf_addc(out, '\n');
     struct point_count points = preview_count_points(spec->space);
-    add_size_line(spec, points, out);
-    add_forbid_line(spec, out);
-    add_budget_lines(spec, points, out);
+    if (spec->once) {
+        strbuf_adds(out, "# trials: 1, because the file has no space\n");
+    } else {
+        add_size_line(spec, points, out);
+        add_forbid_line(spec, out);
+        add_budget_lines(spec, points, out);
+    }
     add_guess_line(spec, out);
     add_import_lines(file, spec, out);
     add_project_line(project, out);
+    for (size_t i = 0; i < spec->inputs.len; i++) {
+        const char *name = spec->inputs.ptr[i].name;
+        strbuf_addf(out, "# input %s: %s\n", name, json_text(hashes, name));
+    }
     AUTO_JSON json_t *rungs = plan_rungs(spec);
     plan_print_savings(spec, out);
     plan_print_rungs(rungs, out);
@@ -168,21 +180,49 @@ static void print_plan(const struct spec_file *file,
     }
 }
 
+/* Sets {name: hash}. The printed file keeps its plain paths, so that a saved plan does
+ * not tie a sweep to today's data. */
+static enum err_code hash_inputs(const struct spec_file *file,
+                                 const struct where *where,
+                                 json_t *hashes,
+                                 struct err *err)
+{
+    CLEANUP(input_list_fini) struct input_list inputs = { .len = 0 };
+    if (input_list_of_text(file->text, &inputs, err) != ERR_OK) {
+        return err->code;
+    }
+    for (size_t i = 0; i < inputs.len; i++) {
+        if (input_pin(&inputs.ptr[i], file->directory, where, err) != ERR_OK) {
+            return err->code;
+        }
+        json_put_str(hashes, inputs.ptr[i].name, inputs.ptr[i].hash);
+    }
+    return ERR_OK;
+}
+
 static enum err_code plan_spec(const struct spec_file *file,
                                const struct sweep_spec *spec,
+                               const struct where *where,
                                enum output_format format,
                                struct strbuf *out,
                                struct err *err)
 {
+    AUTO_JSON json_t *hashes = json_object();
+    if (spec->inputs.len > 0 && hash_inputs(file, where, hashes, err) != ERR_OK) {
+        return err->code;
+    }
     AUTO_JSON json_t *samples = json_array();
     AUTO_JSON json_t *project = preview_project(file, spec);
     enum err_code code = preview_samples(file->imports, spec, samples, err);
     if (code == ERR_OK && format == OUTPUT_TABLE) {
-        print_plan(file, spec, samples, project, out);
+        print_plan(file, spec, samples, project, hashes, out);
     } else if (code == ERR_OK) {
         AUTO_JSON json_t *json = preview_json(spec, json_incref(samples), project);
         if (file->import_lines != NULL) {
             json_put(json, "import", json_incref(file->import_lines));
+        }
+        if (spec->inputs.len > 0) {
+            json_put(json, "input_hashes", json_incref(hashes));
         }
         output_object(json, format, out);
     }
@@ -221,8 +261,17 @@ static enum err_code plan(const struct opts *opts,
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    if (check_options(opts, err) != ERR_OK
-        || sweep_option_read(opts, &file, err) != ERR_OK
+    if (check_options(opts, err) != ERR_OK) {
+        return err->code;
+    }
+    if (!simulates(opts) && workflow_file_is(opts->args[0])) {
+        return workflow_plan(opts, format, out, err);
+    }
+    if (opt_given(opts, OPT_AGAIN) || opt_given(opts, OPT_REUSE)) {
+        return err_set(err, ERR_USAGE,
+                       "--again and --reuse need a workflow, a file with 'steps'");
+    }
+    if (sweep_option_read(opts, &file, err) != ERR_OK
         || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
         || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK) {
         return err->code;
@@ -233,7 +282,7 @@ static enum err_code plan(const struct opts *opts,
     struct where where;
     where_resolve(opts, &where);
     enum err_code code = spec_file_read_imports(&file, spec, &where, true, err);
-    return code == ERR_OK ? plan_spec(&file, spec, format, out, err) : code;
+    return code == ERR_OK ? plan_spec(&file, spec, &where, format, out, err) : code;
 }
 
 int cmd_plan(const struct opts *opts)
