@@ -305,10 +305,12 @@ static void fail_cycle(const struct workflow *workflow,
     while (at + 1 < workflow->len && position[at] != STEP_NONE) {
         at++;
     }
-    for (size_t i = 0; i < workflow->len; i++) {
+    size_t first = workflow->len; /* of the cycle's steps, in the file */
+    for (size_t i = 0; i < 2 * workflow->len; i++) {
         at = first_unplaced(&steps[at], position);
+        first = i >= workflow->len && at < first ? at : first;
     }
-    size_t first = at;
+    at = first;
     do {
         at = first_unplaced(&steps[at], position);
         strbuf_addf(&path, " -> %s", steps[at].name);

@@ -130,6 +130,8 @@ STARTING = [
     Effect(f"run new.yaml {NO_WEB} [--artifact-quota 1B]", "refused", then="artifacts fresh/0"),
     TestedIn("run [--log-limit]", "integration/t1145_logs_sweep.py:long"),
     Error("run new.yaml [--log-age 0s]", "--log-age is '0s'"),
+    *[TestedIn(f"plan [{option}]", "workflows/test_workflow_file.py:test_reasons")
+      for option in ["--again", "--reuse"]],
     *[TestedIn(f"{command} [{option}]", f"workflows/test_run.py:{test}")
       for command, test in [("run", "again_and_reuse"), ("submit", "through_a_coordinator")]
       for option in ["--again", "--reuse", "--output"]],
