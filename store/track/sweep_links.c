@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep_links.c – links a new sweep's run to its inputs, as MLflow datasets, and a step
- * to the run of its workflow. Both follow from REC_SWEEP_CREATED, so a store that is
- * rebuilt from records has them too. */
+ * to the run of its workflow. Both are committed together with the sweep. */
 #include <string.h>
 
 #include "base/json.h"
