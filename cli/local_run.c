@@ -656,7 +656,11 @@ static int print_result(const struct where *where,
     }
     final_report_notes(findings, ending.width, &out);
     say_state(sweep, state);
-    if (!found) {
+    AUTO_JSON json_t *result = NULL;
+    if (!found && strcmp(state, "failed") == 0
+        && look_ask(look, "outputs", "sweep", sweep_id, &result, NULL) == ERR_OK) {
+        output_say("%s", json_text(result, "reason"));
+    } else if (!found) {
         output_say("no trial has a value yet");
     }
     if (to_stdout) {

@@ -121,6 +121,7 @@ static void decide(struct resolved_step *step,
     step->action = action;
     step->reason = reason;
     step->sweep_id = mem_strdup(json_str(sweep, "id"));
+    step->must_stop = action == STEP_RUN && has_state(sweep, "paused");
 }
 
 /* 0 is no limit. */
@@ -188,7 +189,19 @@ static const char *unfinished_reason(const json_t *sweep)
     if (has_state(sweep, "running")) {
         return json_flag(sweep, "interrupted") ? "it was interrupted" : "it is running";
     }
+    if (strcmp(json_text(sweep, "cause"), STEP_CAUSE_INTERRUPTED) == 0) {
+        return "it was interrupted";
+    }
     return has_state(sweep, "paused") ? "it was paused" : "it was stopped";
+}
+
+/* Resuming such a sweep would keep its failures, whose cause may have been fixed. */
+static bool has_only_failures(const json_t *sweep)
+{
+    const json_t *trials = json_object_get(sweep, "trials");
+    bool is_given_up = has_state(sweep, "paused") && !json_flag(sweep, "by_user");
+    return has_state(sweep, "failed")
+           || (is_given_up && json_int(trials, "finished") == 0);
 }
 
 /* `match` is the newest sweep with the key, which has not finished, or NULL. */
@@ -221,8 +234,8 @@ static enum err_code decide_without_result(struct resolver *self,
         if (step->action != STEP_REUSE) { /* new trials would run other code */
             decide(step, STEP_RUN, NULL, mem_strdup("budget changed after --reuse"));
         }
-    } else if (has_state(match, "failed")) {
-        decide(step, STEP_RUN, NULL, mem_strdup("its last run failed"));
+    } else if (has_only_failures(match)) {
+        decide(step, STEP_RUN, match, mem_strdup("its last run failed"));
     } else if (match != NULL) {
         decide(step, STEP_CONTINUE, match, mem_strdup(unfinished_reason(match)));
     } else {
@@ -272,16 +285,17 @@ enum err_code resolver_step(struct resolver *self,
     }
     out->is_forced = self->again[step]
                      || (!self->file.workflow->steps[step].cache && !self->reuse[step]);
-    if (out->is_forced) {
-        decide(out, STEP_RUN, NULL,
-               mem_strdup(self->again[step] ? "--again" : "cache: false"));
-        return ERR_OK;
-    }
     char *filter = mem_printf("tags.`" TAG_STEP_KEY "` = '%s'", out->key.hex);
     if (find_sweep(self, filter, &match, err) != ERR_OK) {
         return err->code;
     }
-    if (has_state(match, "finished")) {
+    if (out->is_forced) {
+        /* A sweep that is running, or was when its call ended, is joined all the same.
+         */
+        bool is_stuck = has_state(match, "paused") && !json_flag(match, "by_user");
+        decide(out, STEP_RUN, is_stuck ? match : NULL,
+               mem_strdup(self->again[step] ? "--again" : "cache: false"));
+    } else if (has_state(match, "finished")) {
         decide(out, STEP_REUSE, match, NULL);
         if (!self->reuse[step]) {
             compare_budgets(out, match);

@@ -15,6 +15,9 @@
 #define TAG_CALL      "winnow.workflow"
 #define TAG_CALL_STEP "winnow.workflow.step."
 
+/* Of sweeps that step_sweeps_pause has paused. */
+#define STEP_CAUSE_INTERRUPTED "the call of its workflow was interrupted"
+
 /* A workflow file, its hashed inputs, and the results of its steps so far. */
 struct resolver;
 
@@ -37,9 +40,10 @@ enum step_action {
 /* All owned. */
 struct resolved_step {
     enum step_action action;
-    char *reason;       /* may be NULL for STEP_REUSE */
-    char *sweep_id;     /* for STEP_RUN, a finished sweep that is unusable, or NULL */
-    bool is_forced;     /* by --again or `cache: false` */
+    char *reason;   /* may be NULL for STEP_REUSE */
+    char *sweep_id; /* for STEP_RUN, a sweep with the key that it replaces, or NULL */
+    bool must_stop; /* … which is paused */
+    bool is_forced; /* by --again or `cache: false` */
     bool has_other_key; /* the reused sweep was accepted by --reuse */
     bool is_accepted;   /* … in this call */
     struct blob_hash key;

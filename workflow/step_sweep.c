@@ -85,6 +85,14 @@ enum err_code step_sweep_submit(const struct call_run *call,
         || project_send(call->where, &step->file, step->spec, &sent, err) != ERR_OK) {
         return err->code;
     }
+    if (step->must_stop) {
+        AUTO_JSON json_t *stopped = NULL;
+        const struct ev_steer stop = { .verb = STEER_STOP,
+                                       .sweep = step->sweep_id,
+                                       .cause = "its step runs again" };
+        IGNORE_ERR(where_steer(call->where, &stop, NULL, &stopped, err),
+                   "then it is resumed");
+    }
     struct ev_submit submit = spec_file_submit(&step->file, step->is_forced);
     submit.text = step->spec->text; /* without the password of its project */
     submit.origin = sent.origin;
@@ -126,7 +134,11 @@ void step_sweep_explain(struct resolver *resolver,
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(4 * ERR_MSG_SIZE);
     struct err err = { 0 };
     json_t *args = json_object_with("sweep", json_text(sweep, "id"));
-    json_put_str(args, "filter", "state = 'failed'");
+    /* A sweep that paused itself names its first failure since it was last resumed. */
+    AUTO_FREE char *filter =
+        mem_printf("state = 'failed' and number >= %lld",
+                   (long long)json_int(json_object_get(sweep, "failure"), "trial"));
+    json_put_str(args, "filter", filter);
     json_put_i64(args, "max_results", 1);
     IGNORE_ERR(resolver_query(resolver, "search_trials", args, &page, &err),
                "the reason is enough");

@@ -5,9 +5,6 @@
 
 #include "workflow/call_run.h"
 
-/* Of sweeps that step_sweeps_pause has paused. */
-#define STEP_CAUSE_INTERRUPTED "the call of its workflow was interrupted"
-
 /* "NAME/VERSION" for the `model` of a step's result; owned. NULL for NULL. */
 char *step_model_version(const json_t *model) MUST_USE;
 /* Makes the outputs that the step refers to available to agents. */

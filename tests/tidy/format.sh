@@ -11,7 +11,7 @@ if ! "$program" --version 2>/dev/null | grep -q 'version 14\.'; then
     exit 77
 fi
 status=0
-find base core analysis figure samplers pruners store mlflow proto project http serving agent \
+find base core analysis figure samplers pruners store mlflow proto project http serving agent workflow \
     coordinator cli tests bench -path tests/tidy/bad -prune -o -name '*.[ch]' -print 2>/dev/null | sort \
     | xargs "$program" --dry-run -Werror 2>&1 \
     | sed -n 's/:[0-9]*:[0-9]*: error:.*/: not as clang-format 14 leaves it/p' | sort -u \

@@ -13,7 +13,8 @@ import sys
 import tempfile
 
 FOLDERS = ("base", "core", "analysis", "figure", "samplers", "pruners", "store", "mlflow", "proto",
-           "project", "http", "serving", "agent", "coordinator", "cli", "tests", "bench")
+           "project", "http", "serving", "agent", "coordinator", "workflow", "cli", "tests",
+           "bench")
 FILE_LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 
@@ -60,7 +61,7 @@ def read_rooms(path=TABLE):
 ONLY_IN = {
     "sqlite3.h": r"^store/([a-z]+/)?[^/]+\.c$",
     "zmq.h": r"^proto/(zmq_|transport_zmq|curve|keys)\w*\.c$",
-    "uv.h": r"^(base/sys|proto|http|serving|agent|coordinator|project|cli)/",
+    "uv.h": r"^(base/sys|proto|http|serving|agent|coordinator|project|workflow|cli)/",
     "archive.h": r"^project/package/",
     "archive_entry.h": r"^project/package/",
     "microhttpd.h": r"^http/",
