@@ -23,6 +23,8 @@ def test_runs_once_with_fixed_parameters(lab):
     equal([point["value"] for point in lab.json("metrics", "once/0", "acc")], [0.75])
     best = lab.json("best", "once")
     equal((best["number"], best.get("cause")), (0, None))
+    lab.fails("edit", "once", "--set", "params.lr=2", status=1,
+              says="'params' of a single command")
     lab.winnow("plan", "p/s.yaml", "--try", "--http", "none")
 
 

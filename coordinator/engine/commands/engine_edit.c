@@ -160,6 +160,12 @@ static enum err_code check_data(const struct edit *edit, struct err *err)
                        "'space' and 'objective' cannot be added or removed; submit the "
                        "file with --new");
     }
+    if (was->once && edit->space) {
+        return err_set(
+            err, ERR_STATE,
+            "'params' of a single command cannot be edited, because its trial "
+            "keeps its values; submit the file with --new");
+    }
     enum err_code code = data_check_pinned(spec, err);
     return code == ERR_OK ? data_check_same(was, spec, err) : code;
 }
