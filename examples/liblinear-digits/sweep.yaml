@@ -2,8 +2,9 @@
 # winnow run examples/liblinear-digits/sweep.yaml
 sweep: 1
 name: liblinear-digits
-project: {path: ..} # the data lies beside this folder
-command: liblinear-train -q -v 5 -s {solver} -c {C} -B {bias} xgboost-digits/digits.train
+inputs:
+  data: ../xgboost-digits/digits.train
+command: liblinear-train -q -v 5 -s {solver} -c {C} -B {bias} {data}
 objective: {metric: accuracy, goal: max}
 space:
   solver: {choice: [0, 1, 2, 3, 4, 5, 6, 7], ordered: false}

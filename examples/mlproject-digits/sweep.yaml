@@ -3,6 +3,8 @@
 sweep: 1
 name: mlproject-digits
 project: {path: ., entry: main}
+inputs:
+  data: ../xgboost-digits/digits.train   # becomes the parameter `data`
 objective: {metric: accuracy, goal: max}
 space:
   solver:  {choice: [1, 2, 3], ordered: false}

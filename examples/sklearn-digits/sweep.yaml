@@ -2,8 +2,11 @@
 # winnow run examples/sklearn-digits/sweep.yaml
 sweep: 1
 name: sklearn-digits
+inputs:
+  train: ../xgboost-digits/digits.train
+  test: ../xgboost-digits/digits.test
 command: >-
-  /usr/bin/python3 train.py --lr {lr} --hidden {hidden} --layers {layers}
+  /usr/bin/python3 train.py {train} {test} --lr {lr} --hidden {hidden} --layers {layers}
   --alpha {alpha} --batch {batch}
 objective: {metric: validation_score, goal: max, read: best}
 space:

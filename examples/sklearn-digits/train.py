@@ -6,6 +6,8 @@ from sklearn.datasets import load_svmlight_files
 from sklearn.neural_network import MLPClassifier
 
 parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("train", help="training images, in libsvm format")
+parser.add_argument("test", help="test images")
 parser.add_argument("--lr", type=float, default=0.001)
 parser.add_argument("--hidden", type=int, default=50)
 parser.add_argument("--layers", type=int, default=1)
@@ -13,8 +15,7 @@ parser.add_argument("--alpha", type=float, default=1e-4)
 parser.add_argument("--batch", type=int, default=64)
 args = parser.parse_args()
 
-data = "../xgboost-digits/digits"
-x, y, x_test, y_test = load_svmlight_files([f"{data}.train", f"{data}.test"], n_features=64)
+x, y, x_test, y_test = load_svmlight_files([args.train, args.test], n_features=64)
 
 model = MLPClassifier((args.hidden,) * args.layers, learning_rate_init=args.lr,
                       alpha=args.alpha, batch_size=args.batch, max_iter=60,
