@@ -11,6 +11,7 @@
 #define CHECK_TAG_DATA    CHECK_TAG "data"    /* the file's name */
 #define CHECK_TAG_METRICS CHECK_TAG "metrics" /* "accuracy=0.973 f1=0.97 …" */
 #define CHECK_TAG_RESULT  CHECK_TAG "result"  /* "passed: …" or "failed: …" */
+#define CHECK_TAG_PASSED  CHECK_TAG "passed"  /* hash of the terms that a step passed */
 
 /* A tag of a version in MLflow's format; "" if it is missing. Borrowed. */
 const char *version_tag(const json_t *version, const char *key);

@@ -508,34 +508,58 @@ char *check_verdict(const struct check *check)
     return mem_strdup(strbuf_cstr(&text));
 }
 
-/* A repetition must not replace the record of the comparison that the version won. */
-static bool repeats_pass(const struct check *check)
+/* Identifies the evaluation together with what was required of it. */
+static struct blob_hash hash_terms(const struct check *check)
 {
-    const json_t *version = check->own.version;
-    return check->baseline == BASELINE_ITSELF && check->passed
-           && strcmp(version_tag(version, CHECK_TAG_RUN), check->own.run) == 0
-           && text_has_head(version_tag(version, CHECK_TAG_RESULT), "passed", ':');
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct blob_hash hash;
+    strbuf_addf(&text, "%s\n%s\n%s", check->own.run,
+                text_or(check->measure.pos_label, ""),
+                text_or(check->measure.classes, ""));
+    for (size_t i = 0; i < check->config.requirements_len; i++) {
+        strbuf_addf(&text, "\n%s",
+                    requirement_text(check->conditions.ptr[i].requirement));
+    }
+    blob_of_bytes(strbuf_cstr(&text), text.len, &hash);
+    return hash;
 }
 
 static enum err_code judge(struct check *check, struct err *err)
 {
+    const struct blob_hash terms = hash_terms(check);
+    /* A step's pass stands after the promotion, although the version is now measured
+     * also on the rows that its predecessor rejected. */
+    bool has_passed =
+        check->baseline == BASELINE_ITSELF
+        && strcmp(version_tag(check->own.version, CHECK_TAG_PASSED), terms.hex) == 0;
     check->passed = check->conditions.len > 0;
     for (size_t i = 0; i < check->conditions.len; i++) {
         struct condition *condition = &check->conditions.ptr[i];
+        bool holds = false;
         enum err_code code =
             requirement_holds(condition->requirement, check->own.metrics,
-                              check->other.metrics, &condition->holds, err);
+                              check->other.metrics, &holds, err);
         if (code != ERR_OK) {
             return code;
         }
-        condition->is_waived = condition->holds && check->baseline != BASELINE_OTHER
-                               && requirement_compares(condition->requirement);
+        condition->holds = holds || has_passed;
+        condition->is_waived = holds
+                                   ? check->baseline != BASELINE_OTHER
+                                         && requirement_compares(condition->requirement)
+                                   : has_passed;
         check->passed = check->passed && condition->holds;
     }
+    /* A repetition keeps the record of the comparison that the version has won. */
+    if (check->conditions.len == 0 || has_passed) {
+        return ERR_OK;
+    }
     AUTO_FREE char *result = check_verdict(check);
-    return check->conditions.len > 0 && !repeats_pass(check)
-               ? set_tag(check, &check->own, CHECK_TAG_RESULT, result, err)
-               : ERR_OK;
+    enum err_code code = set_tag(check, &check->own, CHECK_TAG_RESULT, result, err);
+    return code == ERR_OK
+               ? set_tag(check, &check->own, CHECK_TAG_PASSED,
+                         check->passed && check->config.step != NULL ? terms.hex : "",
+                         err)
+               : code;
 }
 
 static void warn_not_compared(struct check *check)

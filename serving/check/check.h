@@ -33,7 +33,7 @@ struct side {
 struct condition {
     struct requirement *requirement; /* owned */
     bool holds;
-    bool is_waived; /* it holds without the comparisons in it */
+    bool is_waived; /* it holds because comparisons in it, or all of it, are skipped */
 };
 
 /* Comparisons with the last two are waived. */

@@ -98,6 +98,17 @@ def verdicts(lab):
     equal((step["check"]["metrics"]["rejected"], champion(lab)), (1, 4))
 
 
+def rejected_rows(lab):
+    """The champion rejects the one row that its successor gets wrong."""
+    prepare(lab)
+    lab.write("project/train.sh", lab.read("project/train.sh").replace(
+        "    if [", "    [ $1,\\$((\\${x%?})) != 13,10 ] || exit 1\n    if ["))
+    run(lab, 13, require="rejected == 1")
+    for accuracy in (1, 0.95):
+        equal(run(lab, 11, require="accuracy == 1")["check"]["metrics"]["accuracy"], accuracy)
+    run(lab, 11, require="accuracy > 0.99", status=99)
+
+
 def wrong(lab):
     prepare(lab)
     for keys, says in [({"require": "acuracy > 1"}, "did you mean 'accuracy'"),
@@ -136,4 +147,4 @@ def two_callers(lab):
     equal(champion(lab), 3)
 
 
-main(verdicts, wrong, two_callers)
+main(verdicts, rejected_rows, wrong, two_callers)
