@@ -117,7 +117,7 @@ def wrong(lab):
                        ({"alias": "latest"}, "reserved"),
                        ({"label": ["a"]}, "check.label: expected a string"),
                        ({"require": [], "alias": "best"}, "check.alias needs check.require")]:
-        lab.fails("plan", write(lab, 10, **keys), says=says)
+        lab.fails("run", write(lab, 10, **keys), "--http", "none", says=says)
 
 
 def two_callers(lab):
