@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
+
 /* As the model knows it. */
 static const char *name_of(const struct column *column)
 {
@@ -29,6 +31,10 @@ static enum err_code find_label(const struct reader_config *config,
                                 struct err *err)
 {
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(ERR_MSG_SIZE);
+    /* The path of an input in an agent's cache would leave no room for the columns. */
+    const char *path = strlen(config->path) > ERR_MSG_SIZE / 3
+                           ? text_base_name(config->path)
+                           : config->path;
     size_t found = 0;
     for (size_t i = 0; i < columns->list.len; i++) {
         const char *name = name_of(&columns->list.ptr[i]);
@@ -48,16 +54,16 @@ static enum err_code find_label(const struct reader_config *config,
     if (found > 1) {
         return err_set(
             err, ERR_USAGE,
-            "the label column of '%s' is ambiguous: pass --label with one of %s",
-            config->path, strbuf_cstr(&names));
+            "the label column of '%s' is ambiguous: pass --label with one of %s", path,
+            strbuf_cstr(&names));
     }
     return label != NULL
                ? err_set(err, ERR_INVALID, "'%s' has no column '%.60s': it has %s",
-                         config->path, label, strbuf_cstr(&names))
+                         path, label, strbuf_cstr(&names))
                : err_set(err, ERR_USAGE,
                          "every column of '%s' is a model input: name the label column "
                          "with --label",
-                         config->path);
+                         path);
 }
 
 enum err_code held_out_open(const char *path,

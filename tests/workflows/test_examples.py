@@ -2,8 +2,8 @@
 """examples/workflow-digits, and the examples whose data is outside their project."""
 
 import json
+import os
 import shutil
-import subprocess
 
 from lab import equal, main, repo
 
@@ -31,20 +31,21 @@ def workflow(lab):
 
 def submitted(lab):
     """An agent has only the project's package and the inputs."""
-    changes = {}
-    if shutil.which("liblinear-train"):
-        changes["mlproject-digits"] = ["budget.trials=1"]
-        changes["liblinear-digits"] = ["budget.trials=1"]
-    if not subprocess.run(["/usr/bin/python3", "-c", "import importlib.util as u, sys; "
-                           "sys.exit(not u.find_spec('sklearn'))"]).returncode:
-        changes["sklearn-digits"] = ["budget.trials=1", "space.batch=[128]", "space.layers=[1]"]
-    copy(lab, "xgboost-digits", *changes)
+    # In place of liblinear, a script reports the number of rows in its last argument.
+    script = lab.write("bin/liblinear-train", """#!/bin/sh
+for data; do :; done
+echo "Cross Validation Accuracy = $(wc -l <"$data")%"
+""")
+    os.chmod(script, 0o755)
+    lab.env["PATH"] = lab.path("bin") + os.pathsep + lab.env["PATH"]
+    names = ("mlproject-digits", "liblinear-digits")
+    copy(lab, "xgboost-digits", *names)
     _, endpoint = lab.coordinator()
     lab.agent(endpoint, "far")
-    for name, items in changes.items():
-        lab.winnow("submit", f"{name}/sweep.yaml", "--connect", endpoint, "--follow",
-                   *(f"--set={item}" for item in items))
-        equal([trial["state"] for trial in lab.json("trials", name)], ["finished"], name)
+    for name in names:
+        lab.winnow("submit", f"{name}/sweep.yaml", "--connect", endpoint, "--follow", "--set",
+                   "budget.trials=1")
+        equal([round(trial["value"] * 100) for trial in lab.json("trials", name)], [1078], name)
 
 
 main(workflow, submitted)
