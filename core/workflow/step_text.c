@@ -189,6 +189,21 @@ static void put_section(const struct workflow *workflow,
     }
 }
 
+/* With `code`, agents run a step in the package that its key describes, and not in the
+ * user's directory, where the files that it writes would change the next key. */
+static bool needs_default_code(const struct yaml_node *own,
+                               const struct yaml_node *root)
+{
+    const struct yaml_node *package = yaml_get(yaml_get(own, "project"), "package");
+    bool is_packaged = true;
+    if (package == NULL) {
+        package = yaml_get(yaml_get(root, "project"), "package");
+    }
+    return yaml_get(own, "code") == NULL && yaml_get(root, "code") == NULL
+           && (package == NULL || yaml_as_bool(package, &is_packaged) != ERR_OK
+               || is_packaged);
+}
+
 char *step_text(const struct workflow *workflow, size_t step, json_t *const *results)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
@@ -207,6 +222,7 @@ char *step_text(const struct workflow *workflow, size_t step, json_t *const *res
             put_section(workflow, self, root->keys[i]->text, &out);
         }
     }
+    strbuf_adds(&out, needs_default_code(self->node, root) ? "code: [.]\n" : "");
     if (self->kind == STEP_REFIT) {
         put_params(&workflow->steps[self->source],
                    results != NULL ? json_object_get(results[self->source], "trial")

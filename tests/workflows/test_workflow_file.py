@@ -81,7 +81,7 @@ steps:
     space:
       kernel: ["007", rbf]
       rate: [1e-3]
-      C: {choice: [1e3, 0.5]}
+      C: {{choice: [1e3, 0.5]}}
       size: {{float: [16, 32], step: 16}}
       layers: [[64, 32]]
       fast: [true]
@@ -135,6 +135,13 @@ def test_reasons(lab):
     equal(json.loads(hidden.out)["steps"][0]["run"], lab.json("show", "w.search")["id"])
 
 
+def test_stray_files(lab):
+    """A step without `code` must not change its own key by writing a file."""
+    lab.write("p/w.yaml", "sweep: 1\nname: w\nsteps: {a: {command: touch stray}}\n")
+    lab.winnow("run", "p/w.yaml", "--http", "none")
+    equal(lab.winnow("plan", "p/w.yaml").out, "a: reused\n")
+
+
 def test_plain_sweep(lab):
     lab.write("p/s.yaml", HEAD + "command: cat {raw}\n")
     digest = hashlib.sha256(b"1\n").hexdigest()
@@ -144,7 +151,7 @@ def test_plain_sweep(lab):
     lab.fails("plan", "p/s.yaml", "--again", "a", says="need a workflow")
 
 
-for test in (test_errors, test_refit, test_reasons, test_plain_sweep):
+for test in (test_errors, test_refit, test_reasons, test_stray_files, test_plain_sweep):
     lab = Lab()
     lab.write("p/raw.csv", "1\n")
     test(lab)
