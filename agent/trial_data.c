@@ -151,7 +151,11 @@ static void report_change(struct trial *trial)
                          name, entry);
     if ((trial->sweep->private_inputs & input_bit(i)) == 0) {
         trial->sweep->private_inputs |= input_bit(i);
-        agent_tell(trial->agent, AGENT_NOTICE_TRIALS, trial->input_change);
+        bool is_cached = trial->prepared->inputs.ptr[i].entry.fd >= 0;
+        AUTO_FREE char *notice = mem_printf(
+            "%s%s", trial->input_change,
+            is_cached ? "; later attempts get private copies, which takes longer" : "");
+        agent_tell(trial->agent, AGENT_NOTICE_TRIALS, notice);
     }
     artifacts_warn(trial, str_from(trial->input_change));
     if (trial->checkpoint_dir != NULL) {

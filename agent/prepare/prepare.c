@@ -417,13 +417,15 @@ bool prepare_is_there(struct preparer *preparer, const struct sweep_file *sweep)
         return false;
     }
     const struct environment *env = prep->made->env;
-    if (fsx_is_dir(prep->made->directory)
-        && !prepared_inputs_have_changed(&prep->made->inputs)
+    bool input_changed = prepared_inputs_have_changed(&prep->made->inputs);
+    if (!input_changed && fsx_is_dir(prep->made->directory)
         && (env == NULL || env->kind == ENV_DOCKER || fsx_is_dir(env->prefix))) {
         return true;
     }
-    log_warn("prepared.gone", "sweep=%u revision=%u directory=%s", sweep->sweep,
-             sweep->revision, prep->made->directory);
+    if (!input_changed) { /* else the next preparation reports it */
+        log_warn("prepared.gone", "sweep=%u revision=%u directory=%s", sweep->sweep,
+                 sweep->revision, prep->made->directory);
+    }
     prep->wake_at = NOT_DUE;
     let_go(prep);
     return false;
