@@ -12,7 +12,7 @@ name: flow
 inputs: {raw: raw.txt}
 steps:
   prepare:
-    command: [sh, -c, 'sort {raw} > train.txt']
+    command: [sh, -c, 'sort -u {raw} > train.txt']
     code: [code.txt]
     outputs: [train.txt]
   search:
@@ -45,7 +45,7 @@ def subject_of(lab, *args):
 def workflow(lab):
     lab.write("flow/flow.yaml", WORKFLOW)
     lab.write("flow/code.txt", "code")
-    for raw in ["b\na\n", "a\nb\n"]:  # both sort to the same bytes
+    for raw in ["b\na\n", "b\na\na\n"]:  # both sort to the same bytes
         lab.write("flow/raw.txt", raw)
         lab.winnow("run", "flow/flow.yaml", "-q", "--http", "none")
     best = f"flow.search/{lab.json('best', 'flow.search')['number']}"
@@ -60,7 +60,7 @@ def workflow(lab):
     equal(lab.json("models", "show", "best/1")["upstream"], model["upstream"])
 
     versions = lab.json("lineage", "raw")["subjects"]
-    equal([version["hash"] for version in versions], [sha256("a\nb\n"), sha256("b\na\n")])
+    equal([version["hash"] for version in versions], [sha256("b\na\na\n"), sha256("b\na\n")])
     for version in versions:
         equal(outline(version, "downstream"),
               [(1, "consumer", "flow.prepare"), (2, "output", "prepare/train.txt"),
@@ -73,8 +73,20 @@ def workflow(lab):
           [("prepare", False), ("search", True), ("refit", True)])
     first = model["upstream"][0]["workflow"]["run_id"]
     equal(len(lab.json("show", first, "--descendants")["descendants"]), 3 + 5)
+    equal(len(lab.json("runs", first, "--filter", "metrics.loss > 1")), 2)
     equal(len(lab.json("trials", "experiment:0")), 1 + 5)
     lab.fails("best", "flow", says="flow.STEP")
+
+    # A new search with the same best parameters leads to the reused model, from its best trial.
+    lab.write("flow/raw.txt", "c\n")
+    lab.winnow("run", "flow/flow.yaml", "-q", "--http", "none")
+    for trial in lab.json("trials", "flow.search"):
+        equal(outline(subject_of(lab, trial["run_id"]), "downstream"),
+              [(1, "params", "flow.refit"), (2, "model", "best")] if trial["value"] == 1 else [])
+    lab.write("flow/raw.txt", "d\n")
+    lab.winnow("run", "flow/flow.yaml", "-q", "--http", "none", "--reuse", "search")
+    equal(outline(subject_of(lab, "./flow/raw.txt"), "downstream"),
+          [(1, "consumer", "flow.prepare")])
 
 
 def logged_runs(lab):

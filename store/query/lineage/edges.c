@@ -115,20 +115,20 @@ static void push_consumers(struct lineage *lineage, json_t *data, json_t *out)
     }
 }
 
-/* A sweep that continued can have had several best trials, each with its own results.
- */
-static bool is_sibling(const json_t *node, const char *run_id)
+/* Whether a later step, which recorded `source` as the trial that supplied it, counts
+ * as made from the node. If that trial is of an earlier sweep with an equal result,
+ * this sweep's best trial stands for it. */
+static bool supplies(struct lineage *lineage, const json_t *node, const char *source)
 {
-    struct run_id run = { "" };
-    struct run_id sweep = { "" };
-    uint32_t number = 0;
-    if (!is_kind(node, "trial") || !run_id_is_valid(run_id)
-        || strcmp(run_id, json_text(node, "run_id")) == 0) {
-        return false;
+    const char *id = json_text(node, "run_id");
+    if (!is_kind(node, "trial") || strcmp(source, id) == 0) {
+        return true;
     }
-    memcpy(run.hex, run_id, sizeof run.hex);
-    memcpy(sweep.hex, json_text(node, "parent_id"), sizeof sweep.hex);
-    return run_id_is_trial_of(&run, &sweep, &number);
+    struct db *db = &lineage->reader->db;
+    uint64_t sweep = track_find_run(db, json_text(node, "parent_id")).run;
+    AUTO_JSON json_t *best = best_trials(lineage->reader, sweep, 1);
+    return stmt_u64(run_stmt(lineage, SQL_RUN_PARENT_OF, source)) != sweep
+           && strcmp(json_text(json_array_get(best, 0), "run_id"), id) == 0;
 }
 
 /* The later step `id` needed `node`: for its outputs, its parameters or its model. */
@@ -145,7 +145,7 @@ static void push_dependent(struct lineage *lineage,
         json_t *input = json_array_get(inputs, i);
         if (str_starts(str_from(json_text(input, "name")), str_from(prefix))) {
             has_outputs = true;
-            if (!is_sibling(node, json_text(input, "made_by"))) {
+            if (supplies(lineage, node, json_text(input, "made_by"))) {
                 push(out, "output", json_incref(input));
             }
         }
@@ -153,7 +153,7 @@ static void push_dependent(struct lineage *lineage,
     /* A check appears below the model version that it checked. */
     AUTO_JSON json_t *step =
         has_outputs || is_kind(link, "check") ? NULL : lineage_run(lineage, id);
-    if (step != NULL && !is_sibling(node, json_text(step, "params_from"))) {
+    if (step != NULL && supplies(lineage, node, json_text(step, "params_from"))) {
         const char *role = json_str(step, "params_from") != NULL ? "params" : "step";
         push(out, role, json_incref(step));
     }

@@ -70,6 +70,9 @@ json_t *lineage_data(struct stmt *row)
         for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
             put_col_text(node, keys[i], row, (int)i);
         }
+        if (json_str(node, "made_by") != NULL) {
+            json_object_del(node, "source"); /* an output's name contains its path */
+        }
     }
     return nodes;
 }
