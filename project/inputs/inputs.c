@@ -20,6 +20,7 @@
 char *input_full_path(const char *directory, const char *path)
 {
     const char *home = environ_nonempty("HOME");
+    ASSERT(path != NULL);
     return home != NULL && path[0] == '~' && (path[1] == '/' || path[1] == '\0')
                ? mem_printf("%s%s", home, path + 1)
                : fsx_path_join(directory, path);
@@ -115,15 +116,24 @@ enum err_code inputs_check(const char *text,
     return code;
 }
 
+/* NULL if there is none; the caller's next request reports why. */
+static json_t *show_sweep(const struct where *where, const char *ref)
+{
+    AUTO_LOOK struct look *look = NULL;
+    json_t *shown = NULL;
+    struct err ignored = { 0 };
+    return look_open(where, &look, &ignored) == ERR_OK
+                   && look_ask(look, "show", "ref", ref, &shown, &ignored) == ERR_OK
+               ? shown
+               : NULL;
+}
+
 enum err_code
 inputs_check_resume(const struct where *where, const char *sweep, struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *shown = NULL;
-    if (look_open(where, &look, err) != ERR_OK
-        || look_ask(look, "show", "ref", sweep, &shown, err) != ERR_OK
-        || json_str(shown, "text") == NULL) {
-        return ERR_OK; /* the caller's next step reports that */
+    AUTO_JSON json_t *shown = show_sweep(where, sweep);
+    if (json_str(shown, "text") == NULL) {
+        return ERR_OK;
     }
     return inputs_check(json_text(shown, "text"), json_text(shown, "directory"), where,
                         err);
@@ -298,6 +308,29 @@ static void warn_of_literal_paths(const struct sweep_spec *spec, warn_fn *warn)
     }
 }
 
+/* The coordinator refuses other data for an unfinished sweep, but after a finished one
+ * it starts a new sweep of the same name. */
+static void report_new_versions(const struct sweep_spec *spec,
+                                const struct where *where)
+{
+    AUTO_JSON json_t *last = show_sweep(where, spec->name);
+    AUTO_INPUTS struct input_list was = { .len = 0 };
+    struct err ignored = { 0 };
+    if (strcmp(json_text(last, "state"), "finished") != 0
+        || input_list_of_text(json_text(last, "text"), &was, &ignored) != ERR_OK) {
+        return;
+    }
+    for (size_t i = 0; i < was.len; i++) {
+        const struct input_spec *now =
+            input_list_find(&spec->inputs, str_from(was.ptr[i].name));
+        if (now != NULL && strcmp(now->hash, text_or(was.ptr[i].hash, "")) != 0) {
+            where->warn("input '%s' has changed since sweep '%s' ran (%.8s, now %.8s), "
+                        "so this is a new sweep",
+                        now->name, spec->name, text_or(was.ptr[i].hash, ""), now->hash);
+        }
+    }
+}
+
 enum err_code inputs_pin(struct spec_file *file,
                          struct sweep_spec **spec,
                          const struct where *where,
@@ -316,6 +349,9 @@ enum err_code inputs_pin(struct spec_file *file,
     if (code == ERR_OK) {
         sweep_spec_destroy(*spec);
         *spec = pinned;
+    }
+    if (code == ERR_OK && warn_of(where) != NULL) {
+        report_new_versions(pinned, where);
     }
     return code;
 }

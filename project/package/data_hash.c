@@ -190,17 +190,13 @@ static enum err_code check_package_limits(const struct data_list *list, struct e
                            show_path(path).text);
         }
     }
-    char size[NUM_TEXT_SIZE];
     char max[NUM_TEXT_SIZE];
-    num_format_size_about(list->bytes, size);
     num_format_size_about(PACKAGE_BYTES_MAX, max);
-    return fits
-               ? ERR_OK
-               : err_set(err, ERR_TOOBIG,
-                         "'%s' has %s in %zu files, but a package holds at most %s and "
-                         "%" PRIu64 " files",
-                         show_path_in(list->root, 48).text, size, list->entries.len,
-                         max, PACKAGE_FILES_MAX);
+    return fits ? ERR_OK
+                : err_set(err, ERR_TOOBIG,
+                          "'%s' is too large for a package, which holds at most %s and "
+                          "%" PRIu64 " files",
+                          show_path_in(list->root, 48).text, max, PACKAGE_FILES_MAX);
 }
 
 /* Without the blob. */

@@ -54,6 +54,9 @@ def stored_inputs_keep_their_version(lab):
     assert "input 'raw' has changed" in again.err, again
     equal(values(lab, lab.json("ls")[0]["id"]), [22])
 
+    assert "so this is a new sweep" in run(lab).err
+    equal(values(lab), [22])
+
     earlier = f"inputs.raw={{hash: {old[:8]}}}"
     run(lab, "--new", "--set", earlier)
     equal(values(lab), [11])
