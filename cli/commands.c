@@ -518,10 +518,10 @@ static const struct verb commands[] = {
               REF_TEXT,
       .example = "  winnow compare last/3 last/17\n"
                  "  winnow compare study-a study-b --metric auc --goal max\n" },
-    { .name = "lineage", .fn = cmd_lineage, .args = "[MODEL|RUN|DATA]", .args_max = 1,
+    { .name = "lineage", .fn = cmd_lineage, .args = "[REF]", .args_max = 1,
       .options = OPTS(QUERY), .says = { { OPT_OUTPUT, "table (default) or json", "FORMAT" } },
       .summary = "Trace a model to its data and code, or data to its models",
-      .text = "Prints what the argument was made from, and what was made from it. It is tried\n"
+      .text = "Prints what REF was made from, and what was made from it. REF is tried as these,\n"
               "in this order; a prefix selects one kind:\n\n"
               "  models:/   a model version: NAME/3, NAME/latest or NAME@ALIAS\n"
               "  runs:/     a sweep, trial, workflow or logged run (default: last)\n"

@@ -88,10 +88,10 @@ function Tree({ title, rows }: { title: string; rows: Node[] }): JSX.Element | n
 
 function Trees({ subject }: { subject: Subject }): JSX.Element {
   return (
-    <div class="grid">
+    <>
       <Tree title="Made from" rows={subject.upstream} />
       <Tree title="Used for" rows={subject.downstream} />
-    </div>
+    </>
   );
 }
 

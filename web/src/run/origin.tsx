@@ -82,7 +82,7 @@ export function Origin({ run, sweep }: Props): JSX.Element | null {
   const known = new Map(KNOWN);
   const others = Object.entries(tags)
     .filter(([name]) => /^(mlflow|winnow)\./.test(name) && !known.has(name) && !NOT_HERE.has(name))
-    .filter(([name]) => !/^winnow\.(workflow\.step|step\.parts)/.test(name));
+    .filter(([name]) => !/^winnow\.(workflow\.|step\.parts)/.test(name));
   const rows = [...KNOWN.flatMap(([name, label]): [string, string][] => {
     const value = tags[name];
     return value === undefined ? [] : [[label, value]];
