@@ -92,7 +92,8 @@ def verdicts(lab):
     equal(champion(lab), 3)
 
     # Other data, now as an input: version 4 is right on every row.
-    lab.write("project/rows.csv", ROWS.replace("10,big\n11,big", "10,small\n11,?").replace(",", ";"))
+    rows = ROWS.replace("10,big\n11,big", "10,small\n11,?")
+    lab.write("project/rows.csv", rows.replace(",", ";"))
     step = run(lab, 12, data="data", na="?", delimiter=";", classes=["small", "big"],
                column_type={"size": "string"}, require=["f1 == 1", "rejected == 1"])
     equal((step["check"]["metrics"]["rejected"], champion(lab)), (1, 4))
