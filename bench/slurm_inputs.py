@@ -92,6 +92,10 @@ def audit(logs: list[str], digest: str, nodes: int) -> bool:
             and all(c[name] == 1 for c in counts.values() for name in INPUTS))
 
 
+def sweep_state(bench: Bench, home: str) -> str:
+    return str(json.loads(bench.winnow("ls", "--home", home, "-o", "json"))[0]["state"])
+
+
 def run(bench: Bench, args: argparse.Namespace) -> bool:
     home = bench.new("home")
     project = Path(bench.folder, "project")
@@ -99,8 +103,7 @@ def run(bench: Bench, args: argparse.Namespace) -> bool:
     job = start_agents(bench, home, args)
     try:
         bench.winnow("submit", "--home", home, str(project / "sweep.yaml"))
-        wait_for("the end of the sweep", lambda: json.loads(
-            bench.winnow("ls", "--home", home, "-o", "json"))[0]["state"] != "running")
+        wait_for("the end of the sweep", lambda: sweep_state(bench, home) != "running")
         logs = [bench.winnow("logs", f"inputs/{n}", "--home", home) for n in range(args.trials)]
     finally:
         slurm("scancel", job)
