@@ -96,7 +96,7 @@ static void read_params(struct spec_item item, bool in_env, struct space *space)
 
 static void read_spellings(struct spec_item item, struct space *space)
 {
-    for (size_t i = 0; i < space->len && item.r->keeps_spelling; i++) {
+    for (size_t i = 0; i < item.node->len && item.r->keeps_spelling; i++) {
         spec_read_spelling(
             spec_item(item.r, item.node->items[i], space->params[i].name), space, i);
     }
@@ -104,7 +104,7 @@ static void read_spellings(struct spec_item item, struct space *space)
 
 static void read_guesses(struct spec_item item, struct space *space)
 {
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < item.node->len; i++) {
         struct param *param = &space->params[i];
         struct spec_item guess = spec_get(spec_at(item, item.node->items[i]), "guess");
         struct strbuf AUTO_STRBUF list = STRBUF_INIT((size_t)PARAM_VALUE_BYTES_MAX);
@@ -143,7 +143,7 @@ static struct expr *read_expr(struct spec_item item, const struct space *space)
 
 static void read_conditions(struct spec_item item, struct space *space)
 {
-    for (size_t i = 0; i < space->len; i++) {
+    for (size_t i = 0; i < item.node->len; i++) {
         struct spec_item when = spec_get(spec_at(item, item.node->items[i]), "when");
         if (when.node != NULL) {
             space->params[i].when = read_expr(when, space);

@@ -34,14 +34,24 @@ static const char *find_comparison(const struct sweep_spec *spec)
     for (size_t i = 0; i < spec->artifacts_len; i++) {
         keeps_best = keeps_best || spec->artifacts[i].keep == KEEP_BEST;
     }
-    return spec->sampler->learns              ? "the sampler"
-           : sweep_spec_stops(spec)           ? "'stop'"
-           : spec->budget.has_target          ? "'budget.target'"
-           : spec->budget.patience.trials > 0 ? "'budget.patience'"
-           : spec->outputs_len > 0            ? "'outputs'"
-           : spec->model.path != NULL         ? "'model'"
-           : keeps_best                       ? "'keep: best'"
-                                              : NULL;
+    const struct {
+        bool used;
+        const char *name;
+    } settings[] = {
+        { spec->sampler->learns, "the sampler" },
+        { sweep_spec_stops(spec), "'stop'" },
+        { spec->budget.has_target, "'budget.target'" },
+        { spec->budget.patience.trials > 0, "'budget.patience'" },
+        { spec->outputs_len > 0, "'outputs'" },
+        { spec->model.path != NULL, "'model'" },
+        { keeps_best, "'keep: best'" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        if (settings[i].used) {
+            return settings[i].name;
+        }
+    }
+    return NULL;
 }
 
 void spec_finish_once(struct spec_item root, struct sweep_spec *spec)
