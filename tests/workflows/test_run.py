@@ -31,6 +31,22 @@ SLOW = """
          outputs: [a]}
   after: {command: "sh step.sh after true {slow/a}"}
 """
+# A batch system whose jobs are agents on this machine.
+SITE = r"""#!/bin/sh
+verb=$1
+shift
+case $verb in
+ask)
+    SLURMD_NODENAME=n7 "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 5s >>agent.log 2>&1 &
+    echo $! | tee "$WINNOW_JOB.pid" ;;
+look)
+    for name; do
+        [ -e "$name.pid" ] && state=runs || state=ended
+        printf '%s\t%s\t\t\n' "$name" $state
+    done ;;
+back) for name; do kill "$(cat "$name.pid")"; rm -f "$name.pid"; done ;;
+esac
+"""
 
 
 def write(lab, steps, top=""):
@@ -178,6 +194,17 @@ def through_a_coordinator(lab):
     equal(started(lab), ["refit"])
 
 
+def in_a_pool(lab):
+    """Only one step has a pool, so the others must use it too."""
+    os.chmod(lab.write("site", SITE), 0o755)
+    pools = f"    pools: [{{kind: {lab.path('site')}, max_jobs: 1}}]\n"
+    write(lab, CHAIN.replace("  refit:", pools + "  refit:"))
+    steps = call(lab, "run", FLOW, "--http", "none", "--listen", "tcp://127.0.0.1:*")["steps"]
+    equal({trial["node"] for step in steps.values() for trial in lab.json("trials", step["run"])},
+          {"n7"})
+    equal([name for name in os.listdir(lab.folder) if name.endswith(".pid")], [], "jobs left")
+
+
 if __name__ == "__main__":
     main(again_and_reuse, failures, in_parallel_with_two_callers, interrupted, killed_and_changed,
-         detached_and_stopped, through_a_coordinator)
+         detached_and_stopped, through_a_coordinator, in_a_pool)
