@@ -14,7 +14,6 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
-#include "coordinator/client/outputs.h"
 #include "workflow/check_thread.h"
 #include "workflow/step_sweep.h"
 
@@ -232,7 +231,8 @@ static enum err_code poll_outputs(struct call *self, size_t index, struct err *e
     struct call_step *step = &self->steps[index];
     const char *id = json_text(step->record, "run");
     AUTO_JSON json_t *result = NULL;
-    if (where_outputs(self->run.where, id, false, &result, err) != ERR_OK) {
+    json_t *args = json_object_with("sweep", id);
+    if (resolver_query(self->run.resolver, "outputs", args, &result, err) != ERR_OK) {
         return err->code;
     }
     bool may_arrive = has_state(result, "pending")

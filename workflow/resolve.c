@@ -9,7 +9,6 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "coordinator/client/outputs.h"
 #include "core/step_tags.h"
 #include "core/workflow/step_key.h"
 #include "project/inputs/inputs.h"
@@ -166,7 +165,8 @@ static enum err_code load_result(struct resolver *self,
                                  struct err *err)
 {
     AUTO_JSON json_t *result = NULL;
-    if (where_outputs(self->where, step->sweep_id, false, &result, err) != ERR_OK) {
+    json_t *args = json_object_with("sweep", step->sweep_id);
+    if (resolver_query(self, "outputs", args, &result, err) != ERR_OK) {
         return err->code;
     }
     if (has_state(result, "ready")) {
