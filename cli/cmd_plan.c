@@ -267,12 +267,14 @@ static enum err_code plan(const struct opts *opts,
     if (!simulates(opts) && workflow_file_is(opts->args[0])) {
         return workflow_plan(opts, format, out, err);
     }
+    if (sweep_option_read(opts, &file, err) != ERR_OK) {
+        return err->code;
+    }
     if (opt_given(opts, OPT_AGAIN) || opt_given(opts, OPT_REUSE)) {
         return err_set(err, ERR_USAGE,
                        "--again and --reuse need a workflow, a file with 'steps'");
     }
-    if (sweep_option_read(opts, &file, err) != ERR_OK
-        || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
+    if (spec_file_parse(&file, output_say, &spec, err) != ERR_OK
         || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK) {
         return err->code;
     }

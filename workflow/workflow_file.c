@@ -65,7 +65,8 @@ enum err_code workflow_file_step(const struct workflow_file *file,
 
 /* ---- validation ---- */
 
-/* Adds messages about a step's text, except those that an earlier step also had. */
+/* Adds messages about a step's text, except where an earlier step had one too: an error
+ * in a shared value is reported once. */
 static void add_faults(const struct workflow *workflow,
                        size_t step,
                        const char *text,
@@ -73,15 +74,18 @@ static void add_faults(const struct workflow *workflow,
                        struct spec_faults *all)
 {
     AUTO_FREE char *source = step_source(workflow, step);
+    size_t earlier = all->len;
     for (size_t i = 0;
          i < found->len && i < SPEC_FAULTS_MAX && all->len < SPEC_FAULTS_MAX; i++) {
         struct err fault = found->list[i];
         size_t at = 0;
         step_locate(workflow, step, text, source, &fault);
-        while (at < all->len && strcmp(all->list[at].msg, fault.msg) != 0) {
+        const char *end = strstr(fault.msg, ": step '");
+        size_t len = end != NULL ? (size_t)(end - fault.msg) + 1 : sizeof fault.msg;
+        while (at < earlier && strncmp(all->list[at].msg, fault.msg, len) != 0) {
             at++;
         }
-        if (at == all->len) {
+        if (at == earlier) {
             all->list[all->len++] = fault;
         }
     }
@@ -104,7 +108,7 @@ static void find_all_faults(const struct spec_file *file, struct spec_faults *fo
 }
 
 static void
-check_step(const struct workflow_file *file, size_t step, struct spec_faults *all)
+validate_step(const struct workflow_file *file, size_t step, struct spec_faults *all)
 {
     const struct workflow *workflow = file->workflow;
     const struct step *self = &workflow->steps[step];
@@ -178,7 +182,7 @@ static void load(const char *text,
         size_t source_step = file->workflow->steps[i].source;
         /* A refit would repeat the errors in its source's space. */
         if (faults->len == 0 || source_step == STEP_NONE) {
-            check_step(file, i, faults);
+            validate_step(file, i, faults);
         }
     }
 }

@@ -191,7 +191,7 @@ scan_values(const struct workflow *workflow, struct step *step, struct spec_item
 {
     static const char *const places[][2] = { { "config", "set" },
                                              { "wandb", "config" } };
-    AUTO_VEC VEC(const struct yaml_node *) nodes = { 0 };
+    AUTO_VEC VEC(const void *) nodes = { 0 };
     vec_push(&nodes, yaml_get(step->node, "command"));
     for (size_t i = 0; i < ARRAY_LEN(places); i++) {
         const struct yaml_node *own = yaml_get(step->node, places[i][0]);

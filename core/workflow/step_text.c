@@ -322,18 +322,15 @@ void step_locate(const struct workflow *workflow,
         size_t chars = place.col - written->col - (written->quoted ? 1 : 0);
         offset = str_head(str_from(found->text), chars).len;
     }
-    /* Without the step's name, errors in a shared value are equal for all steps. */
-    AUTO_FREE char *told = found == shared
-                               ? mem_strdup(message)
-                               : mem_printf("step '%s': %s", self->name, message);
+    AUTO_FREE char *located = mem_printf("step '%s': %s", self->name, message);
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader r = { .source = workflow->source,
                                    .text = str_from(workflow->text),
                                    .faults = &faults };
     if (offset > 0) {
-        spec_fail_at(spec_item(&r, found, NULL), offset, told);
+        spec_fail_at(spec_item(&r, found, NULL), offset, located);
     } else {
-        spec_fail(spec_item(&r, found, NULL), "%s", told);
+        spec_fail(spec_item(&r, found, NULL), "%s", located);
     }
     *fault = faults.list[0];
 }
