@@ -144,7 +144,7 @@ static void check_inputs(const struct workflow_file *file, struct spec_faults *f
     const struct yaml_node *map = yaml_get(workflow->root, "inputs");
     for (size_t i = 0; i < workflow->inputs.len; i++) {
         const struct input_spec *input = &workflow->inputs.ptr[i];
-        if (input->hash != NULL || input->path[0] == '~') {
+        if (input->hash != NULL || input->path == NULL || input->path[0] == '~') {
             continue; /* resolved, and reported, when it is pinned */
         }
         AUTO_FREE char *path = fsx_path_join(file->directory, input->path);
@@ -197,7 +197,8 @@ static void warn_of_step(const struct workflow_file *file, size_t step, warn_fn 
     struct spec_faults all = { .len = 0 };
     struct spec_warnings found;
     struct err ignored = { 0 };
-    if (workflow_file_step(file, step, NULL, &sweep, &spec, &ignored) != ERR_OK) {
+    if (workflow_file_step(file, step, NULL, &sweep, &spec, &ignored) != ERR_OK
+        || spec == NULL) {
         return;
     }
     spec_find_warnings(sweep.text, sweep.text_len, sweep.source, &found);
