@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 
 from lab import equal, grid, main, repo, wait_for
@@ -17,6 +18,8 @@ def without_files(plan):
 def examples(lab):
     folder = repo("examples")
     found = 0
+    # Other examples have inputs in this one, and plan hashes them.
+    shutil.copytree(os.path.join(folder, "xgboost-digits"), lab.path("xgboost-digits"))
     for name in sorted(os.listdir(folder)):
         path = os.path.join(folder, name, "sweep.yaml")
         if os.path.exists(path):
