@@ -131,7 +131,7 @@ void step_sweep_explain(struct resolver *resolver,
 {
     AUTO_JSON json_t *page = NULL;
     AUTO_JSON json_t *trial = NULL;
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(4 * ERR_MSG_SIZE);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)4 * ERR_MSG_SIZE);
     struct err err = { 0 };
     json_t *args = json_object_with("sweep", json_text(sweep, "id"));
     /* A sweep that paused itself names its first failure since it was last resumed. */
