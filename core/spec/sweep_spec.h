@@ -183,10 +183,6 @@ struct output_spec {
     char *shared; /* absolute directory that it is moved to; NULL: it is uploaded */
 };
 
-/* Where outputs are among a trial's artifacts. */
-#define OUTPUTS_DIR     "winnow-outputs"
-#define OUTPUTS_PATTERN OUTPUTS_DIR "/**"
-
 /* The metric of a sweep without `objective`. It is 0 for every finished trial. */
 #define NO_OBJECTIVE_METRIC "exit_status"
 

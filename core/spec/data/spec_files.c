@@ -8,6 +8,7 @@
 #include "base/glob.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "core/output_names.h"
 
 #define OUTPUTS_MAX    64u
 #define CODE_PATHS_MAX 1024u
