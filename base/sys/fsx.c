@@ -50,8 +50,13 @@ char *fsx_path_join(const char *dir, const char *name)
     while (len > 1 && dir[len - 1] == '/') {
         len--;
     }
-    const char *slash = dir[len - 1] == '/' ? "" : "/";
-    return mem_printf("%.*s%s%s", (int)len, dir, slash, name);
+    len -= dir[len - 1] == '/';
+    size_t name_size = strlen(name) + 1;
+    char *path = mem_alloc(len + 1 + name_size);
+    memcpy(path, dir, len);
+    path[len] = '/';
+    memcpy(path + len + 1, name, name_size);
+    return path;
 }
 
 enum err_code fsx_real_path(const char *path, char **out, struct err *err)

@@ -182,8 +182,8 @@ static enum err_code check_package_limits(const struct data_list *list, struct e
     for (size_t i = 0; fits && i < list->entries.len; i++) {
         const char *path = list->entries.ptr[i].path;
         size_t depth = 0;
-        for (const char *at = path; *at != '\0'; at++) {
-            depth += *at == '/';
+        for (const char *at = strchr(path, '/'); at != NULL; at = strchr(at + 1, '/')) {
+            depth++;
         }
         if (strlen(path) > PACKAGE_PATH_MAX || depth >= PACKAGE_DEPTH_MAX) {
             return err_set(err, ERR_TOOBIG, "'%s' is nested too deeply for a package",

@@ -14,9 +14,11 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "project/package/show.h"
+#include "project/package/stat_many.h"
 
 /* The list takes about 400 bytes of memory for each. */
 #define DATA_ENTRIES_MAX ((size_t)20000000)
+#define BATCH_LEN        ((size_t)2048)
 
 static uint64_t nanoseconds(struct timespec time)
 {
@@ -121,21 +123,54 @@ static enum err_code add_checked(struct data_list *list,
                          show_path(list->root).text, DATA_ENTRIES_MAX);
 }
 
-static enum err_code
-read_directory(struct data_list *list, uint32_t parent, struct err *err)
+/* Returns how many entries it has put into `batch`, whose paths the caller frees. */
+static size_t read_names(struct dir *dir, const char *path, struct stat_request *batch)
+{
+    size_t len = 0;
+    for (; len < BATCH_LEN && dir_next(dir); len++) {
+        char *child = fsx_path_join(path, dir->name);
+        batch[len].path = child;
+        batch[len].name = child + strlen(child) - strlen(dir->name);
+    }
+    return len;
+}
+
+static enum err_code read_directory(struct data_list *list,
+                                    uint32_t parent,
+                                    struct stat_request *batch,
+                                    struct err *err)
 {
     const char *path = parent > 0 ? list->entries.ptr[parent - 1].path : "";
     AUTO_FREE char *full = data_list_path(list, path);
     AUTO_DIR struct dir dir = dir_open(full);
-    enum err_code code = data_list_check_cancel(list, err);
-    while (code == ERR_OK && dir_next(&dir)) {
-        AUTO_FREE char *child = fsx_path_join(path, dir.name);
-        struct stat status;
-        code = fstatat(dir.fd, dir.name, &status, 0) == 0
-                   ? add_checked(list, parent, mem_take(&child), &status, err)
-                   : fail_to_read(list, child, errno, err);
+    enum err_code code = ERR_OK;
+    for (size_t len = BATCH_LEN; code == ERR_OK && len == BATCH_LEN;) {
+        code = data_list_check_cancel(list, err);
+        len = read_names(&dir, path, batch);
+        stat_many(dir.fd, batch, len);
+        for (size_t i = 0; i < len; i++) {
+            AUTO_FREE char *child = batch[i].path;
+            if (code == ERR_OK && batch[i].error != 0) {
+                code = fail_to_read(list, child, batch[i].error, err);
+            } else if (code == ERR_OK) {
+                code =
+                    add_checked(list, parent, mem_take(&child), &batch[i].status, err);
+            }
+        }
     }
     return dir.error != 0 ? fail_to_read(list, path, dir.error, err) : code;
+}
+
+static enum err_code read_tree(struct data_list *list, struct err *err)
+{
+    AUTO_FREE struct stat_request *batch = mem_alloc(BATCH_LEN * sizeof *batch);
+    enum err_code code = read_directory(list, 0, batch, err);
+    for (uint32_t i = 0; code == ERR_OK && i < list->entries.len; i++) {
+        if (list->entries.ptr[i].is_directory) {
+            code = read_directory(list, i + 1, batch, err);
+        }
+    }
+    return code;
 }
 
 static int compare_paths(const void *a, const void *b)
@@ -152,13 +187,8 @@ enum err_code data_list_read(struct data_list *list, struct err *err)
     }
     list->is_directory = S_ISDIR(status.st_mode);
     enum err_code code = list->is_directory
-                             ? read_directory(list, 0, err)
+                             ? read_tree(list, err)
                              : add_checked(list, 0, mem_strdup(""), &status, err);
-    for (uint32_t i = 0; code == ERR_OK && i < list->entries.len; i++) {
-        if (list->entries.ptr[i].is_directory) {
-            code = read_directory(list, i + 1, err);
-        }
-    }
     if (code == ERR_OK && list->entries.len > 1) {
         qsort(list->entries.ptr, list->entries.len, sizeof *list->entries.ptr,
               compare_paths);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* hash_cache.c – one table for each hashed path, in CACHE/hashes.
  *
- * A table is a header and records sorted by stamp. It is replaced atomically and every
- * record is true on its own, so concurrent callers need no lock: the last one wins. */
+ * A table is a header and records in the order of the paths. It is replaced atomically
+ * and every record is true on its own, so concurrent callers need no lock: the last one
+ * wins. */
 #include "project/package/hash_cache.h"
 
 #include <fcntl.h>
@@ -92,16 +93,32 @@ static int compare_stamps(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct file_stamp));
 }
 
+/* Unchanged data has the records' order. Only after a difference are they searched. */
 void hash_cache_recall(const struct hash_cache *cache, struct data_list *list)
 {
     const size_t start = sizeof(struct table_header);
     const size_t size = sizeof(struct table_record);
-    for (size_t i = 0; cache->table.len > start && i < list->entries.len; i++) {
+    if (cache->table.len < start + size) {
+        return;
+    }
+    const struct table_record *records = (const void *)(cache->table.ptr + start);
+    const size_t len = (cache->table.len - start) / size;
+    AUTO_FREE struct table_record *sorted = NULL;
+    size_t next = 0;
+    for (size_t i = 0; i < list->entries.len; i++) {
         struct data_entry *entry = &list->entries.ptr[i];
+        if (entry->is_directory) {
+            continue;
+        }
+        if (sorted == NULL
+            && (next == len || compare_stamps(&entry->stamp, &records[next]) != 0)) {
+            sorted = memcpy(mem_alloc(len * size), records, len * size);
+            qsort(sorted, len, size, compare_stamps);
+        }
         const struct table_record *found =
-            bsearch(&entry->stamp, cache->table.ptr + start,
-                    (cache->table.len - start) / size, size, compare_stamps);
-        if (found != NULL && !entry->is_directory) {
+            sorted == NULL ? &records[next++]
+                           : bsearch(&entry->stamp, sorted, len, size, compare_stamps);
+        if (found != NULL) {
             memcpy(entry->hash.hex, found->hash, BLOB_HEX_LEN);
         }
     }
@@ -165,8 +182,6 @@ void hash_cache_save(const struct hash_cache *cache, const struct data_list *lis
             strbuf_add(&table, &record, sizeof record);
         }
     }
-    qsort(table.ptr + sizeof header, (table.len - sizeof header) / sizeof record,
-          sizeof record, compare_stamps);
     compute_checksum(table.ptr, table.len, (unsigned char *)table.ptr);
     AUTO_FREE char *directory =
         mem_strndup(cache->path, strlen(cache->path) - BLOB_HEX_LEN - 1);
