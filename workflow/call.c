@@ -16,6 +16,7 @@
 #include "base/sys/clock.h"
 #include "workflow/check_thread.h"
 #include "workflow/step_sweep.h"
+#include "workflow/step_warnings.h"
 
 /* A step is polled after a twentieth of its age, but within these limits. */
 #define POLL_MS_MIN 5
@@ -59,6 +60,12 @@ static void set_running(struct call *self, struct call_step *step)
     set_state(self, step, STEP_RUNNING);
 }
 
+static void forget_resolved(struct call_step *step)
+{
+    resolved_step_fini(&step->resolved);
+    step->resolved = (struct resolved_step){ .reason = NULL };
+}
+
 static void set_finished(struct call *self, size_t index)
 {
     static const char *const keys[] = { "number", "run_id", "value", "params" };
@@ -69,12 +76,14 @@ static void set_finished(struct call *self, size_t index)
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         json_copy_member(json_object_get(result, "trial"), keys[i], trial, keys[i]);
     }
-    if (!step->has_objective) {
+    if (step->resolved.spec->no_objective) {
         json_object_del(trial, "value");
     }
     json_put_optional(step->record, "model", model);
     json_put(step->record, "trial", trial);
     json_copy_member(result, "outputs", step->record, "outputs");
+    step_warn_of_result(self, index);
+    forget_resolved(step);
     set_state(self, step, STEP_FINISHED);
 }
 
@@ -83,28 +92,35 @@ static enum err_code no_coordinator(struct err *err)
     return err_set(err, ERR_CLOSED, "no coordinator is running");
 }
 
+static const struct step *definition_of(const struct call *self, size_t index)
+{
+    return &resolver_file(self->run.resolver)->workflow->steps[index];
+}
+
 /* ---- starting ---- */
 
 static enum err_code start_sweep(struct call *self, size_t index, struct err *err)
 {
-    AUTO_RESOLVED_STEP struct resolved_step resolved = { .reason = NULL };
     AUTO_JSON json_t *response = NULL;
     struct call_step *step = &self->steps[index];
-    if (resolver_step(self->run.resolver, index, &resolved, err) != ERR_OK
-        || (resolved.is_accepted
-            && step_sweep_accept(&self->run, &resolved, err) != ERR_OK)) {
+    struct resolved_step *resolved = &step->resolved;
+    forget_resolved(step);
+    json_object_del(step->record, "warnings");
+    if (resolver_step(self->run.resolver, index, resolved, err) != ERR_OK
+        || (resolved->is_accepted
+            && step_sweep_accept(&self->run, resolved, err) != ERR_OK)) {
         return err->code;
     }
-    step->has_objective = !resolved.spec->no_objective;
-    if (resolved.reason != NULL) {
-        json_put(step->record, "reason", json_utf8(resolved.reason));
+    step_warn_of_code(self, step);
+    if (resolved->reason != NULL) {
+        json_put(step->record, "reason", json_utf8(resolved->reason));
     } else {
         json_object_del(step->record, "reason");
     }
-    if (resolved.action == STEP_REUSE) {
-        json_put_str(step->record, "run", resolved.sweep_id);
+    if (resolved->action == STEP_REUSE) {
+        json_put_str(step->record, "run", resolved->sweep_id);
         json_put_bool(step->record, "reused", true);
-        if (resolved.has_other_key) {
+        if (resolved->has_other_key) {
             json_put_bool(step->record, "forced", true);
         }
         set_finished(self, index);
@@ -113,11 +129,20 @@ static enum err_code start_sweep(struct call *self, size_t index, struct err *er
     if (!self->is_connected) {
         return no_coordinator(err);
     }
-    if (step_sweep_submit(&self->run, index, &resolved, &response, err) != ERR_OK) {
+    if (!self->has_stored_inputs) {
+        self->has_stored_inputs = true;
+        step_store_inputs(&self->run);
+    }
+    if (step_sweep_submit(&self->run, index, resolved, &response, err) != ERR_OK) {
         return err->code;
     }
     step->is_continued = strcmp(json_text(response, "status"), "finished") == 0;
-    step->trials = sweep_spec_trials(resolved.spec);
+    if (!step->has_submitted) {
+        step->has_submitted = true;
+        step->must_repeat = resolved->is_forced && !definition_of(self, index)->cache
+                            && strcmp(json_text(response, "status"), "created") != 0;
+    }
+    step->trials = sweep_spec_trials(resolved->spec);
     json_put_str(step->record, "run", json_text(response, "id"));
     json_put_bool(step->record, "reused", step->is_continued);
     set_running(self, step);
@@ -135,11 +160,6 @@ static enum err_code start_check(struct call *self, size_t index, struct err *er
         set_running(self, step);
     }
     return ERR_OK;
-}
-
-static const struct step *definition_of(const struct call *self, size_t index)
-{
-    return &resolver_file(self->run.resolver)->workflow->steps[index];
 }
 
 static enum err_code start_if_ready(struct call *self, size_t index, struct err *err)
@@ -201,10 +221,23 @@ probe_stall(struct call *self, struct call_step *step, struct err *err)
     return ERR_OK;
 }
 
+static enum err_code
+join_check(struct call *self, struct call_step *step, struct err *err)
+{
+    AUTO_JSON json_t *result = NULL;
+    if (check_thread_join(mem_take(&step->check), &result, err) != ERR_OK) {
+        return err->code;
+    }
+    bool has_passed = json_flag(result, "passed");
+    json_object_del(result, "passed");
+    json_object_update(step->record, result);
+    set_state(self, step, has_passed ? STEP_FINISHED : STEP_REFUSED);
+    return ERR_OK;
+}
+
 static enum err_code poll_check(struct call *self, size_t index, struct err *err)
 {
     struct call_step *step = &self->steps[index];
-    AUTO_JSON json_t *result = NULL;
     if (step->check == NULL) {
         return self->is_connected ? start_check(self, index, err) : no_coordinator(err);
     }
@@ -216,14 +249,7 @@ static enum err_code poll_check(struct call *self, size_t index, struct err *err
         }
         return probe_stall(self, step, err);
     }
-    if (check_thread_join(mem_take(&step->check), &result, err) != ERR_OK) {
-        return err->code;
-    }
-    bool has_passed = json_flag(result, "passed");
-    json_object_del(result, "passed");
-    json_object_update(step->record, result);
-    set_state(self, step, has_passed ? STEP_FINISHED : STEP_REFUSED);
-    return ERR_OK;
+    return join_check(self, step, err);
 }
 
 static enum err_code poll_outputs(struct call *self, size_t index, struct err *err)
@@ -269,14 +295,22 @@ static enum err_code poll_sweep(struct call *self, size_t index, struct err *err
         return json_flag(sweep, "interrupted") ? no_coordinator(err)
                                                : probe_stall(self, step, err);
     }
-    if (has_state(sweep, "finished")) {
-        bool is_busy = json_int(json_object_get(sweep, "trials"), "running") > 0;
-        return is_busy ? where_request(self->run.where, "ping", NULL, NULL, err)
-                       : poll_outputs(self, index, err);
-    }
     if (strcmp(json_text(sweep, "cause"), STEP_CAUSE_INTERRUPTED) == 0) {
         set_state(self, step, STEP_WAITING); /* submitting it again resumes it */
         return ERR_OK;
+    }
+    /* Ending the call would stop its coordinator, and with it these trials. */
+    if ((has_state(sweep, "finished") || has_state(sweep, "paused"))
+        && json_int(json_object_get(sweep, "trials"), "running") > 0) {
+        return where_request(self->run.where, "ping", NULL, NULL, err);
+    }
+    if (has_state(sweep, "finished") && step->must_repeat) {
+        step->must_repeat = false;
+        set_state(self, step, STEP_WAITING);
+        return ERR_OK;
+    }
+    if (has_state(sweep, "finished")) {
+        return poll_outputs(self, index, err);
     }
     AUTO_FREE char *reason =
         has_state(sweep, "failed")
@@ -362,6 +396,8 @@ static enum err_code run_passes(struct call *self, struct err *err)
         if (self->ops->tick(self->ctx, err) != ERR_OK) {
             return err->code;
         }
+        /* A pass in which no step was due does not show that an outage is over. */
+        is_served = is_served && give_up_at.ns == 0;
         int64_t pause_ms = give_up_at.ns == 0 ? POLL_MS_MIN : RETRY_MS;
         enum err_code code = !is_served             ? reconnect(self, err)
                              : self->run.id != NULL ? call_run_flush(&self->run, err)
@@ -383,12 +419,15 @@ enum err_code call_run_steps(struct call *self, struct err *err)
 {
     enum err_code code = run_passes(self, err);
     for (size_t i = 0; i < self->len; i++) {
-        AUTO_JSON json_t *result = NULL;
+        /* Report what has ended meanwhile: a check may even have moved its alias. */
+        struct call_step *step = &self->steps[i];
         struct err ignored = { 0 };
-        if (self->steps[i].check != NULL) {
-            IGNORE_ERR(
-                check_thread_join(mem_take(&self->steps[i].check), &result, &ignored),
-                "the next call repeats the check");
+        if (step->check != NULL) {
+            IGNORE_ERR(join_check(self, step, &ignored),
+                       "the next call repeats the check");
+        } else if (step->state == STEP_RUNNING && step->progress != NULL
+                   && self->is_draining && self->run.where->connect == NULL) {
+            IGNORE_ERR(poll_sweep(self, i, &ignored), "then it is reported as running");
         }
     }
     return code;
@@ -397,6 +436,7 @@ enum err_code call_run_steps(struct call *self, struct err *err)
 void call_init(struct call *self)
 {
     call_run_init(&self->run);
+    self->code = json_object();
     self->len = resolver_file(self->run.resolver)->workflow->len;
     self->steps = mem_alloc_array(self->len, sizeof *self->steps);
     for (size_t i = 0; i < self->len; i++) {
@@ -414,7 +454,9 @@ void call_fini(struct call *self)
     for (size_t i = 0; i < self->len; i++) {
         json_decref(self->steps[i].record);
         json_decref(self->steps[i].progress);
+        resolved_step_fini(&self->steps[i].resolved);
     }
+    json_decref(self->code);
     mem_free(self->steps);
     call_run_fini(&self->run);
 }

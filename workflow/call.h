@@ -24,12 +24,15 @@ struct call_step {
     json_t *progress; /* the last response to `progress`; NULL: none */
     uint64_t trials;  /* its budget; 0: unknown */
     /* private */
-    bool has_objective;
+    struct resolved_step resolved; /* until it has finished */
     struct check_thread *check;
     struct mono started, poll_at, probe_at;
     unsigned retries;
     bool is_continued; /* its sweep had finished before this call */
     bool has_warned;
+    bool has_submitted;
+    bool
+        must_repeat; /* `cache: false`, and it has joined a run from before this call */
 };
 
 struct call_ops {
@@ -52,7 +55,10 @@ struct call {
     /* The callbacks may set these two. */
     bool is_draining;      /* no further step starts */
     bool has_fixed_agents; /* no agent will join, so a step that does not fit fails */
-    bool is_connected;     /* private */
+    /* private */
+    bool is_connected;
+    bool has_stored_inputs;
+    json_t *code; /* for step_warn_of_code */
 };
 
 void call_init(struct call *self);

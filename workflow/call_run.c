@@ -21,6 +21,8 @@
 /* MLflow's limit for one runs/log-batch. */
 #define BATCH_TAGS_MAX   100
 #define KILLED_CALLS_MAX 100
+#define END_TRIES        20
+#define END_RETRY_MS     50
 
 /* Takes `request`. `out` may be NULL. */
 static enum err_code track(const struct call_run *self,
@@ -159,8 +161,16 @@ enum err_code call_run_flush(struct call_run *self, struct err *err)
 
 enum err_code call_run_end(struct call_run *self, const char *status, struct err *err)
 {
-    enum err_code code = call_run_flush(self, err);
-    code = code == ERR_OK ? end_run(self, self->id, status, err) : code;
+    enum err_code code = ERR_OK;
+    for (int tries = 1;; tries++) {
+        code = call_run_flush(self, err);
+        code = code == ERR_OK ? end_run(self, self->id, status, err) : code;
+        /* A concurrent call that has the coordinator ends at about the same time. */
+        if (code != ERR_CLOSED || self->where->connect != NULL || tries == END_TRIES) {
+            break;
+        }
+        clock_sleep_ms(END_RETRY_MS);
+    }
     if (self->claim != NULL && (code == ERR_OK || self->id == NULL)) {
         claim_release(self->claim);
     }

@@ -53,6 +53,10 @@ static enum err_code wait_for_sweep(void *ctx, const char *sweep, struct err *er
             || strcmp(json_text(progress, "cause"), STEP_CAUSE_INTERRUPTED) == 0) {
             return err_set(err, ERR_CLOSED, "the coordinator has exited");
         }
+        if (strcmp(json_text(progress, "state"), "stopped") == 0) {
+            return err_set(err, ERR_STATE, "its sweep is stopped: %s",
+                           json_text(progress, "cause"));
+        }
         if (strcmp(json_text(progress, "state"), "running") != 0) {
             return code;
         }

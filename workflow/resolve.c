@@ -158,6 +158,13 @@ static void compare_budgets(struct resolved_step *step, const json_t *sweep)
     }
 }
 
+bool resolved_step_wants_more(struct resolved_step *step, const json_t *sweep)
+{
+    step->action = STEP_REUSE;
+    compare_budgets(step, sweep);
+    return step->action == STEP_CONTINUE;
+}
+
 /* A decision to reuse a sweep holds only if its outputs exist. */
 static enum err_code load_result(struct resolver *self,
                                  size_t index,
@@ -246,6 +253,40 @@ static enum err_code decide_without_result(struct resolver *self,
     return ERR_OK;
 }
 
+/* The name of another step means its result in this call, not its newest sweep. The
+ * key keeps the name, so that it depends on the results alone. */
+static enum err_code read_imports(struct resolver *self,
+                                  size_t index,
+                                  struct resolved_step *step,
+                                  struct err *err)
+{
+    const struct workflow *workflow = self->file.workflow;
+    const struct step *own = &workflow->steps[index];
+    struct sweep_spec view = *step->spec;
+    AUTO_FREE struct import_source *sources =
+        mem_alloc_array(view.imports_len + 1, sizeof *sources);
+    char *ids[WORKFLOW_STEPS_MAX] = { NULL };
+    for (size_t k = 0; k < own->needs.len; k++) {
+        ids[k] = mem_strdup(json_text(self->results[own->needs.ptr[k]], "sweep_id"));
+    }
+    for (size_t i = 0; i < view.imports_len; i++) {
+        const char *name = view.imports[i].sweep;
+        sources[i] = view.imports[i];
+        for (size_t k = 0; name != NULL && k < own->needs.len; k++) {
+            if (strcmp(name, workflow->steps[own->needs.ptr[k]].sweep_name) == 0) {
+                sources[i].sweep = ids[k];
+            }
+        }
+    }
+    view.imports = sources;
+    enum err_code code =
+        spec_file_read_imports(&step->file, &view, self->where, true, err);
+    for (size_t k = 0; k < own->needs.len; k++) {
+        mem_free(ids[k]);
+    }
+    return code;
+}
+
 static enum err_code make_key(struct resolver *self,
                               size_t index,
                               struct resolved_step *step,
@@ -255,8 +296,7 @@ static enum err_code make_key(struct resolver *self,
     if (workflow_file_step(&self->file, index, self->results, &step->file, &step->spec,
                            err)
             != ERR_OK
-        || spec_file_read_imports(&step->file, step->spec, self->where, true, err)
-               != ERR_OK
+        || read_imports(self, index, step, err) != ERR_OK
         || code_version_read(&step->file, step->spec, &step->code, err) != ERR_OK) {
         return err->code;
     }

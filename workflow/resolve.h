@@ -81,6 +81,10 @@ enum err_code resolver_step(struct resolver *self,
                             struct resolved_step *out,
                             struct err *err) MUST_USE;
 
+/* Whether the finished sweep, a `show` object, ended on a smaller budget than the step
+ * has. Replaces the step's decision. */
+bool resolved_step_wants_more(struct resolved_step *step, const json_t *sweep);
+
 /* look_query on a connection that is reopened after errors. Takes `args`. */
 enum err_code resolver_query(struct resolver *self,
                              const char *verb,

@@ -9,6 +9,7 @@
 #include "coordinator/client/outputs.h"
 #include "coordinator/coordinator.h"
 #include "core/step_tags.h"
+#include "project/inputs/inputs.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
 
@@ -60,6 +61,24 @@ step_stage_inputs(const struct call_run *call, size_t index, struct err *err)
         json_put_bool(result, "staged", true);
     }
     return ERR_OK;
+}
+
+void step_store_inputs(const struct call_run *call)
+{
+    const struct workflow_file *file = resolver_file(call->resolver);
+    const struct workflow *workflow = file->workflow;
+    struct err err = { 0 };
+    for (size_t i = 0; i < workflow->len; i++) {
+        const struct step *step = &workflow->steps[i];
+        for (size_t k = 0; k < step->inputs.len; k++) {
+            if (step->inputs.ptr[k].step == STEP_NONE
+                && resolver_results(call->resolver)[i] == NULL) {
+                IGNORE_ERR(input_send(&workflow->inputs.ptr[step->inputs.ptr[k].input],
+                                      file->directory, call->where, &err),
+                           "the step that needs it reports the error");
+            }
+        }
+    }
 }
 
 enum err_code step_sweep_submit(const struct call_run *call,

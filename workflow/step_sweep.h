@@ -10,6 +10,9 @@ char *step_model_version(const json_t *model) MUST_USE;
 /* Makes the outputs that the step refers to available to agents. */
 enum err_code
 step_stage_inputs(const struct call_run *call, size_t index, struct err *err) MUST_USE;
+/* Stores the inputs of all steps, so that a later step gets the version that was hashed
+ * even if the file changes meanwhile. */
+void step_store_inputs(const struct call_run *call);
 /* Sends the step's code and inputs, and submits it. *out is the response. */
 enum err_code step_sweep_submit(const struct call_run *call,
                                 size_t index,

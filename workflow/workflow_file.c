@@ -5,6 +5,7 @@
 
 #include <sys/stat.h>
 
+#include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "core/spec/spec_warnings.h"
 #include "core/workflow/step_text.h"
@@ -220,6 +221,43 @@ static void warn_of_step(const struct workflow_file *file, size_t step, warn_fn 
     IGNORE_ERR(spec_config_check(&sweep, spec, warn, &ignored), "it has passed before");
 }
 
+/* "MODEL@ALIAS" that a step may move, or NULL; owned. */
+static char *moved_alias(const struct workflow *workflow, const struct step *step)
+{
+    if (step->kind != STEP_CHECK || json_object_get(step->check, "require") == NULL) {
+        return NULL;
+    }
+    const struct step *source = &workflow->steps[step->source];
+    const struct yaml_node *model =
+        yaml_get(yaml_get(source->node, "model"), "register");
+    const char *alias = json_text(
+        step->check, json_str(step->check, "alias") != NULL ? "alias" : "against");
+    bool is_alias =
+        strpbrk(alias, "/@") == NULL && alias[strspn(alias, "0123456789")] != '\0';
+    return is_alias ? mem_printf(
+               "%s@%s",
+               model != NULL && model->text != NULL ? model->text : source->sweep_name,
+               alias)
+                    : NULL;
+}
+
+static void warn_of_shared_aliases(const struct workflow *workflow, warn_fn *warn)
+{
+    AUTO_JSON json_t *movers = json_object();
+    for (size_t i = 0; i < workflow->len; i++) {
+        const struct step *step = &workflow->steps[i];
+        AUTO_FREE char *alias = moved_alias(workflow, step);
+        if (alias != NULL && json_str(movers, alias) != NULL) {
+            warn(
+                "steps '%s' and '%s' both move %s, so it depends on their timing if "
+                "both pass; give each its own 'alias', or require a strict improvement",
+                json_str(movers, alias), step->name, alias);
+        } else if (alias != NULL) {
+            json_put_str(movers, alias, step->name);
+        }
+    }
+}
+
 static void warn_of_mistakes(const struct workflow_file *file,
                              const struct spec_overrides *overrides)
 {
@@ -313,6 +351,7 @@ enum err_code workflow_file_read(const char *path,
     if (faults.len == 0) {
         if (overrides->warn != NULL) {
             warn_of_mistakes(&file, overrides);
+            warn_of_shared_aliases(file.workflow, overrides->warn);
         }
         *out = file;
         return ERR_OK;

@@ -161,7 +161,7 @@ static enum err_code leave_terminal(struct runner *self, struct err *err)
         "follow it with the same command without --detach, or end it with winnow "
         "stop %.8s",
         process, log, self->call.run.id);
-    IGNORE_ERR(view_result(&self->call, "running", self->format),
+    IGNORE_ERR(view_result(&self->call, "running", NULL, self->format),
                "it continues anyway");
     return background_leave_terminal(&self->background, log, err);
 }
@@ -217,13 +217,15 @@ static int run_call(struct runner *self)
     if (outcome != &failed || status == 0) {
         status = outcome->status;
     }
+    AUTO_FREE char *error = code != ERR_OK ? mem_strdup(err.msg) : NULL;
     bool has_run = call->run.id != NULL || outcome != &failed;
     if (call_run_end(&call->run, outcome->run_status, &err) != ERR_OK && has_run) {
         output_say("%s", err.msg);
+        error = error != NULL ? error : mem_strdup(err.msg);
         outcome = status == 0 ? &failed : outcome;
         status = outcome->status;
     }
-    int written = view_result(call, outcome->state, self->format);
+    int written = view_result(call, outcome->state, error, self->format);
     host_stop(self->host);
     return status != 0 ? status : written;
 }

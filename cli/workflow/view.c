@@ -33,22 +33,10 @@ static void warn_of_sweep(const struct call *call, const struct call_step *step)
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
     struct err err = { 0 };
-    const char *kind = NULL;
-    json_t *text = NULL;
     if (look_open(call->run.where, &look, &err) != ERR_OK
         || look_ask(look, "show", "ref", json_text(step->record, "run"), &sweep, &err)
                != ERR_OK) {
         return;
-    }
-    const json_t *trials = json_object_get(sweep, "trials");
-    if (json_int(trials, "failed") > 0) {
-        output_say("%s: %lld of its trials failed: see winnow failures %.8s",
-                   step->name, (long long)json_int(trials, "failed"),
-                   json_text(sweep, "id"));
-    }
-    json_object_foreach(json_object_get(sweep, "warnings"), kind, text)
-    {
-        output_say("%s: %s", step->name, json_string_value(text));
     }
     final_report_warn(&(struct final_report){
         .look = look, .where = call->run.where, .sweep = sweep });
@@ -79,7 +67,8 @@ void view_step(struct progress *progress,
                    reason[0] != '\0' ? ", " : "", reason);
     }
     print_log(json_text(step->record, "log"));
-    for (size_t i = 0; i < json_array_size(warnings); i++) {
+    for (size_t i = 0; step->state != STEP_RUNNING && i < json_array_size(warnings);
+         i++) {
         output_say("%s: %s", step->name,
                    json_string_value(json_array_get(warnings, i)));
     }
@@ -124,7 +113,10 @@ static json_t *table_row(const struct call_step *step)
     return row;
 }
 
-int view_result(const struct call *call, const char *state, enum output_format format)
+int view_result(const struct call *call,
+                const char *state,
+                const char *error,
+                enum output_format format)
 {
     static const struct output_column columns[] = {
         { "step", "step", OUTPUT_TEXT },   { "state", "state", OUTPUT_TEXT },
@@ -138,6 +130,9 @@ int view_result(const struct call *call, const char *state, enum output_format f
     json_t *steps = json_object();
     json_put_optional(result, "run", call->run.id);
     json_put_str(result, "state", state);
+    if (error != NULL) {
+        json_put(result, "error", json_utf8(error));
+    }
     json_put(result, "steps", steps);
     for (size_t i = 0; i < call->len; i++) {
         json_put(steps, call->steps[i].name, json_incref(call->steps[i].record));

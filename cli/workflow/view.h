@@ -14,6 +14,9 @@ void view_step(struct progress *progress,
 /* On a terminal: one line for all running steps. */
 void view_status(struct progress *progress, const struct call *call);
 /* On stdout. `state` is that of the call. Returns the exit status of the write. */
-int view_result(const struct call *call, const char *state, enum output_format format);
+int view_result(const struct call *call,
+                const char *state,
+                const char *error,
+                enum output_format format);
 
 #endif

@@ -98,7 +98,7 @@ find_output(const struct workflow *workflow, struct step_input *input, struct er
         vec_push(&known, output);
     }
     unknown_name("output", input->output, known.ptr, known.len, err);
-    return err_wrap(err, "step '%s'", name);
+    return err_wrap(err, "reference to step '%s'", name);
 }
 
 /* In a command, a name that resembles no input is left to the sweep parser. */
@@ -254,6 +254,26 @@ static bool read_source(const struct workflow *workflow,
     return true;
 }
 
+/* `import: {sweep: WORKFLOW.STEP}` needs the result of that step. */
+static void link_imports(const struct workflow *workflow, struct step *step)
+{
+    const struct yaml_node *list = yaml_get(step->node, "import");
+    size_t len = list == NULL ? 0 : list->kind == YAML_SEQ ? list->len : 1;
+    for (size_t i = 0; i < len; i++) {
+        const struct yaml_node *name =
+            yaml_get(list->kind == YAML_SEQ ? list->items[i] : list, "sweep");
+        if (name != NULL && name->kind == YAML_SCALAR
+            && text_has_head(name->text, workflow->name, '.')) {
+            size_t other =
+                workflow_find(workflow, name->text + strlen(workflow->name) + 1);
+            if (other != STEP_NONE && &workflow->steps[other] != step
+                && workflow->steps[other].kind != STEP_CHECK) {
+                add_need(step, other);
+            }
+        }
+    }
+}
+
 static void link_step(const struct workflow *workflow,
                       struct step *step,
                       const struct spec_reader *r)
@@ -269,6 +289,9 @@ static void link_step(const struct workflow *workflow,
     if (step->kind != STEP_REFIT
         || read_source(workflow, step, spec_get(item, "params"), "space")) {
         scan_values(workflow, step, item);
+    }
+    if (workflow->name != NULL) {
+        link_imports(workflow, step);
     }
     if (listed.node != NULL && listed.node->kind != YAML_SEQ) {
         spec_fail(listed, "a step's 'inputs' must be a list of names, such as [raw, "

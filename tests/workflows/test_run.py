@@ -205,6 +205,56 @@ def in_a_pool(lab):
     equal([name for name in os.listdir(lab.folder) if name.endswith(".pid")], [], "jobs left")
 
 
+def a_lower_budget_joins(lab):
+    """Meanwhile the code and a later step's input change, and a trial fails."""
+    write(lab, """
+  slow:
+    command: sh step.sh slow 'until [ -e $LAB/go ]; do sleep 0.02; done; echo loss=$((9/$0))' {x}
+    objective: {metric: loss}
+    space: {x: [1, 0, 3, 9]}
+    search: {sampler: grid}
+    budget: {trials: 4}
+  refit: {params: slow, command: "sh step.sh refit 'cat $0 >out' {raw} {x}", outputs: [out]}
+""")
+    first = start_slow(lab, *RUN)
+    second = lab.start(*RUN, "--set", "steps.slow.budget.trials=1")
+    second.wait_err("it is running")
+    lab.write("project/raw.txt", "edited\n")
+    lab.write("project/step.sh", "# edited\n" + lab.read("project/step.sh"))
+    lab.write("go", "")
+    equal([first.wait(), second.wait()], [0, 0])
+    steps = json.loads(first.out())["steps"]
+    equal(steps["slow"]["trial"]["params"], {"x": 9})
+    assert "1 of its trials failed" in steps["slow"]["warnings"][0], steps
+    assert "'step.sh' has changed" in steps["refit"]["warnings"][0], steps
+    equal(steps["refit"]["outputs"]["out"]["hash"], hashlib.sha256(b"abc\n").hexdigest())
+
+
+def uncached_step_is_not_shared(lab):
+    write(lab, SLOW, "cache: false\n")
+    first = start_slow(lab, *RUN)
+    second = lab.start(*RUN, "-o", "json")
+    second.wait_err("slow: running")
+    lab.write("go", "")
+    equal([first.wait(), second.wait()], [0, 0])
+    runs = {json.loads(each.out())["steps"]["slow"]["run"] for each in (first, second)}
+    equal(len(runs), 2)
+
+
+def import_from_a_step(lab):
+    search = """command: "sh step.sh s 'echo loss=$(wc -c <$0)' {raw} {x}",
+         objective: {metric: loss}, space: {x: {float: [0, 1]}}, budget: {trials: 1}"""
+    write(lab, f"\n  fine: {{{search}, import: {{sweep: flow.coarse}}}}\n  coarse: {{{search}}}\n")
+    first = call(lab, *RUN)["steps"]
+    lab.write("project/raw.txt", "x\n")
+    call(lab, *RUN)
+    lab.write("project/raw.txt", "abc\n")
+    fine = call(lab, *RUN)["steps"]["fine"]
+    equal((fine["reused"], fine["run"]), (True, first["fine"]["run"]))
+    assert fine["run"][:8] in fine["warnings"][0], fine
+
+
 if __name__ == "__main__":
     main(again_and_reuse, failures, in_parallel_with_two_callers, interrupted, killed_and_changed,
-         detached_and_stopped, through_a_coordinator, in_a_pool)
+         detached_and_stopped, through_a_coordinator, in_a_pool, a_lower_budget_joins,
+         uncached_step_is_not_shared, import_from_a_step)

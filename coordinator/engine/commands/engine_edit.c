@@ -588,6 +588,19 @@ enum err_code engine_raise_budget(struct engine *engine,
     return code;
 }
 
+/* Whether the new budget could end a sweep earlier than the old one. 0 is no limit. */
+static bool may_end_earlier(const struct budget *was, const struct budget *is)
+{
+    return (is->trials != 0 && (was->trials == 0 || is->trials < was->trials))
+           || (is->time_ms != 0 && (was->time_ms == 0 || is->time_ms < was->time_ms))
+           || (is->count_failed && !was->count_failed)
+           || (is->has_target && (!was->has_target || is->target != was->target))
+           || (is->patience.trials != 0
+               && (is->patience.trials != was->patience.trials
+                   || is->patience.gain != was->patience.gain
+                   || is->patience.relative != was->patience.relative));
+}
+
 enum err_code engine_continue_step(struct engine *engine,
                                    struct sweep *sweep,
                                    struct sweep_spec *spec,
@@ -595,6 +608,10 @@ enum err_code engine_continue_step(struct engine *engine,
                                    struct effects *effects,
                                    struct err *err)
 {
+    if (sweep->state == SWEEP_RUNNING
+        && may_end_earlier(&sweep->spec->budget, &spec->budget)) {
+        return ERR_OK; /* another call may be waiting for the larger search */
+    }
     /* Without the request's tags, so that the sweep keeps its first parent. */
     const struct origin origin = { .package = submit->origin.package };
     const struct steer_edit ev = { .resume = sweep->state == SWEEP_STOPPED };
