@@ -41,6 +41,11 @@ static char *trial_dir(const char *root, const char *sweep_id, uint32_t trial)
     return mem_printf("%s/%s/%u", root, sweep_id, trial);
 }
 
+char *checkpoint_seal_path(const char *dir)
+{
+    return mem_printf("%s.inputs", dir);
+}
+
 /* ---- the state of metric parsing ---- */
 
 static char *state_path(const char *dir)
@@ -206,7 +211,12 @@ static void drop(struct agent *agent,
     AUTO_FREE char *dir = trial_dir(root, sweep_id->hex, trial);
     struct run_id run_id = run_id_of_trial(sweep_id, trial);
     checkpoint_save_state(dir, NULL);
-    if (remove_dir(agent, root, dir, run_id.hex) && !shared) {
+    bool is_removed = remove_dir(agent, root, dir, run_id.hex);
+    if (is_removed) {
+        AUTO_FREE char *seal = checkpoint_seal_path(dir);
+        unlink(seal);
+    }
+    if (is_removed && !shared) {
         AUTO_FREE char *parent = fsx_path_join(root, sweep_id->hex);
         rmdir(parent); /* unless it holds other trials */
     }

@@ -39,6 +39,10 @@ void checkpoint_save_state(const char *dir, const char *state);
 /* Appends it, if there is one. */
 void checkpoint_read_state(const char *dir, struct strbuf *out);
 
+/* A file next to the trial's directory holds the state of the inputs from the start of
+ * an attempt until they are found unchanged after it. Returns its path; owned. */
+char *checkpoint_seal_path(const char *dir) MUST_USE;
+
 /* A hash of what the directory holds, to tell whether a program changed it. */
 uint64_t checkpoint_digest(const char *dir);
 

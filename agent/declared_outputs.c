@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "core/output_names.h"
 #include "project/package/data_hash.h"
+#include "project/package/data_list.h"
 
 /* ---- before the start ---- */
 
@@ -86,29 +87,52 @@ static enum err_code add_artifact(struct capture *capture,
 
 /* ---- in a shared directory ---- */
 
-/* Renames it if possible. A link is resolved, because its target may not last. */
-static enum err_code move_or_copy(const char *from, const char *to, struct err *err)
+static enum err_code copy_file(const char *from, const char *to, struct err *err)
 {
     struct stat status;
-    AUTO_FREE char *real = NULL;
-    if (lstat(from, &status) == 0 && !S_ISLNK(status.st_mode)
-        && rename(from, to) == 0) {
-        return ERR_OK;
-    }
-    enum err_code code = fsx_real_path(from, &real, err);
-    if (code != ERR_OK || fsx_is_dir(real)) {
-        return code == ERR_OK ? fsx_copy_tree(real, to, NULL, 0, err) : code;
-    }
     struct blob_hash hash;
     uint64_t size = 0;
-    AUTO_FD int fd = open(real, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    AUTO_FD int fd = open(from, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 || fstat(fd, &status) != 0) {
-        return err_set_errno(err, errno, "cannot read '%s'", real);
+        return err_set_errno(err, errno, "cannot read '%s'", from);
     }
-    code = blob_copy_fd(fd, to, &hash, &size, err);
+    enum err_code code = blob_copy_fd(fd, to, &hash, &size, err);
     return code == ERR_OK && chmod(to, status.st_mode & 0777) != 0
                ? err_set_errno(err, errno, "cannot set the mode of '%s'", to)
                : code;
+}
+
+static bool is_link(const char *path)
+{
+    struct stat status;
+    return lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+}
+
+/* Renames it if possible. Links are resolved, because their targets may not last. */
+static enum err_code move_or_copy(const char *from, const char *to, struct err *err)
+{
+    AUTO_DATA_LIST struct data_list list = { .root = from };
+    enum err_code code = data_list_read(&list, err);
+    bool has_links = is_link(from);
+    for (size_t i = 0; i < list.entries.len && !has_links; i++) {
+        AUTO_FREE char *path = data_list_path(&list, list.entries.ptr[i].path);
+        has_links = is_link(path);
+    }
+    if (code != ERR_OK || (!has_links && rename(from, to) == 0)) {
+        return code;
+    }
+    if (!list.is_directory) {
+        return copy_file(from, to, err);
+    }
+    code = fsx_mkdirs(to, 0777, err);
+    for (size_t i = 0; i < list.entries.len && code == ERR_OK; i++) {
+        const struct data_entry *entry = &list.entries.ptr[i];
+        AUTO_FREE char *source = fsx_path_join(from, entry->path);
+        AUTO_FREE char *target = fsx_path_join(to, entry->path);
+        code = entry->is_directory ? fsx_mkdirs(target, 0777, err)
+                                   : copy_file(source, target, err);
+    }
+    return code;
 }
 
 /* Moves it by way of `temp` to SHARED/NAME-HASH/NAME, which is complete or absent. */

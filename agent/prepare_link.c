@@ -23,6 +23,11 @@ static void on_news(void *ctx)
     agent_feed(ctx, &event);
 }
 
+static void on_warning(void *ctx, const char *text)
+{
+    agent_tell(ctx, AGENT_NOTICE_TRIALS, text);
+}
+
 static bool is_ready(void *ctx)
 {
     const struct agent *agent = ctx;
@@ -46,6 +51,7 @@ void prepare_link(struct agent *agent)
     static const struct preparer_ops PREPARER = { .newest = newest,
                                                   .is_away = is_away,
                                                   .news = on_news,
+                                                  .warn = on_warning,
                                                   .closed = agent_part_closed };
     static const struct fetch_ops FETCHER = { .is_ready = is_ready, .ask = ask };
     struct preparer *preparer = &agent->preparer;

@@ -478,8 +478,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     struct checkpoint checkpoint = { 0 };
     code = trial_work_dir_take(trial, &work_dir, err);
     if (code == ERR_OK && spec->run.checkpoint != CHECKPOINT_NONE) {
-        code = checkpoint_take(trial->agent, trial->sweep, trial->key, start->fresh,
-                               &checkpoint, err);
+        code = trial_data_take_checkpoint(trial, start->fresh, &checkpoint, err);
     }
     if (code != ERR_OK) {
         return code;
@@ -648,7 +647,6 @@ static void trial_launch(struct trial *trial, const struct agent_fx_start *start
     bool is_made = trial->project == NULL || work_copy_is_made(trial->project);
     if (!is_made || trial->inputs != NULL || trial->data != NULL
         || trial->sweep->spec->artifacts_len > 0) {
-        trial_data_poll(trial);
         trial->copying = true;
         trial->copy_err = (struct err){ 0 };
         int rc = uv_queue_work(trial->agent->loop, &trial->copy, copy_run, copy_done);

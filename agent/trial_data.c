@@ -3,6 +3,7 @@
 #include "agent/trial_data.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "agent/agent_internal.h"
 #include "agent/prepare/input_watch.h"
@@ -66,13 +67,82 @@ struct trial_data *trial_data_create(const struct trial *trial,
     return data;
 }
 
-void trial_data_poll(const struct trial *trial)
+/* ---- checkpoints of attempts that were never checked ---- */
+
+/* The state of the inputs. Cached copies can only be compared on the same machine. */
+struct inputs_seal {
+    uint64_t in_place, cached;
+    uint64_t machine; /* 0: no input is cached */
+};
+
+static struct inputs_seal seal_inputs(const struct trial *trial)
 {
     const struct prepared_inputs *shared = &trial->prepared->inputs;
+    struct inputs_seal seal = { 0 };
+    char host[256] = "";
+    IGNORE_ERR(gethostname(host, sizeof host - 1), "the paths may still differ");
     for (size_t i = 0; i < shared->len; i++) {
-        input_watch_poll(shared->ptr[i].watch);
+        const struct prepared_input *input = &shared->ptr[i];
+        if (input->entry.fd < 0) {
+            seal.in_place += input_watch_seal(input->watch);
+            continue;
+        }
+        seal.cached += input_watch_seal(input->watch);
+        seal.machine += str_hash64(str_from(host)) ^ str_hash64(str_from(input->path));
     }
+    return seal;
 }
+
+static bool rejects_checkpoint(struct trial *trial, const char *dir)
+{
+    AUTO_FREE char *path = checkpoint_seal_path(dir);
+    AUTO_STRBUF struct strbuf saved = STRBUF_INIT(SIZE_MAX / 2);
+    struct inputs_seal was = { 0 };
+    if (trial->prepared->inputs.len == 0
+        || fsx_read_file(path, &saved, NULL) != ERR_OK) {
+        return false;
+    }
+    if (saved.len == sizeof was) {
+        memcpy(&was, saved.ptr, sizeof was);
+    }
+    struct inputs_seal now = seal_inputs(trial);
+    bool rejects = was.in_place != now.in_place
+                   || (was.machine == now.machine && was.cached != now.cached);
+    if (rejects || was.machine != now.machine) {
+        AUTO_FREE char *text = mem_printf(
+            "trial %u was interrupted before its inputs were checked; %s",
+            trial->key.trial,
+            rejects ? "they have changed since, so its checkpoint is discarded"
+                    : "it resumes, but the copies that it read on another agent "
+                      "cannot be verified");
+        agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
+        artifacts_warn(trial, str_from(text));
+    }
+    return rejects;
+}
+
+enum err_code trial_data_take_checkpoint(struct trial *trial,
+                                         bool fresh,
+                                         struct checkpoint *out,
+                                         struct err *err)
+{
+    enum err_code code =
+        checkpoint_take(trial->agent, trial->sweep, trial->key, fresh, out, err);
+    if (code != ERR_OK || !out->resume || !rejects_checkpoint(trial, out->dir)) {
+        return code;
+    }
+    mem_free(mem_take(&out->dir));
+    return checkpoint_take(trial->agent, trial->sweep, trial->key, true, out, err);
+}
+
+static enum err_code seal_checkpoint(const struct trial *trial, struct err *err)
+{
+    AUTO_FREE char *path = checkpoint_seal_path(trial->checkpoint_dir);
+    struct inputs_seal seal = seal_inputs(trial);
+    return fsx_write_atomic(path, &seal, sizeof seal, 0644, err);
+}
+
+/* ---- before and after an attempt ---- */
 
 static enum err_code copy_input(const struct trial *trial, size_t i, struct err *err)
 {
@@ -87,7 +157,7 @@ static enum err_code copy_input(const struct trial *trial, size_t i, struct err 
     }
     struct input_watch_config config = { .path = trial->data->paths[i],
                                          .hash = spec->hash,
-                                         .always_scan = true };
+                                         .place = INPUT_PRIVATE };
     input->watch = input_watch_create(&config);
     return ERR_OK;
 }
@@ -101,27 +171,27 @@ enum err_code trial_data_ready(const struct trial *trial, struct err *err)
         if (is_copied) {
             code = copy_input(trial, i, err);
         }
-        /* After copying, so that this also vouches for the copy. */
-        if (!input_watch_check(trial->prepared->inputs.ptr[i].watch, is_copied,
-                               &entry)) {
+        /* After copying, so that this also vouches for the copy. Otherwise it only
+         * saves a wasted attempt, which is not worth a second scan of a large input. */
+        struct input_watch *watch = trial->prepared->inputs.ptr[i].watch;
+        if ((is_copied || !input_watch_is_large(watch))
+            && !input_watch_check(watch, &entry)) {
             code = err_set(err, ERR_STATE, "input '%s' has changed",
                            trial->sweep->spec->inputs.ptr[i].name);
         }
     }
-    return code;
+    return code == ERR_OK && trial->checkpoint_dir != NULL ? seal_checkpoint(trial, err)
+                                                           : code;
 }
 
 static void check_run(uv_work_t *work)
 {
     const struct trial *trial = container_of(work, struct trial, copy);
-    const struct sweep_spec *spec = trial->sweep->spec;
     struct trial_data *data = trial->data;
-    /* No later trial would find a change, or inotify cannot have seen all writers. */
-    bool must_scan = spec->once || spec->run.resources.nodes > 1;
     for (size_t i = 0; i < data->len && data->changed == data->len; i++) {
         struct input_watch *own = data->inputs[i].watch;
         if (!input_watch_check(own != NULL ? own : trial->prepared->inputs.ptr[i].watch,
-                               must_scan, &data->changed_entry)) {
+                               &data->changed_entry)) {
             data->changed = i;
         }
     }
@@ -132,6 +202,10 @@ static void report_change(struct trial *trial)
     const struct trial_data *data = trial->data;
     size_t i = data->changed;
     if (i == data->len) {
+        if (trial->checkpoint_dir != NULL) {
+            AUTO_FREE char *seal = checkpoint_seal_path(trial->checkpoint_dir);
+            unlink(seal);
+        }
         return;
     }
     const char *name = trial->sweep->spec->inputs.ptr[i].name;
@@ -182,7 +256,6 @@ void trial_data_check(struct trial *trial, void (*done)(struct trial *trial))
         done(trial);
         return;
     }
-    trial_data_poll(trial);
     trial->data->done = done;
     trial->copying = true;
     int rc = uv_queue_work(trial->agent->loop, &trial->copy, check_run, check_done);

@@ -10,14 +10,19 @@
 
 #include "agent/trial_env.h"
 
+struct checkpoint;
 struct trial;
 struct trial_data;
 
 /* Chooses the paths, and adds them to `words`. NULL if the sweep has no inputs. */
 struct trial_data *trial_data_create(const struct trial *trial,
                                      struct trial_words *words) MUST_USE;
-/* Call on the loop's thread before trial_data_ready. */
-void trial_data_poll(const struct trial *trial);
+/* As checkpoint_take. Also empties the directory if the attempt that wrote it ended
+ * without a check, as after kill -9, and the inputs have changed since it started. */
+enum err_code trial_data_take_checkpoint(struct trial *trial,
+                                         bool fresh,
+                                         struct checkpoint *out,
+                                         struct err *err) MUST_USE;
 /* Before the program starts: makes private copies, and fails if an input has changed
  * since it was prepared. Any thread. */
 enum err_code trial_data_ready(const struct trial *trial, struct err *err) MUST_USE;

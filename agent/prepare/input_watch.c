@@ -1,147 +1,112 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* input_watch.c – sums up the metadata of an input, and decides when to do so again. */
+/* input_watch.c – records the metadata of an input, and compares it later. */
 #include "agent/prepare/input_watch.h"
 
+#include <pthread.h>
 #include <string.h>
-#include <sys/inotify.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/mem.h"
-#include "base/owned.h"
 #include "base/str.h"
 #include "base/sys/clock.h"
-#include "base/sys/dir.h"
-#include "base/sys/fsx.h"
-#include "base/vec.h"
 #include "project/package/data_hash.h"
+#include "project/package/data_list.h"
 
-/* Periodic scans take at most one part in so many of the time. */
-#define SCAN_SHARE 100
 /* More than a tick of the clock that dates files. */
 #define TICK_MS     20
-#define BLOCK_BYTES 512u
-#define EVENTS                                                                         \
-    (IN_MODIFY | IN_CLOSE_WRITE | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE)
+#define BLOCK_BYTES 4096u
+/* Hashing fails if another trial makes a hard link meanwhile. */
+#define HASH_TRIES 5
 
-struct summary {
-    uint64_t content;  /* names, sizes and modification times */
-    uint64_t identity; /* inodes and ctimes, which change for harmless reasons too */
-    uint64_t entries, bytes;
-    int64_t newest_ns; /* the latest ctime */
-    char *newest;      /* the path that has it */
+struct watched_entry {
+    uint64_t digest; /* of its path, inode, size and modification time */
+    uint64_t ctime_ns;
+    uint32_t links;
+    bool needs_hash; /* its ctime is known to change for harmless reasons */
 };
 
 struct input_watch {
     char *path, *hash, *cache_dir;
     const atomic_bool *cancel;
+    enum input_place place;
     bool is_scanned; /* the first scan succeeded */
-    bool is_large;
-    int notify_fd; /* -1: none */
-    uint64_t content, bytes;
-    _Atomic uint64_t identity, root;
-    _Atomic uint64_t events, events_checked;
-    _Atomic int64_t scan_due_ns;
+    uint64_t root, bytes;
+    size_t len;
+    pthread_mutex_t lock; /* for `entries` and `scanned` */
+    struct watched_entry *entries;
+    struct mono scanned; /* when the latest scan began */
+    _Atomic uint64_t seal;
     atomic_bool changed;
 };
 
-static int64_t time_ns(struct timespec time)
+/* Without the device, which differs between hosts that mount the same data. */
+static uint64_t stamp_digest(const char *path, struct file_stamp stamp, bool with_ctime)
 {
-    return (int64_t)((uint64_t)time.tv_sec * 1000000000u + (uint64_t)time.tv_nsec);
+    stamp.device = str_hash64(str_from(path));
+    stamp.ctime_ns = with_ctime ? stamp.ctime_ns : 0;
+    return str_hash64(str_from_n((const char *)&stamp, sizeof stamp));
 }
 
-static uint64_t hash_fields(const char *path, uint64_t number, struct timespec time)
+/* Covers what a listing omits: the directory itself, the symbolic links in its path,
+ * and the parent of a cached copy, where a program may leave files for later ones. */
+static uint64_t root_digest(const struct input_watch *watch)
 {
-    const uint64_t fields[] = { (uint64_t)time_ns(time), number,
-                                str_hash64(str_from(path)) };
-    return str_hash64(str_from_n((const char *)fields, sizeof fields));
-}
-
-/* Sums, so that the order of a directory's entries does not matter. */
-static void summary_add(struct summary *sum, const char *path, const struct stat *file)
-{
-    sum->content += hash_fields(path, (uint64_t)file->st_size, file->st_mtim);
-    sum->identity += hash_fields(path, file->st_ino, file->st_ctim);
-    sum->entries++;
-    sum->bytes += (uint64_t)file->st_blocks * BLOCK_BYTES;
-    if (time_ns(file->st_ctim) >= sum->newest_ns) {
-        sum->newest_ns = time_ns(file->st_ctim);
-        mem_free(sum->newest);
-        sum->newest = mem_strdup(path);
+    AUTO_FREE char *path = mem_strdup(watch->path);
+    struct stat status;
+    uint64_t sum = 0;
+    if (stat(path, &status) == 0 && S_ISDIR(status.st_mode)) {
+        sum = stamp_digest("", file_stamp_of(&status), watch->place != INPUT_PRIVATE);
     }
-}
-
-/* Follows links, as hashing does. Depth first, so that a cycle soon ends with ELOOP. */
-static bool scan(const char *root, int notify_fd, struct summary *sum)
-{
-    struct stat file;
-    VEC(char *) dirs = { 0 };
-    bool ok = stat(root, &file) == 0;
-    if (ok) {
-        summary_add(sum, root, &file);
-    }
-    if (ok && S_ISDIR(file.st_mode)) {
-        vec_push(&dirs, mem_strdup(root));
-    }
-    while (ok && dirs.len > 0) {
-        AUTO_FREE char *parent = vec_pop(&dirs);
-        if (notify_fd >= 0) {
-            IGNORE_ERR(inotify_add_watch(notify_fd, parent, EVENTS),
-                       "periodic scans cover directories beyond the system's limit");
+    char *end = path + strlen(path);
+    for (size_t up = 0; end != NULL; end = strrchr(path, '/'), up++) {
+        *end = '\0';
+        if (lstat(path, &status) == 0
+            && (S_ISLNK(status.st_mode) || (up == 1 && watch->place == INPUT_CACHED))) {
+            sum += stamp_digest(path, file_stamp_of(&status), true);
         }
-        AUTO_DIR struct dir dir = dir_open(parent);
-        while (dir_next(&dir) && (ok = fstatat(dir.fd, dir.name, &file, 0) == 0)) {
-            AUTO_FREE char *path = fsx_path_join(parent, dir.name);
-            summary_add(sum, path, &file);
-            if (S_ISDIR(file.st_mode)) {
-                vec_push(&dirs, mem_take(&path));
-            }
-        }
-        ok = ok && dir.error == 0;
     }
-    vec_destroy_all(&dirs, mem_free);
-    return ok;
+    return sum;
 }
 
-static uint64_t root_identity(const char *path)
+static void update_seal(struct input_watch *watch)
 {
-    struct stat root;
-    return stat(path, &root) == 0 ? hash_fields(path, root.st_ino, root.st_ctim) : 0;
-}
-
-static void schedule_scan(struct input_watch *watch, struct mono began)
-{
-    watch->scan_due_ns = began.ns + (clock_mono().ns - began.ns) * SCAN_SHARE;
+    uint64_t sum = watch->root;
+    for (size_t i = 0; i < watch->len; i++) {
+        sum += (watch->entries[i].digest | 1) * (watch->entries[i].ctime_ns + 1);
+    }
+    watch->seal = sum;
 }
 
 struct input_watch *input_watch_create(const struct input_watch_config *config)
 {
     struct input_watch *watch = mem_alloc(sizeof *watch);
-    struct summary sum = { 0 };
+    AUTO_DATA_LIST struct data_list list = { .root = config->path,
+                                             .cancel = config->cancel };
+    struct err why = { 0 };
     watch->path = mem_strdup(config->path);
     watch->hash = mem_strdup(config->hash);
     watch->cache_dir = mem_strdup(config->cache_dir);
     watch->cancel = config->cancel;
-    watch->notify_fd = -1;
-    watch->root = root_identity(watch->path);
-    watch->is_scanned = scan(watch->path, -1, &sum);
-    watch->is_large = sum.entries > INPUT_SCAN_ENTRIES_MAX && !config->always_scan;
-    if (watch->is_scanned && watch->is_large) {
-        struct mono began = clock_mono();
-        mem_free(sum.newest);
-        sum = (struct summary){ 0 };
-        watch->notify_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-        watch->is_scanned = scan(watch->path, watch->notify_fd, &sum);
-        schedule_scan(watch, began);
+    watch->place = config->place;
+    pthread_mutex_init(&watch->lock, NULL);
+    watch->root = root_digest(watch);
+    watch->is_scanned = data_list_read(&list, &why) == ERR_OK;
+    watch->len = list.entries.len;
+    watch->entries = mem_alloc_array(watch->len + 1, sizeof *watch->entries);
+    for (size_t i = 0; i < watch->len; i++) {
+        const struct data_entry *entry = &list.entries.ptr[i];
+        watch->entries[i] = (struct watched_entry){
+            .digest = stamp_digest(entry->path, entry->stamp, false),
+            .ctime_ns = entry->stamp.ctime_ns,
+            .links = entry->links,
+            .needs_hash = config->place == INPUT_PRIVATE,
+        };
+        watch->bytes +=
+            (entry->stamp.size + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
     }
-    watch->content = sum.content;
-    watch->identity = sum.identity;
-    watch->bytes = sum.bytes;
-    mem_free(sum.newest);
+    update_seal(watch);
     /* A write in the tick of the latest change would leave the times as they are. */
-    if (clock_wall().ms - sum.newest_ns / NS_PER_MS < TICK_MS) {
-        clock_sleep_ms(TICK_MS);
-    }
+    clock_sleep_ms(TICK_MS);
     return watch;
 }
 
@@ -150,7 +115,8 @@ void input_watch_destroy(struct input_watch *watch)
     if (watch == NULL) {
         return;
     }
-    fsx_fd_cleanup(&watch->notify_fd);
+    pthread_mutex_destroy(&watch->lock);
+    mem_free(watch->entries);
     mem_free(watch->path);
     mem_free(watch->hash);
     mem_free(watch->cache_dir);
@@ -175,7 +141,7 @@ enum err_code input_watch_verify(const struct input_watch *watch, struct err *er
 
 uint64_t input_watch_seal(const struct input_watch *watch)
 {
-    return watch->content ^ watch->identity;
+    return watch->seal;
 }
 
 uint64_t input_watch_bytes(const struct input_watch *watch)
@@ -183,43 +149,76 @@ uint64_t input_watch_bytes(const struct input_watch *watch)
     return watch->bytes;
 }
 
-void input_watch_poll(struct input_watch *watch)
+bool input_watch_is_large(const struct input_watch *watch)
 {
-    char events[4096];
-    while (watch->notify_fd >= 0 && read(watch->notify_fd, events, sizeof events) > 0) {
-        watch->events++;
-    }
+    return watch->len > INPUT_SMALL_ENTRIES_MAX;
 }
 
-bool input_watch_check(struct input_watch *watch, bool must_scan, char **entry_out)
+static bool has_same_hash(const struct input_watch *watch)
 {
-    uint64_t events = watch->events;
-    uint64_t root = root_identity(watch->path);
-    struct mono began = clock_mono();
-    *entry_out = NULL;
-    if (watch->is_large && !must_scan && events == watch->events_checked
-        && root == watch->root && began.ns < watch->scan_due_ns) {
-        return !watch->changed;
+    enum err_code code = ERR_AGAIN;
+    for (int i = 0; i < HASH_TRIES && code == ERR_AGAIN; i++) {
+        struct err why = { 0 };
+        code = input_watch_verify(watch, &why);
     }
-    struct summary sum = { 0 };
+    return code == ERR_OK;
+}
+
+/* The entry that changed last, preferably a file. */
+static char *newest_entry(const struct data_list *list)
+{
+    const struct data_entry *newest = NULL;
+    for (size_t i = 0; i < list->entries.len; i++) {
+        const struct data_entry *entry = &list->entries.ptr[i];
+        if (newest == NULL || entry->stamp.ctime_ns >= newest->stamp.ctime_ns) {
+            newest = entry;
+        }
+    }
+    return newest != NULL && list->is_directory ? mem_strdup(newest->path) : NULL;
+}
+
+static bool is_unchanged(struct input_watch *watch, char **entry_out)
+{
+    AUTO_DATA_LIST struct data_list list = { .root = watch->path };
     struct err why = { 0 };
-    bool is_scanned = scan(watch->path, -1, &sum);
-    AUTO_FREE char *newest = sum.newest;
-    schedule_scan(watch, began);
-    if (is_scanned && sum.content == watch->content
-        && (sum.identity == watch->identity
-            || input_watch_verify(watch, &why) == ERR_OK)) {
-        watch->identity = sum.identity;
-        watch->root = root;
-        watch->events_checked = events;
-        return !watch->changed;
+    if (data_list_read(&list, &why) != ERR_OK) {
+        return false;
     }
-    watch->changed = true;
-    if (is_scanned && strcmp(newest, watch->path) != 0) {
-        const char *below = newest + strlen(watch->path);
-        *entry_out = mem_strdup(below + strspn(below, "/"));
+    bool same = list.entries.len == watch->len;
+    bool needs_hash = false;
+    for (size_t i = 0; same && i < watch->len; i++) {
+        const struct data_entry *now = &list.entries.ptr[i];
+        struct watched_entry *was = &watch->entries[i];
+        bool is_touched = now->stamp.ctime_ns != was->ctime_ns;
+        was->needs_hash |= now->links != was->links;
+        was->ctime_ns = now->stamp.ctime_ns;
+        needs_hash |= is_touched;
+        same = stamp_digest(now->path, now->stamp, false) == was->digest
+               && (!is_touched || was->needs_hash);
     }
-    return false;
+    if (!same) {
+        *entry_out = newest_entry(&list);
+        return false;
+    }
+    if (root_digest(watch) != watch->root || (needs_hash && !has_same_hash(watch))) {
+        return false;
+    }
+    update_seal(watch);
+    return true;
+}
+
+bool input_watch_check(struct input_watch *watch, char **entry_out)
+{
+    struct mono asked = clock_mono();
+    *entry_out = NULL;
+    pthread_mutex_lock(&watch->lock);
+    /* Callers that waited for the lock together share one scan. */
+    if (!watch->changed && watch->scanned.ns <= asked.ns) {
+        watch->scanned = clock_mono();
+        watch->changed = !is_unchanged(watch, entry_out);
+    }
+    pthread_mutex_unlock(&watch->lock);
+    return !watch->changed;
 }
 
 bool input_watch_has_changed(const struct input_watch *watch)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* input_watch.h – detects changes to an input while trials use it, without reading it.
  *
- * A check compares the names, sizes and modification times of all entries with those at
- * the start. If only inodes or ctimes differ, as after `ln`, the content's hash
- * decides. A large directory is scanned only after an inotify event, when its root has
- * changed, and periodically, for writers that inotify does not see (other hosts).
+ * A check compares the names, inodes, sizes, modification times and ctimes of all
+ * entries with those at the start. Only the ctime shows that a file was changed and put
+ * back. But `ln` changes it too, so once a file's link count has changed, a new ctime
+ * only means that its hash is checked.
  *
- * Blocking; any thread, also concurrently, except input_watch_poll. */
+ * Blocking; any thread, also concurrently. */
 #ifndef AGENT_PREPARE_INPUT_WATCH_H
 #define AGENT_PREPARE_INPUT_WATCH_H
 
@@ -17,8 +17,13 @@
 #include "base/compiler.h"
 #include "base/err.h"
 
-/* With more entries, a directory is not scanned for every check. */
-#define INPUT_SCAN_ENTRIES_MAX 256
+#define INPUT_SMALL_ENTRIES_MAX 256
+
+enum input_place {
+    INPUT_IN_PLACE,
+    INPUT_CACHED,  /* alone in its parent directory, which must not change either */
+    INPUT_PRIVATE, /* one attempt's copy, whose modes and links it may change */
+};
 
 struct input_watch;
 
@@ -27,7 +32,7 @@ struct input_watch_config {
     const char *hash;          /* that the content must have */
     const char *cache_dir;     /* for remembered hashes; NULL: none */
     const atomic_bool *cancel; /* stops hashing; outlives the watch; NULL: none */
-    bool always_scan;          /* every check scans it, whatever its size */
+    enum input_place place;
 };
 
 /* Records the current state; the strings are copied. If the input cannot be scanned,
@@ -45,14 +50,12 @@ uint64_t input_watch_seal(const struct input_watch *watch);
 /* Disk space that the input took at the start. */
 uint64_t input_watch_bytes(const struct input_watch *watch);
 
-/* Collects inotify's events. Call it on the loop's thread before each check. */
-void input_watch_poll(struct input_watch *watch);
+/* It has more than INPUT_SMALL_ENTRIES_MAX entries, so a check takes a while. */
+bool input_watch_is_large(const struct input_watch *watch);
+
 /* False if the input has changed; it then stays false. *entry_out (owned) is the name
- * of the entry that changed last, or NULL if that is the input itself or unknown.
- * `must_scan` forces the scan of a large directory. */
-bool input_watch_check(struct input_watch *watch,
-                       bool must_scan,
-                       char **entry_out) MUST_USE;
+ * of the entry that changed last, or NULL if that is the input itself or unknown. */
+bool input_watch_check(struct input_watch *watch, char **entry_out) MUST_USE;
 /* True once a check has failed. Does not block. */
 bool input_watch_has_changed(const struct input_watch *watch);
 

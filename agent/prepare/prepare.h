@@ -74,7 +74,8 @@ struct preparer_ops {
     bool (*is_away)(void *ctx); /* the coordinator does not listen */
     /* preparations_next has something for the core. */
     void (*news)(void *ctx);
-    void (*closed)(void *ctx); /* once, after preparations_close */
+    void (*warn)(void *ctx, const char *text); /* tells the agent's user */
+    void (*closed)(void *ctx);                 /* once, after preparations_close */
 };
 
 /* What all preparations of an agent share; member of it. */

@@ -9,16 +9,19 @@
 #include "agent/prepare/prepare_inputs.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "agent/prepare/input_watch.h"
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/prepare_package.h"
 #include "agent/prepare/sweep_file.h"
 #include "base/mem.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/spec/sweep_spec.h"
@@ -28,8 +31,8 @@
 #define DATA           "data"
 #define SEAL           "seal"
 #define SEAL_BYTES_MAX ((size_t)32)
-/* The identity of a file has no mode, and a step's output may be a program. */
-#define READ_ONLY 0555
+#define READ_ONLY      0444
+#define EXECUTABLE     0555
 
 struct verification {
     uv_work_t job;
@@ -57,6 +60,7 @@ static struct input_watch *watch_current(const struct preparation *prep, char *p
                                          .hash = current_spec(prep)->hash,
                                          .cache_dir = prep->preparer->cache_dir,
                                          .cancel = &prep->made->inputs.cancel };
+    config.place = current_spec(prep)->blob != NULL ? INPUT_CACHED : INPUT_IN_PLACE;
     input_watch_destroy(input->watch);
     mem_free(input->path);
     input->path = path;
@@ -70,7 +74,10 @@ static struct input_watch *watch_current(const struct preparation *prep, char *p
 static char *cached_path(const struct input_spec *spec, const char *dir)
 {
     AUTO_FREE char *path = mem_strdup(spec->path);
-    for (size_t len = strlen(path); len > 0 && path[len - 1] == '/'; len--) {
+    for (size_t len = strlen(path); len > 1; len--) {
+        if (path[len - 1] != '/' && strcmp(path + len - 2, "/.") != 0) {
+            break;
+        }
         path[len - 1] = '\0';
     }
     const char *name = text_base_name(path);
@@ -91,9 +98,19 @@ seal_write(const struct input_watch *watch, const char *dir, struct err *err)
     return fsx_write_atomic(path, seal, strlen(seal), 0600, err);
 }
 
+/* The hash of a file does not cover its mode, so the mode follows from the content. */
+static bool is_program(const char *path)
+{
+    char start[4] = "";
+    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && read(fd, start, sizeof start) > 0
+           && (memcmp(start, "#!", 2) == 0 || memcmp(start, "\177ELF", 4) == 0);
+}
+
 static enum err_code move_file(const char *from, const char *to, struct err *err)
 {
-    if (chmod(from, READ_ONLY) != 0 || rename(from, to) != 0) {
+    if (chmod(from, is_program(from) ? EXECUTABLE : READ_ONLY) != 0
+        || rename(from, to) != 0) {
         return err_set_errno(err, errno, "cannot create '%s'", to);
     }
     return fsx_sync_parent(to, err);
@@ -120,13 +137,24 @@ static enum err_code install(const struct preparation *prep,
     if (code != ERR_OK) {
         return code;
     }
-    IGNORE_ERR(chmod(data, READ_ONLY), "checks detect a file that was replaced");
+    IGNORE_ERR(chmod(data, EXECUTABLE), "checks detect a file that was replaced");
     const struct input_watch *watch = watch_current(prep, mem_take(&path));
     *bytes_out = input_watch_bytes(watch);
     if (strcmp(spec->blob, spec->hash) != 0) { /* else the transfer has verified it */
         code = input_watch_verify(watch, err);
     }
     return code == ERR_OK ? seal_write(watch, dir, err) : code;
+}
+
+static bool has_siblings(const char *entry_dir)
+{
+    AUTO_FREE char *data = fsx_path_join(entry_dir, DATA);
+    AUTO_DIR struct dir dir = dir_open(data);
+    size_t count = 0;
+    while (dir_next(&dir)) {
+        count++;
+    }
+    return count > 1;
 }
 
 static bool is_intact(const struct preparation *prep, const char *dir)
@@ -141,7 +169,7 @@ static bool is_intact(const struct preparation *prep, const char *dir)
         && str_eq_c(strbuf_str(&sealed), seal)) {
         return true;
     }
-    if (input_watch_verify(watch, &why) != ERR_OK) {
+    if (has_siblings(dir) || input_watch_verify(watch, &why) != ERR_OK) {
         return false;
     }
     IGNORE_ERR(seal_write(watch, dir, &why), "then it is hashed again next time");

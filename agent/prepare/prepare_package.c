@@ -97,6 +97,11 @@ static void fail(struct package_work *work, enum err_code code, const struct err
     }
     if (work->full_ns == 0) {
         prepare_say(work->prep, "%s; removing unused entries from the cache", err->msg);
+        AUTO_FREE char *text =
+            mem_printf("cannot fetch %s: the disk of the cache '%s' is full; retrying "
+                       "for %d s: free space, or use another --cache",
+                       work->request.label, preparer->cache_dir, FULL_WAIT_MS / 1000);
+        preparer->ops->warn(preparer->ctx, text);
         work->full_ns = now.ns;
     }
     work->err = (struct err){ 0 };

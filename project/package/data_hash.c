@@ -3,6 +3,7 @@
  *
  * One read feeds both, so a blob never holds other bytes than those that were hashed.
  * After any read the data is listed again, so a hash never mixes two states of it. */
+#define _GNU_SOURCE /* sync_file_range */
 #include "project/package/data_hash.h"
 
 #include <errno.h>
@@ -59,6 +60,17 @@ static bool has_stamp(int fd, const struct file_stamp *stamp)
     return memcmp(&now, stamp, sizeof now) == 0;
 }
 
+/* A write through mmap updates the file's times only if the page was clean, so this
+ * starts writing dirty pages back. The hash of a new file is not remembered anyway. */
+static void expose_mapped_writes(int fd, const struct file_stamp *stamp)
+{
+    if ((int64_t)(stamp->ctime_ns / NS_PER_MS) + MS_PER_S < clock_wall().ms) {
+        IGNORE_ERR(sync_file_range(fd, 0, 0,
+                                   SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE),
+                   "not every file system supports it");
+    }
+}
+
 static enum err_code read_entry(const struct data_list *list,
                                 struct data_entry *entry,
                                 struct blob_sink *sink,
@@ -72,6 +84,7 @@ static enum err_code read_entry(const struct data_list *list,
                                : err_set_errno(err, errno, "cannot read '%s'",
                                                show_path(path).text);
     }
+    expose_mapped_writes(fd, &entry->stamp);
     struct blob_sum *sum = blob_sum_create();
     enum err_code code = ERR_OK;
     uint64_t size = 0;

@@ -44,6 +44,7 @@ void data_list_add(struct data_list *list, char *path, const struct stat *status
     struct data_entry entry = { .stamp = file_stamp_of(status),
                                 .is_directory = S_ISDIR(status->st_mode) };
     entry.path = path;
+    entry.links = (uint32_t)status->st_nlink;
     if (!entry.is_directory) {
         list->bytes = num_add_sat_u64(list->bytes, entry.stamp.size);
         list->files++;

@@ -22,6 +22,7 @@ struct data_entry {
     struct file_stamp stamp;
     struct blob_hash hash; /* "": a directory, or not known yet */
     bool is_directory, executable;
+    uint32_t links;
     uint32_t parent; /* only while listing: index + 1, or 0 for the root */
 };
 

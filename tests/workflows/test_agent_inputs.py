@@ -78,13 +78,43 @@ def a_copy_that_was_damaged_between_sweeps_is_fetched_again(lab):
 
 def data_in_place_that_changes_pauses_the_sweep(lab):
     lab.write("big/n", "1\n")
-    script = "[ {x} != 2 ] || echo 9 > big/n; echo value=$(cat {big}/n)"
+    script = "[ {x} != 2 ] || [ -e restored ] || echo 9 > big/n; echo value=$(cat {big}/n)"
     path = sweep(lab, script, "{big: {path: big, package: false}}", x=3)
     result = lab.winnow("run", path, "--slots", "1", "--http", "none", status=None)
     assert result.status != 0, result
     assert "input 'big' has changed since the sweep started" in result.err, result
     equal(lab.state(), "paused")
     equal([value for _, value in results(lab).values() if value is not None], [1])
+    lab.write("big/n", "1\n")
+    lab.write("restored", "")
+    lab.winnow("resume", "last", "--slots", "1", "--http", "none")
+    equal(results(lab), {x: ("finished", 1) for x in (1, 2, 3)})
+
+
+def a_checkpoint_of_modified_data_does_not_survive_a_kill(lab):
+    lab.write("n", "1\n")
+    script = ("c={checkpoint_dir}/n; [ -e $c ] || [ -e again ] || echo 9 > n; "
+              f"[ -e $c ] || cp {{n}} $c; touch saved; {until('again')}; "
+              "echo value=$(cat $c) {x}")
+    path = sweep(lab, script, "{n: {path: n, package: false}}", x=1)
+    lab.write(path, lab.read(path).replace("run: {", "run: {checkpoint: local, "))
+    run = lab.start("run", path, "--http", "none")
+    wait_for("the checkpoint", lambda: os.path.exists(lab.path("saved")))
+    run.kill()
+    lab.write("n", "1\n")
+    lab.write("again", "")
+    result = lab.winnow("resume", "last", "--http", "none")
+    assert "its checkpoint is discarded" in result.err, result
+    equal(results(lab), {1: ("finished", 1)})
+
+
+def files_next_to_a_cached_input_reach_no_other_trial(lab):
+    lab.write("n", "1\n")
+    lab.write("dir/n", "1\n")
+    script = ("[ ! -x {n} ] && [ $(basename {dir}) = dir ] && chmod u+w $(dirname {n}) && "
+              "echo {x} >> {n}.cache && echo value=$(head -1 {n}.cache)")
+    lab.winnow("run", sweep(lab, script, "{n: n, dir: dir/.}"), "--slots", "1", "--http", "none")
+    equal(results(lab), {1: ("finished", 1), 2: ("finished", 2)})
 
 
 def data_in_place_must_exist_on_the_agent(lab):
@@ -110,4 +140,5 @@ def the_working_copy_holds_only_the_code(lab):
 main(two_agents_fetch_once, only_the_trial_that_modifies_its_input_fails,
      a_copy_that_was_damaged_between_sweeps_is_fetched_again,
      data_in_place_that_changes_pauses_the_sweep, data_in_place_must_exist_on_the_agent,
-     the_working_copy_holds_only_the_code)
+     a_checkpoint_of_modified_data_does_not_survive_a_kill,
+     files_next_to_a_cached_input_reach_no_other_trial, the_working_copy_holds_only_the_code)

@@ -119,7 +119,7 @@ def removal_and_collection(lab):
 
 
 def shared_directory(lab):
-    pair(lab, "mkdir out; echo big >out/part", "cat $1/part",
+    pair(lab, "mkdir out; echo big >z; ln -s ../z out/part", "cat $1/part",
          f"[{{path: out, shared: {lab.path('shared')}}}]")
     run(lab)
     equal((lab.lines("seen"), kept(lab)), (["big"], []))

@@ -41,6 +41,21 @@ static void overwrite_and_backdate(void)
     assert_int_equal(utimensat(AT_FDCWD, FILE_PATH, times, 0), 0);
 }
 
+static void overwrite_and_restore_with_times(void)
+{
+    struct stat was;
+    assert_int_equal(stat(FILE_PATH, &was), 0);
+    overwrite_and_restore();
+    const struct timespec times[] = { was.st_atim, was.st_mtim };
+    assert_int_equal(utimensat(AT_FDCWD, FILE_PATH, times, 0), 0);
+}
+
+static void move_away_and_back(void)
+{
+    assert_int_equal(rename("data", "moved"), 0);
+    assert_int_equal(rename("moved", "data"), 0);
+}
+
 static void replace(void)
 {
     put("new", "b");
@@ -99,11 +114,9 @@ static bool holds_after(void (*change)(void), size_t files)
     tmpdir_init(&dir);
     assert_int_equal(chdir(tmpdir_path(&dir, ".")), 0);
     struct input_watch *watch = watch_new_data(files);
-    input_watch_poll(watch);
-    assert_true(input_watch_check(watch, false, &entry));
+    assert_true(input_watch_check(watch, &entry));
     change();
-    input_watch_poll(watch);
-    bool holds = input_watch_check(watch, false, &entry);
+    bool holds = input_watch_check(watch, &entry);
     assert_int_equal(input_watch_has_changed(watch), !holds);
     if (change == overwrite) {
         assert_string_equal(entry, "sub/file");
@@ -119,6 +132,8 @@ static void test_changes_are_detected(void **state)
     static void (*const changes[])(void) = { overwrite,
                                              overwrite_and_restore,
                                              overwrite_and_backdate,
+                                             overwrite_and_restore_with_times,
+                                             move_away_and_back,
                                              replace,
                                              add,
                                              remove_file,
@@ -126,7 +141,7 @@ static void test_changes_are_detected(void **state)
                                              overwrite_through_link };
     for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
         assert_false(holds_after(changes[i], 0));
-        assert_false(holds_after(changes[i], INPUT_SCAN_ENTRIES_MAX));
+        assert_false(holds_after(changes[i], INPUT_SMALL_ENTRIES_MAX));
     }
 }
 
@@ -134,7 +149,7 @@ static void test_linking_and_opening_are_no_changes(void **state)
 {
     UNUSED(state);
     assert_true(holds_after(link_and_open, 0));
-    assert_true(holds_after(link_and_open, INPUT_SCAN_ENTRIES_MAX));
+    assert_true(holds_after(link_and_open, INPUT_SMALL_ENTRIES_MAX));
 }
 
 int main(void)
