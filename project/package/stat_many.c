@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* stat_many.c – the caller and a few extra threads take files from a shared counter. */
 #include "project/package/stat_many.h"
 
 #include <errno.h>
