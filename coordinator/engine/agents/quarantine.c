@@ -98,6 +98,17 @@ bool others_work(const struct engine *engine,
     return false;
 }
 
+bool unprepared_requeues(const struct engine *engine, const struct attempt *attempt)
+{
+    const struct sweep *sweep = attempt->trial->sweep;
+    for (size_t i = 0; i < sweep->spec->inputs.len; i++) {
+        if (!sweep->spec->inputs.ptr[i].package) {
+            return true;
+        }
+    }
+    return others_work(engine, attempt->agent, sweep);
+}
+
 bool agent_rests(const struct engine *engine,
                  const struct agent *agent,
                  const struct sweep *sweep)

@@ -22,6 +22,9 @@ void engine_recall_waiting(struct engine *engine,
 bool others_work(const struct engine *engine,
                  const struct agent *agent,
                  const struct sweep *sweep);
+/* The trial of an attempt that could not be prepared runs again: on another agent, or
+ * after the user has restored an input with `package: false`. */
+bool unprepared_requeues(const struct engine *engine, const struct attempt *attempt);
 /* True if the agent gets no attempt of the sweep now, because it is quarantined or
  * could not prepare the sweep. */
 bool agent_rests(const struct engine *engine,

@@ -331,26 +331,13 @@ static void warn_of_old_value(const struct attempt *attempt,
     }
 }
 
-static bool reads_data_in_place(const struct sweep_spec *spec)
-{
-    for (size_t i = 0; i < spec->inputs.len; i++) {
-        if (!spec->inputs.ptr[i].package) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void judge_end(const struct engine *engine,
                       const struct attempt *attempt,
                       struct rec_ended *ended,
                       struct strbuf *cause)
 {
-    if (ended->unprepared
-        && (others_work(engine, attempt->agent, attempt->trial->sweep)
-            || reads_data_in_place(attempt->trial->sweep->spec))) {
-        /* Nothing of it ran, and it is the agent's fault, or the sweep pauses until its
-         * data is restored: as if it was given back. */
+    if (ended->unprepared && unprepared_requeues(engine, attempt)) {
+        /* Nothing of it ran, and it is not its fault: as if it was given back. */
         ended->state = state_after_failure(engine, attempt, END_CANCELLED);
         ended->counts = false;
         return;
