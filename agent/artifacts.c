@@ -46,6 +46,31 @@ struct taking {
 /* ---- taking, on the pool ----------------------------------------------------------
  */
 
+/* An MLmodel that the trial did not write is the user's, and says how to load the files
+ * that it did write, which are those from `first` on. Such a model is taken whole. */
+static void
+take_rest_of_model(const struct trial *trial, struct capture *capture, size_t first)
+{
+    const char *model = trial->sweep->spec->model.path;
+    AUTO_FREE char *prefix = mem_printf("%s/", model);
+    AUTO_FREE char *mlmodel = mem_printf("%s/MLmodel", model);
+    bool wrote = false;
+    for (size_t i = 0; i < capture->files.len; i++) {
+        const char *path = capture->files.ptr[i].path;
+        if (strcmp(path, mlmodel) == 0) {
+            return;
+        }
+        wrote |= i >= first && str_starts(str_from(path), str_from(prefix));
+    }
+    AUTO_FREE char *file = fsx_path_join(trial->launch.work_dir, mlmodel);
+    if (wrote && fsx_exists(file)) {
+        AUTO_FREE char *pattern = mem_printf("%s/**", model);
+        const char *patterns[] = { pattern };
+        struct capture_filter filter = { patterns, 1, trial->since, true };
+        capture_matching(capture, trial->launch.work_dir, &filter);
+    }
+}
+
 /* Its own folder, and what the sweep's file names in its working directory. */
 static void take_what_is_left(const struct trial *trial, struct capture *capture)
 {
@@ -61,8 +86,12 @@ static void take_what_is_left(const struct trial *trial, struct capture *capture
     if (scratch_has_artifacts(trial->scratch)) {
         capture_folder(capture, trial->scratch->artifacts_dir);
     }
+    size_t first = capture->files.len;
     if (filter.patterns_len > 0) {
         capture_matching(capture, trial->launch.work_dir, &filter);
+    }
+    if (spec->model.path != NULL) {
+        take_rest_of_model(trial, capture, first);
     }
 }
 

@@ -319,7 +319,7 @@ static bool filter_takes(const struct capture_filter *filter,
     bool fresh =
         at->tv_sec > filter->since.tv_sec
         || (at->tv_sec == filter->since.tv_sec && at->tv_nsec >= filter->since.tv_nsec);
-    for (size_t i = 0; fresh && i < filter->patterns_len; i++) {
+    for (size_t i = 0; fresh != filter->older && i < filter->patterns_len; i++) {
         if (glob_match(str_from(filter->patterns[i]), str_from(below))) {
             return true;
         }

@@ -43,6 +43,7 @@ struct capture_filter {
     const char *const *patterns; /* base/glob.h */
     size_t patterns_len;
     struct timespec since; /* changed then or later, by the clock of the system */
+    bool older;            /* take the files changed before `since` instead */
 };
 
 void capture_init(struct capture *capture,

@@ -10,6 +10,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "base/text.h"
+#include "core/discarded.h"
 #include "core/spec/sweep_spec.h"
 #include "project/package/show.h"
 
@@ -218,10 +219,10 @@ static void report_change(struct trial *trial)
     trial->input_change =
         trial->input_was_shared
             ? mem_printf("input '%s'%s was modified while the trial ran, by it or by "
-                         "another program, so its result is discarded",
+                         "another program, " CAUSE_DISCARDED,
                          name, entry)
-            : mem_printf("the trial modified its input '%s'%s; inputs are read-only, "
-                         "so change a copy in $WINNOW_TMP instead",
+            : mem_printf("the trial modified its input '%s'%s, " CAUSE_DISCARDED
+                         "; inputs are read-only: change a copy in $WINNOW_TMP instead",
                          name, entry);
     if ((trial->sweep->private_inputs & input_bit(i)) == 0) {
         trial->sweep->private_inputs |= input_bit(i);

@@ -170,7 +170,7 @@ static void apply_event(struct store *store, const struct record *record)
         sweeps_edited(store, record);
     } else if (record->kind == REC_PROJECT) {
         sweeps_project(store, record);
-    } else if (record->kind == REC_ARTIFACTS_DROPPED) {
+    } else if (record->kind == REC_ARTIFACTS_DROPPED || record->kind == REC_ENDED) {
         artifacts_keep(store, record);
     } else if (record->kind == REC_AGENT) {
         agents_put(store, record);

@@ -18,6 +18,7 @@
 #include "base/glob.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "core/discarded.h"
 #include "core/output_names.h"
 #include "store/offloaded.h"
 #include "store/shared_home.h"
@@ -133,11 +134,64 @@ void artifacts_release_gone(struct store *store)
     }
 }
 
-void artifacts_keep(struct store *store, const struct record *record)
+/* What follows the run's id in the sources of model versions. A client may leave out a
+ * version's run_id, so that column is of no use. */
+static const char registered_sql[] =
+    "SELECT substr(place, instr(place, id) + 32"
+    " + CASE WHEN place GLOB 'runs:*' THEN 0 ELSE length('/artifacts') END)"
+    " FROM (SELECT lower(hex(uuid)) AS id FROM runs WHERE id = ?),"
+    " (SELECT coalesce(location, source) AS place FROM model_versions)"
+    " WHERE instr(place, id) > 0";
+static const char of_attempt_sql[] =
+    "SELECT path FROM artifacts WHERE run = ? AND attempt = ?";
+
+struct paths {
+    VEC(char *) items;
+};
+
+static bool is_within(const char *path, const char *folder)
+{
+    folder += strspn(folder, "/");
+    size_t len = strlen(folder);
+    while (len > 0 && folder[len - 1] == '/') {
+        len--;
+    }
+    return len == 0
+           || (strncmp(path, folder, len) == 0
+               && (path[len] == '\0' || path[len] == '/'));
+}
+
+/* Drops the files, except those of registered model versions. Frees the list. */
+static void drop_unregistered(struct store *store, uint64_t run, struct paths *paths)
+{
+    AUTO_STMT struct stmt row = { .db = &store->db };
+    if (paths->items.len == 0) {
+        return;
+    }
+    DB_TRY(&store->db, stmt_open(&row, &store->db, registered_sql, &store->db.failure));
+    bind_u64(&row, run);
+    while (stmt_next(&row)) {
+        for (size_t i = 0; i < paths->items.len; i++) {
+            char **path = &paths->items.ptr[i];
+            if (*path != NULL && is_within(*path, col_text(&row, 0))) {
+                mem_free(mem_take(path));
+            }
+        }
+    }
+    for (size_t i = 0; i < paths->items.len; i++) {
+        if (paths->items.ptr[i] != NULL) {
+            artifacts_drop(store, run, paths->items.ptr[i]);
+            mem_free(paths->items.ptr[i]);
+        }
+    }
+    vec_fini(&paths->items);
+}
+
+static void
+find_expired(struct store *store, const struct record *record, struct paths *paths)
 {
     const struct rec_artifacts_dropped *dropped = &record->as.artifacts_dropped;
     struct stmt *row = stmt_of(&store->db, SQL_ARTIFACTS_NEWEST, record->run_key);
-    VEC(char *) paths = { 0 };
     uint32_t kept = 0;
     /* A rule such as `*.csv` or `**` must not remove what the next step needs. */
     bool of_outputs = strcmp(dropped->path, OUTPUTS_PATTERN) == 0;
@@ -146,14 +200,32 @@ void artifacts_keep(struct store *store, const struct record *record)
         if (of_outputs == str_starts(str_from(path), STR_LIT(OUTPUTS_DIR "/"))
             && glob_match(str_from(dropped->path), str_from(path))
             && kept++ >= dropped->keep) {
-            vec_push(&paths, mem_strdup(path));
+            vec_push(&paths->items, mem_strdup(path));
         }
     }
-    for (size_t i = 0; i < paths.len; i++) {
-        artifacts_drop(store, record->run_key, paths.ptr[i]);
-        mem_free(paths.ptr[i]);
+}
+
+static void
+find_discarded(struct db *db, const struct record *record, struct paths *paths)
+{
+    AUTO_STMT struct stmt row = { .db = db };
+    DB_TRY(db, stmt_open(&row, db, of_attempt_sql, &db->failure));
+    bind_u64(&row, record->run_key);
+    bind_i64(&row, record->key.attempt);
+    while (stmt_next(&row)) {
+        vec_push(&paths->items, mem_strdup(col_text(&row, 0)));
     }
-    vec_fini(&paths);
+}
+
+void artifacts_keep(struct store *store, const struct record *record)
+{
+    struct paths paths = { { 0 } };
+    if (record->kind == REC_ARTIFACTS_DROPPED) {
+        find_expired(store, record, &paths);
+    } else if (record_discards_attempt(record)) {
+        find_discarded(&store->db, record, &paths);
+    }
+    drop_unregistered(store, record->run_key, &paths);
 }
 
 /* A file that is still being written is left to who writes it, and what is in a bucket

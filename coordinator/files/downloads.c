@@ -12,6 +12,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
@@ -22,7 +23,12 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
+#include "coordinator/files/artifact_files.h"
 #include "proto/wire/files.h"
+#include "store/shared_home.h"
+
+/* Beginnings of downloads that are remembered. */
+#define STARTS_MAX 64
 
 struct question {
     struct list_node node; /* in its asker's list */
@@ -32,6 +38,7 @@ struct question {
     struct blob_hash hash;
     uint64_t offset;
     size_t bytes_max;
+    bool verify; /* the agent starts over, as it does after a wrong hash */
     uint8_t *frame;
     size_t frame_len;
     size_t sent; /* bytes of the file in it */
@@ -55,10 +62,46 @@ struct downloads {
     struct list turns;
     size_t running;
     uint64_t sent_bytes;
+    struct {
+        uint64_t peer;
+        struct blob_hash hash;
+    } starts[STARTS_MAX];
+    size_t starts_len; /* ever; the oldest are overwritten */
 };
 
 /* ---- on the pool ------------------------------------------------------------------
  */
+
+static bool is_damaged(const char *path, const struct blob_hash *hash)
+{
+    struct blob_hash found;
+    uint64_t size = 0;
+    return blob_of_file(path, &found, &size, NULL) == ERR_OK
+           && !blob_hash_eq(&found, hash);
+}
+
+/* Nobody sends a file that the home seems to have, so a damaged one must go. A step's
+ * output is also an artifact, usually the same file under another name. */
+static enum err_code
+remove_if_damaged(const char *dir, const struct blob_hash *hash, struct err *err)
+{
+    AUTO_FREE char *path = blob_path(dir, hash);
+    if (!is_damaged(path, hash)) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *home = mem_strndup(dir, strlen(dir) - strlen("/" BLOB_FOLDER));
+    AUTO_FREE char *artifacts = artifact_files_dir(home);
+    AUTO_FREE char *artifact = blob_path(artifacts, hash);
+    enum err_code code =
+        is_damaged(artifact, hash) ? home_remove_file(home, artifact, err) : ERR_OK;
+    code = code == ERR_OK ? home_remove_file(home, path, err) : code;
+    return code != ERR_OK
+               ? code
+               : err_set(err, ERR_CORRUPT,
+                         "the home's copy was damaged and has been removed; run the "
+                         "command again to store it anew, with --again STEP if it is a "
+                         "step's output");
+}
 
 static enum err_code piece_read(const struct question *question,
                                 struct msg_blob_data *piece,
@@ -66,6 +109,10 @@ static enum err_code piece_read(const struct question *question,
 {
     AUTO_FREE char *path = blob_path(question->owner->dir, &question->hash);
     struct stat status;
+    if (question->verify
+        && remove_if_damaged(question->owner->dir, &question->hash, err) != ERR_OK) {
+        return err->code;
+    }
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0 || fstat(fd, &status) != 0) {
         return err_set_errno(err, errno, "the coordinator cannot open it");
@@ -190,6 +237,22 @@ static struct asker *asker_of(struct downloads *downloads, uint64_t peer)
     return asker;
 }
 
+/* Notes that the agent begins the file; true if it did so before. */
+static bool
+starts_over(struct downloads *downloads, uint64_t peer, const struct blob_hash *hash)
+{
+    for (size_t i = 0; i < STARTS_MAX; i++) {
+        if (downloads->starts[i].peer == peer
+            && blob_hash_eq(&downloads->starts[i].hash, hash)) {
+            return true;
+        }
+    }
+    size_t at = downloads->starts_len++ % STARTS_MAX;
+    downloads->starts[at].peer = peer;
+    downloads->starts[at].hash = *hash;
+    return false;
+}
+
 void downloads_ask(struct downloads *downloads,
                    uint64_t peer,
                    const struct blob_hash *hash,
@@ -205,6 +268,7 @@ void downloads_ask(struct downloads *downloads,
     question->peer = peer;
     question->hash = *hash;
     question->offset = offset;
+    question->verify = offset == 0 && starts_over(downloads, peer, hash);
     question->bytes_max =
         bytes_max < DOWNLOAD_PIECE_MAX ? bytes_max : DOWNLOAD_PIECE_MAX;
     list_add_tail(&asker->questions, &question->node);

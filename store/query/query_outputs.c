@@ -3,6 +3,7 @@
  * coordinator/client/outputs.h describes the response. */
 #include "store/query/reader.h"
 
+#include <math.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -18,14 +19,16 @@
 
 /* An output of which nothing has arrived for so long counts as lost. */
 #define UPLOAD_SILENCE_MS ((int64_t)120 * MS_PER_S)
+#define TIES_BYTES_MAX    ((size_t)64 * 1024 * 1024)
 
 /* Of equally good trials, the engine keeps the files and registers the model of the
- * first to finish, which need not have the lowest number. */
+ * first to finish, which need not have the lowest number. ?3: see best_run. */
 static const char tie_sql[] =
     "SELECT id FROM (SELECT r.id, r.number, EXISTS (SELECT 1 FROM artifacts a"
     " WHERE a.run = r.id AND a.path GLOB '" OUTPUTS_DIR "/*') AS kept"
     " FROM runs best JOIN runs r ON r.parent = best.parent AND r.number >= 0"
-    " AND r.value = best.value WHERE best.id = ?1 AND r.kind = 2)"
+    " AND r.value = best.value WHERE best.id = ?1 AND r.kind = 2"
+    " AND (?3 = '' OR instr(?3, ',' || r.id || ',') > 0))"
     " WHERE id = ?1 OR number = ?2 OR kept"
     " ORDER BY number = ?2 DESC, kept DESC, id = ?1 DESC LIMIT 1";
 static const char text_sql[] =
@@ -37,6 +40,8 @@ static const char registration_sql[] =
 static const char started_sql[] =
     "SELECT time_ms FROM events WHERE " SQL_EVENTS_RARE
     " AND +kind = ? AND state = 0 ORDER BY id DESC LIMIT 1";
+static const char cause_sql[] = "SELECT cause FROM events WHERE " SQL_EVENTS_RARE
+                                " AND run = ? AND +kind = ? ORDER BY id DESC LIMIT 1";
 static const char version_sql[] =
     "SELECT m.name FROM model_versions v JOIN models m ON m.id = v.model"
     " WHERE v.run_id = ? AND v.version = ?";
@@ -112,31 +117,54 @@ static uint64_t best_by_value(struct store_reader *reader, uint64_t sweep, int s
     return stmt_u64(row);
 }
 
+static bool is_tie(const struct ranked_trial *a, const struct ranked_trial *b)
+{
+    for (size_t i = 0; i < OBJECTIVES_MAX; i++) {
+        if (a->losses[i] != b->losses[i]
+            && !(isnan(a->losses[i]) && isnan(b->losses[i]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Key of the best trial that meets the constraints; 0: none. A pruned trial was stopped
- * before it wrote its outputs, so it counts only where there are none. */
-static uint64_t best_run(struct store_reader *reader, uint64_t sweep, bool has_outputs)
+ * before it wrote its outputs, so it counts only where there are none. If more than the
+ * value ranks trials, `ties` gets the keys of those that are as good: ",3,7,". */
+static uint64_t best_run(struct store_reader *reader,
+                         uint64_t sweep,
+                         bool has_outputs,
+                         struct strbuf *ties)
 {
     AUTO_TRIAL_RANKING struct trial_ranking ranking;
     if (trial_ranking_read(&reader->db, sweep, &ranking)) {
+        const struct ranked_trial *first = NULL;
         for (size_t i = 0; i < ranking.trials.len; i++) {
             const struct ranked_trial *trial = &ranking.trials.ptr[i];
             if (trial->missed == 0.0 && !(has_outputs && trial->pruned)) {
-                return trial->run;
+                first = first != NULL ? first : trial;
+                if (is_tie(first, trial)) {
+                    strbuf_addf(ties, ",%llu,", (unsigned long long)trial->run);
+                }
             }
         }
-        return 0;
+        return first != NULL ? first->run : 0;
     }
     AUTO_JSON json_t *best = has_outputs ? NULL : best_trials(reader, sweep, 1);
     bool pruned = strcmp(json_text(json_array_get(best, 0), "state"), "pruned") == 0;
     return best_by_value(reader, sweep, pruned ? TRIAL_PRUNED : TRIAL_FINISHED);
 }
 
-static uint64_t break_tie(const struct result *result, uint64_t best)
+static uint64_t
+choose_run(const struct result *result, uint64_t sweep, bool has_outputs)
 {
+    AUTO_STRBUF struct strbuf ties = STRBUF_INIT(TIES_BYTES_MAX);
+    uint64_t best = best_run(result->reader, sweep, has_outputs, &ties);
     AUTO_STMT struct stmt row = { .raw = NULL };
     open_stmt(&row, &result->reader->db, tie_sql);
     bind_u64(&row, best);
     bind_i64(&row, result->registered ? (int64_t)result->model.trial : -1);
+    bind_text(&row, strbuf_cstr(&ties));
     return (uint64_t)stmt_i64(&row, (int64_t)best);
 }
 
@@ -157,6 +185,23 @@ static void put_trial(struct result *result)
         if (col_i64(row, 1) != VALUE_NONE) {
             json_put(spelled, col_text(row, 0), json_utf8(col_text(row, 2)));
         }
+    }
+}
+
+/* `winnow best` names another trial than the one that later steps get. */
+static void warn_of_pruned_best(const struct result *result, uint64_t sweep)
+{
+    AUTO_JSON json_t *trials = best_trials(result->reader, sweep, 1);
+    const json_t *best = json_array_get(trials, 0);
+    if (strcmp(json_text(best, "state"), "pruned") == 0) {
+        AUTO_FREE char *text = mem_printf("trial %lld is the best, but it was pruned "
+                                          "and has no outputs, so trial %lld "
+                                          "provides the outputs, parameters and model; "
+                                          "to use the best, move 'outputs' "
+                                          "to a step that refits",
+                                          (long long)json_int(best, "number"),
+                                          (long long)json_int(result->trial, "number"));
+        json_put_str(result->response, "warning", text);
     }
 }
 
@@ -312,11 +357,23 @@ static char *explain_no_result(struct store_reader *reader, uint64_t sweep)
     AUTO_JSON json_t *found = json_object();
     put_failure(reader, found, sweep);
     const json_t *failure = json_object_get(found, "failure");
-    return failure != NULL
-               ? mem_printf("no trial has a usable result; trial %lld failed: %s",
-                            (long long)json_int(failure, "trial"),
-                            json_text(failure, "reason"))
-               : mem_strdup("no trial has a result that meets the sweep's constraints");
+    if (failure != NULL) {
+        return mem_printf("no trial has a usable result; trial %lld failed: %s",
+                          (long long)json_int(failure, "trial"),
+                          json_text(failure, "reason"));
+    }
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    if (trial_ranking_read(&reader->db, sweep, &ranking) && ranking.trials.len > 0
+        && ranking.trials.ptr[0].missed > 0.0) {
+        return mem_strdup("no trial has a result that meets the sweep's constraints");
+    }
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    open_stmt(&row, &reader->db, cause_sql);
+    bind_u64(&row, sweep);
+    bind_i64(&row, REC_SWEEP_STATE);
+    const char *cause = stmt_next(&row) ? col_text(&row, 0) : NULL;
+    return mem_printf("the sweep ended before a trial finished with a result%s%s",
+                      cause != NULL ? ": " : "", text_or(cause, ""));
 }
 
 json_t *query_outputs(struct store_reader *reader, struct json_reader *args)
@@ -335,13 +392,14 @@ json_t *query_outputs(struct store_reader *reader, struct json_reader *args)
     if (has_model) {
         read_registration(&result, sweep.run);
     }
-    result.trial_run = break_tie(&result, best_run(reader, sweep.run, has_outputs));
+    result.trial_run = choose_run(&result, sweep.run, has_outputs);
     put_trial(&result);
     if (result.trial == NULL) {
         set_state(&result, "missing", explain_no_result(reader, sweep.run));
     }
     if (result.trial != NULL && has_outputs) {
         put_outputs(&result, outputs);
+        warn_of_pruned_best(&result, sweep.run);
     }
     if (result.trial != NULL && has_model) {
         put_model(&result);

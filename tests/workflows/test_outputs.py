@@ -153,6 +153,74 @@ def from_a_bucket_to_a_remote_agent(lab):
     equal((lab.lines("seen"), lab.lines("ran")), (["700000"], ["make"]))
 
 
-main(directory_arrives_whole, stale_file_is_no_output, best_trial_provides_them,
+def sweep(lab, script, more, *args, status=0):
+    lab.write("p/s.yaml", f"""\
+sweep: 1
+name: s
+command: {shell(script)}
+objective: {{metric: v}}
+space: {{x: [3, 2, 1]}}
+search: {{sampler: grid}}
+project: {{path: ., copy: true}}
+{more}
+""")
+    return lab.winnow("run", "p/s.yaml", "--http", "none", "--slots", "1", *args,
+                      status=status)
+
+
+def files(lab, trial):
+    return sorted(f["path"] for f in lab.json("artifacts", trial))
+
+
+def registered_version_stays_whole(lab):
+    lab.write("p/m/MLmodel", "flavors: {}")
+    for trials in (1, 3):
+        sweep(lab, "echo {x} >m/w; echo v=-$WINNOW_TRIAL",
+              f"model: m\nbudget: {{trials: {trials}}}")
+    whole = ["m/MLmodel", "m/w"]
+    equal([files(lab, f"s/{i}") for i in range(3)], [whole, [], whole])
+
+
+def second_objective_breaks_a_tie(lab):
+    for trials in (1, 4):
+        search(lab, "echo v=1 n=$WINNOW_TRIAL; echo $WINNOW_TRIAL >out; cp out m",
+               "objectives: [{metric: v}, {metric: n, goal: max}]\n    model: m\n"
+               f"    budget: {{trials: {trials}}}")
+        run(lab)
+    equal(lab.lines("seen"), ["3"])
+
+
+def discarded_attempt_leaves_nothing(lab):
+    lab.write("p/d", "10")
+    sweep(lab, "v=$((10 - WINNOW_TRIAL)); if [ $WINNOW_TRIAL$WINNOW_ATTEMPT = 01 ]; then "
+               "chmod u+w {d}; echo 0 >{d}; v=0; echo >$WINNOW_ARTIFACTS/bad; fi;"
+               "for i in 1 2 3; do echo step=$i v=$v; done",
+          "inputs: {d: d}\nstop: {pruner: asha, min: 1}")
+    equal([t["state"] for t in lab.json("trials", "s")], ["finished"] * 3)
+    equal(files(lab, "s/0"), [])
+    lab.winnow("replay", "--check", "s")
+
+
+def damaged_output_is_replaced(lab):
+    pair(lab, "echo data >out", "cat $1")
+    run(lab)
+    with open(blob(lab, "data\n"), "r+") as file:
+        file.write("x")
+    cache = ("--cache", lab.path("empty"))
+    failed = run(lab, "--again", "use", *cache, status=1)
+    assert "was damaged" in failed.out + failed.err, failed
+    run(lab, "--again", "make", "--again", "use", *cache)
+    equal(lab.lines("seen"), ["data"])
+
+
+def time_budget_is_named(lab):
+    search(lab, "sleep 60", "objective: {metric: v}\n    budget: {time: 1s}")
+    failed = run(lab, status=1)
+    assert "before a trial finished" in failed.out + failed.err, failed
+
+
+main(registered_version_stays_whole, second_objective_breaks_a_tie,
+     discarded_attempt_leaves_nothing, damaged_output_is_replaced, time_budget_is_named,
+     directory_arrives_whole, stale_file_is_no_output, best_trial_provides_them,
      first_to_finish_wins_a_tie, removal_and_collection, shared_directory,
      quota_is_reported, from_a_bucket_to_a_remote_agent)

@@ -19,6 +19,7 @@
 #include "coordinator/engine/trials/engine_stop.h"
 #include "coordinator/engine/trials/repeats.h"
 #include "coordinator/engine/trials/retention.h"
+#include "core/discarded.h"
 
 /* ---- live attempts ---- */
 
@@ -301,7 +302,11 @@ static enum err_code apply_ended(struct engine *engine,
     if (ended->advanced) {
         past_reset(trial, RETRY_PREEMPTED);
     }
-    if (ended->stop_undone) {
+    if (record_discards_attempt(record)) {
+        attempt->stop_step =
+            INT64_MIN; /* its checkpoint is gone too: leave all rungs */
+    }
+    if (ended->stop_undone || record_discards_attempt(record)) {
         attempt_undo_stop(attempt);
     }
     unprepared_note(attempt, record);
