@@ -47,26 +47,29 @@ struct taking {
  */
 
 /* An MLmodel that the trial did not write is the user's, and says how to load the files
- * that it did write, which are those from `first` on. Such a model is taken whole. */
-static void
-take_rest_of_model(const struct trial *trial, struct capture *capture, size_t first)
+ * that the trial wrote beside it. A pattern for all of that directory, such as the one
+ * that `model` implies, then takes the unchanged files too. */
+static void take_rest_of_model(const struct trial *trial,
+                               struct capture *capture,
+                               const char *pattern)
 {
-    const char *model = trial->sweep->spec->model.path;
-    AUTO_FREE char *prefix = mem_printf("%s/", model);
-    AUTO_FREE char *mlmodel = mem_printf("%s/MLmodel", model);
+    const char *slash = strrchr(pattern, '/');
+    if (slash == NULL || slash[1 + strspn(slash + 1, "*")] != '\0') {
+        return;
+    }
+    struct str prefix = { pattern, (size_t)(slash + 1 - pattern) };
+    AUTO_FREE char *mlmodel = mem_printf("%.*sMLmodel", STR_ARG(prefix));
     bool wrote = false;
     for (size_t i = 0; i < capture->files.len; i++) {
         const char *path = capture->files.ptr[i].path;
         if (strcmp(path, mlmodel) == 0) {
             return;
         }
-        wrote |= i >= first && str_starts(str_from(path), str_from(prefix));
+        wrote |= str_starts(str_from(path), prefix);
     }
     AUTO_FREE char *file = fsx_path_join(trial->launch.work_dir, mlmodel);
     if (wrote && fsx_exists(file)) {
-        AUTO_FREE char *pattern = mem_printf("%s/**", model);
-        const char *patterns[] = { pattern };
-        struct capture_filter filter = { patterns, 1, trial->since, true };
+        struct capture_filter filter = { &pattern, 1, trial->since, true };
         capture_matching(capture, trial->launch.work_dir, &filter);
     }
 }
@@ -86,12 +89,11 @@ static void take_what_is_left(const struct trial *trial, struct capture *capture
     if (scratch_has_artifacts(trial->scratch)) {
         capture_folder(capture, trial->scratch->artifacts_dir);
     }
-    size_t first = capture->files.len;
     if (filter.patterns_len > 0) {
         capture_matching(capture, trial->launch.work_dir, &filter);
     }
-    if (spec->model.path != NULL) {
-        take_rest_of_model(trial, capture, first);
+    for (size_t i = 0; i < filter.patterns_len; i++) {
+        take_rest_of_model(trial, capture, patterns[i]);
     }
 }
 

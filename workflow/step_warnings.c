@@ -78,6 +78,11 @@ void step_warn_of_result(struct call *call, size_t index)
                                "in the file; to register a new one, pass --again %s",
                                model, spec->model.name, step->name));
     }
+    const char *pruned =
+        json_str(resolver_results(call->run.resolver)[index], "warning");
+    if (pruned != NULL) {
+        add_warning(step, mem_strdup(pruned));
+    }
     int64_t failed = json_int(json_object_get(sweep, "trials"), "failed");
     if (failed > 0) {
         add_warning(

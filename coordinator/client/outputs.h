@@ -10,6 +10,7 @@
  *   reason   names the output, unless the state is ready
  *   trial    as in `best`, with `spelled`: the text of each parameter as the command
  *            received it. Absent if no trial has a result
+ *   warning  if the best trial was pruned and another one provides the outputs
  *   model    {name, version}, if the sweep registered one
  *   outputs  by declared path, each with the keys of a pinned input
  *   files    the artifacts that hold them, as in `artifacts` */
