@@ -141,11 +141,10 @@ static uint64_t best_run(struct store_reader *reader,
         const struct ranked_trial *first = NULL;
         for (size_t i = 0; i < ranking.trials.len; i++) {
             const struct ranked_trial *trial = &ranking.trials.ptr[i];
-            if (trial->missed == 0.0 && !(has_outputs && trial->pruned)) {
+            if (trial->missed == 0.0 && !(has_outputs && trial->pruned)
+                && (first == NULL || is_tie(first, trial))) {
                 first = first != NULL ? first : trial;
-                if (is_tie(first, trial)) {
-                    strbuf_addf(ties, ",%llu,", (unsigned long long)trial->run);
-                }
+                strbuf_addf(ties, ",%llu,", (unsigned long long)trial->run);
             }
         }
         return first != NULL ? first->run : 0;
