@@ -457,6 +457,36 @@ static enum err_code print(const struct compare *compare,
     return ERR_OK;
 }
 
+/* A better value on other data says nothing about the parameters. */
+static void warn_of_other_data(const struct compare *compare)
+{
+    AUTO_JSON json_t *hashes = json_object();
+    for (size_t i = 0; i < compare->len; i++) {
+        AUTO_JSON json_t *found = NULL;
+        struct err ignored = { 0 };
+        IGNORE_ERR(look_ask(compare->look, "lineage", "run",
+                            json_text(compare->runs[i], "run_id"), &found, &ignored),
+                   "then no data is known");
+        const json_t *rows = json_object_get(
+            json_array_get(json_object_get(found, "subjects"), 0), "upstream");
+        for (size_t k = 0; k < json_array_size(rows); k++) {
+            const json_t *row = json_array_get(rows, k);
+            const char *name = json_text(row, "name");
+            const char *hash = json_str(row, "hash");
+            if (hash == NULL || json_int(row, "depth") != 1) {
+                continue;
+            }
+            if (strcmp(text_or(json_str(hashes, name), hash), hash) != 0) {
+                output_say("warning: the runs used different versions of input '%s' "
+                           "(%.8s and %.8s)",
+                           name, json_text(hashes, name), hash);
+                return;
+            }
+            json_put_str(hashes, name, hash);
+        }
+    }
+}
+
 static bool has_search(const struct compare *compare)
 {
     for (size_t i = 0; i < compare->len; i++) {
@@ -492,6 +522,7 @@ int cmd_compare(const struct opts *opts)
             "on single runs in JSON, CSV and TSV, which mark no best value");
     }
     if (code == ERR_OK) {
+        warn_of_other_data(&compare);
         add_rows(&compare, format == OUTPUT_TABLE);
         code = print(&compare, opts, format, &status, &err);
     }

@@ -13,7 +13,9 @@
 #include "core/metric_name.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
+#include "core/spec/spec_config.h"
 #include "core/spec/spec_warnings.h"
+#include "project/package/show.h"
 
 /* A larger file that the command names is data. */
 #define PROGRAM_BYTES_MAX ((size_t)16 * 1024 * 1024)
@@ -76,7 +78,15 @@ static bool mentions_param_variables(struct str text)
            || str_contains(text, "from winnow ");
 }
 
-static bool file_reads_params(const char *directory, const char *name)
+static bool mentions_input_variables(struct str text)
+{
+    return str_contains(text, "WINNOW_INPUT");
+}
+
+typedef bool mentions_fn(struct str text);
+
+static bool
+file_mentions(const char *directory, const char *name, mentions_fn *mentions)
 {
     AUTO_FREE char *path = fsx_path_join(directory, name);
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PROGRAM_BYTES_MAX);
@@ -84,17 +94,24 @@ static bool file_reads_params(const char *directory, const char *name)
     return stat(path, &status) == 0 && S_ISREG(status.st_mode)
            && (uint64_t)status.st_size <= PROGRAM_BYTES_MAX
            && fsx_read_file(path, &bytes, NULL) == ERR_OK
-           && mentions_param_variables(strbuf_str(&bytes));
+           && mentions(strbuf_str(&bytes));
 }
 
-/* Whether a file or Python module that the command names reads the parameters itself.
- */
-static bool program_reads_params(const char *directory, struct str command)
+/* Searches the sweep file, and the files and Python modules that the command names. */
+static bool program_mentions(const struct spec_file *file,
+                             const struct sweep_spec *spec,
+                             mentions_fn *mentions)
 {
+    const char *directory = file->project.folder;
+    AUTO_FREE char *text = command_usage_text(spec->command);
+    struct str command = str_from(text);
+    if (mentions(command) || mentions(str_from_n(file->text, file->text_len))) {
+        return true;
+    }
     struct str token;
     while (directory != NULL && command_usage_next_token(&command, &token)) {
         AUTO_FREE char *name = mem_strndup(token.ptr, token.len);
-        if (file_reads_params(directory, name)) {
+        if (file_mentions(directory, name, mentions)) {
             return true;
         }
         for (char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot, '.')) {
@@ -102,8 +119,8 @@ static bool program_reads_params(const char *directory, struct str command)
         }
         AUTO_FREE char *module = mem_printf("%s.py", name);
         AUTO_FREE char *package = mem_printf("%s/__main__.py", name);
-        if (file_reads_params(directory, module)
-            || file_reads_params(directory, package)) {
+        if (file_mentions(directory, module, mentions)
+            || file_mentions(directory, package, mentions)) {
             return true;
         }
     }
@@ -115,8 +132,7 @@ static void warn_of_unused_params(const struct spec_file *file,
                                   warn_fn *warn)
 {
     if (spec->command == NULL || spec->config != NULL || spec->wandb != NULL
-        || spec->space->open || space_size(spec->space) == 1
-        || mentions_param_variables(str_from_n(file->text, file->text_len))) {
+        || spec->space->open || space_size(spec->space) == 1) {
         return;
     }
     for (size_t i = 0; i < spec->space->len; i++) {
@@ -124,12 +140,100 @@ static void warn_of_unused_params(const struct spec_file *file,
             return;
         }
     }
-    AUTO_FREE char *command = command_usage_text(spec->command);
-    if (!program_reads_params(file->project.folder, str_from(command))) {
+    if (!program_mentions(file, spec, mentions_param_variables)) {
         warn("%s: the command uses no parameter, so all trials may be identical: add "
              "{%s} to it, or set `config` to the program's config file; if the program "
              "reads WINNOW_PARAMS, mention that in a comment",
              file->source, spec->space->params[0].name);
+    }
+}
+
+bool spec_file_passes_param(const struct spec_file *file,
+                            const struct sweep_spec *spec,
+                            const char *name)
+{
+    int32_t param = space_find(spec->space, name);
+    return param >= 0
+           && (spec->config != NULL || spec->wandb != NULL
+               || command_uses_param(spec->command, (size_t)param)
+               || program_mentions(file, spec, mentions_param_variables));
+}
+
+/* ---- inputs ---- */
+
+static bool entries_use_input(const struct config_entries *entries, size_t input)
+{
+    for (size_t i = 0; i < entries->list.len; i++) {
+        if (command_uses_input(value_template_words(entries->list.ptr[i].value),
+                               input)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+passes_input(const struct spec_file *file, const struct sweep_spec *spec, size_t input)
+{
+    return command_uses_input(spec->command, input)
+           || (spec->config != NULL && entries_use_input(&spec->config->set, input))
+           || (spec->wandb != NULL && entries_use_input(&spec->wandb->config, input))
+           || program_mentions(file, spec, mentions_input_variables);
+}
+
+static const char *without_dot(const char *path)
+{
+    return str_starts(str_from(path), STR_LIT("./")) ? path + strlen("./") : path;
+}
+
+static bool is_within(const char *path, const char *outer)
+{
+    return strcmp(without_dot(path), without_dot(outer)) == 0
+           || text_has_head(without_dot(path), without_dot(outer), '/');
+}
+
+static bool command_names_path(const struct command_template *command, const char *path)
+{
+    for (size_t i = 0; i < command_words_len(command); i++) {
+        const char *word = command_word(command, i);
+        const char *equals = strchr(word, '=');
+        if (is_within(equals != NULL ? equals + 1 : word, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A program that does not get the stored copy reads some other file, whether its path
+ * is in the command, a default, a config file or the source. */
+static void warn_of_bypassed_inputs(const struct spec_file *file,
+                                    const struct sweep_spec *spec,
+                                    warn_fn *warn)
+{
+    for (size_t i = 0; spec->command != NULL && i < spec->inputs.len; i++) {
+        const struct input_spec *input = &spec->inputs.ptr[i];
+        if (input->path != NULL && spec->config != NULL
+            && is_within(spec->config->path, input->path)) {
+            warn("%s: the config file '%s' is inside input '%s', so agents and winnow "
+                 "reproduce will not find it in the project; move it out",
+                 file->source, spec->config->path, input->name);
+        }
+        if (!input->package) {
+            continue;
+        }
+        if (input->path != NULL && command_names_path(spec->command, input->path)) {
+            warn("warning: the command names '%s' directly, which bypasses the "
+                 "recorded version of input '%s'; write {%s} instead",
+                 show_path(input->path).text, input->name, input->name);
+        } else if (!passes_input(file, spec, i)) {
+            warn("%s: input '%s' is not passed to the program, which may read other "
+                 "data: write {%s} in %s; if the program reads WINNOW_INPUT_*, mention "
+                 "that in a comment",
+                 file->source, input->name, input->name,
+                 spec->command_from_entry
+                     ? "'params', as the value of the entry point's parameter"
+                     : "the command or in 'config.set'");
+        }
     }
 }
 
@@ -152,6 +256,7 @@ enum err_code spec_file_warn(const struct spec_file *file,
     spec_file_warn_guess_off_grid(file, spec, warn);
     warn_of_stop_goal(file, spec, warn);
     warn_of_unused_params(file, spec, warn);
+    warn_of_bypassed_inputs(file, spec, warn);
     warn_of_faults(&warnings.hints, warnings.hints.len, warn);
     size_t slips =
         warnings.slips.len < SPEC_FAULTS_MAX ? warnings.slips.len : SPEC_FAULTS_MAX;

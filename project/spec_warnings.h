@@ -20,4 +20,9 @@ void spec_file_warn_guess_off_grid(const struct spec_file *file,
                                    const struct sweep_spec *spec,
                                    warn_fn *warn);
 
+/* Whether the parameter can reach the program, which has a command. */
+bool spec_file_passes_param(const struct spec_file *file,
+                            const struct sweep_spec *spec,
+                            const char *name);
+
 #endif

@@ -11,7 +11,6 @@
 #include "core/step_tags.h"
 #include "project/inputs/inputs.h"
 #include "project/project_send.h"
-#include "project/spec_warnings.h"
 
 /* The run of the trial whose parameters a step takes. */
 #define TAG_STEP_PARAMS "winnow.step.params"
@@ -99,8 +98,7 @@ enum err_code step_sweep_submit(const struct call_run *call,
     };
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
     struct rec_note tags[SENT_TAGS_MAX + ARRAY_LEN(own)];
-    if (spec_file_warn(&step->file, step->spec, false, call->where->warn, err) != ERR_OK
-        || step_stage_inputs(call, index, err) != ERR_OK
+    if (step_stage_inputs(call, index, err) != ERR_OK
         || project_send(call->where, &step->file, step->spec, &sent, err) != ERR_OK) {
         return err->code;
     }

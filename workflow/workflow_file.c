@@ -190,6 +190,36 @@ static void load(const char *text,
 
 /* ---- warnings ---- */
 
+/* The refit would train with the program's default, and log the search's value. */
+static void warn_of_lost_params(const struct workflow_file *file,
+                                size_t step,
+                                const struct spec_file *refit,
+                                const struct sweep_spec *spec,
+                                warn_fn *warn)
+{
+    const struct step *self = &file->workflow->steps[step];
+    const struct step *source = &file->workflow->steps[self->source];
+    const struct yaml_node *space = yaml_get(source->node, "space");
+    AUTO_SPEC_FILE struct spec_file sweep = { .text = NULL };
+    AUTO_SWEEP_SPEC struct sweep_spec *search = NULL;
+    struct err ignored = { 0 };
+    if (workflow_file_step(file, self->source, NULL, &sweep, &search, &ignored)
+            != ERR_OK
+        || search == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < space->len; i++) {
+        const char *name = space->keys[i]->text;
+        if (spec_file_passes_param(&sweep, search, name)
+            && !spec_file_passes_param(refit, spec, name)) {
+            warn("%s: step '%s' does not pass '%s' to its program, so the best value "
+                 "from step '%s' has no effect; add {%s} to its command, or give it "
+                 "'config'",
+                 file->workflow->source, self->name, name, source->name, name);
+        }
+    }
+}
+
 static void warn_of_step(const struct workflow_file *file, size_t step, warn_fn *warn)
 {
     const struct workflow *workflow = file->workflow;
@@ -218,6 +248,9 @@ static void warn_of_step(const struct workflow_file *file, size_t step, warn_fn 
     view.text = workflow->text;
     view.text_len = strlen(workflow->text);
     IGNORE_ERR(spec_file_warn(&view, spec, false, warn, &ignored), "it is not strict");
+    if (workflow->steps[step].kind == STEP_REFIT) {
+        warn_of_lost_params(file, step, &view, spec, warn);
+    }
     IGNORE_ERR(spec_config_check(&sweep, spec, warn, &ignored), "it has passed before");
 }
 

@@ -191,12 +191,7 @@ add_front(const struct final_report *report, struct strbuf *out, struct err *err
 
 static bool lacks_objective(const json_t *sweep)
 {
-    const char *text = json_text(sweep, "text");
-    AUTO_YAML struct yaml_node *root = NULL;
-    return strcmp(json_text(sweep, "metric"), NO_OBJECTIVE_METRIC) == 0
-           && yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
-           && yaml_get(root, "objective") == NULL
-           && yaml_get(root, "objectives") == NULL;
+    return json_text(sweep, "metric")[0] == '\0';
 }
 
 /* Without an objective no trial is the best, but a single one has results to show. */

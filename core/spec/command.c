@@ -117,9 +117,33 @@ static const char *find_code(const struct piece *piece, const struct space *spac
     return NULL;
 }
 
+/* A parameter whose only value is "{INPUT}" stands for that input. This connects an
+ * MLproject entry point, whose command cannot be changed. */
+static void bind_input(const struct command_names *names, struct piece *piece)
+{
+    const struct param *param =
+        piece->param >= 0 ? &names->space->params[piece->param] : NULL;
+    if (param == NULL || param->kind != PARAM_CHOICE || param->items_len != 1
+        || param->when != NULL || param->items[0].kind != VALUE_STR) {
+        return;
+    }
+    struct str text = str_from(param->items[0].as.str);
+    const struct input_spec *input =
+        str_starts(text, STR_LIT("{")) && str_ends(text, STR_LIT("}"))
+            ? input_list_find(names->inputs, str_sub(text, 1, text.len - 1))
+            : NULL;
+    if (input != NULL) {
+        mem_free(piece->literal);
+        *piece = (struct piece){ .param = -1,
+                                 .literal = mem_strdup(text.ptr),
+                                 .input = (size_t)(input - names->inputs->ptr) + 1 };
+    }
+}
+
 /* Takes the literal. */
 static enum err_code add_value(struct builder *b, struct piece piece, struct str name)
 {
+    bind_input(b->names, &piece);
     piece.place = shell_scan_value(&b->scan);
     vec_push(&b->command->pieces, piece);
     if (piece.place == SHELL_DOLLAR) {
@@ -370,6 +394,16 @@ bool command_uses_param(const struct command_template *command, size_t param)
 {
     for (size_t i = 0; i < command->pieces.len; i++) {
         if (command->pieces.ptr[i].param == (int32_t)param) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool command_uses_input(const struct command_template *command, size_t input)
+{
+    for (size_t i = 0; i < command->pieces.len; i++) {
+        if (command->pieces.ptr[i].input == input + 1) {
             return true;
         }
     }

@@ -78,6 +78,8 @@ enum placeholder placeholder_find(struct str name);
 
 /* `param` is an index in the space. */
 bool command_uses_param(const struct command_template *command, size_t param);
+/* `input` is an index in the sweep's inputs. */
+bool command_uses_input(const struct command_template *command, size_t input);
 bool command_uses(const struct command_template *command, enum placeholder placeholder);
 
 /* Removes the `--name value` words that were appended to an entry point for the

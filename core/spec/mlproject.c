@@ -214,10 +214,11 @@ static bool check_values(const struct entry *e)
         }
     }
     if (missing.len > 0) {
-        return spec_fail(e->item,
-                         "entry point '%s' needs values for %s: add them to 'space' or "
-                         "give them a default",
-                         e->item.name, strbuf_cstr(&missing));
+        return spec_fail(
+            e->item,
+            "entry point '%s' needs values for %s: add them to 'space' or "
+            "give them a default; for an input, write 'params: {NAME: \"{INPUT}\"}'",
+            e->item.name, strbuf_cstr(&missing));
     }
     for (size_t i = 0; i < e->declared.len; i++) {
         const struct declared *declared = &e->declared.ptr[i];
@@ -261,7 +262,8 @@ static bool has_undeclared(const struct entry *e)
 static enum err_code
 add_undeclared(const struct entry *e, struct command_template *command, struct err *err)
 {
-    const struct command_names names = { .space = e->space };
+    const struct command_names names = { .space = e->space,
+                                         .inputs = e->item.r->inputs };
     for (size_t i = 0; i < e->space->len; i++) {
         const struct param *param = &e->space->params[i];
         if (is_declared(e, param->name)) {

@@ -211,6 +211,22 @@ scan_values(const struct workflow *workflow, struct step *step, struct spec_item
     }
 }
 
+/* A fixed parameter can be exactly one reference. A refit has those of its source. */
+static void
+scan_params(const struct workflow *workflow, struct step *step, struct spec_item item)
+{
+    const struct step *owner =
+        step->kind == STEP_REFIT ? &workflow->steps[step->source] : step;
+    const struct yaml_node *params = yaml_get(owner->node, "params");
+    for (size_t i = 0; params != NULL && i < params->len; i++) {
+        const struct yaml_node *value = params->items[i];
+        if (value->kind == YAML_SCALAR && value->text[0] == '{'
+            && strcspn(value->text + 1, "{}") + 2 == strlen(value->text)) {
+            scan_text(workflow, step, spec_at(item, value));
+        }
+    }
+}
+
 static void
 add_named(const struct workflow *workflow, struct step *step, struct spec_item item)
 {
@@ -289,6 +305,7 @@ static void link_step(const struct workflow *workflow,
     if (step->kind != STEP_REFIT
         || read_source(workflow, step, spec_get(item, "params"), "space")) {
         scan_values(workflow, step, item);
+        scan_params(workflow, step, item);
     }
     if (workflow->name != NULL) {
         link_imports(workflow, step);

@@ -87,7 +87,7 @@ static enum err_code check_input(const struct input_spec *input,
     }
     if (input->package && warn_of(where) != NULL) {
         where->warn("input '%s': '%s' differs from the recorded version %.12s, which "
-                    "trials keep using",
+                    "trials keep using unless the program opens that path itself",
                     input->name, show_path(input->path).text, input->hash);
     }
     if (input->package || code != ERR_OK) {
@@ -287,27 +287,6 @@ enum err_code inputs_pin_text(char **text,
     return code == ERR_OK ? write_inputs(text, &inputs, err) : code;
 }
 
-/* Such a command would read the file as it is now, or on an agent not find it. */
-static void warn_of_literal_paths(const struct sweep_spec *spec, warn_fn *warn)
-{
-    for (size_t i = 0; spec->command != NULL && i < spec->inputs.len; i++) {
-        const struct input_spec *input = &spec->inputs.ptr[i];
-        for (size_t k = 0; input->path != NULL && k < command_words_len(spec->command);
-             k++) {
-            const char *word = command_word(spec->command, k);
-            const char *equals = strchr(word, '=');
-            word = equals != NULL ? equals + 1 : word;
-            if (input->package
-                && (strcmp(word, input->path) == 0
-                    || text_has_head(word, input->path, '/'))) {
-                warn("warning: the command names '%s' directly, which bypasses the "
-                     "recorded version of input '%s'; write {%s} instead",
-                     show_path(input->path).text, input->name, input->name);
-            }
-        }
-    }
-}
-
 /* The coordinator refuses other data for an unfinished sweep, but after a finished one
  * it starts a new sweep of the same name. */
 static void report_new_versions(const struct sweep_spec *spec,
@@ -339,9 +318,6 @@ enum err_code inputs_pin(struct spec_file *file,
     struct sweep_spec *pinned = NULL;
     if ((*spec)->inputs.len == 0) {
         return ERR_OK;
-    }
-    if (warn_of(where) != NULL) {
-        warn_of_literal_paths(*spec, where->warn);
     }
     enum err_code code = inputs_pin_text(&file->text, file->directory, where, err);
     file->text_len = strlen(file->text);

@@ -285,6 +285,48 @@ static enum err_code extend_view(const struct sweep_spec *spec,
                                           "the wanted ones in `space` instead)");
 }
 
+/* The first hashed input of `a` whose content `b` lacks under any name. */
+static const struct input_spec *find_other_data(const struct input_list *a,
+                                                const struct input_list *b)
+{
+    for (size_t i = 0; i < a->len; i++) {
+        bool found = !input_is_pinned(&a->ptr[i]);
+        for (size_t k = 0; k < b->len && !found; k++) {
+            found = !input_is_pinned(&b->ptr[k])
+                    || strcmp(a->ptr[i].hash, b->ptr[k].hash) == 0;
+        }
+        if (!found) {
+            return &a->ptr[i];
+        }
+    }
+    return NULL;
+}
+
+/* Values that were measured on other data would be ranked with the sweep's own. */
+static enum err_code check_same_data(const struct sweep_spec *spec,
+                                     const struct sweep_spec *other,
+                                     json_t *report,
+                                     struct err *err)
+{
+    const struct input_spec *input = find_other_data(&spec->inputs, &other->inputs);
+    input = input != NULL ? input : find_other_data(&other->inputs, &spec->inputs);
+    if (input != NULL && spec->inputs.len > 0 && other->inputs.len > 0) {
+        return err_set(
+            err, ERR_INVALID,
+            "sweep '%s' ran on other data (input '%s' differs), so its values are not "
+            "comparable; "
+            "import it with --related ('related: true') to try its best points again",
+            other->name, input->name);
+    }
+    if (input != NULL) {
+        import_report_note(
+            report,
+            "warning: only one of the sweeps has 'inputs', so their data may differ; "
+            "if it does, import with --related ('related: true')");
+    }
+    return ERR_OK;
+}
+
 static enum err_code read_sweep(const struct import_target *target,
                                 const struct import_source *source,
                                 struct reading *reading,
@@ -312,6 +354,8 @@ static enum err_code read_sweep(const struct import_target *target,
                        "table of its trials without the column run_id",
                        source->sweep, other->objective.metric, view->name,
                        view->objective.metric);
+    } else if (check_same_data(target->spec, other, report, err) != ERR_OK) {
+        return err->code;
     }
     AUTO_JSON json_t *space = space_as_json(other->space);
     code = extend_view(target->spec, space, reading, report, err);

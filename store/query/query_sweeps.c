@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_sweeps.c – the `ls`, `progress`, `show`, `revisions` and `resolve`
  * queries. Counting trials takes one pass over the sweep's runs. */
+#include "base/text.h"
 #include "core/spec/results.h"
 #include "store/query/cache.h"
 #include "store/query/query_results.h"
@@ -242,6 +243,14 @@ static void put_status(struct store_reader *reader, json_t *sweep, struct stmt *
     }
 }
 
+/* The engine ranks such a sweep by a placeholder; see also SQL_HAS_VALUE. */
+static bool lacks_objective(struct stmt *row)
+{
+    const char *key = strstr(text_or(col_text(row, COL_TEXT), ""), "objective");
+    return strcmp(text_or(col_text(row, COL_METRIC), ""), NO_OBJECTIVE_METRIC) == 0
+           && (key == NULL || strstr(key, NO_OBJECTIVE_METRIC) == NULL);
+}
+
 /* The members of both `ls` and `show`. */
 static json_t *sweep_json(struct store_reader *reader, struct stmt *row)
 {
@@ -264,6 +273,11 @@ static json_t *sweep_json(struct store_reader *reader, struct stmt *row)
     put_col_i64(sweep, "start_time", row, COL_CREATED);
     put_col_i64(sweep, "end_time", row, COL_END);
     put_counts(reader, sweep, row);
+    if (lacks_objective(row)) {
+        json_put_str(sweep, "metric", "");
+        json_object_del(sweep, "best");
+        json_object_del(sweep, "forecast");
+    }
     const json_t *failed = json_object_get(json_object_get(sweep, "trials"), "failed");
     bool paused_itself = state == SWEEP_PAUSED && col_i64(row, COL_BY_USER) == 0;
     if (paused_itself && json_integer_value(failed) > 0) {

@@ -38,15 +38,24 @@ static struct stmt *dataset_stmt(struct db *db,
 }
 
 /* Runs share a dataset's row, and two runs may produce the same bytes, so the producer
- * is also a tag of the link. SQL_SWEEP_INPUT recognizes the link by its first tag. */
+ * and the path are also tags of the link. SQL_SWEEP_INPUT recognizes the link by its
+ * first tag. */
 static char *link_tags(const struct input_spec *input)
 {
-    AUTO_FREE char *producer =
-        input->run != NULL
-            ? mem_printf(",{\"key\":\"winnow.run\",\"value\":\"%s\"}", input->run)
-            : mem_strdup("");
-    return mem_printf("[{\"key\":\"winnow.hash\",\"value\":\"%s\"}%s]", input->hash,
-                      producer);
+    const char *const pairs[][2] = { { "winnow.hash", input->hash },
+                                     { "winnow.run", input->run },
+                                     { "winnow.path", input->path } };
+    AUTO_STRBUF struct strbuf tags = STRBUF_INIT(SIZE_MAX / 2);
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
+        if (pairs[i][1] != NULL) {
+            strbuf_addf(&tags, "%c{\"key\":\"%s\",\"value\":", i == 0 ? '[' : ',',
+                        pairs[i][0]);
+            json_emit_str(str_from(pairs[i][1]), &tags);
+            strbuf_addc(&tags, '}');
+        }
+    }
+    strbuf_addc(&tags, ']');
+    return strbuf_take(&tags);
 }
 
 static void link_input(struct db *db,

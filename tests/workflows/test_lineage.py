@@ -89,6 +89,55 @@ def workflow(lab):
           [(1, "consumer", "flow.prepare")])
 
 
+def equal_outputs(lab):
+    """An output that never changes does not link each data version to every model."""
+    lab.write("p/MLproject", "entry_points:\n  fit:\n    parameters: {rows: {type: path, default: old}}\n"
+              "    command: cp {rows} model.txt\n")
+    lab.write("p/old", "stale")
+    text = """sweep: 1
+name: w
+inputs: {raw: raw.txt}
+steps:
+  a: {command: [sh, -c, 'cat {raw} > rows; echo x > labels'], outputs: [rows, labels]}
+  b:
+    project: {entry: fit}
+    params: {rows: "{a/rows}"}
+    inputs: [a/labels]
+    model: {path: model.txt, register: m}
+"""
+    lab.write("p/w.yaml", text)
+    for raw in "12":
+        lab.write("p/raw.txt", raw)
+        said = lab.winnow("run", "p/w.yaml", "-q", "--http", "none").err
+        equal((said.count("'a/labels' is not passed"), said.count("is not passed")), (1, 1))
+    equal(lab.winnow("artifacts", "w.b/0", "model.txt", "--to", "-").out, "2")
+    for raw in "12":
+        rows = subject_of(lab, sha256(raw))["downstream"]
+        equal([row["version"] for row in rows if row["kind"] == "model"], [int(raw)])
+    equal([(sweep["metric"], sweep.get("best")) for sweep in lab.json("ls")], [("", None)] * 4)
+    assert "value" not in lab.json("best", "w.b")
+
+    lab.write("p/flow.yaml", WORKFLOW.replace("echo {x} >", "echo 1 >"))
+    lab.write("p/code.txt", "code")
+    assert "step 'refit' does not pass 'x'" in lab.winnow("plan", "p/flow.yaml").err
+
+
+def other_data(lab):
+    sweep = ("sweep: 1\nname: %s\ninputs: {raw: %s}\ncommand: [sh, -c, 'test -s {raw} && echo loss={x}']\n"
+             "objective: {metric: loss, goal: min}\nspace: {x: [1]}\nsearch: {sampler: grid}\n")
+    for name, path, data in [("s", "a.txt", "1"), ("t", "b.txt", "2"), ("u", "c.txt", "1")]:
+        lab.write(f"p/{path}", data)
+        lab.write("p/s.yaml", sweep % (name, path))
+        lab.winnow("run", "p/s.yaml", "-q", "--http", "none")
+        equal(subject_of(lab, f"{name}/0")["upstream"][0]["source"], path)
+    assert "different versions of input 'raw'" in lab.winnow("compare", "s/0", "t/0").err
+    equal(lab.winnow("compare", "s/0", "u/0").err, "")
+    lab.fails("edit", "s", "--set", "inputs.raw=c.txt", says="must keep the file name 'a.txt'")
+    lab.write("p/s.yaml", sweep % ("v", "a.txt") + "import: [{sweep: t}]\n")
+    lab.fails("run", "p/s.yaml", "--http", "none", says="ran on other data")
+    lab.winnow("run", "p/s.yaml", "--http", "none", "--set", "import=[{sweep: u}]")
+
+
 def logged_runs(lab):
     url = lab.tracking()[1]
 
@@ -130,7 +179,11 @@ def logged_runs(lab):
     with urllib.request.urlopen(f"{url}/api/winnow/v1/lineage?model=m&version=1") as response:
         equal(json.load(response)["subjects"], [model])
     lab.fails("lineage", "m/3", says="has no version 3")
+    post("registered-models/create", name="n")
+    for version, source in enumerate([f"runs:/{fit}/model", "models:/n/1"], 1):
+        post("model-versions/create", name="n", source=source)
+        equal(subject_of(lab, f"n/{version}")["upstream"], model["upstream"])
     lab.fails("lineage", "data:rowz", says="did you mean 'rows'")
 
 
-main(workflow, logged_runs)
+main(workflow, equal_outputs, other_data, logged_runs)

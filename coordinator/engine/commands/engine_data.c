@@ -23,7 +23,8 @@ enum err_code data_check_pinned(const struct sweep_spec *spec, struct err *err)
     return ERR_OK;
 }
 
-/* The first input of `a` that `b` lacks or has in another version. */
+/* The first input of `a` that `b` lacks or has in another version. Programs choose a
+ * format by a file's name, so that counts too. */
 static const struct input_spec *find_changed(const struct input_list *a,
                                              const struct input_list *b)
 {
@@ -31,7 +32,10 @@ static const struct input_spec *find_changed(const struct input_list *a,
         const struct input_spec *input = &a->ptr[i];
         const struct input_spec *other = input_list_find(b, str_from(input->name));
         if (other == NULL || other->kind != input->kind
-            || strcmp(other->hash, input->hash) != 0) {
+            || strcmp(other->hash, input->hash) != 0
+            || (input->kind == INPUT_FILE
+                && strcmp(text_base_name(other->path), text_base_name(input->path))
+                       != 0)) {
             return input;
         }
     }
@@ -56,6 +60,13 @@ enum err_code data_check_same(const struct sweep_spec *was,
             "use the same data; start a new sweep with --new",
             old != NULL ? old->name : now->name,
             old != NULL ? "removed from" : "added to", was->name);
+    }
+    if (strcmp(old->hash, now->hash) == 0) {
+        return err_set(err, ERR_STATE,
+                       "input '%s' of sweep '%s' must keep the file name '%s', which "
+                       "the program sees; "
+                       "restore it, or start a new sweep with --new",
+                       old->name, was->name, text_base_name(old->path));
     }
     return err_set(err, ERR_STATE,
                    "input '%s' has changed since sweep '%s' began (%.8s, now %.8s), so "

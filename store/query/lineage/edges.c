@@ -92,17 +92,52 @@ void lineage_push_sources(struct lineage *lineage, json_t *node, json_t *out)
     }
     /* Scripts often log the dataset on a parent run, and the model on a child. */
     if (is_kind(node, "run") || is_kind(node, "repeat")) {
-        push_run(lineage, out, "parent", json_str(node, "parent_id"));
+        const char *parent_id = json_str(node, "parent_id");
+        AUTO_JSON json_t *parent =
+            parent_id != NULL ? lineage_run(lineage, parent_id) : NULL;
+        if (parent != NULL && !is_kind(parent, "workflow")) {
+            push(out, "parent", json_incref(parent));
+        }
     }
 }
 
 /* ---- downstream ---- */
+
+/* Unrelated steps can write equal bytes, such as a list of labels. So an output leads
+ * only to the runs that took it from this step, or that a workflow reused after it. */
+static bool took_output(struct lineage *lineage, const json_t *data, const char *id)
+{
+    const char *sweep_id = json_text(data, "output_of");
+    const json_t *next = json_object_get(lineage_step_uses(lineage, sweep_id), "next");
+    if (json_object_get(next, id) != NULL) {
+        return true;
+    }
+    uint64_t sweep = track_find_run(&lineage->reader->db, sweep_id).run;
+    AUTO_JSON json_t *inputs = lineage_data(run_stmt(lineage, SQL_LINEAGE_INPUTS, id));
+    for (size_t i = 0; i < json_array_size(inputs); i++) {
+        const char *source = json_str(json_array_get(inputs, i), "made_by");
+        if (source != NULL
+            && stmt_u64(run_stmt(lineage, SQL_RUN_PARENT_OF, source)) == sweep) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *sweep_of(const json_t *node)
+{
+    return json_text(node, is_kind(node, "trial") ? "parent_id" : "run_id");
+}
 
 static void push_consumers(struct lineage *lineage, json_t *data, json_t *out)
 {
     int64_t leaves = 0;
     struct stmt *row = data_stmt(lineage, SQL_LINEAGE_CONSUMERS, data);
     while (stmt_next(row)) {
+        if (json_str(data, "output_of") != NULL
+            && !took_output(lineage, data, col_text(row, 0))) {
+            continue;
+        }
         bool is_leaf = col_i64(row, 1) == 0;
         /* One more than fits, so that the walk reports the truncation. */
         if ((!is_leaf || ++leaves <= LEAF_RUNS_MAX)
@@ -146,6 +181,7 @@ static void push_dependent(struct lineage *lineage,
         if (str_starts(str_from(json_text(input, "name")), str_from(prefix))) {
             has_outputs = true;
             if (supplies(lineage, node, json_text(input, "made_by"))) {
+                json_put_str(input, "output_of", sweep_of(node));
                 push(out, "output", json_incref(input));
             }
         }
@@ -182,10 +218,10 @@ void lineage_push_products(struct lineage *lineage, json_t *node, json_t *out)
                  lineage_versions(run_stmt(lineage, SQL_LINEAGE_VERSIONS_BELOW, id)));
     }
     if (json_str(node, "step") != NULL) {
-        const char *sweep = is_kind(node, "trial") ? json_text(node, "parent_id") : id;
         const char *next = NULL;
         json_t *link = NULL;
-        json_t *links = json_object_get(lineage_step_uses(lineage, sweep), "next");
+        json_t *links =
+            json_object_get(lineage_step_uses(lineage, sweep_of(node)), "next");
         json_object_foreach(links, next, link)
         {
             push_dependent(lineage, node, next, link, out);

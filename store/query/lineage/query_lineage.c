@@ -12,15 +12,15 @@
 /* Rows of one response. */
 #define LINEAGE_ROWS_MAX 10000
 
-/* Adds the node to the set; false if it was there. Upstream, the same bytes from
- * another run have other sources. */
+/* Adds the node to the set; false if it was there. The same bytes from another run
+ * have other sources and other consumers. */
 static bool visit(json_t *set, const json_t *node, bool upstream)
 {
     bool by_hash = json_str(node, "hash") != NULL;
     AUTO_FREE char *key =
         mem_printf("%s %s %lld %s %s", json_text(node, "run_id"),
                    json_text(node, "digest"), (long long)json_int(node, "version"),
-                   upstream ? json_text(node, "made_by") : "",
+                   json_text(node, upstream ? "made_by" : "output_of"),
                    by_hash ? "" : json_text(node, "name"));
     bool is_new = json_object_get(set, key) == NULL;
     json_put_bool(set, key, true);
