@@ -385,10 +385,10 @@ static void say_begin(struct local *local, const char *status)
 }
 
 /* Trials on this machine run the files as they are at their start. */
-static void warn_changed_project(struct local *local, bool has_ended)
+static bool warn_changed_project(struct local *local, bool has_ended)
 {
     if (local->has_pool || local->config->once || local->warned_of_changes) {
-        return;
+        return false;
     }
     AUTO_FREE char *files = project_changed_files(local->config->home, local->sweep_id,
                                                   PROJECT_LAST_REVISION);
@@ -402,6 +402,7 @@ static void warn_changed_project(struct local *local, bool has_ended)
                 ? "but the sweep has ended, so nothing ran; to run the changed files"
                 : "and later runs use the changed files; to keep their results apart");
     }
+    return files != NULL;
 }
 
 static void sweep_started(struct local *local, const char *name)
@@ -449,8 +450,15 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
         local_end(local, 0);
         return;
     }
-    if (strcmp(status, "created") != 0) {
-        warn_changed_project(local, false);
+    if (strcmp(status, "created") != 0 && warn_changed_project(local, false)) {
+        const struct rec_note tag = { .kind = NOTE_TAG,
+                                      .name = "winnow.project.changed",
+                                      .value = "true" };
+        struct ev_steer steer = { .verb = STEER_PROJECT,
+                                  .sweep = local->sweep_id,
+                                  .cause = "its files have changed",
+                                  .origin = { .tags = &tag, .tags_len = 1 } };
+        coordinator_steer(local->cluster.coordinator, &steer, NULL, NULL);
     }
     local->did_run = true;
     sweep_started(local, summary.name);

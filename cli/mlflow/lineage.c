@@ -46,6 +46,7 @@ static void add_run_fields(const json_t *node, struct strbuf *out)
     add_field("  package ", json_str(code, "package"), HASH_DIGITS, out);
     add_field("  commit ", json_str(code, "commit"), HASH_DIGITS, out);
     strbuf_adds(out, json_flag(code, "dirty") ? " with uncommitted changes" : "");
+    strbuf_adds(out, json_flag(code, "changed") ? " (may have run changed files)" : "");
     add_field("  workflow ", json_str(json_object_get(node, "workflow"), "run_id"), 8,
               out);
     long long reused = json_int(node, "reused_by");

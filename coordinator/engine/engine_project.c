@@ -65,8 +65,8 @@ void engine_on_project(struct engine *engine,
 {
     const struct origin *origin = &event->as.steer.origin;
     AUTO_FREE struct rec_note *tags = mem_alloc_array(origin->tags_len, sizeof *tags);
-    bool attached = sweep_newest(sweep)->project == NULL
-                    && (origin->package != NULL || origin->tags_len > 0);
+    bool attached = origin->package != NULL ? sweep_newest(sweep)->project == NULL
+                                            : origin->tags_len > 0;
     struct record record = {
         .kind = REC_PROJECT,
         .key = { .sweep = sweep->key },

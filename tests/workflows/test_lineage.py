@@ -127,6 +127,7 @@ def other_data(lab):
              "objective: {metric: loss, goal: min}\nspace: {x: [1]}\nsearch: {sampler: grid}\n")
     for name, path, data in [("s", "a.txt", "1"), ("t", "b.txt", "2"), ("u", "c.txt", "1")]:
         lab.write(f"p/{path}", data)
+        lab.write("p/lib.sh", "")
         lab.write("p/s.yaml", sweep % (name, path))
         lab.winnow("run", "p/s.yaml", "-q", "--http", "none")
         equal(subject_of(lab, f"{name}/0")["upstream"][0]["source"], path)
@@ -136,6 +137,12 @@ def other_data(lab):
     lab.write("p/s.yaml", sweep % ("v", "a.txt") + "import: [{sweep: t}]\n")
     lab.fails("run", "p/s.yaml", "--http", "none", says="ran on other data")
     lab.winnow("run", "p/s.yaml", "--http", "none", "--set", "import=[{sweep: u}]")
+
+    lab.write("p/s.yaml", (sweep % ("c", "a.txt")).replace("[1]", "[1, 2]"))
+    for trials in (1, 2):
+        lab.winnow("run", "p/s.yaml", "--http", "none", "--set", f"budget.trials={trials}")
+        equal(subject_of(lab, f"c/{trials - 1}")["code"].get("changed", False), trials == 2)
+        lab.write("p/lib.sh", "changed")
 
 
 def logged_runs(lab):

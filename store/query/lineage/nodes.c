@@ -20,6 +20,9 @@ static void put_code(json_t *node, const json_t *tags, const char *package)
             json_put_bool(code, "dirty", true);
         }
     }
+    if (json_str(tags, "winnow.project.changed") != NULL) {
+        json_put_bool(code, "changed", true);
+    }
     if (json_object_size(code) > 0) {
         json_put(node, "code", json_incref(code));
     }

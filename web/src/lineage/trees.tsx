@@ -16,7 +16,7 @@ interface Node {
   repeated?: boolean;
   run_id?: string;
   state?: string;
-  code?: { package?: string; commit?: string; dirty?: boolean };
+  code?: { package?: string; commit?: string; dirty?: boolean; changed?: boolean };
   workflow?: { run_id: string; name: string };
   reused_by?: number;
   version?: number;
@@ -55,7 +55,8 @@ function Details({ node }: { node: Node }): JSX.Element {
   const parts = [node.digest?.slice(0, DIGITS), node.source === node.name ? "" : node.source,
     code?.package && `package ${code.package.slice(0, DIGITS)}`,
     code?.commit && `commit ${code.commit.slice(0, DIGITS)}`,
-    code?.dirty && "uncommitted changes", reused && `reused ${count(reused, "time")}`,
+    code?.dirty && "uncommitted changes", code?.changed && "may have run changed files",
+    reused && `reused ${count(reused, "time")}`,
     more && `${count(more, "more run")} without models`];
   return (
     <>
