@@ -130,7 +130,7 @@ static void bind_input(const struct command_names *names, struct piece *piece)
     struct str text = str_from(param->items[0].as.str);
     const struct input_spec *input =
         str_starts(text, STR_LIT("{")) && str_ends(text, STR_LIT("}"))
-            ? input_list_find(names->inputs, str_sub(text, 1, text.len - 1))
+            ? input_list_find(names->inputs, str_sub(text, 1, text.len - 2))
             : NULL;
     if (input != NULL) {
         mem_free(piece->literal);

@@ -394,7 +394,8 @@ static enum err_code add_script_file(const struct entry *e,
                                      struct command_template *command,
                                      struct err *err)
 {
-    const struct command_names names = { .space = e->space };
+    const struct command_names names = { .space = e->space,
+                                         .inputs = e->item.r->inputs };
     const char *name = e->item.name;
     char *AUTO_FREE word = script_word(name);
     command->script = mem_strdup(name);
