@@ -133,7 +133,8 @@ def other_data(lab):
         equal(subject_of(lab, f"{name}/0")["upstream"][0]["source"], path)
     assert "different versions of input 'raw'" in lab.winnow("compare", "s/0", "t/0").err
     equal(lab.winnow("compare", "s/0", "u/0").err, "")
-    lab.fails("edit", "s", "--set", "inputs.raw=c.txt", says="must keep the file name 'a.txt'")
+    lab.fails("edit", "s", "--set", "inputs.raw=c.txt", status=1,
+              says="must keep the file name 'a.txt'")
     lab.write("p/s.yaml", sweep % ("v", "a.txt") + "import: [{sweep: t}]\n")
     lab.fails("run", "p/s.yaml", "--http", "none", says="ran on other data")
     lab.winnow("run", "p/s.yaml", "--http", "none", "--set", "import=[{sweep: u}]")
