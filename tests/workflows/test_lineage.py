@@ -91,7 +91,8 @@ def workflow(lab):
 
 def equal_outputs(lab):
     """An output that never changes does not link each data version to every model."""
-    lab.write("p/MLproject", "entry_points:\n  fit:\n    parameters: {rows: {type: path, default: old}}\n"
+    lab.write("p/MLproject", "entry_points:\n  fit:\n"
+              "    parameters: {rows: {type: path, default: old}}\n"
               "    command: cp {rows} model.txt\n")
     lab.write("p/old", "stale")
     text = """sweep: 1
@@ -123,7 +124,8 @@ steps:
 
 
 def other_data(lab):
-    sweep = ("sweep: 1\nname: %s\ninputs: {raw: %s}\ncommand: [sh, -c, 'test -s {raw} && echo loss={x}']\n"
+    sweep = ("sweep: 1\nname: %s\ninputs: {raw: %s}\n"
+             "command: [sh, -c, 'test -s {raw} && echo loss={x}']\n"
              "objective: {metric: loss, goal: min}\nspace: {x: [1]}\nsearch: {sampler: grid}\n")
     for name, path, data in [("s", "a.txt", "1"), ("t", "b.txt", "2"), ("u", "c.txt", "1")]:
         lab.write(f"p/{path}", data)
@@ -135,7 +137,8 @@ def other_data(lab):
     equal(lab.winnow("compare", "s/0", "u/0").err, "")
     lab.fails("edit", "s", "--set", "inputs.raw=c.txt", status=1,
               says="must keep the file name 'a.txt'")
-    lab.write("p/s.yaml", sweep % ("v", "a.txt") + "import: [{sweep: t}]\n")
+    lab.write("p/s.yaml", (sweep % ("v", "a.txt")).replace("grid", "tpe")
+              + "budget: {trials: 1}\nimport: [{sweep: t}]\n")
     lab.fails("run", "p/s.yaml", "--http", "none", says="ran on other data")
     lab.winnow("run", "p/s.yaml", "--http", "none", "--set", "import=[{sweep: u}]")
 
