@@ -142,7 +142,7 @@ def other_data(lab):
     lab.fails("run", "p/s.yaml", "--http", "none", says="ran on other data")
     lab.winnow("run", "p/s.yaml", "--http", "none", "--set", "import=[{sweep: u}]")
 
-    lab.write("p/s.yaml", (sweep % ("c", "a.txt")).replace("[1]", "[1, 2]"))
+    lab.write("p/s.yaml", (sweep % ("c", "a.txt")).replace("[1]", "[1, 2, 3]"))
     for trials in (1, 2):
         lab.winnow("run", "p/s.yaml", "--http", "none", "--set", f"budget.trials={trials}")
         equal(subject_of(lab, f"c/{trials - 1}")["code"].get("changed", False), trials == 2)
