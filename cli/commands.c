@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "cli/access/access_commands.h"
 #include "cli/cmd_optuna.h"
 #include "cli/io/cmd.h"
 #include "cli/io/table_options.h"
@@ -564,6 +565,7 @@ static const struct verb commands[] = {
                  "  winnow export last --descendants --filter 'metrics.fold_loss > 0'\n"
                  "  winnow export last --points --format jsonl >curves.jsonl\n"
                  "  winnow export --mlflow mlruns\n" },
+    ACCESS_COMMANDS,
     MODELS_COMMAND,
     SERVE_COMMAND,
     SCORE_COMMAND,

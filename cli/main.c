@@ -36,13 +36,15 @@ static const struct {
     const char *verbs;
 } groups[] = {
     { "Start a sweep", "init convert plan run optuna" },
-    { "Examine results", "ls best trials runs compare lineage importance plot report export" },
+    { "Examine results",
+      "ls best trials runs compare lineage importance plot report export" },
     { "Inspect and debug trials",
       "explain failures logs show metrics artifacts project replay" },
     { "Control a sweep",
       "top pause resume stop edit enqueue import retry confirm reproduce" },
     { "Run on a cluster", "coordinator invite agent submit pool agents drain keygen" },
     { "Register and serve models", "models serve score" },
+    { "Share with a team", "users groups tokens grant revoke grants whoami" },
     { "Call from your own program", "ask-tell log suggest should-stop" },
     { "Maintain a home", "rm gc backup move-home offload doctor chaos version" },
 };

@@ -2,7 +2,7 @@
 add_subdirectory(pool)
 add_subdirectory(engine)
 
-add_module(coordinator . files http notify peers requests)
+add_module(coordinator . access files http notify peers requests)
 target_compile_definitions(coordinator PRIVATE WINNOW_VERSION="${PROJECT_VERSION}")
 include(Embed)
 include(Web)

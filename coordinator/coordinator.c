@@ -201,7 +201,8 @@ static void tick(struct coordinator *c)
 
 static void commit_start(struct coordinator *c)
 {
-    struct store_batch batch = { .created = &c->new_experiments };
+    struct store_batch batch = { .created = &c->new_experiments,
+                                 .policy = &c->policy.written };
     if (c->failed || c->committing) {
         return;
     }
@@ -273,6 +274,7 @@ static void on_committed(void *ctx)
 {
     struct coordinator *c = ctx;
     c->committing = false;
+    coordinator_policy_replace(c);
     sweep_experiments_move(&c->new_experiments, &c->experiments);
     if (c->outbox_sealed) {
         outbox_committed(c->outbox);
@@ -452,6 +454,7 @@ static void coordinator_free(struct coordinator *c)
     if (c->http != NULL) {
         c->http_ops->destroy(c->http);
     }
+    coordinator_policy_close(c);
     uploads_destroy(c->uploads);
     outbox_destroy(c->outbox);
     effects_fini(&c->effects);
@@ -699,6 +702,7 @@ enum err_code coordinator_create(const struct coordinator_config *config,
         return code;
     }
     struct coordinator *c = coordinator_new(config, home);
+    coordinator_policy_open(c, store);
     code = open_engine(c, config, store, err);
     if (code == ERR_OK && config->artifacts != NULL) {
         code = bucket_choose(c->home, c->home_id, config->artifacts, err);

@@ -18,6 +18,7 @@
 #include "base/map.h"
 #include "base/times.h"
 #include "base/vec.h"
+#include "coordinator/access/current.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/engine/effect.h"
 #include "coordinator/engine/event.h"
@@ -106,6 +107,8 @@ struct coordinator {
     struct engine *engine;
     struct outbox *outbox;
     struct effects effects; /* of the current round */
+    struct current_policy policy;
+    struct principal owner; /* never changes, so any thread may read it */
     struct tracking tracking;
     struct removals removals;
     struct sweep_experiments experiments;     /* of committed sweeps */

@@ -9,16 +9,17 @@ set(migrations
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0005_logged_models.sql"
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0006_run_files.sql"
   "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0007_results.sql"
-  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0008_browsing.sql")
+  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0008_browsing.sql"
+  "${CMAKE_CURRENT_SOURCE_DIR}/migrations/0009_teams.sql")
 embed_files(
   OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/migrations.c" PREFIX migration FILES ${migrations})
 
 add_module(store_verify verify)
 target_link_libraries(store_verify PUBLIC store packages)
 
-add_module(store . journal query query/browse query/lineage query/logged track)
+add_module(store . access access/endpoints journal query query/browse query/lineage query/logged track)
 target_sources(store PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
-target_link_libraries(store PUBLIC checks findings analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib)
+target_link_libraries(store PUBLIC checks findings analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib PkgConfig::sodium)
 
 add_module(bucket s3)
 target_link_libraries(bucket PUBLIC base base_sys packages store)

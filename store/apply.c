@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "store/access/snapshot.h"
 #include "store/journal/shared_store.h"
 #include "store/journal/wal_capture.h"
 #include "store/store_internal.h"
@@ -237,6 +238,7 @@ static void roll_back(struct store *store)
     sweeps_forget(store);
     logs_forget(&store->logs);
     vec_reset(&store->released);
+    store->policy_stale = true;
 }
 
 /* Nothing is written after the first failure, and then nothing is committed. */
@@ -260,6 +262,7 @@ apply_all(struct store *store, const struct store_batch *batch, struct err *err)
     track_write(store, batch->ops, batch->ops_len);
     logs_clean(store);
     removal_write(store, batch->removal);
+    store_policy(store); /* a failure to load it must fail the batch */
     logs_sync(&store->logs);
     int commits = store->wal.commits;
     stmt_do(stmt_use(db, SQL_COMMIT));
@@ -296,6 +299,10 @@ store_write(struct store *store, const struct store_batch *batch, struct err *er
         artifacts_committed(store);
         removal_committed(store, batch->removal);
         log_holes_make(&store->logs);
+        if (batch->policy != NULL) {
+            policy_unref(*batch->policy);
+            *batch->policy = policy_ref(store->policy);
+        }
     } else {
         roll_back(store);
     }

@@ -30,12 +30,15 @@ extern const unsigned char migration_0007_results[];
 extern const size_t migration_0007_results_len;
 extern const unsigned char migration_0008_browsing[];
 extern const size_t migration_0008_browsing_len;
+extern const unsigned char migration_0009_teams[];
+extern const size_t migration_0009_teams_len;
 
 static const unsigned char *const migrations[] = {
     migration_0001_initial,       migration_0002_sweep_revisions,
     migration_0003_checkpoint,    migration_0004_projects_artifacts,
     migration_0005_logged_models, migration_0006_run_files,
     migration_0007_results,       migration_0008_browsing,
+    migration_0009_teams,
 };
 
 /* One row of code_names. */

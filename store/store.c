@@ -14,6 +14,7 @@
 #include "base/ascii.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "store/access/snapshot.h"
 #include "store/journal/lease.h"
 #include "store/journal/shared_store.h"
 #include "store/journal/wal_capture.h"
@@ -94,6 +95,7 @@ static enum err_code prepare_db(struct store *store, struct err *err)
     if (db_ok(db)) {
         IGNORE_ERR(db_exec(db, events_index, NULL), "then `explain` reads more");
         removal_open(db);
+        store_policy(store);
     }
     if (db_ok(db)) {
         wal_room_open(&store->wal, db->raw, db->path);
@@ -167,6 +169,7 @@ void store_close(struct store *store)
     batch_fini(&store->batch);
     vec_fini(&store->released);
     sweeps_forget(store);
+    policy_unref(store->policy);
     map_str_fini(&store->names);
     fsx_fd_cleanup(&store->lock_fd);
     mem_free(store->home);

@@ -24,6 +24,7 @@
 #include "base/json.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
+#include "core/access/policy.h"
 #include "core/record.h"
 #include "core/tracking/endpoint.h"
 
@@ -92,6 +93,7 @@ struct track_op {
     json_t *request;              /* owned; endpoint_check was content with it */
     struct metric_batch *metrics; /* owned; see track_op_metrics */
     char *user;                   /* owned; who asks, for the record; NULL: not known */
+    struct principal who;         /* the verified caller */
     int64_t time_ms;
     struct run_id run_id; /* EP_RUN_CREATE: of the new run … */
     uint64_t run_key;     /* … and its key, not in use */
@@ -134,6 +136,7 @@ struct store_batch {
     size_t ops_len;
     struct removal *removal;           /* carried out last; NULL: none */
     struct sweep_experiments *created; /* receives those of new sweeps; may be NULL */
+    struct policy **policy; /* a reference, replaced by the current one; may be NULL */
 };
 enum err_code store_write(struct store *store,
                           const struct store_batch *batch,

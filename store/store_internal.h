@@ -17,6 +17,7 @@
 #include "store/stmt.h"
 #include "store/wal_room.h"
 
+struct policy;
 struct store;
 struct sweep_experiments;
 struct track_op;
@@ -393,7 +394,7 @@ void agents_put(struct store *store, const struct record *record);
 /* ---- sweep_experiments.c ---- */
 
 /* The experiment for a REC_SWEEP_CREATED; it is created if necessary. */
-int64_t sweep_experiments_choose(struct db *db, const struct record *created);
+int64_t sweep_experiments_choose(struct store *store, const struct record *created);
 /* Adds the entries of the sweeps whose key is at least `first`. */
 void sweep_experiments_read(struct db *db,
                             uint32_t first,
@@ -450,6 +451,8 @@ struct store {
     struct batch batch;
     struct point_source points; /* being inserted */
     struct wal_room wal;
+    struct policy *policy; /* see store_policy */
+    bool policy_stale;
     VEC(struct artifact_hash) released; /* by the running batch, perhaps for good */
 };
 

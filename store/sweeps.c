@@ -33,7 +33,7 @@ static enum run_status sweep_status(enum sweep_state state)
 static void insert_run(struct store *store, const struct record *record)
 {
     const struct rec_sweep_created *sweep = &record->as.sweep_created;
-    int64_t experiment = sweep_experiments_choose(&store->db, record);
+    int64_t experiment = sweep_experiments_choose(store, record);
     uint8_t uuid[16];
     uuid_from_hex(sweep->run_id.hex, uuid);
     struct stmt *stmt = stmt_of(&store->db, SQL_RUN_SWEEP_INSERT, record->run_key);
@@ -125,6 +125,7 @@ void sweeps_insert(struct store *store, const struct record *record)
     bind_text(stmt, sweep->mlproject);
     bind_text(stmt, text_or(sweep->directory, ""));
     bind_i64(stmt, record->time.ms);
+    bind_text(stmt, sweep->user);
     stmt_do(stmt);
     insert_run(store, record);
     struct sweep_ref ref = sweeps_ref(store, record->key.sweep);

@@ -5,9 +5,13 @@
 
 #include "base/compiler.h"
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 /* "ada", or "uid 1007" for one without a name. For the caller to free. */
 char *user_name(uid_t uid) MUST_USE;
+
+/* The uid of an account, given by name or as a number. False if there is none. */
+bool user_find(const char *account, uid_t *uid_out) MUST_USE;
 
 #endif

@@ -214,6 +214,14 @@
     X(COLUMN_TYPE, "column-type", 0, "NAME=TYPE",                                      \
       "read a column as number, boolean or string (repeatable)")                       \
     X(NA, "na", 0, "WORD", "also read WORD as a missing value (repeatable)")           \
+    X(GROUPS, "groups", 0, "LIST", "all groups of the user, such as lab,leads")        \
+    X(ADMIN, "admin", 0, NULL, "give the user all rights")                             \
+    X(NO_ADMIN, "no-admin", 0, NULL, "take away the user's admin rights")              \
+    X(ACCOUNT, "account", 0, "NAME",                                                   \
+      "link this Unix account of the coordinator's machine; '' unlinks it")            \
+    X(USER, "user", 0, "NAME", "the user that it belongs to")                          \
+    X(READ_ONLY, "read-only", 0, NULL, "allow no changes with the token")              \
+    X(CREATE, "create", 0, NULL, "create the experiment or model if it is missing")    \
     X(HELP, "help", 'h', NULL, "show this help")
 
 #define OPT_ENUM(id, name, letter, value, help) OPT_##id,

@@ -21,6 +21,7 @@
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/s3_read.h"
 #include "project/package/blob.h"
+#include "store/access/snapshot.h"
 #include "store/s3/bucket.h"
 #include "store/s3/home.h"
 #include "store/shared_home.h"
@@ -313,6 +314,7 @@ enum err_code look_track(struct look *look,
     }
     enum err_code code = track_op_parse(args, &op, err);
     if (code == ERR_OK) {
+        op->who = store_owner();
         code = store_read(look->reader, op, &text, err);
     }
     track_op_destroy(op);

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
+#include "coordinator/coordinator_internal.h"
 #include "coordinator/http/artifacts.h"
 #include "coordinator/http/auth.h"
 #include "coordinator/http/file_links.h"
@@ -77,6 +78,8 @@ answer_api(struct http_thread *http, struct http_request *request, enum endpoint
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = id;
     op->user = http_user(request);
+    op->who = http->token != NULL ? principal_make(PRINCIPAL_KEY, NULL)
+                                  : http->coordinator->owner;
     enum err_code code = read_request(request, op, &err);
     if (code != ERR_OK) {
         http_thread_answer_err(http, ticket, code, err.msg);

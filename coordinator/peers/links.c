@@ -34,9 +34,10 @@ static void on_peer_up(void *ctx, uint64_t transport_peer)
 {
     struct link *link = ctx;
     if (link->owner->phase == PHASE_RUN) {
-        sessions_add(&link->owner->sessions,
-                     sessions_peer((unsigned)link->kind, transport_peer),
-                     link->transport, transport_peer);
+        struct session *session = sessions_add(
+            &link->owner->sessions, sessions_peer((unsigned)link->kind, transport_peer),
+            link->transport, transport_peer);
+        session->who = link->owner->owner;
     }
 }
 
@@ -55,6 +56,7 @@ static void on_recv(void *ctx,
     /* The key of the control port stands for the home's owner, like the Unix socket. */
     if (session->user == NULL && user_id != NULL && link->kind != LINK_CONTROL) {
         session->user = mem_strdup(user_id);
+        session->who = policy_key(coordinator_policy(c), user_id);
     }
     inbox_add_frame(&c->inbox, session->peer, data, len);
     if (c->inbox.bytes.len > COORDINATOR_INBOX_BYTES_MAX) {

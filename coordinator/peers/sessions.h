@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "core/access/principal.h"
 
 struct transport;
 
@@ -28,6 +29,7 @@ struct session {
     uint64_t peer;               /* over all transports: what the engine knows */
     struct transport *transport; /* borrowed */
     uint64_t transport_peer;
+    struct principal who;
     char *user;           /* name of its key, NULL without keys; owned */
     char *agent_id;       /* of its last hello, NULL: none; owned */
     char *program;        /* of the agent, with the task of a job that it is; owned */

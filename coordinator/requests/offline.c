@@ -18,6 +18,7 @@
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/removals.h"
 #include "coordinator/wiring.h"
+#include "store/access/snapshot.h"
 #include "store/store.h"
 
 #define REPLY_TOKEN 1
@@ -140,6 +141,7 @@ enum err_code coordinator_offline_track(const char *home,
     }
     if (code == ERR_OK) {
         struct store_batch batch = { .ops = &op, .ops_len = 1 };
+        op->who = store_owner();
         code = name_run(store, op, err);
         op->time_ms = clock_wall().ms;
         code = code == ERR_OK ? store_write(store, &batch, err) : code;

@@ -160,6 +160,7 @@ static enum err_code on_track(const struct request *request, struct err *err)
     if (endpoint_get(op->endpoint)->writes) {
         struct track_asker asker = { .c = c, .peer = request->session->peer };
         note_key(op, request->session);
+        op->who = request->session->who;
         tracking_add(c, op, on_tracked, mem_dup(&asker, sizeof asker), request->id);
         return ERR_OK;
     }

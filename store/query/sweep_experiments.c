@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "core/spec/spec_experiment.h"
+#include "store/access/snapshot.h"
 #include "store/query/reader.h"
 #include "store/track/track.h"
 
@@ -31,8 +32,9 @@ static int64_t original_experiment(struct db *db,
     return named != NULL && strcmp(named, name) == 0 ? trial.experiment : -1;
 }
 
-int64_t sweep_experiments_choose(struct db *db, const struct record *created)
+int64_t sweep_experiments_choose(struct store *store, const struct record *created)
 {
+    struct db *db = &store->db;
     const struct rec_sweep_created *sweep = &created->as.sweep_created;
     AUTO_FREE char *name = sweep->text != NULL ? spec_experiment_of(sweep->text) : NULL;
     if (name == NULL) {
@@ -49,6 +51,7 @@ int64_t sweep_experiments_choose(struct db *db, const struct record *created)
     bind_null(stmt);
     bind_i64(stmt, created->time.ms);
     stmt_do(stmt);
+    store_grant_creator(store, sweep->user, SCOPE_EXPERIMENT, id);
     return id;
 }
 

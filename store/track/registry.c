@@ -7,6 +7,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "store/access/snapshot.h"
 #include "store/track/track.h"
 
 static const char *const stage_names[STAGE_NR] = { "None", "Staging", "Production",
@@ -90,7 +91,10 @@ struct registry_model registry_insert(struct track *t)
     bind_text(stmt, track_text(t, "description"));
     bind_i64(stmt, t->op->time_ms);
     stmt_do(stmt);
-    return registry_model(t);
+    struct registry_model model = registry_model(t);
+    store_grant_creator(t->store, principal_sweep_owner(&t->op->who), SCOPE_MODEL,
+                        model.id);
+    return model;
 }
 
 static void put_tag(struct track *t, int64_t model, int64_t version, const json_t *tag)

@@ -31,6 +31,7 @@ static track_fn fn_of(enum endpoint_id id)
     fn = fn != NULL ? fn : registry_best_fn(id);
     fn = fn != NULL ? fn : track_import_fn(id);
     fn = fn != NULL ? fn : registry_import_fn(id);
+    fn = fn != NULL ? fn : access_fn(id);
     return fn != NULL ? fn : track_run_search_fn(id);
 }
 

@@ -196,6 +196,7 @@ void render_model(struct db *db, int64_t model, struct strbuf *out);
 
 /* ---- the endpoints, by file ---- */
 
+track_fn access_fn(enum endpoint_id id);
 track_fn track_experiments_fn(enum endpoint_id id);
 track_fn track_runs_fn(enum endpoint_id id);
 track_fn track_data_fn(enum endpoint_id id);

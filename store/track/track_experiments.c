@@ -6,6 +6,7 @@
 
 #include "base/json_reader.h"
 #include "base/num.h"
+#include "store/access/snapshot.h"
 
 /* ---- looking up ---- */
 
@@ -86,9 +87,7 @@ void track_put_experiment_tags(struct track *t, int64_t experiment)
 
 int64_t track_experiment_next(struct db *db)
 {
-    int64_t id = 0;
-    DB_TRY(db, db_number(db, "SELECT max(id) + 1 FROM experiments", &id, &db->failure));
-    return id;
+    return stmt_i64(stmt_use(db, SQL_EXPERIMENT_NEXT), 0);
 }
 
 void track_experiment_insert(struct track *t, int64_t id)
@@ -98,6 +97,8 @@ void track_experiment_insert(struct track *t, int64_t id)
     bind_text(stmt, track_text(t, "artifact_location"));
     bind_i64(stmt, t->op->time_ms);
     stmt_do(stmt);
+    store_grant_creator(t->store, principal_sweep_owner(&t->op->who), SCOPE_EXPERIMENT,
+                        id);
 }
 
 static void create(struct track *t)

@@ -47,7 +47,8 @@ CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 
            "stop one", "edit one --set budget.trials=9", "enqueue g x=1 y=1",
            "import one results.csv", "retry g", "confirm g", "reproduce g/0", "submit g.yaml",
            "pool", "agents", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
-           "lineage g", "score m/1 rows.csv", "rm g", "gc", "init --from g"]
+           "lineage g", "score m/1 rows.csv", "rm g", "gc", "init --from g", "users",
+           "groups", "tokens", "grant everybody RUN", "revoke everybody RUN", "grants", "whoami"]
 HOME_ONLY = ["run g.yaml", "replay", "coordinator", "invite", "keygen k", "ask-tell g.yaml",
              "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
 # The parent of this home is a file, so it can be neither opened nor created.
@@ -61,6 +62,8 @@ FORMATS = [Effect(f"{line} [--output json]", JSON) for line in [
     "plan g.yaml", "ls", "best g", "trials g", "runs", "compare g/0 g/2", "importance study",
     "plot history g", "explain g", "failures g", "show g", "metrics g/0", "artifacts g/0",
     "lineage g", "project g", "replay g", "pause one", "stop one", "edit one --set budget.trials=9",
+    "users add ada", "groups add lab", "tokens create --read-only", "grant everybody RUN",
+    "grants", "whoami",
     "enqueue g x=1 y=1", "import one results.csv", "retry g", "models", "gc", "doctor", "version",
     f"reproduce g/0 {NO_WEB}", f"confirm g -k 1 --repeats 2 {NO_WEB}"]]
 FORMATS += [Effect(f"{line} [--output json]", JSON, cluster="")
@@ -354,6 +357,22 @@ MODELS = [
     Error(f"{SCORE} rows.csv [--timeout 0s]", "--timeout is '0s'"),
 ]
 
+# ---- teams ----
+
+TEAMS = [
+    Effect("users add ada [--groups lab] [--admin] [--account 61234]", '"lab"', '"admin": true',
+           '"uid": 61234', then="users -o json"),
+    Effect("users add ada [--for never]", "never expires"),
+    TestedIn("users [--no-admin]", "teams/test_users.py:users_and_groups"),
+    TestedIn("tokens [--user]", "teams/test_users.py:tokens"),
+    TestedIn("tokens [--read-only]", "teams/test_users.py:tokens"),
+    Effect("tokens create --read-only [--for never] [--message screen]", "never expires", "screen",
+           then="tokens"),
+    TestedIn("grant [--create]", "teams/test_users.py:grants"),
+    Error("revoke everybody RUN [--output xml]", "xml"),
+    Error("whoami [--user ada]", "no user 'ada'"),
+]
+
 # ---- the home ----
 
 MAINTENANCE = [
@@ -373,4 +392,4 @@ MAINTENANCE = [
 ]
 
 ENTRIES = (TARGETS + FORMATS + PAGERS + LOCAL_AGENTS + STARTING + CONTROLLING + RESULTS + CLUSTERS
-           + MODELS + MAINTENANCE)
+           + MODELS + TEAMS + MAINTENANCE)

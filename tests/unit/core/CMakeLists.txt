@@ -10,6 +10,7 @@ add_unit_test(core_open_trials test_open_trials.c LIBS core)
 add_unit_test(core_improve test_improve.c LIBS core m)
 add_unit_test(core_filter test_filter.c LIBS core)
 add_unit_test(error_line test_error_line.c LIBS core)
+add_unit_test(policy test_policy.c LIBS core)
 add_unit_test(core_point_text test_point_text.c LIBS core)
 
 # Files of sweeps are read with the real samplers.

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_access.c – `winnow users`, `groups`, `tokens`, `grant`, `revoke`, `grants` and
+ * `whoami`. Each command line becomes one request to an endpoint below access/. */
+#include "cli/access/access_commands.h"
+
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "cli/access/access_print.h"
+#include "cli/io/output.h"
+#include "cli/io/where_options.h"
+#include "store/store.h"
+
+struct subcommand {
+    const char *command;
+    const char *name; /* "": the command has no subcommands */
+    enum endpoint_id endpoint;
+    const char *usage; /* of its arguments */
+    size_t args_min, args_max;
+    const char *fields[3];  /* for the arguments; "users" takes all the rest */
+    const uint8_t *options; /* OPTS; NULL: only those of all commands */
+    const char *done;       /* what a change reports */
+};
+
+#define USER_OPTIONS OPT_GROUPS, OPT_ADMIN, OPT_NO_ADMIN, OPT_ACCOUNT
+
+/* clang-format off */
+static const struct subcommand subcommands[] = {
+    { "users", "ls", EP_USER_LIST, "", 0, 0, { NULL }, NULL, NULL },
+    { "users", "add", EP_USER_CREATE, "NAME", 1, 1, { "name" }, OPTS(USER_OPTIONS, OPT_FOR), "added" },
+    { "users", "set", EP_USER_UPDATE, "NAME", 1, 1, { "name" }, OPTS(USER_OPTIONS), "changed" },
+    { "users", "rm", EP_USER_DELETE, "NAME", 1, 1, { "name" }, NULL, "removed" },
+    { "groups", "ls", EP_GROUP_LIST, "", 0, 0, { NULL }, NULL, NULL },
+    { "groups", "add", EP_GROUP_ADD, "GROUP [USER…]", 1, OPT_ARGS_MAX, { "name", "users" }, NULL, "updated" },
+    { "groups", "rm-user", EP_GROUP_REMOVE_USERS, "GROUP USER…", 2, OPT_ARGS_MAX, { "name", "users" }, NULL, "updated" },
+    { "groups", "rm", EP_GROUP_DELETE, "GROUP", 1, 1, { "name" }, NULL, "removed" },
+    { "tokens", "ls", EP_TOKEN_LIST, "", 0, 0, { NULL }, NULL, NULL },
+    { "tokens", "create", EP_TOKEN_CREATE, "", 0, 0, { NULL }, OPTS(OPT_USER, OPT_READ_ONLY, OPT_FOR, OPT_MESSAGE), "created" },
+    { "tokens", "expire", EP_TOKEN_EXPIRE, "ID", 1, 1, { "id" }, OPTS(OPT_FOR), "changed" },
+    { "tokens", "revoke", EP_TOKEN_REVOKE, "ID", 1, 1, { "id" }, NULL, "revoked" },
+    { "grant", "", EP_GRANT_SET, "", 2, 3, { "subject", "level", "object" }, OPTS(OPT_CREATE), "granted" },
+    { "revoke", "", EP_GRANT_DELETE, "", 2, 3, { "subject", "level", "object" }, NULL, "revoked" },
+    { "grants", "", EP_GRANT_LIST, "", 0, 1, { "object" }, NULL, NULL },
+    { "whoami", "", EP_WHOAMI, "", 0, 1, { "object" }, OPTS(OPT_USER), NULL },
+};
+/* clang-format on */
+
+static const struct subcommand *find_subcommand(const char *command,
+                                                const struct opts *opts)
+{
+    const char *name = opts->args_len > 0 ? opts->args[0] : "ls";
+    name = strcmp(name, "list") == 0 ? "ls" : strcmp(name, "remove") == 0 ? "rm" : name;
+    for (size_t i = 0; i < ARRAY_LEN(subcommands); i++) {
+        const struct subcommand *sub = &subcommands[i];
+        if (strcmp(sub->command, command) == 0
+            && (sub->name[0] == '\0' || strcmp(sub->name, name) == 0)) {
+            return sub;
+        }
+    }
+    return NULL;
+}
+
+static enum err_code put_arguments(const struct subcommand *sub,
+                                   const struct opts *opts,
+                                   json_t *request,
+                                   struct err *err)
+{
+    size_t skip = sub->name[0] != '\0' && opts->args_len > 0;
+    size_t len = opts->args_len - skip;
+    if (len < sub->args_min || len > sub->args_max) {
+        return err_set(err, ERR_USAGE, "expected: winnow %s %s %s", sub->command,
+                       sub->name, sub->usage);
+    }
+    AUTO_JSON json_t *users = json_array();
+    for (size_t i = 0; i < len; i++) {
+        const char *arg = opts->args[skip + i];
+        if (i > 0 && strcmp(sub->fields[1], "users") == 0) {
+            json_push(users, json_utf8(arg));
+            json_put(request, "users", json_incref(users));
+        } else {
+            /* `revoke WHO OBJECT` leaves out the level. */
+            bool is_object = sub->endpoint == EP_GRANT_DELETE && len == 2 && i == 1
+                             && strpbrk(arg, ":*") != NULL;
+            json_put_str(request, is_object ? "object" : sub->fields[i], arg);
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err_code
+check_options(const struct subcommand *sub, const struct opts *opts, struct err *err)
+{
+    const uint8_t *all =
+        OPTS(USER_OPTIONS, OPT_USER, OPT_READ_ONLY, OPT_FOR, OPT_MESSAGE);
+    bool any = false;
+    for (; *all != OPT_NR; all++) {
+        enum opt_id id = (enum opt_id) * all;
+        if (opt_given(opts, id) && !opts_have(sub->options, id)) {
+            return err_set(err, ERR_USAGE, "%s %s does not accept %s", sub->command,
+                           sub->name, opt_name(id));
+        }
+        any = any || opt_given(opts, id);
+    }
+    if (opt_given(opts, OPT_ADMIN) && opt_given(opts, OPT_NO_ADMIN)) {
+        return err_set(err, ERR_USAGE, "specify either --admin or --no-admin");
+    }
+    return any || sub->endpoint != EP_USER_UPDATE
+               ? ERR_OK
+               : err_set(err, ERR_USAGE,
+                         "nothing to change: specify --groups, --admin, --no-admin or "
+                         "--account");
+}
+
+static enum err_code
+put_options(const struct opts *opts, json_t *request, struct err *err)
+{
+    json_put_optional(request, "user", opts->values[OPT_USER]);
+    json_put_optional(request, "account", opts->values[OPT_ACCOUNT]);
+    json_put_optional(request, "description", opts->values[OPT_MESSAGE]);
+    if (opt_given(opts, OPT_READ_ONLY)) {
+        json_put_bool(request, "read_only", true);
+    }
+    if (opt_given(opts, OPT_ADMIN) || opt_given(opts, OPT_NO_ADMIN)) {
+        json_put_bool(request, "admin", opt_given(opts, OPT_ADMIN));
+    }
+    if (opt_given(opts, OPT_GROUPS)) {
+        json_t *groups = json_array();
+        struct str rest = str_trim(str_from(opts->values[OPT_GROUPS]));
+        for (struct str one; rest.len > 0 && str_split_next(&rest, ',', &one);) {
+            AUTO_FREE char *name = mem_printf("%.*s", STR_ARG(str_trim(one)));
+            json_push(groups, json_utf8(name));
+        }
+        json_put(request, "groups", groups);
+    }
+    struct opt_reader reader = { .opts = opts, .err = err };
+    if (strcmp(text_or(opts->values[OPT_FOR], ""), "never") == 0) {
+        json_put_bool(request, "never_expires", true);
+    } else if (opt_given(opts, OPT_FOR)) {
+        int64_t lifetime_ms = 0;
+        opt_duration_ms(&reader, OPT_FOR, &lifetime_ms);
+        json_put_i64(request, "lifetime_ms", lifetime_ms);
+    }
+    return reader.code;
+}
+
+/* A team can be set up before the coordinator has ever run. */
+static enum err_code create_home(const struct where *where, struct err *err)
+{
+    struct store *store = NULL;
+    if (where->connect != NULL || where_check_home(where, NULL) != ERR_NOTFOUND) {
+        return ERR_OK;
+    }
+    enum err_code code = where_prepare_home(where, err);
+    code = code == ERR_OK ? store_open(where->home, &store, err) : code;
+    if (code == ERR_OK) {
+        store_close(store);
+        output_say("created a new home in '%s'", where->home);
+    }
+    return code == ERR_LOCKED ? ERR_OK : code; /* another command was faster */
+}
+
+/* --create: lets an object be hidden before anything is in it. */
+static enum err_code
+create_object(const struct where *where, const char *object, struct err *err)
+{
+    bool is_model = text_has_head(object, "model", ':');
+    if ((!is_model && !text_has_head(object, "experiment", ':'))
+        || strcmp(strchr(object, ':'), ":*") == 0) {
+        return err_set(err, ERR_USAGE, "--create needs experiment:NAME or model:NAME");
+    }
+    AUTO_JSON json_t *request = json_object_with("name", strchr(object, ':') + 1);
+    AUTO_JSON json_t *response = NULL;
+    enum err_code code =
+        where_track(where, is_model ? EP_MODEL_CREATE : EP_EXPERIMENT_CREATE, request,
+                    &response, err);
+    return code == ERR_EXISTS ? ERR_OK : code;
+}
+
+static enum err_code send_request(const struct subcommand *sub,
+                                  const struct opts *opts,
+                                  json_t *request,
+                                  json_t **response_out,
+                                  struct err *err)
+{
+    struct where where;
+    enum endpoint_id id = sub->endpoint;
+    enum err_code code = ERR_OK;
+    where_resolve(opts, &where);
+    if (!endpoint_get(id)->writes) {
+        AUTO_LOOK struct look *look = NULL;
+        code = look_open(&where, &look, err);
+        return code == ERR_OK ? look_track(look, id, request, response_out, err) : code;
+    }
+    if (id == EP_USER_CREATE || id == EP_GROUP_ADD || id == EP_TOKEN_CREATE
+        || id == EP_GRANT_SET) {
+        code = create_home(&where, err);
+    }
+    if (code == ERR_OK && opt_given(opts, OPT_CREATE)) {
+        code = create_object(&where, json_text(request, "object"), err);
+    }
+    return code == ERR_OK ? where_track(&where, id, request, response_out, err) : code;
+}
+
+static int run_command(const char *command, const struct opts *opts)
+{
+    const struct subcommand *sub = find_subcommand(command, opts);
+    AUTO_JSON json_t *request = json_object();
+    AUTO_JSON json_t *response = NULL;
+    enum output_format format = OUTPUT_TABLE;
+    struct err err = { 0 };
+    if (sub == NULL) {
+        err_set(&err, ERR_USAGE, "%s: unknown subcommand '%.60s', see winnow %s --help",
+                command, opts->args[0], command);
+        return output_fail(&err);
+    }
+    if (put_arguments(sub, opts, request, &err) != ERR_OK
+        || check_options(sub, opts, &err) != ERR_OK
+        || put_options(opts, request, &err) != ERR_OK
+        || output_format_get(opts, &format, &err) != ERR_OK
+        || send_request(sub, opts, request, &response, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    return access_print(sub->endpoint, sub->done, response, format);
+}
+
+#define COMMAND(name)                                                                  \
+    int cmd_##name(const struct opts *opts)                                            \
+    {                                                                                  \
+        return run_command(#name, opts);                                               \
+    }
+COMMAND(users)
+COMMAND(groups)
+COMMAND(tokens)
+COMMAND(grant)
+COMMAND(revoke)
+COMMAND(grants)
+COMMAND(whoami)

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* policy_internal.h – the layout of a policy, for the files of this directory. */
+#ifndef CORE_ACCESS_POLICY_INTERNAL_H
+#define CORE_ACCESS_POLICY_INTERNAL_H
+
+#include <stdatomic.h>
+
+#include "base/map.h"
+#include "base/vec.h"
+#include "core/access/policy_build.h"
+
+/* A user, a group or everybody. */
+struct policy_subject {
+    struct subject_row row;
+    char *name;                             /* owned; row.name points to it */
+    VEC(uint32_t) groups;                   /* of a user */
+    struct map_u64 levels[POLICY_SCOPE_NR]; /* object → enum permission, owned */
+    struct map_u64 runs;                    /* experiments with RUN; values unused */
+};
+
+struct policy {
+    atomic_uint refs;
+    bool has_users;
+    bool hides;               /* some grant is NO_PERMISSIONS */
+    struct map_u64 subjects;  /* id → struct policy_subject, owned */
+    struct map_str names;     /* the same by name */
+    struct map_u64 accounts;  /* users by uid */
+    struct map_u64 tokens;    /* id → struct token_row, owned */
+    struct map_str token_ids; /* the same by hash */
+};
+
+/* The user of exactly that name, also a removed one; NULL for any other name. */
+const struct policy_subject *policy_find_user(const struct policy *policy,
+                                              const char *name);
+
+#endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* snapshot.c – loads the policy, and keeps the writer's copy up to date. */
+#include "store/access/snapshot.h"
+
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/user.h"
+#include "core/access/policy_build.h"
+#include "store/store_internal.h"
+
+struct policy *policy_load(struct db *db)
+{
+    struct policy *policy = policy_create();
+    for (struct stmt *row = stmt_use(db, SQL_POLICY_SUBJECTS); stmt_next(row);) {
+        policy_add_subject(policy,
+                           (struct subject_row){ .id = col_u32(row, 0),
+                                                 .name = col_text(row, 1),
+                                                 .admin = col_i64(row, 2) != 0,
+                                                 .removed = col_i64(row, 3) != 0,
+                                                 .has_account = !col_is_null(row, 4),
+                                                 .uid = col_u32(row, 4) });
+    }
+    for (struct stmt *row = stmt_use(db, SQL_POLICY_MEMBERS); stmt_next(row);) {
+        policy_add_member(policy, col_u32(row, 0), col_u32(row, 1));
+    }
+    for (struct stmt *row = stmt_use(db, SQL_POLICY_GRANTS); stmt_next(row);) {
+        policy_add_grant(
+            policy, (struct grant_row){ .subject = col_u32(row, 0),
+                                        .scope = (enum policy_scope)col_u32(row, 1),
+                                        .object = col_i64(row, 2),
+                                        .run = col_i64(row, 3) != 0,
+                                        .level = (enum permission)col_u32(row, 4) });
+    }
+    for (struct stmt *row = stmt_use(db, SQL_POLICY_TOKENS); stmt_next(row);) {
+        policy_add_token(policy, col_text(row, 0),
+                         (struct token_row){ .id = col_i64(row, 1),
+                                             .user = col_u32(row, 2),
+                                             .read_only = col_i64(row, 3) != 0,
+                                             .expires_ms = col_i64(row, 4) });
+    }
+    return policy;
+}
+
+struct policy *store_policy(struct store *store)
+{
+    if (store->policy == NULL || store->policy_stale) {
+        struct policy *loaded = policy_load(&store->db);
+        /* After a failure nothing is written, so the old snapshot does no harm. */
+        store->policy_stale = !db_ok(&store->db);
+        if (store->policy_stale && store->policy != NULL) {
+            policy_unref(loaded);
+        } else {
+            policy_unref(store->policy);
+            store->policy = loaded;
+        }
+    }
+    return store->policy;
+}
+
+void store_grant_creator(struct store *store,
+                         const char *creator,
+                         enum policy_scope scope,
+                         int64_t id)
+{
+    struct db *db = &store->db;
+    struct stmt *stmt = stmt_use(db, SQL_SUBJECT_FIND);
+    bind_text(stmt, creator);
+    int64_t user = stmt_i64(stmt, 0);
+    if (user > 0) {
+        stmt = stmt_of(db, SQL_GRANT_PUT, (uint64_t)user);
+        bind_i64(stmt, scope);
+        bind_i64(stmt, id);
+        bind_i64(stmt, 0);
+        bind_i64(stmt, PERMISSION_MANAGE);
+        stmt_do(stmt);
+    }
+    /* Inserting an imported experiment may also have deleted grants. */
+    store->policy_stale = true;
+}
+
+struct principal store_owner(void)
+{
+    AUTO_FREE char *name = user_name(getuid());
+    return principal_make(PRINCIPAL_OWNER, name);
+}
