@@ -100,6 +100,8 @@ def a_checkpoint_of_modified_data_does_not_survive_a_kill(lab):
     lab.write(path, lab.read(path).replace("run: {", "run: {checkpoint: local, "))
     run = lab.start("run", path, "--http", "none")
     wait_for("the checkpoint", lambda: os.path.exists(lab.path("saved")))
+    # Without a recorded start, the next attempt would begin without a checkpoint anyway.
+    wait_for("the start", lambda: lab.json("trials", "last")[0]["state"] == "running")
     run.kill()
     lab.write("n", "1\n")
     lab.write("again", "")
