@@ -16,7 +16,8 @@
 /* clang-format off */
 #define MODELS_COMMAND \
     { .name = "models", .fn = cmd_models, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX, \
-      .options = OPTS(QUERY, SEARCH, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET, CHECK_OPTIONS), \
+      .options = OPTS(QUERY, SEARCH, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET, OPT_BY, \
+                      OPT_APPROVALS, OPT_ALLOW_UNPINNED, CHECK_OPTIONS), \
       .says = { { OPT_UNSET, "remove an alias or tag (repeatable)" }, \
                 { OPT_FILTER, "filter, such as \"name LIKE 'digits%'\"" }, \
                 { OPT_ORDER_BY, "sort order, such as 'name desc'" } }, \
@@ -31,10 +32,16 @@
               "  describe MODEL TEXT     set the description of a model or version\n" \
               "  stage VERSION STAGE     move to None, Staging, Production or Archived\n" \
               "  check VERSION           evaluate a version on --data, as a trial; the exit\n" \
-              "                          status is 1 if a --require condition fails\n" \
-              "  request VERSION STAGE   request a stage transition\n" \
-              "  approve VERSION STAGE   approve such a request\n" \
-              "  reject VERSION STAGE    reject such a request\n" \
+              "                          status is 1 if a --require condition fails, and 3 if\n" \
+              "                          the alias awaits approval\n" \
+              "  protect MODEL NAME…     reserve aliases or stages for those named with --by\n" \
+              "  unprotect MODEL NAME…   lift such protections\n" \
+              "  protections [MODEL]     list them\n" \
+              "  request VERSION NAME    request a stage or alias; a new alias is @ALIAS\n" \
+              "  approve VERSION NAME    approve such a request\n" \
+              "  reject VERSION NAME     reject such a request\n" \
+              "  withdraw VERSION NAME   withdraw your own request\n" \
+              "  requests [MODEL]        list the open requests\n" \
               "  rename MODEL NAME       rename a model\n" \
               "  rm MODEL                delete a model or version\n" \
               "  log [NAME]              show the audit log\n\n" \
@@ -53,6 +60,7 @@
                  "  winnow models alias digits/latest champion\n" \
                  "  winnow models check digits/7 --data held-out.csv --against champion \\\n" \
                  "    --require 'accuracy > champion + 0.002'\n" \
+                 "  winnow models protect digits champion Production --by @leads --approvals 2\n" \
                  "  winnow models show digits@champion\n" }
 
 #define SERVE_COMMAND \

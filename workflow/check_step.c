@@ -282,7 +282,7 @@ static json_t *make_result(const struct check *check)
     }
     json_put_bool(result, "passed",
                   (check->passed || check->conditions.len == 0)
-                      && check->rollback == NULL);
+                      && check->rollback == NULL && check->request == NULL);
     json_put_bool(result, "reused",
                   check->own.trial.sweep == NULL && check->other.trial.sweep == NULL
                       && !check->moved);

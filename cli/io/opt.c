@@ -216,7 +216,7 @@ enum err_code opt_parse(
         const char *value = optarg != NULL ? optarg : "";
         bool repeats = id == OPT_SET || id == OPT_UNSET || id == OPT_EXPERIMENT
                        || id == OPT_REQUIRE || id == OPT_COLUMN_TYPE || id == OPT_NA
-                       || id == OPT_AGAIN || id == OPT_REUSE;
+                       || id == OPT_BY || id == OPT_AGAIN || id == OPT_REUSE;
         if (!repeats && opts.values[id] != NULL
             && strcmp(opts.values[id], value) != 0) {
             replaced[id] = true;

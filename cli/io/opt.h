@@ -177,6 +177,11 @@
       "use the current project files instead of the original ones")                    \
     X(ARCHIVE, "archive", 0, NULL,                                                     \
       "archive the versions that are already in the target stage")                     \
+    X(BY, "by", 0, "WHO",                                                              \
+      "users and @groups that may assign and approve (repeatable)")                    \
+    X(APPROVALS, "approvals", 0, "N", "approvals that a request needs (default 1)")    \
+    X(ALLOW_UNPINNED, "allow-unpinned", 0, NULL,                                       \
+      "also accept versions whose files are stored outside the home")                  \
     X(MESSAGE, "message", 'm', "TEXT",                                                 \
       "description of a new version, or comment on a request")                         \
     X(DELETED, "deleted", 0, "AGE",                                                    \

@@ -65,52 +65,29 @@ static enum err_code models_add(struct models *models, struct err *err)
 
 /* ---- stages ---- */
 
-/* VERSION STAGE, carried out by the endpoint; `how` has a place for the stage. */
-static enum err_code
-move(struct models *models, enum endpoint_id id, const char *how, struct err *err)
-{
-    AUTO_MODEL struct model_ref ref = { .model = NULL };
-    const char *message = models->opts->values[OPT_MESSAGE];
-    enum err_code code = model_find_version(models->look, models->args[0], &ref, err);
-    if (code != ERR_OK) {
-        return code;
-    }
-    AUTO_JSON json_t *request = model_ref_args(&ref);
-    json_put_str(request, "stage", models->args[1]);
-    json_put_optional(request, "comment", message);
-    if (opt_given(models->opts, OPT_ARCHIVE)) {
-        json_put_bool(request, "archive_existing_versions", true);
-    }
-    AUTO_JSON json_t *answer = NULL;
-    code = where_track(&models->where, id, request, &answer, err);
-    const char *now =
-        json_text(json_object_get(answer, "model_version"), "current_stage");
-    bool moved = id == EP_VERSION_STAGE || id == EP_REQUEST_APPROVE;
-    AUTO_FREE char *what = mem_printf("%s %s", how, moved ? now : models->args[1]);
-    if (code == ERR_OK) {
-        code = models_tell(models, &ref, what, err);
-    }
-    return code == ERR_OK ? models_tell_check(models, &ref, err) : code;
-}
-
 static enum err_code stage(struct models *models, struct err *err)
 {
-    return move(models, EP_VERSION_STAGE, "is now", err);
+    return models_move(models, EP_VERSION_STAGE, err);
 }
 
 static enum err_code request(struct models *models, struct err *err)
 {
-    return move(models, EP_REQUEST_CREATE, "awaits approval for", err);
+    return models_move(models, EP_REQUEST_CREATE, err);
 }
 
 static enum err_code approve(struct models *models, struct err *err)
 {
-    return move(models, EP_REQUEST_APPROVE, "is now", err);
+    return models_move(models, EP_REQUEST_APPROVE, err);
 }
 
 static enum err_code reject(struct models *models, struct err *err)
 {
-    return move(models, EP_REQUEST_REJECT, "was rejected for", err);
+    return models_move(models, EP_REQUEST_REJECT, err);
+}
+
+static enum err_code withdraw(struct models *models, struct err *err)
+{
+    return models_move(models, EP_REQUEST_WITHDRAW, err);
 }
 
 /* ---- names, tags, words ---- */
@@ -263,7 +240,8 @@ static enum err_code check(struct models *models, struct err *err)
 
 /* ---- the words ---- */
 
-#define SEARCH OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE
+#define SEARCH  OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE
+#define PROTECT OPT_BY, OPT_APPROVALS, OPT_ALLOW_UNPINNED
 #define CHECK                                                                          \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
         OPT_QUIET, OPT_TASK, OPT_POS_LABEL, OPT_CLASSES, OPT_PARAMS, OPT_BATCH,        \
@@ -287,9 +265,17 @@ static const struct word words[] = {
     { "check", check, "VERSION", 1, 1, OPTS(CHECK), "evaluate test" },
     { "stage", stage, "VERSION STAGE", 2, 2, OPTS(OPT_ARCHIVE),
       "transition promote move" },
-    { "request", request, "VERSION STAGE", 2, 2, OPTS(OPT_MESSAGE), "ask" },
-    { "approve", approve, "VERSION STAGE", 2, 2, OPTS(OPT_MESSAGE, OPT_ARCHIVE), "" },
-    { "reject", reject, "VERSION STAGE", 2, 2, OPTS(OPT_MESSAGE), "deny" },
+    { "request", request, "VERSION STAGE|ALIAS", 2, 2, OPTS(OPT_MESSAGE), "ask" },
+    { "approve", approve, "VERSION STAGE|ALIAS", 2, 2, OPTS(OPT_MESSAGE, OPT_ARCHIVE),
+      "" },
+    { "reject", reject, "VERSION STAGE|ALIAS", 2, 2, OPTS(OPT_MESSAGE), "deny" },
+    { "withdraw", withdraw, "VERSION STAGE|ALIAS", 2, 2, OPTS(OPT_MESSAGE), "cancel" },
+    { "requests", models_requests, "[MODEL]", 0, 1, NULL, "approvals" },
+    { "protect", models_protect, "MODEL STAGE|ALIAS… --by WHO", 2, OPT_ARGS_MAX,
+      OPTS(PROTECT), "lock" },
+    { "unprotect", models_unprotect, "MODEL STAGE|ALIAS…", 2, OPT_ARGS_MAX, NULL,
+      "unlock" },
+    { "protections", models_protections, "[MODEL]", 0, 1, NULL, "" },
     { "alias", alias, "VERSION ALIAS…", 1, OPT_ARGS_MAX, OPTS(OPT_UNSET), "" },
     { "tag", tag, "MODEL KEY=VALUE…", 1, OPT_ARGS_MAX, OPTS(OPT_UNSET), "label set" },
     { "describe", describe, "MODEL TEXT", 2, 2, NULL, "annotate" },
@@ -344,7 +330,8 @@ check_word(const struct word *word, const struct opts *opts, struct err *err)
         return err_set(err, ERR_USAGE, "expected: winnow models %s %s", word->name,
                        word->args);
     }
-    const uint8_t *all = OPTS(SEARCH, CHECK, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET);
+    const uint8_t *all =
+        OPTS(SEARCH, CHECK, PROTECT, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET);
     for (; *all != OPT_NR; all++) {
         enum opt_id id = (enum opt_id) * all;
         if (opt_given(opts, id) && !opts_have(word->options, id)) {

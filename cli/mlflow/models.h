@@ -3,6 +3,7 @@
  *
  *   cmd_models.c    its words, and those that change something
  *   models_look.c   those that only look, and what is printed
+ *   models_approvals.c  protections, requests and stages
  *
  * Which model or version a text means says model_ref.h. */
 #ifndef CLI_MLFLOW_MODELS_H
@@ -54,6 +55,25 @@ enum err_code models_tell(struct models *models,
 enum err_code models_tell_check(struct models *models,
                                 const struct model_ref *ref,
                                 struct err *err) MUST_USE;
+
+/* Tables have no lists: joins the strings of an array. */
+void models_join(json_t *row, const char *name);
+
+/* ---- models_approvals.c ---- */
+
+enum err_code models_protect(struct models *models, struct err *err) MUST_USE;
+enum err_code models_unprotect(struct models *models, struct err *err) MUST_USE;
+enum err_code models_protections(struct models *models, struct err *err) MUST_USE;
+enum err_code models_requests(struct models *models, struct err *err) MUST_USE;
+/* Sends VERSION NAME to the endpoint for a stage, or to one for requests. */
+enum err_code
+models_move(struct models *models, enum endpoint_id id, struct err *err) MUST_USE;
+/* `list` has registered models in MLflow's format. */
+void models_print_protections(struct models *models, const json_t *list);
+/* `rows` are of request_shape. `of_version`: leaves out the model and the version. */
+void models_print_requests(struct models *models, json_t *rows, bool of_version);
+
+/* ---- cmd_models.c ---- */
 
 /* The names of the commands of `winnow models`; NULL behind the last. */
 const char *models_word(size_t i);

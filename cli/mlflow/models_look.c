@@ -36,13 +36,6 @@ static const struct output_column version_columns[] = {
 #define VERSION_COLUMNS_OF_MODEL     (version_columns + 1)
 #define VERSION_COLUMNS_OF_MODEL_LEN (ARRAY_LEN(version_columns) - 1)
 
-static const struct output_column request_columns[] = {
-    { "stage", "requested", OUTPUT_TEXT },
-    { "user", "user", OUTPUT_TEXT },
-    { "time", "time", OUTPUT_TIME },
-    { "comment", "comment", OUTPUT_TEXT },
-};
-
 static const struct output_column event_columns[] = {
     { "time", "time", OUTPUT_TIME },     { "user", "user", OUTPUT_TEXT },
     { "name", "model", OUTPUT_TEXT },    { "version", "version", OUTPUT_TEXT },
@@ -51,8 +44,7 @@ static const struct output_column event_columns[] = {
 
 /* ---- cells for tables ---- */
 
-/* Tables have no lists: joins the strings of an array. */
-static void models_join(json_t *row, const char *name)
+void models_join(json_t *row, const char *name)
 {
     const json_t *list = json_object_get(row, name);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -208,6 +200,12 @@ show_model(struct models *models, const struct model_ref *ref, struct err *err)
         print_versions(models, rows, VERSION_COLUMNS_OF_MODEL,
                        VERSION_COLUMNS_OF_MODEL_LEN);
     }
+    if (models->format == OUTPUT_TABLE
+        && json_object_get(model, "protections") != NULL) {
+        AUTO_JSON json_t *list = json_pack("[O]", ref->model);
+        strbuf_addc(&models->out, '\n');
+        models_print_protections(models, list);
+    }
     return ERR_OK;
 }
 
@@ -249,8 +247,7 @@ show_version(struct models *models, const struct model_ref *ref, struct err *err
     output_object(row, models->format, &models->out);
     if (models->format == OUTPUT_TABLE && json_array_size(requests) > 0) {
         strbuf_addc(&models->out, '\n');
-        output_rows(requests, request_columns, ARRAY_LEN(request_columns), OUTPUT_TABLE,
-                    output_width(), &models->out);
+        models_print_requests(models, requests, true);
     }
     if (models->format == OUTPUT_TABLE) {
         lineage_add_tree(subject, true, &models->out);

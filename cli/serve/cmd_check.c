@@ -4,6 +4,7 @@
 #include "cli/io/cmd.h"
 
 #include <math.h>
+#include <string.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
@@ -17,6 +18,8 @@
 
 /* Both versions are evaluated concurrently. */
 #define SLOTS 2
+/* All conditions hold, but the alias is protected and a request for it is open. */
+#define EXIT_AWAITS_APPROVAL 3
 
 /* ---- for people ---- */
 
@@ -189,6 +192,16 @@ run_check(struct check *check, const struct opts *opts, struct err *err)
     return code;
 }
 
+static int exit_status(const struct check *check)
+{
+    if (check->request != NULL) {
+        return strcmp(json_text(check->request, "state"), "open") == 0
+                   ? EXIT_AWAITS_APPROVAL
+                   : 1;
+    }
+    return check->conditions.len > 0 && !check->passed ? 1 : 0;
+}
+
 int cmd_check(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -228,8 +241,8 @@ int cmd_check(const struct opts *opts)
         print_object(&check, format, &out);
     }
     int status = code == ERR_OK ? output_flush_as(&out, format) : output_fail(&err);
-    bool failed = check.conditions.len > 0 && !check.passed;
+    status = status == 0 ? exit_status(&check) : status;
     check_fini(&check);
     check_wait_raise_signal();
-    return status == 0 && failed ? 1 : status;
+    return status;
 }

@@ -18,6 +18,8 @@ bool artifact_path_has_route(const char *method, const char *path);
 
 /* Stands for a run's id where a file belongs to none. */
 #define ARTIFACT_SHARED "-"
+/* Precedes m-ID/artifacts in the URI of a model version's pinned files. */
+#define ARTIFACT_PINNED_ROOT "mlflow-artifacts:/pinned/"
 
 struct artifact_place {
     struct str run;   /* its id or the model's, not looked at */

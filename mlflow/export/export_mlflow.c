@@ -13,6 +13,7 @@
 #include "base/str.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "core/tracking/artifact_path.h"
 #include "mlflow/mlruns.h"
 #include "mlflow/registry_words.h"
 
@@ -405,12 +406,34 @@ report_stage_requests(struct job *job, const json_t *version, struct err *err)
     enum err_code code = look_track(job->look, EP_REQUEST_LIST, args, &response, err);
     const json_t *requests = json_object_get(response, "requests");
     for (size_t i = 0; i < json_array_size(requests); i++) {
+        const json_t *request = json_array_get(requests, i);
+        const char *alias = json_str(request, "to_alias");
         AUTO_FREE char *what =
-            mem_printf("the open request for stage %s",
-                       json_text(json_array_get(requests, i), "to_stage"));
+            mem_printf("the open request for %s %s", alias != NULL ? "alias" : "stage",
+                       alias != NULL ? alias : json_text(request, "to_stage"));
         report(job, whose, what, "MLflow has no stage requests; approve or reject it");
     }
     return code;
+}
+
+/* Pinned files belong to no run, so they become a logged model in the default
+ * experiment. `place` is m-ID/artifacts/PATH. */
+static enum err_code
+write_pinned(struct job *job, json_t *version, const char *place, struct err *err)
+{
+    AUTO_FREE char *id = mem_strndup(place, strcspn(place, "/"));
+    AUTO_FREE char *root = mem_printf("mlflow-artifacts:/0/models/%s/artifacts", id);
+    AUTO_FREE char *uri = mem_printf("mlflow-artifacts:/0/models/%s", place);
+    AUTO_JSON json_t *model =
+        json_pack("{s:{s:s, s:s, s:s, s:s, s:s}, s:{}}", "info", "model_id", id,
+                  "experiment_id", "0", "name", "pinned", "artifact_uri", root,
+                  "status", "LOGGED_MODEL_READY", "data");
+    json_t *info = json_object_get(model, "info");
+    json_copy_member(version, "creation_timestamp", info, "creation_timestamp_ms");
+    json_copy_member(version, "creation_timestamp", info, "last_updated_timestamp_ms");
+    json_put_str(version, "source", uri);
+    json_put_str(version, "artifact_uri", uri);
+    return write_logged_model(job, model, err);
 }
 
 /* Where its files are: a source may be the address of another model. */
@@ -421,8 +444,11 @@ static enum err_code put_place(struct job *job, json_t *version, struct err *err
     json_put_str(args, "name", json_text(version, "name"));
     json_put_str(args, "version", json_text(version, "version"));
     enum err_code code = look_track(job->look, EP_VERSION_DOWNLOAD, args, &answer, err);
-    json_put_str(version, "artifact_uri", json_text(answer, "artifact_uri"));
-    return code;
+    const char *uri = json_text(answer, "artifact_uri");
+    json_put_str(version, "artifact_uri", uri);
+    return str_starts(str_from(uri), STR_LIT(ARTIFACT_PINNED_ROOT))
+               ? write_pinned(job, version, uri + strlen(ARTIFACT_PINNED_ROOT), err)
+               : code;
 }
 
 /* All versions of the model. */
@@ -454,6 +480,9 @@ static enum err_code write_model(struct job *job, json_t *model, struct err *err
 {
     AUTO_JSON json_t *versions = json_array();
     enum target_found found = TARGET_SAME;
+    if (json_object_get(model, "protections") != NULL) {
+        report(job, json_text(model, "name"), "its protections", "MLflow has none");
+    }
     enum err_code code = find_versions(job, model, versions, err);
     if (code != ERR_OK) {
         return code;

@@ -88,9 +88,9 @@ static int64_t find_latest(const json_t *model, const char *word)
     return found;
 }
 
-static int64_t find_alias(const json_t *model, const char *alias)
+int64_t alias_holder(const struct model_ref *ref, const char *alias)
 {
-    const json_t *aliases = json_object_get(model, "aliases");
+    const json_t *aliases = json_object_get(ref->model, "aliases");
     for (size_t i = 0; i < json_array_size(aliases); i++) {
         const json_t *row = json_array_get(aliases, i);
         if (strcmp(json_str(row, "alias"), alias) == 0) {
@@ -98,6 +98,18 @@ static int64_t find_alias(const json_t *model, const char *alias)
         }
     }
     return 0;
+}
+
+const char *model_protected_name(const struct model_ref *ref, const char *name)
+{
+    const json_t *protections = json_object_get(ref->model, "protections");
+    for (size_t i = 0; i < json_array_size(protections); i++) {
+        const char *target = json_text(json_array_get(protections, i), "target");
+        if (strcasecmp(target, name) == 0) {
+            return target;
+        }
+    }
+    return NULL;
 }
 
 /* The version that `word` means, which stands behind `mark`. */
@@ -119,7 +131,7 @@ static enum err_code find_version(struct look *look,
                                     : code;
     }
     ref->version =
-        mark == '@' ? find_alias(ref->model, word) : find_latest(ref->model, word);
+        mark == '@' ? alias_holder(ref, word) : find_latest(ref->model, word);
     return ref->version != 0
                ? ERR_OK
                : err_set(err, ERR_NOTFOUND,

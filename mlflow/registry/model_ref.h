@@ -43,4 +43,10 @@ enum err_code model_check_unused(struct look *look,
 /* A request's fields `name`, and `version` if there is one; a new object. */
 json_t *model_ref_args(const struct model_ref *ref);
 
+/* The version that had the alias when the model was read; 0: none. */
+int64_t alias_holder(const struct model_ref *ref, const char *alias);
+/* An alias or stage as its protection spells it; NULL: it is not protected. Borrowed.
+ */
+const char *model_protected_name(const struct model_ref *ref, const char *name);
+
 #endif

@@ -72,6 +72,7 @@ json_t *model_shape(const json_t *model)
     take_tags(row, model);
     models_take(row, "created_time", model, "creation_timestamp");
     models_take(row, "updated_time", model, "last_updated_timestamp");
+    models_take(row, "protections", model, "protections");
     return row;
 }
 
@@ -105,17 +106,47 @@ json_t *version_shape(const json_t *version)
     take_tags(row, version);
     models_take(row, "created_time", version, "creation_timestamp");
     models_take(row, "updated_time", version, "last_updated_timestamp");
+    models_take(row, "pinned_digest", version, "pinned_digest");
     return row;
 }
 
-static json_t *request_shape(const json_t *request)
+json_t *request_shape(const json_t *request)
 {
     json_t *row = json_object();
     models_take(row, "stage", request, "to_stage");
+    models_take(row, "alias", request, "to_alias");
     models_take(row, "user", request, "user_id");
     models_take(row, "comment", request, "comment");
     models_take(row, "time", request, "creation_timestamp");
+    models_take(row, "name", request, "name");
+    take_version(row, "version", request);
+    if (!json_flag(request, "protected")) {
+        return row;
+    }
+    const json_t *list = json_object_get(request, "approvals");
+    json_t *approvals = json_array();
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *approval = json_object();
+        models_take(approval, "user", json_array_get(list, i), "user_id");
+        models_take(approval, "time", json_array_get(list, i), "timestamp");
+        models_take(approval, "comment", json_array_get(list, i), "comment");
+        json_push(approvals, approval);
+    }
+    json_put(row, "approvals", approvals);
+    static const char *const same[] = { "state",         "closed_by",
+                                        "approvers",     "required_approvals",
+                                        "pinned_digest", "check" };
+    for (size_t i = 0; i < ARRAY_LEN(same); i++) {
+        models_take(row, same[i], request, same[i]);
+    }
     return row;
+}
+
+char *request_target(const json_t *row)
+{
+    const char *alias = json_str(row, "alias");
+    return alias != NULL ? mem_printf("@%s", alias)
+                         : mem_strdup(json_text(row, "stage"));
 }
 
 json_t *event_shape(const json_t *event)
@@ -187,7 +218,8 @@ enum err_code version_add_context(struct look *look, json_t *row, struct err *er
     models_take(row, "run", run, "name");
     json_t *asked = json_array();
     for (size_t i = 0; i < json_array_size(requests); i++) {
-        json_push(asked, json_string(json_text(json_array_get(requests, i), "stage")));
+        AUTO_FREE char *target = request_target(json_array_get(requests, i));
+        json_push(asked, json_string(target));
     }
     json_put(row, "requested", asked);
     return code;

@@ -34,4 +34,9 @@ enum err_code version_find_requests(struct look *look,
 enum err_code
 version_add_context(struct look *look, json_t *row, struct err *err) MUST_USE;
 
+/* A request for an alias or stage, as winnow prints it; new. */
+json_t *request_shape(const json_t *request);
+/* Its stage, or "@" and its alias; owned. */
+char *request_target(const json_t *row) MUST_USE;
+
 #endif

@@ -9,6 +9,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "mlflow/registry/shape.h"
 
 /* MLflow's JSON has some integers as strings. */
 static int64_t integer_of(const json_t *object, const char *key)
@@ -24,17 +25,6 @@ enum err_code alias_validate(const char *alias, struct err *err)
     json_put_str(request, "alias", alias);
     json_put_i64(request, "version", 1);
     return endpoint_check(EP_ALIAS_SET, request, err);
-}
-
-int64_t alias_holder(const struct model_ref *ref, const char *alias)
-{
-    const json_t *aliases = json_object_get(ref->model, "aliases");
-    for (size_t i = 0; i < json_array_size(aliases); i++) {
-        if (strcmp(json_text(json_array_get(aliases, i), "alias"), alias) == 0) {
-            return integer_of(json_array_get(aliases, i), "version");
-        }
-    }
-    return 0;
 }
 
 enum err_code
@@ -81,7 +71,8 @@ static bool scan_events(const json_t *events,
             < integer_of(version, "creation_timestamp")) {
             return true;
         }
-        if (strcmp(json_text(request, "alias"), alias) != 0) {
+        if (strcmp(json_text(request, "alias"), alias) != 0
+            || text_has_head(json_text(event, "action"), "transition-requests", '/')) {
             continue;
         }
         if (integer_of(event, "version") == integer_of(version, "version")) {
@@ -147,19 +138,29 @@ static enum err_code check_holder(const struct where *where,
 }
 
 enum err_code alias_move(const struct where *where,
-                         const struct model_ref *ref,
-                         const char *alias,
-                         int64_t holder,
+                         const struct alias_change *change,
+                         json_t **request_out,
                          struct err *err)
 {
-    AUTO_JSON json_t *request = model_ref_args(ref);
+    AUTO_JSON json_t *request = model_ref_args(change->ref);
     AUTO_JSON json_t *response = NULL;
-    json_put_str(request, "alias", alias);
-    if (holder != ALIAS_ANY_HOLDER) {
-        json_put_i64(request, "replaces", holder);
-        if (check_holder(where, ref, alias, holder, err) != ERR_OK) {
+    json_put_str(request, "alias", change->alias);
+    json_put_optional(request, "files", change->files);
+    if (change->holder != ALIAS_ANY_HOLDER) {
+        json_put_i64(request, "replaces", change->holder);
+        if (check_holder(where, change->ref, change->alias, change->holder, err)
+            != ERR_OK) {
             return err->code;
         }
     }
-    return where_track(where, EP_ALIAS_SET, request, &response, err);
+    enum err_code code = where_track(where, EP_ALIAS_SET, request, &response, err);
+    if (code != ERR_DENIED || change->files == NULL) {
+        return code;
+    }
+    json_put_bool(request, "if_new", true);
+    code = where_track(where, EP_REQUEST_CREATE, request, &response, err);
+    if (code == ERR_OK) {
+        *request_out = request_shape(json_object_get(response, "request"));
+    }
+    return code;
 }

@@ -11,8 +11,6 @@
 
 /* ERR_INVALID if the registry would refuse the name. */
 enum err_code alias_validate(const char *alias, struct err *err) MUST_USE;
-/* The version that had the alias when the model was read; 0: none. */
-int64_t alias_holder(const struct model_ref *ref, const char *alias);
 /* For an alias that no version has: ERR_NOTFOUND if the model has a similar one. */
 enum err_code alias_check_spelling(const struct model_ref *ref,
                                    const char *alias,
@@ -27,12 +25,21 @@ enum err_code alias_find_rollback(const struct where *where,
                                   char **out,
                                   struct err *err) MUST_USE;
 
-/* Gives the alias to `ref`. ERR_STATE if a version other than `ref` and `holder`
- * (0: none) has it by now. */
+/* All borrowed. */
+struct alias_change {
+    const struct model_ref *ref; /* the version that gets the alias */
+    const char *alias;
+    int64_t holder;    /* the version that must have it now; 0: none */
+    const char *files; /* if the alias is protected, the digest of the checked files */
+};
+
+/* Moves the alias. ERR_STATE if a version other than `ref` and `holder` has it by now,
+ * or the files have changed. If it is protected from the caller, opens a request
+ * instead, unless one is open or was rejected, and sets *request_out (owned) to that
+ * request as in request_shape. */
 enum err_code alias_move(const struct where *where,
-                         const struct model_ref *ref,
-                         const char *alias,
-                         int64_t holder,
+                         const struct alias_change *change,
+                         json_t **request_out,
                          struct err *err) MUST_USE;
 
 #endif

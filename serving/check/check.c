@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "mlflow/registry/check_tags.h"
 #include "serving/check/alias.h"
+#include "serving/check/check_json.h"
 #include "serving/check/held_out.h"
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
@@ -40,6 +41,7 @@ void check_fini(struct check *check)
     side_fini(&check->other);
     mem_free(check->label);
     mem_free(check->rollback);
+    json_decref(check->request);
     measure_report_fini(&check->report);
 }
 
@@ -84,6 +86,13 @@ static bool replaces_baseline(const struct check *check)
 {
     return check->alias != NULL && check->config.against != NULL
            && strcmp(check->config.against, check->alias) == 0;
+}
+
+/* Any editor can write tags, so a check for a protected alias does not rely on them. */
+static bool is_protected(const struct check *check)
+{
+    return check->alias != NULL
+           && model_protected_name(&check->own.ref, check->alias) != NULL;
 }
 
 /* `--against champion` is an alias of the same model, `5` a version of it. */
@@ -288,7 +297,8 @@ static enum err_code prepare_other(struct check *check, struct err *err)
     if (check->config.step != NULL) {
         return prepare_in_step(check, other, err);
     }
-    if (check_trial_cached(check->config.where, run, &check->data)) {
+    if (!is_protected(check)
+        && check_trial_cached(check->config.where, run, &check->data)) {
         other->run = mem_strdup(run);
         return ERR_OK;
     }
@@ -531,6 +541,7 @@ static enum err_code judge(struct check *check, struct err *err)
      * also on the rows that its predecessor rejected. */
     bool has_passed =
         check->baseline == BASELINE_ITSELF
+        && (!is_protected(check) || check->holder == check->own.ref.version)
         && strcmp(version_tag(check->own.version, CHECK_TAG_PASSED), terms.hex) == 0;
     check->passed = check->conditions.len > 0;
     for (size_t i = 0; i < check->conditions.len; i++) {
@@ -562,6 +573,30 @@ static enum err_code judge(struct check *check, struct err *err)
                : code;
 }
 
+static const char *checked_files(const struct side *side)
+{
+    return side->folder.path != NULL ? side->folder.files.hex : side->trial.files.hex;
+}
+
+/* Stores the result that requests show to approvers. */
+static enum err_code report_result(const struct check *check, struct err *err)
+{
+    AUTO_JSON json_t *request = model_ref_args(&check->own.ref);
+    AUTO_JSON json_t *response = NULL;
+    AUTO_JSON json_t *result = check_json(check);
+    AUTO_FREE char *verdict = check_verdict(check);
+    json_put(request, "result", json_utf8(verdict));
+    json_put(request, "data", json_utf8(text_base_name(check->data.path)));
+    json_put_str(request, "files", checked_files(&check->own));
+    json_put(request, "metrics",
+             json_pairs(json_object_get(result, "metrics"), "key", "value"));
+    json_copy_member(result, "passed", request, "passed");
+    json_copy_member(result, "run_id", request, "run_id");
+    enum err_code code =
+        where_track(check->config.where, EP_VERSION_CHECK, request, &response, err);
+    return code == ERR_UNSUPPORTED ? ERR_OK : code; /* an older coordinator */
+}
+
 static void warn_not_compared(struct check *check)
 {
     AUTO_FREE char *text =
@@ -579,7 +614,8 @@ static enum err_code move_alias(struct check *check, struct err *err)
     const struct check_trial_step *step = check->config.step;
     bool is_guarded = step != NULL || replaces_baseline(check);
     if (!check->passed || check->alias == NULL
-        || (is_guarded && check->holder == check->own.ref.version)) {
+        || ((is_guarded || is_protected(check))
+            && check->holder == check->own.ref.version)) {
         return ERR_OK;
     }
     if (step != NULL && !step->again) {
@@ -589,9 +625,14 @@ static enum err_code move_alias(struct check *check, struct err *err)
             return code;
         }
     }
-    enum err_code code = alias_move(where, &check->own.ref, check->alias,
-                                    is_guarded ? check->holder : ALIAS_ANY_HOLDER, err);
-    check->moved = code == ERR_OK;
+    const struct alias_change change = {
+        .ref = &check->own.ref,
+        .alias = check->alias,
+        .holder = is_guarded ? check->holder : ALIAS_ANY_HOLDER,
+        .files = is_protected(check) ? checked_files(&check->own) : NULL,
+    };
+    enum err_code code = alias_move(where, &change, &check->request, err);
+    check->moved = code == ERR_OK && check->request == NULL;
     check->is_overtaken = code == ERR_STATE;
     if (check->moved
         && (check->baseline == BASELINE_VACANT || check->baseline == BASELINE_ITSELF)) {
@@ -605,7 +646,7 @@ enum err_code check_record(struct check *check, struct err *err)
     if (keep(check, &check->own, err) != ERR_OK
         || (check->other.trial.sweep != NULL
             && keep(check, &check->other, err) != ERR_OK)
-        || judge(check, err) != ERR_OK) {
+        || judge(check, err) != ERR_OK || report_result(check, err) != ERR_OK) {
         return err->code;
     }
     return move_alias(check, err);

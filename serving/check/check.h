@@ -80,9 +80,10 @@ struct check {
     enum metric task_metric;        /* the metric that implies it; METRIC_NR: none */
     struct measure_report report;   /* its warnings include those of the trials */
     VEC(struct condition) conditions;
-    bool passed;       /* all of them hold, and there are some */
-    bool moved;        /* the alias is given now */
-    char *rollback;    /* why it is not, although all hold; owned; NULL: no such case */
+    bool passed;     /* all of them hold, and there are some */
+    bool moved;      /* the alias is given now */
+    char *rollback;  /* why it is not, although all hold; owned; NULL: no such case */
+    json_t *request; /* for a protected alias, as in request_shape; owned; NULL: none */
     bool is_overtaken; /* check_record failed, because the alias moved meanwhile */
 };
 
@@ -96,8 +97,8 @@ enum err_code check_prepare(struct check *check, struct err *err) MUST_USE;
  * metrics. is_remote: its agents may be on other machines. */
 enum err_code
 check_evaluate(struct check *check, bool is_remote, struct err *err) MUST_USE;
-/* Tags the versions with their results, applies the requirements and moves the alias.
- */
+/* Tags the versions with their results, applies the requirements, and moves the alias
+ * or requests it. */
 enum err_code check_record(struct check *check, struct err *err) MUST_USE;
 /* "passed: …", or "failed: …" with the requirements that do not hold; owned. */
 char *check_verdict(const struct check *check) MUST_USE;

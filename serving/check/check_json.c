@@ -31,6 +31,17 @@ char *check_alias_text(const struct check *check)
         return mem_printf("%s is %s %s@%s", own->name, check->moved ? "now" : "already",
                           own->ref.name, check->alias);
     }
+    const char *rejected_by = json_str(check->request, "closed_by");
+    if (rejected_by != NULL) {
+        return mem_printf("%s has rejected %s for %s; to ask again, run `winnow models "
+                          "request %s @%s`",
+                          rejected_by, own->name, check->alias, own->name,
+                          check->alias);
+    }
+    if (check->request != NULL) {
+        return mem_printf("%s awaits approval for %s: see `winnow models requests`",
+                          own->name, check->alias);
+    }
     return mem_printf("%s@%s was not moved", own->ref.name, check->alias);
 }
 
@@ -89,6 +100,9 @@ json_t *check_json(const struct check *check)
     json_put_i64(object, "measured_rows", (int64_t)check->report.measured_rows);
     if (json_array_size(check->report.warnings) > 0) {
         json_put(object, "warnings", json_incref(check->report.warnings));
+    }
+    if (check->request != NULL) {
+        json_put(object, "request", json_incref(check->request));
     }
     return object;
 }

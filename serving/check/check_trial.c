@@ -303,7 +303,7 @@ check_trial_end(const struct where *where, struct check_trial *trial, struct err
 static enum err_code make_key(const struct where *where,
                               const char *version,
                               const struct check_trial_config *config,
-                              struct blob_hash *out,
+                              struct check_trial *out,
                               struct err *err)
 {
     struct model_identity identity;
@@ -317,7 +317,8 @@ static enum err_code make_key(const struct where *where,
     json_put_optional(parts, "env", config->env);
     json_put(parts, "options", json_deep_copy(config->data->options));
     AUTO_FREE char *text = json_dump_line(parts);
-    blob_of_bytes(text, strlen(text), out);
+    blob_of_bytes(text, strlen(text), &out->key);
+    out->files = identity.files;
     return ERR_OK;
 }
 
@@ -330,7 +331,7 @@ enum err_code check_trial_find(const struct where *where,
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *trial = NULL;
-    if (make_key(where, version, config, &out->key, err) != ERR_OK
+    if (make_key(where, version, config, out, err) != ERR_OK
         || look_open(where, &look, err) != ERR_OK) {
         return err->code;
     }

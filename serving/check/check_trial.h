@@ -39,9 +39,10 @@ struct check_trial_step {
 struct check_trial {
     char *scratch; /* the project */
     char *sweep;
-    char *run;            /* once it has ended well */
-    struct blob_hash key; /* in a step */
-    char *earlier;        /* a finished sweep with this key; NULL: none */
+    char *run;              /* once it has ended well */
+    struct blob_hash key;   /* in a step */
+    struct blob_hash files; /* in a step: the digest of the model's files in `key` */
+    char *earlier;          /* a finished sweep with this key; NULL: none */
 };
 void check_trial_fini(struct check_trial *trial);
 

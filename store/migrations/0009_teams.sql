@@ -97,6 +97,7 @@ SELECT id, model, version,
        CASE stage WHEN 1 THEN 'Staging' WHEN 2 THEN 'Production' WHEN 3 THEN 'Archived'
        ELSE 'None' END, user, comment, created_ms
 FROM stage_requests;
+DROP TABLE stage_requests;
 -- The pinned files of a version are the rows of `artifacts` with run = -id.
 CREATE TABLE model_pins (
     id      INTEGER PRIMARY KEY,

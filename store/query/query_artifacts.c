@@ -17,7 +17,7 @@
 #include "base/sys/fsx.h"
 #include "store/offloaded.h"
 #include "store/store.h"
-#include "store/track/track.h"
+#include "store/track/approvals.h"
 
 /* Columns of SQL_ARTIFACTS_OF and its kin. */
 enum column {
@@ -162,7 +162,7 @@ static struct ref find_holder(struct store_reader *reader, const char *text)
     if (strncmp(text, "m-", 2) != 0 || !run_id_is_valid(text + 2)) {
         return ref_find(reader, text);
     }
-    return (struct ref){ .run = logged_model_key(&reader->db, text) };
+    return (struct ref){ .run = model_files_key(&reader->db, text) };
 }
 
 json_t *query_artifacts(struct store_reader *reader, struct json_reader *args)

@@ -54,8 +54,7 @@ static struct stmt *one_model(struct db *db, const char *id)
     return row;
 }
 
-/* The number of a logged model; its files are listed under it. 0: there is none. */
-static uint64_t logged_model_find(struct db *db, const char *id)
+uint64_t logged_model_find(struct db *db, const char *id)
 {
     static_assert(MODEL_KEY == 0, "as stmt_u64 reads it");
     return stmt_u64(one_model(db, id));

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "store/access/snapshot.h"
-#include "store/track/track.h"
+#include "store/track/approvals.h"
 
 static const char *const stage_names[STAGE_NR] = { "None", "Staging", "Production",
                                                    "Archived" };
@@ -132,6 +132,20 @@ void registry_drop(struct track *t, int64_t model, int64_t version)
     stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_TAGS, model, version));
     stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_ALIASES, model, version));
     stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_REQUESTS, model, version));
+    stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_CHECKS, model, version));
+    pins_drop(t, model, version);
+    if (version == 0) {
+        struct stmt *stmt = stmt_of(t->db, SQL_PROTECTIONS_DELETE, (uint64_t)model);
+        bind_null(stmt);
+        stmt_do(stmt);
+    }
+}
+
+void registry_touch(struct track *t, int64_t model)
+{
+    struct stmt *stmt = stmt_of(t->db, SQL_MODEL_TOUCH, (uint64_t)model);
+    bind_i64(stmt, t->op->time_ms);
+    stmt_do(stmt);
 }
 
 /* Lets clients that wait for that run's models be notified. */
@@ -150,16 +164,13 @@ static void note_run(struct track *t, const char *name, int64_t version)
     }
 }
 
-void registry_note_of(struct track *t, const char *name, int64_t version)
+void registry_log(struct track *t,
+                  const char *name,
+                  int64_t version,
+                  const char *action,
+                  const json_t *details)
 {
-    if (version > 0) {
-        note_run(t, name, version);
-    }
-    AUTO_FREE char *request = json_dump_line(t->request);
-    /* Setting and deleting an alias have one path. */
-    const char *action = t->op->endpoint == EP_ALIAS_DELETE
-                             ? "registered-models/delete-alias"
-                             : endpoint_get(t->op->endpoint)->path;
+    AUTO_FREE char *request = json_dump_line(details);
     struct stmt *stmt = stmt_use(t->db, SQL_REGISTRY_EVENT_INSERT);
     bind_i64(stmt, t->op->time_ms);
     bind_text(stmt, t->op->user);
@@ -172,6 +183,18 @@ void registry_note_of(struct track *t, const char *name, int64_t version)
     bind_text(stmt, action);
     bind_text(stmt, request);
     stmt_do(stmt);
+}
+
+void registry_note_of(struct track *t, const char *name, int64_t version)
+{
+    if (version > 0) {
+        note_run(t, name, version);
+    }
+    /* Setting and deleting an alias have one path. */
+    const char *action = t->op->endpoint == EP_ALIAS_DELETE
+                             ? "registered-models/delete-alias"
+                             : endpoint_get(t->op->endpoint)->path;
+    registry_log(t, name, version, action, t->request);
 }
 
 void registry_note(struct track *t, int64_t version)
@@ -219,6 +242,7 @@ void render_version(struct db *db, int64_t model, int64_t version, struct strbuf
     stmt_end(row);
     render_pairs(out, "tags", registry_stmt(db, SQL_MODEL_TAGS, model, version));
     render_version_aliases(db, model, version, out);
+    pin_render(db, model, version, out);
     strbuf_addc(out, '}');
 }
 
@@ -264,6 +288,7 @@ void render_model(struct db *db, int64_t model, struct strbuf *out)
     render_latest(db, model, out);
     render_pairs(out, "tags", registry_stmt(db, SQL_MODEL_TAGS, model, 0));
     render_aliases(db, model, out);
+    protections_render(db, model, out);
     if (highest_is_deleted) { /* so that a copy of the registry does not reuse it */
         render_number(out, "highest_version", highest);
     }

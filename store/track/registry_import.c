@@ -3,7 +3,7 @@
  * with their numbers, stages and times. Requests are idempotent: two versions are the
  * same if their creation times are equal. Aliases are set through the ordinary
  * endpoint. */
-#include "store/track/track.h"
+#include "store/track/approvals.h"
 
 /* Later versions count on from an imported number, and clients read them as doubles. */
 #define VERSION_NUMBER_MAX INT64_C(999999999999999)
@@ -72,6 +72,10 @@ static void import_version(struct track *t)
     enum model_stage stage = said != NULL ? stage_parse(t, said) : STAGE_NONE;
     struct registry_model model = registry_model(t);
     check_is_same(t, model.id, version);
+    AUTO_JSON json_t *protection = protection_find(t->db, model.id, stage_name(stage));
+    protection_guard(t, model.id, stage_name(stage));
+    protections_guard(t, model.id, version);
+    pin_check(t, model.id, version, protection);
     struct stmt *stmt = registry_stmt(t->db, SQL_VERSION_IMPORT, model.id, version);
     bind_i64(stmt, (int64_t)stage);
     bind_text(stmt, track_text(t, "description"));
@@ -84,6 +88,9 @@ static void import_version(struct track *t)
     stmt_do(stmt);
     stmt_do(registry_stmt(t->db, SQL_VERSION_SEEN, model.id, version));
     registry_put_tags(t, model.id, version);
+    if (protection != NULL) {
+        pin_write(t, model.id, version);
+    }
     registry_note(t, version);
 }
 

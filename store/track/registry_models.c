@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/num.h"
-#include "store/track/track.h"
+#include "store/track/approvals.h"
 
 static void answer_model(struct track *t, int64_t model)
 {
@@ -64,6 +64,7 @@ static void rename_model(struct track *t)
 {
     const char *name = track_text(t, "new_name");
     struct registry_model model = registry_model(t);
+    protections_guard(t, model.id, 0);
     if (strcmp(name, track_text(t, "name")) != 0) {
         check_free(t, name);
     }
@@ -74,6 +75,7 @@ static void rename_model(struct track *t)
 static void delete_model(struct track *t)
 {
     struct registry_model model = registry_model(t);
+    protections_guard(t, model.id, 0);
     registry_drop(t, model.id, 0);
     stmt_do(stmt_of(t->db, SQL_MODEL_DELETE_VERSIONS, (uint64_t)model.id));
     stmt_do(stmt_of(t->db, SQL_MODEL_DELETE, (uint64_t)model.id));
@@ -123,25 +125,16 @@ static struct stmt *alias_stmt(struct track *t, enum sql_id id, int64_t model)
 
 static void set_alias(struct track *t)
 {
-    struct registry_model model = registry_version(t);
-    if (json_object_get(t->request, "replaces") != NULL) {
-        int64_t holder = stmt_i64(alias_stmt(t, SQL_ALIAS_ONE, model.id), 0);
-        if (holder != track_i64(t, "replaces") && holder != model.version) {
-            db_fail(t->db, ERR_STATE,
-                    "the alias '%.100s' has moved in the meantime: try again",
-                    track_text(t, "alias"));
-            return;
-        }
-    }
-    struct stmt *stmt = alias_stmt(t, SQL_ALIAS_PUT, model.id);
-    bind_i64(stmt, model.version);
-    stmt_do(stmt);
-    registry_note(t, model.version);
+    AUTO_ASSIGNMENT struct assignment assignment = assignment_read(t);
+    assignment_check(t, &assignment);
+    assignment_apply(t, &assignment);
 }
 
 static void delete_alias(struct track *t)
 {
-    stmt_do(alias_stmt(t, SQL_ALIAS_DELETE, registry_model(t).id));
+    int64_t model = registry_model(t).id;
+    protection_guard(t, model, track_text(t, "alias"));
+    stmt_do(alias_stmt(t, SQL_ALIAS_DELETE, model));
     registry_note(t, 0);
 }
 

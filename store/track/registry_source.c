@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "base/num.h"
-#include "store/track/track.h"
+#include "store/track/approvals.h"
 
 /* ---- whether it may be one ---- */
 
@@ -101,15 +101,15 @@ void version_origin_fini(struct version_origin *origin)
     mem_free(origin->run_id);
 }
 
-/* Where the files of a version are, owned; NULL: it is not here. */
-static char *location_of(struct db *db, const char *name, int64_t version)
+char *registry_location_of(struct db *db, const char *name, int64_t version)
 {
     char *location = NULL;
     struct stmt *row = stmt_use(db, SQL_VERSION_LOCATION);
     bind_text(row, name);
     bind_i64(row, version);
     if (stmt_next(row)) {
-        location = mem_strdup(col_text(row, 0));
+        location = pin_uri(db, col_i64(row, 1), version);
+        location = location != NULL ? location : mem_strdup(col_text(row, 0));
         stmt_end(row);
     } else {
         db_fail(db, ERR_NOTFOUND, "Model Version (name=%.120s, version=%lld) not found",
@@ -121,7 +121,7 @@ static char *location_of(struct db *db, const char *name, int64_t version)
 char *registry_location(struct track *t)
 {
     struct registry_model model = registry_version(t);
-    return location_of(t->db, track_text(t, "name"), model.version);
+    return registry_location_of(t->db, track_text(t, "name"), model.version);
 }
 
 /* NAME/VERSION is what that version is. A stage or alias is kept as it is: NULL. */
@@ -137,7 +137,7 @@ static char *resolve_version(struct track *t, struct str rest)
         return NULL;
     }
     AUTO_FREE char *text = mem_strndup(rest.ptr, slash - 1);
-    return location_of(t->db, text, version);
+    return registry_location_of(t->db, text, version);
 }
 
 /* models:/m-… is a logged model; so may be `model_id` beside another source. */

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "core/tracking/metric_batch.h"
+#include "store/track/approvals.h"
 
 /* One answer: a run may have many tags of 8,000 characters. */
 #define ANSWER_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -29,6 +30,8 @@ static track_fn fn_of(enum endpoint_id id)
     fn = fn != NULL ? fn : registry_models_fn(id);
     fn = fn != NULL ? fn : registry_versions_fn(id);
     fn = fn != NULL ? fn : registry_best_fn(id);
+    fn = fn != NULL ? fn : registry_requests_fn(id);
+    fn = fn != NULL ? fn : registry_protections_fn(id);
     fn = fn != NULL ? fn : track_import_fn(id);
     fn = fn != NULL ? fn : registry_import_fn(id);
     fn = fn != NULL ? fn : access_fn(id);

@@ -109,6 +109,8 @@ void render_number(struct strbuf *out, const char *name, int64_t value);
 void render_pairs(struct strbuf *out, const char *name, struct stmt *row);
 void render_if(struct strbuf *out, const char *name, struct stmt *row, int column);
 
+/* The number of a logged model; its files are listed under it. 0: there is none. */
+uint64_t logged_model_find(struct db *db, const char *id);
 /* … ERR_NOTFOUND. */
 uint64_t logged_model_key(struct db *db, const char *id);
 
@@ -166,6 +168,10 @@ struct registry_model registry_insert(struct track *t);
 int64_t registry_add_version(struct track *t);
 /* Where the files of the request's version are; owned. */
 char *registry_location(struct track *t);
+/* The same for any version; NULL and ERR_NOTFOUND: it does not exist. */
+char *registry_location_of(struct db *db, const char *name, int64_t version);
+/* Sets the model's time of last change. */
+void registry_touch(struct track *t, int64_t model);
 
 /* The statement about a model and a version of it; 0: about the whole model. */
 struct stmt *
@@ -175,11 +181,18 @@ void registry_put_tags(struct track *t, int64_t model, int64_t version);
 /* Puts the tag that the request is, or takes it away. */
 void registry_set_tag(struct track *t, int64_t model, int64_t version);
 void registry_delete_tag(struct track *t, int64_t model, int64_t version);
-/* Removes tags, aliases and requests of a version; 0: of the whole model. */
+/* Removes the tags, aliases, requests and pinned files of a version; 0: of the whole
+ * model, with its protections. */
 void registry_drop(struct track *t, int64_t model, int64_t version);
 /* Notes who changed what of the model that the request names. */
 void registry_note(struct track *t, int64_t version);
 void registry_note_of(struct track *t, const char *name, int64_t version);
+/* Logs something that follows from the request. */
+void registry_log(struct track *t,
+                  const char *name,
+                  int64_t version,
+                  const char *action,
+                  const json_t *details);
 
 /* What a new version is made of. */
 struct version_origin {

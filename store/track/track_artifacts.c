@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "core/tracking/artifact_path.h"
-#include "store/track/track.h"
+#include "store/track/approvals.h"
 
 /* Owned. "" and "." stand for the run's own folder; a slash at the end is allowed. */
 static char *path_of(const struct track *t, const char *name)
@@ -25,8 +25,8 @@ static char *path_of(const struct track *t, const char *name)
     return mem_strndup(path.ptr, path.len);
 }
 
-/* The owner of the files: a run, a logged model (which has a key like a run), or
- * none. */
+/* The owner of the files: a run, a logged model (which has a key like a run), a pin,
+ * or none. */
 static struct track_run holder_of(struct track *t, bool active)
 {
     const char *id = json_text(t->request, "run_id");
@@ -34,7 +34,9 @@ static struct track_run holder_of(struct track *t, bool active)
         return (struct track_run){ .run = 0 }; /* no run has this number */
     }
     if (strncmp(id, "m-", 2) == 0) {
-        return (struct track_run){ .run = logged_model_key(t->db, id) };
+        bool writes = endpoint_get(t->op->endpoint)->writes;
+        return (struct track_run){ .run = writes ? logged_model_key(t->db, id)
+                                                 : model_files_key(t->db, id) };
     }
     return active ? track_active_run(t) : track_run(t);
 }

@@ -464,7 +464,7 @@ static void stages_are_asked_for_and_approved(void **state)
     home_init(&home);
     ask(&home, EP_MODEL_CREATE, "{\"name\": \"m\"}");
     ask(&home, EP_VERSION_CREATE, "{\"name\": \"m\", \"source\": \"s3://b/m\"}");
-    assert_string_equal(ask(&home, EP_REQUEST_CREATE, to_production), "{}");
+    assert_has(ask(&home, EP_REQUEST_CREATE, to_production), "\"open\"");
     assert_has(ask(&home, EP_REQUEST_CREATE, to_production), "already open");
     assert_has(ask(&home, EP_REQUEST_LIST, "{\"name\": \"m\", \"version\": 1}"),
                "\"to_stage\": \"Production\"");

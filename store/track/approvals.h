@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* approvals.h – protected aliases and stages, requests for them, and pinned files.
+ *
+ * Protections are read in the transaction of the change, so they apply to every
+ * transport. A failed request is not rolled back, which is why checks and writes are
+ * separate functions. A target is a stage, or "@" and an alias. */
+#ifndef STORE_TRACK_APPROVALS_H
+#define STORE_TRACK_APPROVALS_H
+
+#include "store/access/snapshot.h"
+#include "store/track/track.h"
+
+/* ---- registry_protections.c ---- */
+
+/* {target, approvers, required_approvals, allow_unpinned}, owned; NULL: the target is
+ * not protected. */
+json_t *protection_find(struct db *db, int64_t model, const char *target) MUST_USE;
+/* Whether `who` is one of its approvers and may read the model. A trial never is. */
+bool protection_names(const struct policy *policy,
+                      const json_t *protection,
+                      int64_t model,
+                      const struct principal *who);
+/* ERR_DENIED, naming the approvers, unless the caller is one or an administrator. */
+enum err_code protection_check(const struct track *t,
+                               const struct policy *policy,
+                               const json_t *protection,
+                               int64_t model,
+                               struct err *err) MUST_USE;
+/* Fails unless the caller may give, move and remove the target. */
+void protection_guard(struct track *t, int64_t model, const char *target);
+/* The same for all that a version has; 0: for all protections of the model. */
+void protections_guard(struct track *t, int64_t model, int64_t version);
+/* Appends the member `protections` if the model has any. */
+void protections_render(struct db *db, int64_t model, struct strbuf *out);
+/* Parses the first column of the current row; owned. */
+json_t *approvals_row_json(struct stmt *row) MUST_USE;
+
+/* ---- registry_assign.c ---- */
+
+/* An alias or a stage for a version. */
+struct assignment {
+    int64_t model, version;
+    const char *alias; /* borrowed from the request; NULL: it is `stage` */
+    enum model_stage stage;
+    char *target;       /* owned */
+    json_t *protection; /* owned; NULL: none */
+};
+void assignment_fini(struct assignment *self);
+#define AUTO_ASSIGNMENT CLEANUP(assignment_fini)
+
+/* From the request's `name`, `version`, and `alias` or `stage`. */
+struct assignment assignment_read(struct track *t) MUST_USE;
+/* Whether the version already has the target. */
+bool assignment_is_current(struct track *t, const struct assignment *self);
+/* Fails if the request's `replaces` is outdated, or the files cannot be pinned. */
+void assignment_check_version(struct track *t, const struct assignment *self);
+/* The same, and also if the caller may not make the assignment. */
+void assignment_check(struct track *t, const struct assignment *self);
+/* Pins, assigns, logs, and closes the requests that this makes stale. */
+void assignment_apply(struct track *t, const struct assignment *self);
+
+/* ---- registry_requests.c ---- */
+
+/* Closes the open requests for a target. `any_spelling`: `target` is a protected name.
+ */
+void requests_supersede(struct track *t,
+                        int64_t model,
+                        const char *target,
+                        bool any_spelling);
+
+/* ---- registry_pins.c ---- */
+
+/* Fails if the protection (NULL: none) needs pinned files and the version's cannot be
+ * pinned, or if they are not those of the request's `files`. */
+void pin_check(struct track *t,
+               int64_t model,
+               int64_t version,
+               const json_t *protection);
+/* Does nothing if the files are pinned already, or cannot be. */
+void pin_write(struct track *t, int64_t model, int64_t version);
+/* Pins a new version that was made of pinned files, so that it outlives them. */
+void pin_inherit(struct track *t, int64_t model, int64_t version);
+/* Releases the files of a version; 0: of the whole model. */
+void pins_drop(struct track *t, int64_t model, int64_t version);
+/* The URI of a version's pinned files, owned; NULL: they are not pinned. */
+char *pin_uri(struct db *db, int64_t model, int64_t version) MUST_USE;
+/* Appends the member `pinned_digest` if there is one. */
+void pin_render(struct db *db, int64_t model, int64_t version, struct strbuf *out);
+/* The key in `artifacts` of the pinned files or the logged model with this id. For
+ * reading only. ERR_NOTFOUND. */
+uint64_t model_files_key(struct db *db, const char *id);
+
+track_fn registry_protections_fn(enum endpoint_id id);
+track_fn registry_requests_fn(enum endpoint_id id);
+
+#endif
