@@ -671,7 +671,6 @@ static enum err_code open_http(struct coordinator *c,
                                        .prefix = config->http_prefix,
                                        .quota_bytes = config->artifact_quota_bytes };
     c->http_ops = config->http_ops;
-    c->http_has_token = config->http_token != NULL;
     enum err_code code = c->http_ops->create(&http, &c->http, err);
     if (code == ERR_EXISTS && config->http_else != NULL) {
         http.listen = config->http_else;

@@ -84,6 +84,7 @@ struct pending {
     coordinator_reply_fn reply;
     void *reply_ctx;
     bool is_submit;
+    struct principal who; /* of a client */
 };
 
 enum coordinator_phase {
@@ -117,7 +118,6 @@ struct coordinator {
     struct batch_system *batch_system;
     const struct http_ops *http_ops;
     struct http_thread *http; /* NULL: no HTTP */
-    bool http_has_token;      /* others than the coordinator's user may have it */
     bool committing;          /* a batch is with the writer … */
     bool outbox_sealed;       /* … and holds records of the outbox */
     struct store_thread *store;
@@ -210,7 +210,7 @@ void effects_drained(struct coordinator *c);
 /* Answers every open request of this process with ERR_CLOSED and forgets the others. */
 void effects_drop_pending(struct coordinator *c);
 
-/* ---- requests.c ---- */
+/* ---- control_verbs.c ---- */
 
 /* The checks that the engine does not make. ERR_TOOBIG, ERR_INVALID; ERR_STATE for a
  * deleted experiment. */

@@ -107,7 +107,7 @@ static void put_request(struct store *store,
                         const struct record *record,
                         const struct rec_note *note)
 {
-    AUTO_FREE char *refusal = track_note(store, record->key.sweep, note);
+    AUTO_FREE char *refusal = track_note(store, record, note);
     if (refusal != NULL) {
         struct rec_note tag = { .kind = NOTE_TAG,
                                 .name = TAG_REFUSED,

@@ -422,8 +422,9 @@ void sweep_links_parent(struct store *store, const struct record *created);
 void track_write(struct store *store, struct track_op *const *ops, size_t len);
 /* Carries out a request that a trial's agent took. Gives why it cannot be, for its run
  * (mem_free), or NULL. */
-char *
-track_note(struct store *store, uint32_t sweep, const struct rec_note *note) MUST_USE;
+char *track_note(struct store *store,
+                 const struct record *record,
+                 const struct rec_note *note) MUST_USE;
 /* Takes a tag of a sweep or trial that follows from its row, where only the name can be
  * changed. False: it is another tag. */
 bool track_put_computed(struct store *store,

@@ -24,6 +24,7 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "coordinator/files/artifact_files.h"
+#include "coordinator/http/auth.h"
 #include "coordinator/http/file_links.h"
 #include "coordinator/http/http_thread_internal.h"
 #include "coordinator/http/s3_download.h"
@@ -43,6 +44,7 @@ struct transfer {
     uv_work_t work;
     struct http_thread *http;
     uint64_t id;
+    struct principal who;
     char *run, *path; /* of the file */
     char *arrived;    /* where its bytes are; NULL: it has none */
     int fd;
@@ -105,10 +107,12 @@ static json_t *fields_of(const char *text)
 
 /* ---- asking the store ---- */
 
-static struct track_op *op_of(enum endpoint_id endpoint, json_t *fields)
+static struct track_op *
+op_of(struct principal who, enum endpoint_id endpoint, json_t *fields)
 {
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = endpoint;
+    op->who = who;
     op->request = json_incref(fields);
     return op;
 }
@@ -156,13 +160,14 @@ static void send_file(void *ctx,
 }
 
 void artifacts_send(struct http_thread *http,
-                    uint64_t id,
+                    struct http_request *request,
                     enum endpoint_id finds,
                     json_t *fields)
 {
+    uint64_t id = http_request_id(request);
     const char *path = json_str(fields, "path");
     http_thread_then(http, id, send_file, mem_strdup(text_base_name(path)));
-    http_thread_read(http, id, op_of(finds, fields));
+    http_thread_read(http, id, op_of(auth_principal(http, request), finds, fields));
 }
 
 static void send_list(void *ctx,
@@ -330,7 +335,8 @@ static void hash_done(uv_work_t *work, int status)
     json_put_str(fields, "hash", transfer->hash.hex);
     json_put_i64(fields, "size", (int64_t)transfer->size);
     http_thread_then(http, transfer->id, entry_done, transfer);
-    http_thread_write(http, transfer->id, op_of(EP_ARTIFACT_KEEP, fields));
+    http_thread_write(http, transfer->id,
+                      op_of(transfer->who, EP_ARTIFACT_KEEP, fields));
 }
 
 void artifacts_receive(struct http_thread *http,
@@ -342,6 +348,7 @@ void artifacts_receive(struct http_thread *http,
     struct transfer *transfer = mem_alloc(sizeof *transfer);
     transfer->http = http;
     transfer->id = http_request_id(request);
+    transfer->who = auth_principal(http, request);
     transfer->run = mem_strdup(json_str(fields, "run_id"));
     transfer->path = mem_strdup(json_str(fields, "path"));
     transfer->arrived = fd >= 0 ? mem_strdup(arrived) : NULL;
@@ -388,12 +395,13 @@ handle_place(struct http_thread *http, struct http_request *request, const char 
     uint64_t id = http_request_id(request);
     const char *method = http_request_method(request);
     if (strcmp(method, "GET") == 0) {
-        artifacts_send(http, id, EP_ARTIFACT_FIND, fields);
+        artifacts_send(http, request, EP_ARTIFACT_FIND, fields);
     } else if (strcmp(method, "PUT") == 0) {
         artifacts_receive(http, request, fields);
     } else {
         ASSERT(strcmp(method, "DELETE") == 0);
-        http_thread_write(http, id, op_of(EP_ARTIFACT_DROP, fields));
+        http_thread_write(
+            http, id, op_of(auth_principal(http, request), EP_ARTIFACT_DROP, fields));
     }
 }
 
@@ -410,7 +418,8 @@ static void handle_list(struct http_thread *http, struct http_request *request)
     const char *place = json_str(args, "path");
     AUTO_JSON json_t *fields = fields_of(place != NULL ? place : "");
     http_thread_then(http, id, send_list, NULL);
-    http_thread_read(http, id, op_of(EP_ARTIFACT_LIST, fields));
+    http_thread_read(http, id,
+                     op_of(auth_principal(http, request), EP_ARTIFACT_LIST, fields));
 }
 
 void artifacts_handle(struct http_thread *http, struct http_request *request)

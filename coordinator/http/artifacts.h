@@ -29,7 +29,7 @@ void artifacts_begin(struct http_thread *http,
 /* Answers with the bytes of the file that the endpoint finds by these fields; `path` is
  * one of them. */
 void artifacts_send(struct http_thread *http,
-                    uint64_t id,
+                    struct http_request *request,
                     enum endpoint_id finds,
                     json_t *fields);
 /* Keeps the request's body as the file {run_id, path}, then answers. */

@@ -90,3 +90,10 @@ bool auth_check(struct http_thread *http, struct http_request *request, bool tak
     AUTO_FREE char *token = http_token(request);
     return admit_token(http, request, token);
 }
+
+struct principal auth_principal(struct http_thread *http, struct http_request *request)
+{
+    UNUSED(request);
+    return http->token != NULL ? principal_make(PRINCIPAL_KEY, NULL)
+                               : http->coordinator->owner;
+}

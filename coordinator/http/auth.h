@@ -6,6 +6,8 @@
 
 #include <stdbool.h>
 
+#include "core/access/principal.h"
+
 struct http_thread;
 struct http_request;
 
@@ -14,5 +16,8 @@ struct http_request;
 bool auth_check(struct http_thread *http,
                 struct http_request *request,
                 bool takes_file);
+
+/* The caller of a request that auth_check has admitted. */
+struct principal auth_principal(struct http_thread *http, struct http_request *request);
 
 #endif

@@ -128,6 +128,6 @@ void file_links_handle(struct http_thread *http, struct http_request *request)
     if (code != ERR_OK) {
         http_thread_answer_err(http, http_request_id(request), code, err.msg);
     } else {
-        artifacts_send(http, http_request_id(request), link->finds, args);
+        artifacts_send(http, request, link->finds, args);
     }
 }

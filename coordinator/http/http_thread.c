@@ -16,6 +16,7 @@
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/files/s3_read.h"
 #include "coordinator/http/artifacts.h"
+#include "coordinator/http/auth.h"
 #include "coordinator/http/http_thread_internal.h"
 #include "coordinator/http/s3_download.h"
 #include "coordinator/http/trial_view.h"
@@ -25,7 +26,8 @@
  * interface, or a verb. */
 struct errand {
     uint64_t id;
-    struct track_op *op; /* NULL: a verb */
+    struct track_op *op;  /* NULL: a verb */
+    struct principal who; /* of a verb */
     char *verb, *args;
     enum err_code code;
     char *text; /* the verb's answer */
@@ -163,8 +165,8 @@ static void on_errands(uv_async_t *async)
             struct track_op *op = mem_take(&errand->op);
             tracking_add(http->coordinator, op, on_tracked, http, errand->id);
         } else {
-            call_ask(http->coordinator, http->peer, errand->id, mem_take(&errand->verb),
-                     mem_take(&errand->args));
+            call_ask(http->coordinator, &errand->who, http->peer, errand->id,
+                     mem_take(&errand->verb), mem_take(&errand->args));
         }
         errand_destroy(errand);
     }
@@ -189,21 +191,23 @@ void http_thread_write(struct http_thread *http, uint64_t id, struct track_op *o
 }
 
 void http_thread_ask(struct http_thread *http,
-                     uint64_t id,
+                     struct http_request *request,
                      const char *verb,
                      const json_t *args)
 {
     struct errand *errand = mem_alloc(sizeof *errand);
-    *errand = (struct errand){ .id = id,
+    *errand = (struct errand){ .id = http_request_id(request),
+                               .who = auth_principal(http, request),
                                .verb = mem_strdup(verb),
                                .args = json_dump_line(args) };
     errand_send(http, errand);
 }
 
-void http_thread_ask_gauges(struct http_thread *http, uint64_t id)
+void http_thread_ask_gauges(struct http_thread *http, struct http_request *request)
 {
     struct errand *errand = mem_alloc(sizeof *errand);
-    *errand = (struct errand){ .id = id | GAUGES_BIT,
+    *errand = (struct errand){ .id = http_request_id(request) | GAUGES_BIT,
+                               .who = auth_principal(http, request),
                                .verb = mem_strdup("gauges"),
                                .args = mem_strdup("{}") };
     errand_send(http, errand);
@@ -285,10 +289,11 @@ void http_thread_read(struct http_thread *http, uint64_t id, struct track_op *op
 }
 
 void http_thread_list(struct http_thread *http,
-                      uint64_t id,
+                      struct http_request *request,
                       const char *verb,
                       const json_t *args)
 {
+    uint64_t id = http_request_id(request);
     AUTO_FREE char *text = json_dump_line(args);
     if (queries_add(&http->reads, 0, id, verb, text, STR_LIT("")) != ERR_OK) {
         http_thread_answer_err(http, id, ERR_AGAIN, "too many requests are waiting");

@@ -66,16 +66,16 @@ struct http_thread {
 void http_thread_write(struct http_thread *http, uint64_t id, struct track_op *op);
 /* Asks the coordinator for a verb of requests.h; the answer follows by itself. */
 void http_thread_ask(struct http_thread *http,
-                     uint64_t id,
+                     struct http_request *request,
                      const char *verb,
                      const json_t *args);
 /* Answers with the gauges as Prometheus reads them. */
-void http_thread_ask_gauges(struct http_thread *http, uint64_t id);
+void http_thread_ask_gauges(struct http_thread *http, struct http_request *request);
 /* Looks it up on the pool; the answer follows by itself. Takes op. */
 void http_thread_read(struct http_thread *http, uint64_t id, struct track_op *op);
 /* The same for a look-up of store_query that may give a long list. */
 void http_thread_list(struct http_thread *http,
-                      uint64_t id,
+                      struct http_request *request,
                       const char *verb,
                       const json_t *args);
 /* What the next http_thread_write or http_thread_read of the request comes to is told

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
+#include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/http/artifacts.h"
 #include "coordinator/http/auth.h"
@@ -31,6 +32,22 @@
 /* MLflow's clients send batches of up to a megabyte; models' descriptions may be long.
  */
 #define BODY_BYTES_MAX ((uint64_t)JSON_BYTES_MAX)
+
+/* Checks an action on the home. False: the refusal was sent. */
+static bool authorize(struct http_thread *http,
+                      struct http_request *request,
+                      enum policy_action action)
+{
+    struct err err = { 0 };
+    const struct principal who = auth_principal(http, request);
+    enum err_code code =
+        policy_check(coordinator_http_policy(http->coordinator), &who, action,
+                     (struct policy_target){ .scope = SCOPE_HOME }, NULL, &err);
+    if (code != ERR_OK) {
+        http_thread_answer_err(http, http_request_id(request), code, err.msg);
+    }
+    return code == ERR_OK;
+}
 
 /* A relative folder for an experiment's files is below ours, as in MLflow: clients
  * would each take it to be below theirs. */
@@ -75,18 +92,22 @@ answer_api(struct http_thread *http, struct http_request *request, enum endpoint
 {
     struct err err = { 0 };
     uint64_t ticket = http_request_id(request);
+    const struct endpoint *endpoint = endpoint_get(id);
+    /* The store's writer checks writes, in their transaction. */
+    if (!endpoint->writes && !authorize(http, request, endpoint->action)) {
+        return;
+    }
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = id;
+    op->who = auth_principal(http, request);
     op->user = http_user(request);
-    op->who = http->token != NULL ? principal_make(PRINCIPAL_KEY, NULL)
-                                  : http->coordinator->owner;
     enum err_code code = read_request(request, op, &err);
     if (code != ERR_OK) {
         http_thread_answer_err(http, ticket, code, err.msg);
         track_op_destroy(op);
     } else if (history_is_whole(op)) {
         history_answer(http, ticket, op);
-    } else if (endpoint_get(id)->writes) {
+    } else if (endpoint->writes) {
         http_thread_write(http, ticket, op);
     } else {
         trial_view_expect(http, request, op);
@@ -199,10 +220,10 @@ static void answer_v1(struct http_thread *http, struct http_request *request)
         v1_find(method, v1_path(http_request_path(request)), args);
     ASSERT(route != NULL);
     http_request_pack(request);
-    if (v1_gives_list(route)) {
-        http_thread_list(http, ticket, route->verb, args);
-    } else {
-        http_thread_ask(http, ticket, route->verb, args);
+    if (!v1_gives_list(route)) {
+        http_thread_ask(http, request, route->verb, args); /* the main loop checks it */
+    } else if (authorize(http, request, verb_get(route->verb_id)->action)) {
+        http_thread_list(http, request, route->verb, args);
     }
 }
 
@@ -218,7 +239,7 @@ static void answer_openapi(struct http_thread *http, struct http_request *reques
 
 static void answer_gauges(struct http_thread *http, struct http_request *request)
 {
-    http_thread_ask_gauges(http, http_request_id(request));
+    http_thread_ask_gauges(http, request);
 }
 
 static void answer_health(struct http_thread *http, struct http_request *request)
@@ -232,49 +253,59 @@ static void answer_version(struct http_thread *http, struct http_request *reques
                             MLFLOW_VERSION);
 }
 
-typedef void (*handler_fn)(struct http_thread *http, struct http_request *request);
-
-static handler_fn find_fixed_route(const char *method, const char *path)
+static bool v1_has_route(const char *method, const char *path)
 {
-    static const struct {
-        const char *path;
-        handler_fn fn;
-    } routes[] = { { V1_PREFIX "events", answer_events },
-                   { "/openapi.json", answer_openapi },
-                   { "/metrics", answer_gauges },
-                   { "/health", answer_health },
-                   { "/version", answer_version } };
+    return str_starts(str_from(path), STR_LIT(V1_PREFIX))
+           && v1_find(method, v1_path(path), NULL) != NULL;
+}
+
+/* In place of an action: no credential is needed. */
+#define MAY_ANYBODY MAY_NR
+
+/* The routes other than MLflow's endpoints, and what they need on the home. Files and
+ * verbs also need what their rows of endpoints.def and verbs.def declare. No route
+ * accepts OPTIONS, so a preflight request from another site always fails. */
+#define ROUTE(path, handler, action)                                                   \
+    {                                                                                  \
+        path, NULL, handler, MAY_##action                                              \
+    }
+#define ROUTES(has_route, handler, action)                                             \
+    {                                                                                  \
+        NULL, has_route, handler, MAY_##action                                         \
+    }
+static const struct route {
+    const char *path; /* for GET */
+    bool (*has_route)(const char *method, const char *path);
+    void (*handle)(struct http_thread *http, struct http_request *request);
+    enum policy_action action;
+} routes[] = {
+    ROUTES(artifact_path_has_route, artifacts_handle, READ),
+    ROUTES(file_links_has_route, file_links_handle, READ),
+    ROUTES(page_has_route, page_answer, ANYBODY),
+    ROUTES(v1_has_route, answer_v1, CONNECT),
+    ROUTE(V1_PREFIX "events", answer_events, READ),
+    ROUTE("/openapi.json", answer_openapi, CONNECT),
+    ROUTE("/metrics", answer_gauges, READ),
+    ROUTE("/health", answer_health, ANYBODY),
+    ROUTE("/version", answer_version, CONNECT),
+};
+
+static const struct route *find_route(const char *method, const char *path)
+{
     for (size_t i = 0; i < ARRAY_LEN(routes); i++) {
-        if (strcmp(method, "GET") == 0 && strcmp(path, routes[i].path) == 0) {
-            return routes[i].fn;
+        const struct route *route = &routes[i];
+        if (route->path != NULL
+                ? strcmp(method, "GET") == 0 && strcmp(path, route->path) == 0
+                : route->has_route(method, path)) {
+            return route;
         }
     }
     return NULL;
 }
 
-/* For everything but MLflow's endpoints; NULL: there is no such route. No route accepts
- * OPTIONS, so a preflight request from another site always fails. */
-static handler_fn find_handler(const char *method, const char *path)
-{
-    if (artifact_path_has_route(method, path)) {
-        return artifacts_handle;
-    }
-    if (file_links_has_route(method, path)) {
-        return file_links_handle;
-    }
-    if (page_has_route(method, path)) {
-        return page_answer;
-    }
-    if (str_starts(str_from(path), STR_LIT(V1_PREFIX))
-        && v1_find(method, v1_path(path), NULL) != NULL) {
-        return answer_v1;
-    }
-    return find_fixed_route(method, path);
-}
-
 static bool has_route(const char *method, const char *path)
 {
-    return endpoint_find(method, path) != EP_NR || find_handler(method, path) != NULL;
+    return endpoint_find(method, path) != EP_NR || find_route(method, path) != NULL;
 }
 
 static void begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
@@ -282,7 +313,10 @@ static void begin(void *ctx, struct http_request *request, struct http_body_plan
     struct http_thread *http = ctx;
     bool takes_file = artifacts_is_asked(request) || file_links_brings(request);
     plan->bytes_max = BODY_BYTES_MAX;
-    if (auth_check(http, request, takes_file) && takes_file) {
+    /* A caller who can write nothing must not fill the disk with a body either. */
+    if (auth_check(http, request, takes_file) && takes_file
+        && (strcmp(http_request_method(request), "GET") == 0
+            || authorize(http, request, MAY_CREATE))) {
         artifacts_begin(http, request, plan);
     }
 }
@@ -293,13 +327,14 @@ static void handle(void *ctx, struct http_request *request)
     const char *path = http_request_path(request);
     const char *method = http_request_method(request);
     enum endpoint_id id = endpoint_find(method, path);
-    handler_fn handler = id == EP_NR ? find_handler(method, path) : NULL;
+    const struct route *route = id == EP_NR ? find_route(method, path) : NULL;
     if (id != EP_NR) {
         answer_api(http, request, id);
-    } else if (handler != NULL) {
-        handler(http, request);
-    } else {
+    } else if (route == NULL) {
         http_reject_unrouted(http->server, request, has_route);
+    } else if (route->action == MAY_ANYBODY
+               || authorize(http, request, route->action)) {
+        route->handle(http, request);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/str.h"
+#include "coordinator/requests/verbs.h"
 
 #define V1_PREFIX "/api/winnow/v1/"
 
@@ -20,6 +21,7 @@ struct v1_route {
     const char *method;
     const char *path;
     const char *verb;
+    enum verb_id verb_id;
     const char *summary; /* for the OpenAPI description */
 };
 const struct v1_route *v1_routes(size_t *len_out);

@@ -169,8 +169,9 @@ static void on_request(struct coordinator *c,
 {
     const Winnow__Request *request = msg->env->request;
     struct str data = { (const char *)request->data.data, request->data.len };
-    requests_handle(c, session, request->id,
-                    (struct request_words){ request->verb, request->args, data });
+    requests_handle(
+        c, session, request->id,
+        (struct request_words){ request->verb, request->args, data, &session->who });
 }
 
 #define on_hello     to_engine

@@ -2,14 +2,13 @@
 /* bulk.c – turns a bulk request into one request of MLflow's API for each run, so that
  * the same rules apply, and summarizes their outcomes. Deleting and restoring also
  * change nested runs, so the store's `bulk_plan` query chooses their requests. */
-#include "coordinator/requests/bulk.h"
-
 #include <string.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/peers/replies.h"
+#include "coordinator/requests/request.h"
 #include "coordinator/requests/track_many.h"
 #include "core/tracking/endpoint.h"
 
@@ -124,7 +123,7 @@ static json_t *summarize_outcomes(const json_t *requests, const json_t *outcomes
 
 /* ---- deleting and restoring ---- */
 
-static void reply_preview(struct session *session, uint64_t id, const json_t *steps)
+static void reply_preview(const struct request *request, const json_t *steps)
 {
     AUTO_JSON json_t *preview = json_object();
     json_t *parents = json_array();
@@ -138,23 +137,19 @@ static void reply_preview(struct session *session, uint64_t id, const json_t *st
     }
     json_put_i64(preview, "changed", changed);
     json_put(preview, "parents", parents);
-    AUTO_FREE char *text = json_dump_line(preview);
-    replies_add_text(session, id, ERR_OK, text);
+    request_reply(request, preview);
 }
 
-static enum err_code run_plan(struct coordinator *c,
-                              struct session *session,
-                              uint64_t id,
-                              const json_t *plan,
-                              struct err *err)
+static enum err_code
+run_plan(const struct request *request, const json_t *plan, struct err *err)
 {
     const struct bulk bulk = { .action = find_action(json_text(plan, "action")) };
     const json_t *steps = json_object_get(plan, "steps");
     if (json_is_true(json_object_get(plan, "dry_run"))) {
-        reply_preview(session, id, steps);
+        reply_preview(request, steps);
         return ERR_OK;
     }
-    if (c->phase != PHASE_RUN || bulk.action == NULL) {
+    if (request->c->phase != PHASE_RUN || bulk.action == NULL) {
         return err_set(err, ERR_AGAIN,
                        "the coordinator is stopping; no run was changed");
     }
@@ -164,68 +159,75 @@ static enum err_code run_plan(struct coordinator *c,
         json_push(requests, single_request(&bulk, json_text(step, "run_id"),
                                            json_int(step, "changed")));
     }
-    return track_many_start(c, session, id, requests, summarize_outcomes, err);
+    return track_many_start(request, requests, summarize_outcomes, err);
 }
 
-static void on_plan(
-    void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
+/* `token` is that of the pending request, which is gone if the coordinator closes. */
+static void on_plan(void *ctx,
+                    uint64_t peer,
+                    uint64_t token,
+                    enum err_code code,
+                    char *text,
+                    size_t len)
 {
     struct coordinator *c = ctx;
+    AUTO_FREE struct pending *pending = map_u64_del(&c->pending, token);
     struct session *session = sessions_find(&c->sessions, peer);
     AUTO_JSON json_t *plan = NULL;
     struct err err = { 0 };
-    if (session != NULL) {
+    if (session != NULL && pending != NULL) {
+        const struct request request = {
+            .c = c, .session = session, .who = &pending->who, .id = pending->id
+        };
         session->requests_open--;
         code = code != ERR_OK ? err_set(&err, code, "%s", text)
                               : json_parse(text, len, &plan, &err);
-        code = code == ERR_OK ? run_plan(c, session, id, plan, &err) : code;
+        code = code == ERR_OK ? run_plan(&request, plan, &err) : code;
         if (code != ERR_OK) {
-            replies_add_text(session, id, code, err.msg);
+            replies_add_text(session, request.id, code, err.msg);
         }
     }
     mem_free(text);
     coordinator_wake(c);
 }
 
-static enum err_code request_plan(struct coordinator *c,
-                                  struct session *session,
-                                  uint64_t id,
-                                  const json_t *args,
-                                  struct err *err)
+static enum err_code request_plan(const struct request *request, struct err *err)
 {
-    AUTO_FREE char *text = json_dump_line(args);
-    if (session->agent_id != NULL) {
+    struct coordinator *c = request->c;
+    if (request->session->agent_id != NULL) {
         return err_set(err, ERR_DENIED,
                        "agents are not authorized to send this request");
     }
-    if (queries_add_then(&c->queries, session->peer, id, "bulk_plan", text, on_plan)
+    struct pending pending = request_pending(request);
+    uint64_t token = requests_token(c, &pending);
+    if (queries_add_then(&c->queries, pending.peer, token, "bulk_plan",
+                         request->args_text, on_plan)
         != ERR_OK) {
+        mem_free(map_u64_del(&c->pending, token));
+        request->session->requests_open--;
         return err_set(err, ERR_AGAIN, "more than %d requests are waiting",
                        REQUESTS_QUERIES_MAX);
     }
-    session->requests_open++;
     return ERR_OK;
 }
 
-enum err_code bulk_start(struct coordinator *c,
-                         struct session *session,
-                         uint64_t id,
-                         const json_t *args,
-                         struct err *err)
+/* {"action", "run_ids", "key", "value", "dry_run"}; replies when all changes are on
+ * disk. */
+enum err_code on_bulk(const struct request *request, struct err *err)
 {
-    struct json_reader reader = json_reader(args, err);
+    struct json_reader reader = json_reader(request->args, err);
     struct bulk bulk = read_bulk(&reader);
     AUTO_JSON json_t *ids = read_run_ids(&reader);
     if (json_reader_end(&reader) != ERR_OK) {
         return reader.code;
     }
     if (!bulk.action->has_key) {
-        return request_plan(c, session, id, args, err);
+        return request_plan(request, err);
     }
     AUTO_JSON json_t *requests = json_array();
     for (void *at = json_object_iter(ids); at != NULL;
          at = json_object_iter_next(ids, at)) {
         json_push(requests, single_request(&bulk, json_object_iter_key(at), 1));
     }
-    return track_many_start(c, session, id, requests, summarize_outcomes, err);
+    return track_many_start(request, requests, summarize_outcomes, err);
 }

@@ -107,9 +107,15 @@ void coordinator_pool(struct coordinator *c, const struct ev_pool *pool)
     call_post(c, call);
 }
 
-void call_ask(struct coordinator *c, uint64_t peer, uint64_t id, char *verb, char *args)
+void call_ask(struct coordinator *c,
+              const struct principal *who,
+              uint64_t peer,
+              uint64_t id,
+              char *verb,
+              char *args)
 {
     struct call *call = call_create(NULL, NULL);
+    call->pending.who = *who;
     call->peer = peer;
     call->id = id;
     call->verb = verb;
@@ -130,9 +136,10 @@ void call_run(struct coordinator *c, const struct call *call)
     if (call->verb != NULL) {
         struct session *session = sessions_find(&c->sessions, call->peer);
         if (session != NULL) { /* else the coordinator closes: nobody waits any more */
-            requests_handle(
-                c, session, call->id,
-                (struct request_words){ .verb = call->verb, .args = call->args });
+            requests_handle(c, session, call->id,
+                            (struct request_words){ .verb = call->verb,
+                                                    .args = call->args,
+                                                    .who = &call->pending.who });
         }
         return;
     }

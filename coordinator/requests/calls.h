@@ -7,11 +7,16 @@
 
 struct call;
 struct coordinator;
+struct principal;
 
 /* A request as clients make them (requests.h), of a session that sessions_add_inside
  * made. Takes verb and args. */
-void call_ask(
-    struct coordinator *c, uint64_t peer, uint64_t id, char *verb, char *args);
+void call_ask(struct coordinator *c,
+              const struct principal *who,
+              uint64_t peer,
+              uint64_t id,
+              char *verb,
+              char *args);
 
 /* Steps the engine with it; the reply comes with the engine's effect. */
 void call_run(struct coordinator *c, const struct call *call);

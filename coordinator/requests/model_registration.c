@@ -60,6 +60,7 @@ void model_registration_start(struct coordinator *c, const struct fx_register *f
     *registered = (struct registered){ .c = c, .asked = *fx };
     op->endpoint = EP_VERSION_BEST;
     op->user = user_name(getuid());
+    op->who = c->owner;
     op->request = json_object();
     json_put_str(op->request, "run_id", run.hex);
     json_put_str(op->request, "name", spec->model.name);

@@ -52,6 +52,7 @@
 #include <stdint.h>
 
 struct coordinator;
+struct principal;
 struct session;
 
 /* Open requests of one client: a pipeline, not a flood. */
@@ -70,6 +71,7 @@ struct session;
 struct request_words {
     const char *verb, *args; /* NULL when absent */
     struct str data;
+    const struct principal *who;
 };
 
 /* It is answered through replies.h, now or later. */

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/peers/replies.h"
+#include "coordinator/requests/authorize.h"
 #include "store/store.h"
 
 struct track_many {
@@ -72,7 +73,8 @@ static void on_tracked(void *ctx, uint64_t at, struct track_op *op)
 }
 
 /* Asks all that are in order; the rest is answered at once. */
-static void ask_all(struct track_many *many, const json_t *requests)
+static void
+ask_all(struct track_many *many, const struct request *request, const json_t *requests)
 {
     size_t at = 0;
     json_t *asked = NULL;
@@ -82,33 +84,33 @@ static void ask_all(struct track_many *many, const json_t *requests)
         struct track_op *op = NULL;
         enum err_code code = track_op_parse(asked, &op, &err);
         if (code == ERR_OK && !endpoint_get(op->endpoint)->writes) {
-            track_op_destroy(op);
             code = err_set(&err, ERR_UNSUPPORTED,
                            "a batch may only contain write requests");
         }
+        code = code == ERR_OK ? request_authorize_op(request, op, &err) : code;
         if (code == ERR_OK) {
             tracking_add(many->c, op, on_tracked, many, at);
         } else {
+            track_op_destroy(op);
             take_answer(many, at, code, words_of(code, err.msg));
         }
     }
 }
 
-enum err_code track_many_start(struct coordinator *c,
-                               struct session *session,
-                               uint64_t id,
+enum err_code track_many_start(const struct request *request,
                                const json_t *requests,
                                track_many_summary_fn summary,
                                struct err *err)
 {
+    struct session *session = request->session;
     if (session->agent_id != NULL) {
         return err_set(err, ERR_DENIED,
                        "agents are not authorized to send this request");
     }
     struct track_many *many = mem_alloc(sizeof *many);
-    *many = (struct track_many){ .c = c,
+    *many = (struct track_many){ .c = request->c,
                                  .peer = session->peer,
-                                 .id = id,
+                                 .id = request->id,
                                  .open = json_array_size(requests) + 1,
                                  .answers = json_array(),
                                  .summary = summary };
@@ -117,7 +119,7 @@ enum err_code track_many_start(struct coordinator *c,
         json_push(many->answers, json_null());
     }
     session->requests_open++;
-    ask_all(many, requests);
+    ask_all(many, request, requests);
     many->open--; /* ours, so that nothing was finished before all were asked */
     finish(many);
     return ERR_OK;

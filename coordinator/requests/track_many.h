@@ -4,25 +4,20 @@
 #ifndef COORDINATOR_REQUESTS_TRACK_MANY_H
 #define COORDINATOR_REQUESTS_TRACK_MANY_H
 
-#include <stdint.h>
-
 #include "base/err.h"
 #include "base/json.h"
 
-struct coordinator;
-struct session;
+struct request;
 
 /* Makes the response of the requests and their outcomes; new reference. */
 typedef json_t *(*track_many_summary_fn)(const json_t *requests,
                                          const json_t *outcomes);
 
 /* Carries out each of `requests` ({"endpoint", "request"}, all writing; borrowed) in
- * their order. Request `id` of the session is answered once, when all are on disk: with
+ * their order. The request is answered once, when all are on disk: with
  * an array that has [code, answer or words] for each, or with its summary unless that
  * is NULL. Refused for agents, whose trials speak through them. */
-enum err_code track_many_start(struct coordinator *c,
-                               struct session *session,
-                               uint64_t id,
+enum err_code track_many_start(const struct request *request,
                                const json_t *requests,
                                track_many_summary_fn summary,
                                struct err *err) MUST_USE;

@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/str.h"
+#include "core/access/policy.h"
 
 enum endpoint_id {
 #define ENDPOINT(id, ...) EP_##id,
@@ -59,12 +60,25 @@ struct endpoint_arg {
     bool required;
 };
 
+/* What an endpoint's action applies to, and the field that names it. */
+enum endpoint_object {
+    ENDPOINT_ON_HOME,
+    ENDPOINT_ON_EXPERIMENT,   /* experiment_id */
+    ENDPOINT_ON_RUN,          /* run_id */
+    ENDPOINT_ON_FILES,        /* run_id: a run, a logged model or ARTIFACT_SHARED */
+    ENDPOINT_ON_LOGGED_MODEL, /* model_id */
+    ENDPOINT_ON_MODEL,        /* name */
+    ENDPOINT_ON_MODEL_OR_NEW  /* name; the model is created if it does not exist */
+};
+
 struct endpoint {
     const char *name; /* "RUN_CREATE" */
     const char *path; /* "runs/create"; with places, see path_form.h */
     unsigned methods; /* bits of enum endpoint_method */
     bool writes;
     bool imports; /* writes what another store had: for the home's owner only */
+    enum policy_action action;
+    enum endpoint_object object;
     const struct endpoint_arg *args;
     size_t args_len;
 };

@@ -25,14 +25,16 @@
 #define READS   false, false
 #define WRITES  true, false
 #define IMPORTS true, true
+/* Two more. A row that has anything else in the place of MAY does not compile. */
+#define DECLARED_MAY(action, object) MAY_##action, ENDPOINT_ON_##object
 
-#define ENDPOINT(id, methods, path, writes, ...)                                       \
+#define ENDPOINT(id, methods, path, writes, may, ...)                                  \
     static const struct endpoint_arg args_##id[] = { __VA_ARGS__ };
 #include "core/tracking/endpoints.def"
 #undef ENDPOINT
 
-#define ENDPOINT(id, methods, path, writes, ...)                                       \
-    { #id, path, methods, writes, args_##id, ARRAY_LEN(args_##id) },
+#define ENDPOINT(id, methods, path, writes, may, ...)                                  \
+    { #id, path, methods, writes, DECLARED_##may, args_##id, ARRAY_LEN(args_##id) },
 static const struct endpoint endpoints[] = {
 #include "core/tracking/endpoints.def"
 };

@@ -11,6 +11,7 @@
 #include "base/sys/clock.h"
 #include "base/vec.h"
 #include "coordinator/client/client.h"
+#include "store/access/snapshot.h"
 #include "store/store.h"
 
 /* Of one commit, whose wait for the disk should not count: as a message to a
@@ -108,6 +109,7 @@ static struct track_op *op_of(enum endpoint_id endpoint, json_t *request_taken)
 {
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = endpoint;
+    op->who = store_owner();
     op->request = request_taken;
     op->time_ms = clock_wall().ms;
     return op;

@@ -74,7 +74,10 @@ static void write_op(struct store *store, struct track_op *op)
     if (!db_ok(db)) {
         return;
     }
-    run_fn(&t);
+    track_authorize(&t);
+    if (db_ok(db)) {
+        run_fn(&t);
+    }
     op->code = db_end(db, &own);
     if (op->code != ERR_OK) {
         db_reset(db); /* what was being read when the error was found */
@@ -143,11 +146,26 @@ static void replace_default_experiment(struct track_op *op, struct sweep_ref swe
     }
 }
 
-char *track_note(struct store *store, uint32_t sweep, const struct rec_note *note)
+static struct principal trial_principal(struct db *db, uint64_t sweep_run, uint64_t run)
+{
+    struct stmt *row = stmt_of(db, SQL_REQUIRE_SWEEP_OWNER, sweep_run);
+    struct principal who = stmt_next(row)
+                               ? principal_make(PRINCIPAL_TRIAL, col_text(row, 0))
+                               : principal_make(PRINCIPAL_NONE, NULL);
+    stmt_end(row);
+    who.run_key = run;
+    return who;
+}
+
+char *track_note(struct store *store,
+                 const struct record *record,
+                 const struct rec_note *note)
 {
     struct track_op *op = op_of_note(note);
     if (op != NULL) {
-        replace_default_experiment(op, sweeps_ref(store, sweep));
+        struct sweep_ref sweep = sweeps_ref(store, record->key.sweep);
+        op->who = trial_principal(&store->db, sweep.run, record->run_key);
+        replace_default_experiment(op, sweep);
         write_op(store, op);
     }
     bool refused = op == NULL || (db_ok(&store->db) && op->code != ERR_OK);
@@ -292,7 +310,8 @@ struct track_run track_find_run(struct db *db, const char *id)
 struct track_run track_run(struct track *t)
 {
     const char *id = track_text(t, "run_id");
-    struct track_run run = track_find_run(t->db, id);
+    struct track_run run = t->run.run != 0 ? t->run : track_find_run(t->db, id);
+    t->run.run = 0; /* the handler may change it */
     if (run.run == 0) {
         db_fail(t->db, ERR_NOTFOUND, "Run with id=%.64s not found", id);
     }

@@ -13,25 +13,6 @@
 #include "store/store.h"
 #include "store/store_internal.h"
 
-/* A request at hand. `out` gets the answer's JSON; empty: {}. */
-struct track {
-    struct db *db;
-    struct store *store; /* NULL when only reading */
-    struct track_op *op;
-    json_t *request;
-    struct strbuf *out;
-};
-
-/* Carries out one endpoint; its errors are the connection's (store/stmt.h). A write
- * looks at everything before it changes anything, so that an error leaves no trace. */
-typedef void (*track_fn)(struct track *t);
-
-/* A text or a number of the request; NULL or 0 without. */
-const char *track_text(const struct track *t, const char *name);
-int64_t track_i64(const struct track *t, const char *name);
-/* The value of the last {"key", "value"} with this key; NULL without. */
-const char *track_tag_value(const json_t *tags, const char *key);
-
 /* A run as writes need it. */
 struct track_run {
     uint64_t run; /* 0: there is none */
@@ -41,6 +22,29 @@ struct track_run {
     uint32_t attempts;
     struct run_id run_id;
 };
+
+/* A request at hand. `out` gets the answer's JSON; empty: {}. */
+struct track {
+    struct db *db;
+    struct store *store; /* NULL when only reading */
+    struct track_op *op;
+    json_t *request;
+    struct strbuf *out;
+    struct track_run run; /* found by track_authorize, for the next track_run */
+};
+
+/* Carries out one endpoint; its errors are the connection's (store/stmt.h). A write
+ * looks at everything before it changes anything, so that an error leaves no trace. */
+typedef void (*track_fn)(struct track *t);
+
+/* Fails unless the caller may make this write. Replaces op->user by a verified name. */
+void track_authorize(struct track *t);
+
+/* A text or a number of the request; NULL or 0 without. */
+const char *track_text(const struct track *t, const char *name);
+int64_t track_i64(const struct track *t, const char *name);
+/* The value of the last {"key", "value"} with this key; NULL without. */
+const char *track_tag_value(const json_t *tags, const char *key);
 
 /* The run named by `run_id`; ERR_NOTFOUND. */
 struct track_run track_run(struct track *t);

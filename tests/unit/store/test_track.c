@@ -45,6 +45,7 @@ static const char *ask(struct home *home, enum endpoint_id endpoint, const char 
     struct err err = { 0 };
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = endpoint;
+    op->who = principal_make(PRINCIPAL_OWNER, NULL);
     op->time_ms = ++home->now_ms;
     op->run_key = ++home->last_run;
     uint8_t bytes[16] = { 0 };

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* authorize.c – finds the object of a verb and asks the policy about it.
+ *
+ * A sweep file refers to other objects, and its trials can print whatever it names. So
+ * each reference needs a permission too. Operators have all of these, and their
+ * requests are not examined. */
+#include "coordinator/requests/authorize.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/yaml.h"
+#include "coordinator/access/current.h"
+#include "coordinator/engine/engine.h"
+#include "coordinator/wiring.h"
+#include "core/step_tags.h"
+#include "store/store.h"
+
+#define VERB(name, handler, action, object) { MAY_##action, VERB_ON_##object },
+static const struct verb VERBS[] = {
+#include "coordinator/requests/verbs.def"
+};
+#undef VERB
+
+const struct verb *verb_get(enum verb_id id)
+{
+    ASSERT((unsigned)id < VERB_NR);
+    return &VERBS[id];
+}
+
+struct home_caller request_caller(const struct request *request)
+{
+    return (struct home_caller){ .home = request->c->home,
+                                 .policy = coordinator_policy(request->c),
+                                 .who = request->who };
+}
+
+static enum err_code
+check_home(const struct request *request, enum policy_action action, struct err *err)
+{
+    return policy_check(coordinator_policy(request->c), request->who, action,
+                        (struct policy_target){ .scope = SCOPE_HOME }, NULL, err);
+}
+
+bool request_is_operator(const struct request *request)
+{
+    return check_home(request, MAY_OPERATE, NULL) == ERR_OK;
+}
+
+/* ---- the object of a verb ---- */
+
+static enum err_code
+check_run(const struct request *request, enum policy_action action, struct err *err)
+{
+    const struct home_caller caller = request_caller(request);
+    const char *run = json_str(request->args, "run");
+    return run == NULL || request_is_operator(request)
+               ? check_home(request, MAY_OPERATE, err)
+               : rights_check_run(&caller, action, run, err);
+}
+
+enum err_code
+request_authorize(const struct request *request, enum verb_id id, struct err *err)
+{
+    const struct verb *verb = verb_get(id);
+    /* Agents forward nothing else, and must not use a trial's rights for more. */
+    if (request->who->kind == PRINCIPAL_TRIAL && id != VERB_track
+        && id != VERB_artifact_bytes) {
+        return err_set(err, ERR_DENIED, "trials may not send the request '%s'",
+                       request->verb);
+    }
+    bool names_object = verb->object == VERB_ON_SWEEP || verb->object == VERB_ON_RUN
+                        || verb->object == VERB_ON_CONTROLLED_SWEEP;
+    enum err_code code =
+        check_home(request, names_object ? MAY_READ : verb->action, err);
+    if (code != ERR_OK || !names_object) {
+        return code;
+    }
+    return verb->object == VERB_ON_RUN ? check_run(request, verb->action, err)
+                                       : check_home(request, MAY_OPERATE, err);
+}
+
+/* ---- sweep files ---- */
+
+static enum err_code
+check_local_actions(const struct request *request, const char *text, struct err *err)
+{
+    if (check_home(request, MAY_ADMIN, NULL) == ERR_OK
+        || !spec_text_acts_here(text, strlen(text))) {
+        return ERR_OK;
+    }
+    return err_set(
+        err, ERR_DENIED,
+        "only the coordinator's own user may define pools, or commands and variables "
+        "in notify: use --home on its machine, ask an admin, or notify a plain url");
+}
+
+/* As on the sweep's run, the file's tags override those of the request. */
+static const char *
+tag_of(const struct sweep_spec *spec, const struct origin *origin, const char *key)
+{
+    const char *value = NULL;
+    for (size_t i = 0; i < origin->tags_len; i++) {
+        value = strcmp(origin->tags[i].name, key) == 0 ? origin->tags[i].value : value;
+    }
+    for (size_t i = 0; i < spec->tags_len; i++) {
+        value = strcmp(spec->tags[i].key, key) == 0 ? spec->tags[i].value : value;
+    }
+    return value;
+}
+
+enum err_code request_authorize_submit(const struct request *request,
+                                       const struct ev_submit *submit,
+                                       struct err *err)
+{
+    enum err_code code = check_local_actions(request, submit->text, err);
+    if (code != ERR_OK || request_is_operator(request)) {
+        return code;
+    }
+    const struct home_caller caller = request_caller(request);
+    const struct sweep_spec_input input = {
+        .text = submit->text,
+        .text_len = submit->text_len,
+        .source = submit->source,
+        .mlproject = submit->mlproject,
+        .mlproject_len = submit->mlproject != NULL ? strlen(submit->mlproject) : 0,
+        .mlproject_source = "MLproject",
+        .samplers = wiring_samplers(),
+        .pruners = wiring_pruners(),
+    };
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    code = sweep_spec_parse(&input, &spec, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const struct sweep_references references = {
+        .spec = spec,
+        .parent = tag_of(spec, &submit->origin, TAG_STEP_PARENT),
+        .reproduces = tag_of(spec, &submit->origin, TAG_REPRODUCES),
+    };
+    return rights_check_sweep(&caller, &references, err);
+}
+
+enum err_code request_authorize_edit(const struct request *request,
+                                     struct ev_steer *steer,
+                                     struct err *err)
+{
+    return check_local_actions(request, steer->edit.text, err);
+}
+
+/* ---- tracking requests ---- */
+
+enum err_code request_authorize_op(const struct request *request,
+                                   struct track_op *op,
+                                   struct err *err)
+{
+    const struct endpoint *endpoint = endpoint_get(op->endpoint);
+    op->who = *request->who;
+    if (!endpoint->writes) {
+        return check_home(request, endpoint->action, err);
+    }
+    return ERR_OK;
+}

@@ -1,0 +1,426 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* control_verbs.c – the verbs that the engine answers: submitting and controlling
+ * sweeps, agents and pools. They parse their arguments and step the engine. */
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "base/sys/clock.h"
+#include "coordinator/engine/engine.h"
+#include "coordinator/notices.h"
+#include "coordinator/peers/replies.h"
+#include "coordinator/requests/authorize.h"
+#include "coordinator/requests/explain.h"
+#include "coordinator/requests/origin.h"
+#include "coordinator/requests/request.h"
+#include "store/store.h"
+
+uint64_t requests_token(struct coordinator *c, const struct pending *pending)
+{
+    uint64_t token = ++c->last_token;
+    map_u64_set(&c->pending, token, mem_dup(pending, sizeof *pending));
+    return token;
+}
+
+void requests_submit(struct coordinator *c,
+                     const struct ev_submit *submit,
+                     const struct pending *pending)
+{
+    struct event event = coordinator_event(c, EV_SUBMIT, pending->peer);
+    uint8_t random[16];
+    clock_entropy(random, sizeof random);
+    struct pending noted = *pending;
+    noted.is_submit = true;
+    event.token = requests_token(c, &noted);
+    event.as.submit = *submit;
+    event.as.submit.run_id = run_id_from_bytes(random);
+    coordinator_step(c, &event);
+}
+
+void requests_steer(struct coordinator *c,
+                    const struct ev_steer *steer,
+                    const struct pending *pending)
+{
+    struct event event = coordinator_event(c, EV_STEER, pending->peer);
+    event.token = requests_token(c, pending);
+    event.as.steer = *steer;
+    coordinator_step(c, &event);
+}
+
+static enum err_code
+sweep_size_check(const char *text, const char *mlproject, struct err *err)
+{
+    size_t len = strlen(text) + (mlproject != NULL ? strlen(mlproject) : 0);
+    return len > COORDINATOR_SWEEP_BYTES_MAX ? err_set(
+               err, ERR_TOOBIG,
+               "the sweep file and MLproject have %zu bytes together; the limit is %zu",
+               len, COORDINATOR_SWEEP_BYTES_MAX)
+                                             : ERR_OK;
+}
+
+enum err_code requests_submit_check(const struct coordinator *c,
+                                    const struct ev_submit *submit,
+                                    struct err *err)
+{
+    enum err_code code = sweep_size_check(submit->text, submit->mlproject, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (submit->directory[0] != '/' || strlen(submit->directory) > PATH_BYTES_MAX) {
+        return err_set(err, ERR_INVALID, "directory: expected an absolute path");
+    }
+    return sweep_experiments_check(c->home, submit->text, err);
+}
+
+enum err_code on_submit(const struct request *request, struct err *err)
+{
+    AUTO_ORIGIN_ARGS struct origin_args held = { .tags = NULL };
+    struct ev_submit submit = { .source = "sweep.yaml",
+                                .user = principal_sweep_owner(request->who) };
+    struct json_reader r = json_reader(request->args, err);
+    submit.text = json_read_str(&r, "text");
+    submit.text_len = strlen(submit.text);
+    submit.directory = json_read_str(&r, "directory");
+    json_read_opt_str(&r, "source", &submit.source);
+    json_read_opt_str(&r, "mlproject", &submit.mlproject);
+    json_read_opt_bool(&r, "new", &submit.force_new);
+    json_read_opt_str(&r, "imports", &submit.imports);
+    json_read_opt_str(&r, "imports_error", &submit.imports_error);
+    origin_read(&r, request->c->home, &held, &submit.origin);
+    enum err_code code = json_reader_end(&r);
+    if (code == ERR_OK) {
+        code = requests_submit_check(request->c, &submit, err);
+    }
+    if (code == ERR_OK) {
+        code = request_authorize_submit(request, &submit, err);
+    }
+    if (code == ERR_OK) {
+        struct pending pending = request_pending(request);
+        requests_submit(request->c, &submit, &pending);
+    }
+    return code;
+}
+
+static void check_cause(struct json_reader *r, const char *cause)
+{
+    if (strlen(cause) > CAUSE_BYTES_MAX) {
+        json_reader_fail(r, ERR_TOOBIG, "cause: more than %d bytes", CAUSE_BYTES_MAX);
+    }
+}
+
+/* Which sweep, and why. */
+static void read_target(struct json_reader *r, struct ev_steer *ev)
+{
+    ev->sweep = json_read_str(r, "sweep");
+    json_read_opt_str(r, "cause", &ev->cause);
+    check_cause(r, ev->cause);
+}
+
+/* Steers, unless something was wrong with the arguments. */
+static enum err_code steer_read(const struct request *request,
+                                struct json_reader *r,
+                                const struct ev_steer *ev)
+{
+    if (json_reader_end(r) == ERR_OK) {
+        struct pending pending = request_pending(request);
+        requests_steer(request->c, ev, &pending);
+    }
+    return r->code;
+}
+
+static enum err_code
+steer(const struct request *request, enum steer_verb verb, struct err *err)
+{
+    struct ev_steer ev = { .verb = verb, .cause = "by user" };
+    struct json_reader r = json_reader(request->args, err);
+    read_target(&r, &ev);
+    json_read_opt_bool(&r, "drain", &ev.drain);
+    if (ev.drain && verb != STEER_STOP) {
+        json_reader_fail(&r, ERR_INVALID, "drain: only valid with 'stop'");
+    }
+    return steer_read(request, &r, &ev);
+}
+
+enum err_code on_drain(const struct request *request, struct err *err)
+{
+    struct coordinator *c = request->c;
+    struct ev_drain drain = { .cause = "by user" };
+    struct json_reader r = json_reader(request->args, err);
+    drain.agent = json_read_str(&r, "agent");
+    json_read_opt_bool(&r, "undo", &drain.undo);
+    json_read_opt_str(&r, "cause", &drain.cause);
+    check_cause(&r, drain.cause);
+    if (json_reader_end(&r) == ERR_OK) {
+        struct pending pending = request_pending(request);
+        struct event event = coordinator_event(c, EV_DRAIN, pending.peer);
+        event.token = requests_token(c, &pending);
+        event.as.drain = drain;
+        coordinator_step(c, &event);
+    }
+    return r.code;
+}
+
+/* "trials": [[first, last], …]; their number. */
+static size_t read_ranges(struct json_reader *r,
+                          struct trial_range ranges[RETRY_RANGES_MAX])
+{
+    const json_t *list = NULL;
+    json_read_opt_array(r, "trials", &list);
+    size_t len = json_array_size(list);
+    if (len > RETRY_RANGES_MAX) {
+        json_reader_fail(r, ERR_TOOBIG, "trials: more than %d ranges",
+                         RETRY_RANGES_MAX);
+        return 0;
+    }
+    for (size_t i = 0; i < len; i++) {
+        const json_t *pair = json_array_get(list, i);
+        const json_t *first = json_array_get(pair, 0);
+        const json_t *last = json_array_get(pair, 1);
+        bool good =
+            json_is_integer(first) && json_is_integer(last)
+            && u32_from_i64(json_integer_value(first), &ranges[i].first) == ERR_OK
+            && u32_from_i64(json_integer_value(last), &ranges[i].last) == ERR_OK;
+        if (!good) {
+            json_reader_fail(r, ERR_INVALID, "trials[%zu]: expected two numbers", i);
+        }
+    }
+    return len;
+}
+
+/* "states": ["failed", …] */
+static unsigned read_states(struct json_reader *r)
+{
+    const json_t *list = NULL;
+    unsigned states = 0;
+    json_read_opt_array(r, "states", &list);
+    for (size_t i = 0; i < json_array_size(list) && r->code == ERR_OK; i++) {
+        const char *text = json_string_value(json_array_get(list, i));
+        enum trial_state state = TRIAL_STATE_NR;
+        r->code = trial_state_parse(text != NULL ? text : "", &state, r->err);
+        states |= r->code == ERR_OK ? 1u << state : 0;
+    }
+    return states;
+}
+
+enum err_code on_retry(const struct request *request, struct err *err)
+{
+    struct trial_range ranges[RETRY_RANGES_MAX];
+    struct ev_steer ev = { .verb = STEER_RETRY,
+                           .cause = "retried by user",
+                           .retry.ranges = ranges };
+    struct json_reader r = json_reader(request->args, err);
+    read_target(&r, &ev);
+    json_read_opt_str(&r, "where", &ev.retry.where);
+    json_read_opt_bool(&r, "dry_run", &ev.retry.dry_run);
+    ev.retry.states = read_states(&r);
+    ev.retry.ranges_len = read_ranges(&r, ranges);
+    return steer_read(request, &r, &ev);
+}
+
+/* "trials": [N, …] */
+static size_t read_numbers(struct json_reader *r, uint32_t numbers[RUNS_MAX])
+{
+    const json_t *list = NULL;
+    json_read_opt_array(r, "trials", &list);
+    size_t len = json_array_size(list);
+    if (len > RUNS_MAX) {
+        json_reader_fail(r, ERR_TOOBIG, "trials: at most %u are allowed", RUNS_MAX);
+        return 0;
+    }
+    for (size_t i = 0; i < len; i++) {
+        const json_t *number = json_array_get(list, i);
+        if (!json_is_integer(number)
+            || u32_from_i64(json_integer_value(number), &numbers[i]) != ERR_OK) {
+            json_reader_fail(r, ERR_INVALID, "trials[%zu]: expected a trial number", i);
+        }
+    }
+    return len;
+}
+
+enum err_code on_confirm(const struct request *request, struct err *err)
+{
+    uint32_t numbers[RUNS_MAX] = { 0 };
+    struct ev_steer ev = { .verb = STEER_CONFIRM,
+                           .cause = "confirmed by user",
+                           .confirm = { .trials = numbers, .best = 5, .runs = 5 } };
+    struct json_reader r = json_reader(request->args, err);
+    read_target(&r, &ev);
+    ev.confirm.trials_len = read_numbers(&r, numbers);
+    json_read_opt_u32(&r, "best", &ev.confirm.best);
+    json_read_opt_u32(&r, "repeats", &ev.confirm.runs);
+    if (ev.confirm.best == 0 || ev.confirm.runs == 0 || ev.confirm.runs >= RUNS_MAX) {
+        json_reader_fail(&r, ERR_INVALID,
+                         "'best' must be at least 1, and 'repeats' from 1 to 31");
+    }
+    return steer_read(request, &r, &ev);
+}
+
+enum err_code on_reproduce(const struct request *request, struct err *err)
+{
+    uint8_t random[16];
+    struct ev_steer ev = { .verb = STEER_REPRODUCE,
+                           .cause = "by user",
+                           .user = principal_sweep_owner(request->who) };
+    struct json_reader r = json_reader(request->args, err);
+    ev.sweep = json_read_str(&r, "sweep");
+    if (u32_from_i64(json_read_i64(&r, "trial"), &ev.trial) != ERR_OK) {
+        json_reader_fail(&r, ERR_INVALID, "trial: expected a trial number");
+    }
+    clock_entropy(random, sizeof random);
+    ev.run_id = run_id_from_bytes(random);
+    return steer_read(request, &r, &ev);
+}
+
+/* {"sweep", "cause"?, "points": […]}; the engine looks at the points. */
+static enum err_code
+on_points(const struct request *request, enum steer_verb verb, struct err *err)
+{
+    struct ev_steer ev = { .verb = verb, .cause = "by user" };
+    struct json_reader r = json_reader(request->args, err);
+    read_target(&r, &ev);
+    const json_t *points = json_read_array(&r, "points");
+    AUTO_FREE char *text = points != NULL ? json_dump_line(points) : NULL;
+    ev.points = text;
+    ev.points_len = text != NULL ? strlen(text) : 0;
+    return steer_read(request, &r, &ev);
+}
+
+enum err_code on_enqueue(const struct request *request, struct err *err)
+{
+    return on_points(request, STEER_ENQUEUE, err);
+}
+
+enum err_code on_import(const struct request *request, struct err *err)
+{
+    return on_points(request, STEER_IMPORT, err);
+}
+
+enum err_code on_edit(const struct request *request, struct err *err)
+{
+    AUTO_ORIGIN_ARGS struct origin_args held = { .tags = NULL };
+    struct ev_steer ev = { .verb = STEER_EDIT,
+                           .cause = "edited by user",
+                           .edit.source = "sweep.yaml" };
+    struct json_reader r = json_reader(request->args, err);
+    read_target(&r, &ev);
+    ev.edit.text = json_read_str(&r, "text");
+    json_read_opt_str(&r, "source", &ev.edit.source);
+    json_read_opt_str(&r, "mlproject", &ev.edit.mlproject);
+    json_read_opt_u32(&r, "revision", &ev.edit.revision);
+    json_read_opt_bool(&r, "resume", &ev.edit.resume);
+    json_read_opt_bool(&r, "dry_run", &ev.edit.dry_run);
+    origin_read(&r, request->c->home, &held, &ev.edit.origin);
+    if (r.code == ERR_OK) {
+        r.code = sweep_size_check(ev.edit.text, ev.edit.mlproject, err);
+    }
+    if (r.code == ERR_OK) {
+        r.code = request_authorize_edit(request, &ev, err);
+    }
+    return steer_read(request, &r, &ev);
+}
+
+enum err_code on_pause(const struct request *request, struct err *err)
+{
+    return steer(request, STEER_PAUSE, err);
+}
+
+enum err_code on_resume(const struct request *request, struct err *err)
+{
+    return steer(request, STEER_RESUME, err);
+}
+
+enum err_code on_stop_sweep(const struct request *request, struct err *err)
+{
+    return steer(request, STEER_STOP, err);
+}
+
+/* Pools act in the name of the coordinator's user. */
+enum err_code on_pool(const struct request *request, struct err *err)
+{
+    static const char *const verbs[] = { [POOL_VERB_ADD] = "add",
+                                         [POOL_VERB_START] = "start",
+                                         [POOL_VERB_STOP] = "stop",
+                                         [POOL_VERB_REMOVE] = "remove" };
+    struct coordinator *c = request->c;
+    struct ev_pool pool = { .verb = POOL_VERB_NR, .cause = "by user" };
+    struct json_reader r = json_reader(request->args, err);
+    const char *verb = json_read_str(&r, "do");
+    json_read_opt_str(&r, "pool", &pool.name);
+    json_read_opt_str(&r, "text", &pool.text);
+    for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
+        pool.verb = strcmp(verb, verbs[i]) == 0 ? (enum pool_verb)i : pool.verb;
+    }
+    if (pool.verb == POOL_VERB_NR
+        || (pool.verb == POOL_VERB_ADD ? pool.text : pool.name) == NULL) {
+        json_reader_fail(
+            &r, ERR_INVALID,
+            "expected add with 'text', or start, stop, remove with 'pool'");
+    }
+    if (json_reader_end(&r) == ERR_OK) {
+        struct pending pending = request_pending(request);
+        struct event event = coordinator_event(c, EV_POOL, pending.peer);
+        event.token = requests_token(c, &pending);
+        event.as.pool = pool;
+        coordinator_step(c, &event);
+    }
+    return r.code;
+}
+
+/* Whoever reads the store next must find there what this says; but not while the disk
+ * is full, which is what people may be asking about. */
+static void reply_when_written(const struct request *request, const json_t *value)
+{
+    struct coordinator *c = request->c;
+    char *text = json_dump_line(value);
+    if (c->disk_full) {
+        replies_add(request->session, request->id, ERR_OK, text, strlen(text));
+        return;
+    }
+    struct pending pending = request_pending(request);
+    struct effect effect = { .kind = FX_REPLY,
+                             .after_commit = true,
+                             .as.reply = { .token = requests_token(c, &pending),
+                                           .text = text } };
+    vec_push(&c->effects.list, effect);
+}
+
+/* Looked at in the engine's present: a tick brings it there. */
+enum err_code on_explain(const struct request *request, struct err *err)
+{
+    struct coordinator *c = request->c;
+    int64_t number = -1;
+    AUTO_JSON json_t *answer = NULL;
+    struct json_reader r = json_reader(request->args, err);
+    const char *sweep = json_read_str(&r, "sweep");
+    json_read_opt_i64(&r, "trial", &number);
+    bool is_trial = json_object_get(request->args, "trial") != NULL;
+    if (is_trial && (number < 0 || number > TRIALS_MAX)) {
+        json_reader_fail(&r, ERR_INVALID, "trial: expected a trial number");
+    }
+    enum err_code code = json_reader_end(&r);
+    if (code != ERR_OK) {
+        return code;
+    }
+    uint32_t trial = is_trial ? (uint32_t)number : 0;
+    struct event tick = coordinator_event(c, EV_TICK, 0);
+    coordinator_step(c, &tick);
+    code = explain_json(c->engine, sweep, is_trial ? &trial : NULL, &answer, err);
+    if (code == ERR_OK) {
+        notices_explain(c, sweep, answer);
+        reply_when_written(request, answer);
+    }
+    return code;
+}
+
+enum err_code on_remove(const struct request *request, struct err *err)
+{
+    struct json_reader r = json_reader(request->args, err);
+    struct removal *removal = removal_read(&r);
+    enum err_code code = removal == NULL
+                             ? r.code
+                             : removals_add(request->c, removal, request->session->peer,
+                                            request->id, err);
+    request->session->requests_open += code == ERR_OK ? 1 : 0;
+    return code;
+}
