@@ -17,6 +17,7 @@
 #include "cli/end_signals.h"
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
+#include "cli/io/tls_options.h"
 #include "cli/io/where_options.h"
 #include "coordinator/client/access.h"
 #include "coordinator/coordinator.h"
@@ -35,6 +36,7 @@ struct serve {
     const char *share; /* folder that gets address and key; NULL: none */
     char *key;         /* … the file of the key; owned */
     bool invites;      /* prints a line that starts agents elsewhere */
+    struct http_tls_config tls;
     bool closing;
     int status;
 };
@@ -113,10 +115,11 @@ static int say_ready(const struct serve *serve, const char *home)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_FREE char *keys = fsx_path_join(home, "keys");
     const char *http = coordinator_http_address(serve->coordinator);
+    const char *scheme = serve->tls.cert != NULL ? ", https://" : ", http://";
     strbuf_addf(&out, "ready: %s, home %s, keys %s%s%s\n",
                 coordinator_endpoint(serve->coordinator), home,
-                keys_have_coordinator(keys) ? "yes" : "no",
-                http != NULL ? ", http://" : "", http != NULL ? http : "");
+                keys_have_coordinator(keys) ? "yes" : "no", http != NULL ? scheme : "",
+                http != NULL ? http : "");
     return output_flush(&out);
 }
 
@@ -209,7 +212,8 @@ static enum err_code serve_open(struct serve *serve,
         .listen_is_default = !opt_given(opts, OPT_LISTEN),
         .http_ops = &http_thread_ops,
         .http = http_of(opts),
-        .http_optional = !opt_given(opts, OPT_HTTP),
+        .http_tls = &serve->tls,
+        .http_optional = !opt_given(opts, OPT_HTTP) && serve->tls.cert == NULL,
         .log_level_max = LOG_LEVEL_INFO,
         .cb = { .on_fatal = on_fatal },
         .ctx = serve,
@@ -252,7 +256,8 @@ int cmd_coordinator(const struct opts *opts)
     serve_init(&serve);
     serve.share = opts->values[OPT_SHARE];
     serve.invites = opt_given(opts, OPT_INVITE);
-    if (where_prepare_home(&where, &err) != ERR_OK
+    if (tls_options_read(opts, &serve.tls, &err) != ERR_OK
+        || where_prepare_home(&where, &err) != ERR_OK
         || prepare_keys(&serve, where.home, &err) != ERR_OK
         || serve_open(&serve, opts, where.home, &err) != ERR_OK) {
         serve.status = output_fail(&err);

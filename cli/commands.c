@@ -152,6 +152,7 @@ static const struct verb commands[] = {
                  "  winnow plan sweep.yaml --simulate curves.csv --rules 'all; asha, min: 5'\n" },
     { .name = "coordinator", .fn = cmd_coordinator,
       .options = OPTS(OPT_HOME, OPT_LISTEN, OPT_INVITE, OPT_SHARE, OPT_LEASE, OPT_HTTP,
+                      OPT_HTTP_CERT, OPT_HTTP_KEY,
                       OPT_HTTP_TOKEN_FILE, OPT_HTTP_PREFIX, OPT_USER_SLOTS, OPT_ARTIFACTS,
                       OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT, OPT_LOG_AGE),
       .says = { { OPT_HTTP, "address of the web page and MLflow API (default 127.0.0.1:5000), or none" } },

@@ -65,7 +65,8 @@
 
 #define SERVE_COMMAND \
     { .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1, \
-      .options = OPTS(TARGET, OPT_HTTP, OPT_HTTP_TOKEN_FILE, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV, \
+      .options = OPTS(TARGET, OPT_HTTP, OPT_HTTP_CERT, OPT_HTTP_KEY, \
+                      OPT_HTTP_TOKEN_FILE, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV, \
                       OPT_BATCH, OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" } }, \
       .summary = "Serve a model over HTTP for online inference", \

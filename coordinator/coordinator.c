@@ -669,6 +669,7 @@ static enum err_code open_http(struct coordinator *c,
                                        .listen = config->http,
                                        .token = config->http_token,
                                        .prefix = config->http_prefix,
+                                       .tls = config->http_tls,
                                        .quota_bytes = config->artifact_quota_bytes };
     c->http_ops = config->http_ops;
     enum err_code code = c->http_ops->create(&http, &c->http, err);

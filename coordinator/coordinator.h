@@ -25,6 +25,7 @@
 #include "core/states.h"
 
 struct coordinator;
+struct http_tls_config;
 struct transport;
 struct uv_loop_s;
 
@@ -59,8 +60,9 @@ struct coordinator_config {
     const char *http_else;   /* where else, when that port is taken; NULL: nowhere */
     const char *http_token;  /* asked of its clients; NULL: none, on loopback only */
     const char *http_prefix; /* of paths, "/lab"; see http/server.h; NULL: none */
-    bool http_optional;      /* go on without HTTP when its port is taken */
-    int64_t lease_ms;        /* 0: COORDINATOR_LEASE_MS_DEFAULT */
+    const struct http_tls_config *http_tls; /* NULL: unencrypted */
+    bool http_optional;  /* go on without HTTP when its port is taken */
+    int64_t lease_ms;    /* 0: COORDINATOR_LEASE_MS_DEFAULT */
     uint32_t user_slots; /* that the sweeps of one user have at once; 0: any number */
     uint64_t artifact_quota_bytes; /* all artifacts together; 0: as the disk allows */
     int64_t log_age_ms;            /* older logs are cleaned; 0: never */

@@ -12,6 +12,7 @@
 #include "base/err.h"
 
 struct coordinator;
+struct http_tls_config;
 struct http_thread;
 
 struct http_thread_config {
@@ -20,7 +21,8 @@ struct http_thread_config {
     const char *listen;              /* "HOST:PORT" */
     const char *token;               /* copied; NULL: none, and then on loopback only */
     const char *prefix;              /* see http/server.h */
-    uint64_t quota_bytes;            /* all artifacts together; 0: as the disk allows */
+    const struct http_tls_config *tls; /* see http/server.h */
+    uint64_t quota_bytes; /* all artifacts together; 0: as the disk allows */
 };
 
 struct http_ops {

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "http/tls.h"
 
 /* Enough for long filters in a query, or a thousand fields, of which each takes 56
  * bytes beside its text. */
@@ -52,7 +53,7 @@ static void daemon_run(struct http_server *server)
     if (server->closing) {
         return;
     }
-    IGNORE_ERR(MHD_run(server->daemon) == MHD_YES, "fails only for a stopped daemon");
+    http_tls_run_daemon(server->tls, server->daemon);
     http_streams_ask(server);
     if (MHD_get_timeout(server->daemon, &wait_ms) != MHD_YES) {
         uv_timer_stop(&server->timer);
@@ -178,6 +179,7 @@ static void on_handle_closed(uv_handle_t *handle)
     void *ctx = server->closed_ctx;
     map_u64_fini(&server->requests);
     vec_fini(&server->wanting);
+    http_tls_destroy(server->tls);
     mem_free(server->address);
     mem_free(server->prefix);
     mem_free(server);
@@ -195,13 +197,15 @@ static void handle_add(struct http_server *server, uv_handle_t *handle)
 static enum err_code
 daemon_start(struct http_server *server, int fd, size_t head_bytes, struct err *err)
 {
+    unsigned tls = server->tls != NULL ? MHD_USE_TLS : 0;
     server->daemon = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, on_access, server,
-        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
-        MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | tls, 0, NULL, NULL, on_access,
+        server, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_NOTIFY_COMPLETED, on_completed,
+        server, MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)HTTP_CONNECTIONS_MAX,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)HTTP_TIMEOUT_S,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, head_bytes, MHD_OPTION_END);
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, head_bytes, MHD_OPTION_ARRAY,
+        http_tls_options(server->tls), MHD_OPTION_END);
     return server->daemon != NULL
                ? ERR_OK
                : err_set(err, ERR_IO, "cannot start the HTTP server");
@@ -235,8 +239,13 @@ enum err_code http_server_create(const struct http_config *config,
     server->ctx = config->ctx;
     server->prefix = mem_strdup(config->prefix);
     map_u64_init(&server->requests);
-    enum err_code code =
-        http_listen(config->listen, &fd, &server->address, &server->is_local, err);
+    enum err_code code = config->tls != NULL && config->tls->cert != NULL
+                             ? http_tls_create(config->tls, &server->tls, err)
+                             : ERR_OK;
+    if (code == ERR_OK) {
+        code =
+            http_listen(config->listen, &fd, &server->address, &server->is_local, err);
+    }
     if (code == ERR_OK) {
         size_t head_bytes = config->head_bytes > 0 ? config->head_bytes : HEAD_BYTES;
         code = daemon_start(server, fd, head_bytes, err); /* owns fd from now on */
@@ -246,6 +255,7 @@ enum err_code http_server_create(const struct http_config *config,
     }
     if (code != ERR_OK) {
         map_u64_fini(&server->requests);
+        http_tls_destroy(server->tls);
         mem_free(server->address);
         mem_free(server->prefix);
         mem_free(server);
@@ -264,6 +274,16 @@ const char *http_server_address(const struct http_server *server)
 bool http_server_is_local(const struct http_server *server)
 {
     return server->is_local;
+}
+
+void http_server_warn_unencrypted(const struct http_server *server,
+                                  const struct http_tls_config *tls)
+{
+    if (tls != NULL && server->tls == NULL && !server->is_local) {
+        tls->warn("warning: HTTP on %s is not encrypted, so tokens can be read on the "
+                  "network; pass --http-cert and --http-key",
+                  server->address);
+    }
 }
 
 size_t http_server_open(const struct http_server *server)

@@ -24,6 +24,7 @@
 
 struct http_server;
 struct http_request;
+struct http_tls_config;
 struct uv_loop_s;
 
 /* Connections at once, from all and from one address. */
@@ -61,6 +62,7 @@ struct http_config {
      * filters. All of it is cleared for each request, which takes as long as the rest
      * of a short one. */
     size_t head_bytes;
+    const struct http_tls_config *tls; /* copied; may be NULL */
     struct http_callbacks cb;
     void *ctx; /* for cb */
 };
@@ -75,6 +77,9 @@ enum err_code http_server_create(const struct http_config *config,
 const char *http_server_address(const struct http_server *server);
 /* Whether only this machine can reach it. */
 bool http_server_is_local(const struct http_server *server);
+/* Warns if other machines can reach it without TLS. Call once it is sure to serve. */
+void http_server_warn_unencrypted(const struct http_server *server,
+                                  const struct http_tls_config *tls);
 
 /* Requests whose answer is not sent whole, those that still come among them. */
 size_t http_server_open(const struct http_server *server);

@@ -18,6 +18,7 @@ struct http_server {
     char *address;
     char *prefix; /* NULL: none */
     bool is_local;
+    struct http_tls *tls; /* NULL: unencrypted */
     struct MHD_Daemon *daemon;
     struct map_u64 requests; /* id → struct http_request */
     uint64_t last_id;

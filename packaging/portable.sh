@@ -16,7 +16,7 @@ if ! command -v micromamba >/dev/null 2>&1; then
 fi
 # The default build of libarchive links LZO, which is under the GPL.
 packages="gcc_linux-64 sysroot_linux-64=2.17 cmake ninja pkg-config protobuf-c libmicrohttpd \
-libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 yaml zlib ncurses"
+gnutls libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 yaml zlib ncurses"
 if [ "$(cat "$tools/requested" 2>/dev/null)" != "$packages" ]; then
     echo "== fetching a compiler and libraries, up to 250 MB"
     action=create

@@ -89,6 +89,9 @@
       "web page address (default 127.0.0.1:5000 or a free port), or none")             \
     X(HTTP_TOKEN_FILE, "http-token-file", 0, "FILE",                                   \
       "require the token in FILE for HTTP requests, and allow other users")            \
+    X(HTTP_CERT, "http-cert", 0, "FILE",                                               \
+      "serve HTTPS with the certificate chain in FILE (PEM); reloaded when renewed")   \
+    X(HTTP_KEY, "http-key", 0, "FILE", "private key of --http-cert (PEM)")             \
     X(HTTP_PREFIX, "http-prefix", 0, "PATH",                                           \
       "URL path behind a reverse proxy, such as /lab")                                 \
     X(LEASE, "lease", 0, "TIME",                                                       \

@@ -13,6 +13,7 @@
 #include "cli/end_signals.h"
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
+#include "cli/io/tls_options.h"
 #include "cli/serve/cluster.h"
 #include "serving/server/example.h"
 #include "serving/server/model_server.h"
@@ -41,7 +42,7 @@ static void add_curl(const struct serve *serve,
                      const struct served_version *served,
                      struct strbuf *out)
 {
-    strbuf_addf(out, "  curl http://%s/invocations ",
+    strbuf_addf(out, "  curl %s://%s/invocations ", tls_options_scheme(serve->opts),
                 model_server_address(serve->server));
     if (serve->token != NULL) {
         strbuf_adds(out, "-H \"Authorization: Bearer $(cat ");
@@ -69,8 +70,9 @@ announce(const struct serve *serve, const struct served_version *served, size_t 
     if (page != NULL && !opt_given(serve->opts, OPT_QUIET)) {
         output_say("watch it at http://%s/#/models", page);
     }
-    strbuf_addf(&out, "serving %s at http://%s with %zu worker%s", served->label,
-                model_server_address(serve->server), workers, workers == 1 ? "" : "s");
+    strbuf_addf(&out, "serving %s at %s://%s with %zu worker%s", served->label,
+                tls_options_scheme(serve->opts), model_server_address(serve->server),
+                workers, workers == 1 ? "" : "s");
     if (workers < serve->replicas) {
         strbuf_addf(&out, " so far, of %u", (unsigned)serve->replicas);
     }
@@ -154,6 +156,9 @@ read_options(struct serve *serve, struct model_server_config *out, struct err *e
     }
     if (r.code == ERR_OK) {
         r.code = batching_parse(opts->values[OPT_BATCH], &out->batching, err);
+    }
+    if (r.code == ERR_OK) {
+        r.code = tls_options_read(opts, &out->tls, err);
     }
     enum err_code code =
         r.code == ERR_OK ? http_token_read(opts, &serve->token, err) : r.code;

@@ -356,6 +356,7 @@ static enum err_code open_server(struct http_thread *http,
     struct http_config config = { .loop = &http->loop,
                                   .listen = asked->listen,
                                   .prefix = asked->prefix,
+                                  .tls = asked->tls,
                                   .cb = http_thread_callbacks,
                                   .ctx = http };
     enum err_code code = http_server_create(&config, &http->server, err);
@@ -393,6 +394,7 @@ static enum err_code http_thread_create(const struct http_thread_config *config,
         http_thread_destroy(http);
         return code;
     }
+    http_server_warn_unencrypted(http->server, config->tls);
     *out = http;
     return ERR_OK;
 }

@@ -9,6 +9,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "http/tls.h"
 #include "serving/server/version_manager.h"
 
 /* Borrowed until the server is closed. */
@@ -18,6 +19,7 @@ struct model_server_config {
     const char *token;     /* required of clients; NULL: only this user has access */
     const char *address;   /* as in dispatcher_config */
     int64_t time_limit_ms; /* per request; 0: the default */
+    struct http_tls_config tls;
     enum batching batching;
     void (*closed)(void *ctx); /* gets versions.ctx */
 };

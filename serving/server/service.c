@@ -400,6 +400,7 @@ static void on_handle(void *ctx, struct http_request *request)
 
 enum err_code service_create(struct uv_loop_s *loop,
                              const char *listen,
+                             const struct http_tls_config *tls,
                              const char *token,
                              struct service **out,
                              struct err *err)
@@ -407,6 +408,7 @@ enum err_code service_create(struct uv_loop_s *loop,
     struct service *service = mem_alloc(sizeof *service);
     const struct http_config config = { .loop = loop,
                                         .listen = listen,
+                                        .tls = tls,
                                         .head_bytes = HEAD_BYTES,
                                         .cb = { .begin = on_begin,
                                                 .handle = on_handle },
@@ -428,6 +430,7 @@ enum err_code service_create(struct uv_loop_s *loop,
             "cannot serve on '%s' without authentication: pass --http-token-file FILE",
             listen);
     }
+    http_server_warn_unencrypted(service->server, tls);
     *out = service;
     return ERR_OK;
 }

@@ -10,6 +10,7 @@
 #include "base/str.h"
 
 struct dispatcher;
+struct http_tls_config;
 struct version_manager;
 struct service;
 struct uv_loop_s;
@@ -19,6 +20,7 @@ struct uv_loop_s;
  * ERR_DENIED. */
 enum err_code service_create(struct uv_loop_s *loop,
                              const char *listen,
+                             const struct http_tls_config *tls,
                              const char *token,
                              struct service **out,
                              struct err *err) MUST_USE;

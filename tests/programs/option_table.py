@@ -255,6 +255,8 @@ CLUSTERS = [
     Effect(f"{NEW_COORDINATOR} --http 127.0.0.1:0 [--http-prefix lab]", "HTTP 200",
            until="ready: ",
            then=http_status("/lab/api/2.0/mlflow/experiments/get?experiment_id=0")),
+    TestedIn("coordinator [--http-cert] [--http-key]", "teams/test_tls.py:protocols"),
+    TestedIn("serve [--http-cert] [--http-key]", "teams/test_tls.py:model_server"),
     TestedIn("coordinator [--lease]", "integration/t3700_away.py:agent_frozen"),
     TestedIn("coordinator [--artifacts]", "answers/test_bucket.py:over_http"),
     TestedIn("coordinator [--artifact-quota]", "integration/t7300_artifacts.py:quota"),
