@@ -6,6 +6,7 @@ import { useEffect, useErrorBoundary } from "preact/hooks";
 import { address } from "./address";
 import { setToken, token, tokenWanted } from "./api";
 import { DataView } from "./lineage/trees";
+import { me, watchIdentity } from "./session";
 import { Navigation } from "./ui";
 import { Agents } from "./views/agents";
 import { CompareView } from "./views/compare";
@@ -83,7 +84,10 @@ function Token(): JSX.Element {
       {token.value === "" ? null : <p class="failure" role="alert">Invalid token.</p>}
       <label>Coordinator token <input name="token" type="password" required autofocus
         autocomplete="current-password" /></label> <button>Open</button>
-      <p class="quiet">The token is in the file given to --http-token-file.</p>
+      {me.value === undefined || token.value !== "" ? null : <> <button type="button"
+        onClick={() => (tokenWanted.value = false)}>Cancel</button></>}
+      <p class="quiet">Enter a token from <code>winnow users add</code> or{" "}
+        <code>winnow tokens create</code>, or the one in --http-token-file.</p>
     </form>
   );
 }
@@ -92,12 +96,16 @@ function Page(): JSX.Element {
   return (
     <>
       <Navigation />
-      <main>{tokenWanted.value ? <Token /> : <Guarded route={routeOf(address.value.path)} />}</main>
+      <main>{tokenWanted.value ? <Token /> // the key discards what the previous user has loaded
+        : <Guarded key={token.value} route={routeOf(address.value.path)} />}</main>
     </>
   );
 }
 
 const root = document.getElementById("app");
 if (root !== null) {
+  if (window.winnowReport === undefined) {
+    watchIdentity();
+  }
   render(<Page />, root);
 }

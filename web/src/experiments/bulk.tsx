@@ -7,6 +7,7 @@ import { post } from "../api";
 import { COMPARED_MAX } from "../compare/runs";
 import { count } from "../format";
 import { nameOf } from "./columns";
+import { useExperimentRights } from "../session";
 import { Popover } from "./popover";
 import type { Selection } from "./selection";
 
@@ -135,10 +136,13 @@ interface Props {
   selection: Selection;
   /** The table lists deleted runs. */
   deleted: boolean;
+  /** The ids of the experiments that the table lists. */
+  experiments: string[];
   onChange: () => void;
 }
 
-export function BulkBar({ selection, deleted, onChange }: Props): JSX.Element {
+export function BulkBar({ selection, deleted, experiments, onChange }: Props): JSX.Element {
+  const allowed = useExperimentRights(experiments);
   const { apply, busy, outcome } = useBulk(selection, onChange);
   const { size } = selection.rows;
   const disabled = size === 0 || busy;
@@ -157,13 +161,14 @@ export function BulkBar({ selection, deleted, onChange }: Props): JSX.Element {
         }}>Compare</button>
       <button disabled={!parents} title="Select the children of the selected runs instead"
         onClick={selection.selectChildren}>Select children</button>
-      {deleted ? <button disabled={disabled} onClick={() => {
+      {deleted ? allowed("delete") && <button disabled={disabled} onClick={() => {
         apply("restore");
       }}>Restore</button> : (
         <>
-          <Popover label="Tag" disabled={disabled}>
-            {(close) => <TagForm apply={apply} close={close} />}</Popover>
-          <button class="danger" disabled={disabled} onClick={remove}>Delete</button>
+          {allowed("edit") && <Popover label="Tag" disabled={disabled}>
+            {(close) => <TagForm apply={apply} close={close} />}</Popover>}
+          {allowed("delete") &&
+            <button class="danger" disabled={disabled} onClick={remove}>Delete</button>}
         </>
       )}
       <span class={outcome?.bad === true ? "message failure" : "message quiet"} role="status"

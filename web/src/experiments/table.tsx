@@ -104,7 +104,8 @@ export function RunTable({ query, keyScope, columns, experiments }: Props): JSX.
           choices={[["active", "Active"], ["deleted", "Deleted"]]} />
         <Toggle name="internal" label="Internal sweeps" />
       </div>
-      <BulkBar selection={selection} deleted={scope.view === "deleted"} onChange={tree.reload} />
+      <BulkBar selection={selection} deleted={scope.view === "deleted"} onChange={tree.reload}
+        experiments={scope.experiments?.split(",") ?? []} />
       <Grid tree={tree} columns={columnsOf(query, experiments)} selection={selection}
         placeholder={<Placeholder tree={tree} />} footer={<Summary tree={tree} />} />
     </Card>

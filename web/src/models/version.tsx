@@ -3,9 +3,11 @@
 import type { JSX } from "preact";
 import { useAct } from "../act";
 import { linkTo } from "../address";
-import { useTracking } from "../answer";
 import { change } from "../api";
 import { shortened, time } from "../format";
+import { may } from "../session";
+import { isReserved } from "./protection";
+import type { Model } from "./protection";
 
 export interface Version {
   name: string;
@@ -18,22 +20,15 @@ export interface Version {
   tags?: { key: string; value: string }[];
 }
 
-interface Request {
-  to_stage: string;
-  comment?: string;
-  user_id?: string;
-}
-
 const STAGES = ["None", "Staging", "Production", "Archived"];
 
 interface Props {
+  model: Model;
   version: Version;
-  /** Grows with each change. */
-  state: number;
   onChange: () => void;
 }
 
-function Stage({ version, onChange }: Props): JSX.Element {
+function Stage({ model, version, onChange }: Props): JSX.Element {
   const { act, said } = useAct();
   const { name, version: number, current_stage: now } = version;
   const move = (select: HTMLSelectElement): void => {
@@ -45,17 +40,18 @@ function Stage({ version, onChange }: Props): JSX.Element {
       return undefined;
     });
   };
-  return (
+  return !may("edit", "model", name) || isReserved(model, now) ? <>{now}</> : (
     <>
       <select aria-label={`stage of version ${number}`} value={now} onChange={(event) => {
         move(event.currentTarget);
-      }}>{STAGES.map((stage) => <option key={stage}>{stage}</option>)}</select>
+      }}>{STAGES.filter((stage) => !isReserved(model, stage))
+        .map((stage) => <option key={stage}>{stage}</option>)}</select>
       {said}
     </>
   );
 }
 
-function Aliases({ version, onChange }: Props): JSX.Element {
+function Aliases({ model, version, onChange }: Props): JSX.Element {
   const { act, said } = useAct();
   const { name, version: number } = version;
   const add = (event: SubmitEvent): void => {
@@ -69,26 +65,28 @@ function Aliases({ version, onChange }: Props): JSX.Element {
       return undefined;
     });
   };
+  const removable = (alias: string): boolean =>
+    may("delete", "model", name) && !isReserved(model, alias);
   return (
     <form class="aliases" onSubmit={add}>
       {(version.aliases ?? []).map((alias) => (
-        <span key={alias} class="badge active">@{alias}<button type="button" class="plain"
-          aria-label={`remove alias ${alias}`} onClick={() => {
+        <span key={alias} class="badge active">@{alias}{!removable(alias) ? null : <button
+          type="button" class="plain" aria-label={`remove alias ${alias}`} onClick={() => {
             void act(`Remove the alias ${alias}?`, async () => {
               await change("registered-models/alias", { name, alias }, "DELETE");
               onChange();
               return undefined;
             });
-          }}>✕</button></span>
+          }}>✕</button>}</span>
       ))}
-      <input name="alias" required size={9} placeholder="Add alias"
-        aria-label={`new alias of version ${number}`} />
+      {may("edit", "model", name) ? <input name="alias" required size={9} placeholder="Add alias"
+        aria-label={`new alias of version ${number}`} /> : null}
       {said}
     </form>
   );
 }
 
-/** For who decides about the requests beside it. */
+/** From tags, which any editor can write. A request shows the verified result. */
 function Check({ version }: { version: Version }): JSX.Element | null {
   const found = (key: string): string | undefined =>
     version.tags?.find((tag) => tag.key === `winnow.check.${key}`)?.value;
@@ -101,40 +99,31 @@ function Check({ version }: { version: Version }): JSX.Element | null {
   );
 }
 
-function Requests({ version, state, onChange }: Props): JSX.Element {
+/** Offers the stages and the protected aliases that the version does not have. */
+function NewRequest({ model, version, onChange }: Props): JSX.Element {
   const { act, said } = useAct();
-  const { name, version: number } = version;
-  const found = useTracking<{ requests?: Request[] }>("transition-requests/list",
-    { name, version: number }, state);
-  const decide = (verb: "approve" | "reject", stage: string): Promise<void> => act(
-    `${verb === "approve" ? "Approve" : "Reject"} ${stage} for ${name}/${number}?`, async () => {
-      await change(`transition-requests/${verb}`, { name, version: number, stage });
-      onChange();
-      return undefined;
-    });
+  const { name, version: number, current_stage: now, aliases = [] } = version;
+  const protectedAliases = (model.protections ?? []).map(({ target }) => target)
+    .filter((target) => !STAGES.some((stage) => stage.toLowerCase() === target.toLowerCase()));
+  const targets = [...STAGES.filter((stage) => stage !== now && stage !== "None"),
+    ...protectedAliases.filter((alias) => !aliases.includes(alias)).map((alias) => "@" + alias)];
   return (
     <>
-      {(found?.requests ?? []).map(({ to_stage: stage, comment }) => (
-        <div key={stage} class="request">
-          {stage}{comment === undefined || comment === "" ? "" : `: ${comment}`}{" "}
-          <button onClick={() => void decide("approve", stage)}>Approve</button>{" "}
-          <button onClick={() => void decide("reject", stage)}>Reject</button></div>
-      ))}
       <select aria-label={`request a stage for version ${number}`} value="" onChange={(event) => {
-        const stage = event.currentTarget.value;
+        const target = event.currentTarget.value;
         event.currentTarget.value = "";
-        const comment = stage === "" ? null
-          : prompt(`Reason for moving ${name}/${number} to ${stage}:`, "");
+        const comment = target === "" ? null
+          : prompt(`Reason for moving ${name}/${number} to ${target}:`, "");
         if (comment !== null) {
           void act("", async () => {
-            await change("transition-requests/create", { name, version: number, stage, comment });
+            await change("transition-requests/create", { name, version: number, comment,
+              ...(target.startsWith("@") ? { alias: target.slice(1) } : { stage: target }) });
             onChange();
             return undefined;
           });
         }
       }}><option value="">Request…</option>
-        {STAGES.filter((stage) => stage !== version.current_stage && stage !== "None")
-          .map((stage) => <option key={stage}>{stage}</option>)}</select>
+        {targets.map((target) => <option key={target}>{target}</option>)}</select>
       {said}
     </>
   );
@@ -149,7 +138,7 @@ export function VersionRow(props: Props): JSX.Element {
       <td><Stage {...props} /></td>
       <td><Aliases {...props} /></td>
       <td class="words"><Check version={version} /></td>
-      <td class="words"><Requests {...props} /></td>
+      {may("edit", "model", version.name) ? <td class="words"><NewRequest {...props} /></td> : null}
       <td>{version.run_id === undefined || version.run_id === "" ? null
         : <a class="id" href={linkTo(["runs", version.run_id])}>
             {version.run_id.slice(0, 8)}</a>}</td>

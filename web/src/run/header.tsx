@@ -6,6 +6,7 @@ import { linkTo } from "../address";
 import { change, post } from "../api";
 import { span, time } from "../format";
 import { useLoad } from "../load";
+import type { Action } from "../session";
 import type { RunDetails } from "../types";
 import { Facts, PageHeader, StateBadge, Value } from "../ui";
 import type { Crumb } from "../ui";
@@ -27,6 +28,7 @@ interface Props {
   trial: string | undefined;
   argv: string[] | undefined;
   hasChildren: boolean;
+  allowed: (action: Action) => boolean;
   onChange: () => void;
 }
 
@@ -45,7 +47,7 @@ function Neighbours({ position: { sweep, number } }: { position: Position }): JS
   );
 }
 
-function Actions({ run, trial, argv, hasChildren, act }:
+function Actions({ run, trial, argv, hasChildren, allowed, act }:
   Props & Pick<ReturnType<typeof useAct>, "act">): JSX.Element {
   const reproduce = (place: string): Promise<void> => act(
     `Rerun ${run.name ?? "this trial"} with its original files and parameters?`, async () => {
@@ -58,7 +60,7 @@ function Actions({ run, trial, argv, hasChildren, act }:
       {argv === undefined ? null : <button onClick={() => {
         void act("", () => copy(argv.map(quoted).join(" ")));
       }}>Copy command</button>}
-      {trial === undefined ? null
+      {trial === undefined || !allowed("run") ? null
         : <button onClick={() => void reproduce(trial)}>Reproduce</button>}
       <a class="button" href={linkTo(["compare"], { runs: run.run_id })}>Compare</a>
       {hasChildren ? <a class="button primary" href={linkTo(["sweeps", run.run_id])}>
@@ -107,7 +109,8 @@ export function Header(props: Props): JSX.Element {
       </PageHeader>
       {deleted ? <p class="notice warn">This run is deleted: searches and analyses leave it out,
         and <code>winnow gc --deleted</code> can remove it permanently.{" "}
-        <button onClick={() => void restore()}>Restore</button></p> : null}
+        {props.allowed("delete") && <button onClick={() => void restore()}>Restore</button>}
+      </p> : null}
     </>
   );
 }

@@ -13,7 +13,7 @@ const MADE = /^(mlflow|winnow)\./;
 interface Props {
   run: string;
   tags: Record<string, string>;
-  /** In a report, and of a deleted run. */
+  /** In a report, of a deleted run, and without permission to edit. */
   fixed: boolean;
   onChange: () => void;
 }

@@ -8,6 +8,7 @@ import { post } from "../api";
 import { count, span } from "../format";
 import { useLoad } from "../load";
 import { crumbsOf, getRun } from "../run/tracked";
+import { useSweepRights } from "../session";
 import type { Sweep, TrialState } from "../types";
 import { PageHeader, StateBadge, Swatch } from "../ui";
 import type { Crumb } from "../ui";
@@ -22,20 +23,20 @@ interface Action {
   question: string;
 }
 
-function actionsOf(sweep: Sweep): Action[] {
+function actionsOf(sweep: Sweep, mayRun: boolean): Action[] {
   const { name, trials, state } = sweep;
   const actions: Action[] = [];
   if (state === "running") {
     actions.push({ verb: "pause", label: "Pause",
       question: `Pause ${name}? Running trials continue.` });
   }
-  if (state === "paused") {
+  if (state === "paused" && mayRun) {
     actions.push({ verb: "resume", label: "Resume", question: `Resume ${name}?` });
   }
   if (state === "running" || state === "paused") {
     actions.push({ verb: "stop", label: "Stop", question: `Stop ${name} and its trials?` });
   }
-  if (trials.failed > 0) {
+  if (trials.failed > 0 && mayRun) {
     actions.push({ verb: "retry", label: `Retry ${trials.failed} failed`,
       question: `Retry ${trials.failed} failed trials of ${name}?` });
   }
@@ -84,17 +85,18 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
   const [edits, setEdits] = useState(false);
   const crumbs = useCrumbs(subject);
   const state = subject.interrupted === true ? "interrupted" : subject.state;
-  const controls = (
+  const rights = useSweepRights(subject.logged ? undefined : subject.id);
+  const controls = !rights.control ? null : (
     <>
-      {actionsOf(subject).map((action) => (
+      {actionsOf(subject, rights.run).map((action) => (
         <button key={action.verb} onClick={() => void act(action.question, async () => {
           await post(`sweeps/${subject.id}/${action.verb}`);
           return undefined;
         })}>{action.label}</button>
       ))}
-      <button aria-expanded={edits} onClick={() => {
+      {rights.run && <button aria-expanded={edits} onClick={() => {
         setEdits(!edits);
-      }}>Edit</button>
+      }}>Edit</button>}
     </>
   );
   return (

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { address, linkTo } from "../address";
 import { setToken, token, tokenWanted } from "../api";
+import { me } from "../session";
 
 const SECTIONS = ["Sweeps", "Experiments", "Models", "Agents"];
 
@@ -22,6 +23,26 @@ function Mark(): JSX.Element {
   );
 }
 
+/** Shows nothing to the only user of a home. */
+function Account(): JSX.Element | null {
+  const user = me.value;
+  const shared = user !== undefined && (user.has_users || user.read_only);
+  return !shared && token.value === "" ? null : (
+    <div class="account" role="group" aria-label="account">
+      {shared ? <>
+        <strong title={user.groups.map((name) => "@" + name).join(", ")}>{user.name}</strong>
+        {user.read_only ? <span class="badge">read-only</span>
+          : user.admin ? <span class="badge">admin</span> : null}
+      </> : null}
+      {token.value === "" ? <button onClick={() => {
+        tokenWanted.value = true;
+      }}>Log in</button> : <button onClick={() => {
+        setToken("");
+      }}>Log out</button>}
+    </div>
+  );
+}
+
 export function Navigation(): JSX.Element {
   const current = currentSection();
   return (
@@ -31,9 +52,7 @@ export function Navigation(): JSX.Element {
         <a key={name} href={linkTo([name.toLowerCase()])}
           aria-current={current === name.toLowerCase() ? "page" : undefined}>{name}</a>
       ))}
-      {token.value === "" || tokenWanted.value ? null : <button onClick={() => {
-        setToken("");
-      }}>Log out</button>}
+      {tokenWanted.value ? null : <Account />}
     </nav>
   );
 }

@@ -7,6 +7,7 @@ import { post } from "../api";
 import { Failure } from "../failure";
 import { Scroll } from "../scroll";
 import type { Agent } from "../types";
+import { me } from "../session";
 import { Card, Empty, Facts, Loading, PageHeader, StateBadge } from "../ui";
 
 const GIB = 2 ** 30;
@@ -30,6 +31,7 @@ function stateOf(agent: Agent): string {
 
 function Table({ agents, onDrain }: { agents: Agent[]; onDrain: (agent: Agent) => void }):
 JSX.Element {
+  const operates = me.value?.can.operate === true;
   return (
     <Scroll label="agents"><table class="rows">
       <thead><tr><th>Agent</th><th>Host</th><th>State</th><th>Trials</th><th>CPUs reserved</th>
@@ -42,7 +44,7 @@ JSX.Element {
           <Usage used={agent.used_cpus} all={agent.cpus} />
           <Usage used={agent.used_memory / GIB} all={agent.memory / GIB} />
           <Usage used={agent.used_gpus} all={agent.gpus} />
-          <td class="number">{agent.connected ? <button onClick={() => {
+          <td class="number">{agent.connected && operates ? <button onClick={() => {
             onDrain(agent);
           }}>{agent.draining === true ? "Undrain" : "Drain"}</button> : null}</td>
         </tr>

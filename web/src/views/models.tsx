@@ -9,20 +9,19 @@ import { Failure } from "../failure";
 import { cell, time } from "../format";
 import { Lineage } from "../lineage/trees";
 import { useLoad } from "../load";
+import { Protections } from "../models/protection";
+import type { Model } from "../models/protection";
+import { Requests } from "../models/requests";
 import { Served } from "../models/served";
 import { VersionRow } from "../models/version";
 import type { Version } from "../models/version";
 import { Scroll } from "../scroll";
+import { may } from "../session";
 import { Card, Empty, Loading, PageHeader, useListing } from "../ui";
 
 /** Shown at first, because each model and each version takes a request. */
 const MODELS = 10;
 const VERSIONS = 5;
-
-interface Model {
-  name: string;
-  description?: string;
-}
 
 interface Change {
   id: number;
@@ -39,9 +38,16 @@ interface Part {
   state: number;
 }
 
-/** `only`: the number of the one version to list. */
-function Versions({ name, state, only, onChange }: Part &
-{ only: string | undefined; onChange: () => void }): JSX.Element {
+interface ModelProps {
+  model: Model;
+  /** The number of the one version to list. */
+  only: string | undefined;
+  state: number;
+  onChange: () => void;
+}
+
+function Versions({ model, state, only, onChange }: ModelProps): JSX.Element {
+  const { name } = model;
   const filter = `name='${name.replaceAll("'", "''")}'` +
     (only === undefined ? "" : ` AND version_number = ${only}`);
   const [limit, setLimit] = useState(VERSIONS);
@@ -61,10 +67,11 @@ function Versions({ name, state, only, onChange }: Part &
     : (
       <>
         <Scroll label={`versions of ${name}`}><table class="rows versions">
-          <thead><tr><th>Version</th><th>Stage</th><th>Aliases</th><th>Check</th><th>Requests</th>
+          <thead><tr><th>Version</th><th>Stage</th><th>Aliases</th><th>Check</th>
+            {may("edit", "model", name) ? <th>Request</th> : null}
             <th>Run</th><th>Created</th><th>Description</th></tr></thead>
           <tbody>{versions.slice(0, limit).map((version) => (
-            <VersionRow key={version.version} {...{ version, state, onChange }} />
+            <VersionRow key={version.version} {...{ model, version, onChange }} />
           ))}</tbody>
         </table></Scroll>
         {versions.length <= limit ? null : <p class="more"><button onClick={() => {
@@ -97,15 +104,14 @@ function Log({ name, state }: Part): JSX.Element {
   );
 }
 
-function ModelPart({ model, version }: { model: Model; version: string | undefined }): JSX.Element {
-  const [state, setState] = useState(0);
+function ModelPart(props: ModelProps): JSX.Element {
+  const { model, state } = props;
   const [open, setOpen] = useState(false);
   const { name, description } = model;
   return (
     <Card flush title={<a href={linkTo(["models", name])}>{name}</a>} note={description}>
-      <Versions name={name} state={state} only={version} onChange={() => {
-        setState(state + 1);
-      }} />
+      <Protections model={model} />
+      <Versions {...props} />
       <details class="audit" onToggle={(event) => {
         setOpen(event.currentTarget.open);
       }}>
@@ -133,6 +139,10 @@ async function allModels(signal: AbortSignal): Promise<Model[]> {
 export function Models({ path: [only, part, number = ""] }: { path: string[] }): JSX.Element {
   const version = part === "versions" && /^\d+$/.test(number) ? number : undefined;
   const { data, error } = useLoad(allModels, []);
+  const [state, setState] = useState(0);
+  const onChange = (): void => {
+    setState((before) => before + 1);
+  };
   const models = (data ?? []).filter(({ name }) => only === undefined || name === only);
   const { shown, search, footer } = useListing(models, ({ name }) => name, "models", MODELS);
   return (
@@ -140,6 +150,7 @@ export function Models({ path: [only, part, number = ""] }: { path: string[] }):
       <PageHeader title={only ?? "Models"} actions={version === undefined ? search
         : <a class="button" href={linkTo(["models", only ?? ""])}>All versions</a>}
         crumbs={only === undefined ? [] : [{ label: "Models", href: linkTo(["models"]) }]} />
+      {models.length === 0 ? null : <Requests {...{ only, state, onChange }} />}
       {only === undefined ? <Served /> : null}
       {data !== undefined ? null : error === undefined ? <Loading /> : <Failure error={error} />}
       {data === undefined || models.length > 0 ? null : (
@@ -148,7 +159,8 @@ export function Models({ path: [only, part, number = ""] }: { path: string[] }):
           Register the model of a run with this command, or with{" "}
           <code>mlflow.register_model()</code>.</Empty></Card>
       )}
-      {shown.map((model) => <ModelPart key={model.name} {...{ model, version }} />)}
+      {shown.map((model) =>
+        <ModelPart key={model.name} only={version} {...{ model, state, onChange }} />)}
       {only === undefined || version === undefined ? null
         : <Lineage of={{ model: only, version }} />}
       {footer}

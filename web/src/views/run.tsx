@@ -23,6 +23,7 @@ import { Origin } from "../run/origin";
 import { Output } from "../run/output";
 import { Params } from "../run/params";
 import { getRun } from "../run/tracked";
+import { useExperimentRights } from "../session";
 import { Events, Why } from "../run/why";
 import type { Explanation, History } from "../run/why";
 import type { RunDetails, Sweep } from "../types";
@@ -69,10 +70,11 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const hasChildren = family !== undefined && family.runs.length > 0 && steps === undefined;
   const bare = metrics?.length === 0 && family?.runs.length === 0 && trial === undefined &&
     Object.keys(run.params).length === 0;
-  const fixed = window.winnowReport !== undefined || tracked?.info.lifecycle_stage === "deleted";
+  const allowed = useExperimentRights(tracked === undefined ? [] : [tracked.info.experiment_id]);
+  const fixed = !allowed("edit") || tracked?.info.lifecycle_stage === "deleted";
   return (
     <>
-      <Header {...{ run, tracked, state, position, trial, hasChildren, onChange }}
+      <Header {...{ run, tracked, state, position, trial, hasChildren, allowed, onChange }}
         argv={explanation?.trial?.argv} />
       <Why {...{ run, explanation, history }} />
       {steps !== undefined ? <WorkflowGraph steps={steps} />
