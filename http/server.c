@@ -17,6 +17,11 @@
  * bytes beside its text. */
 #define HEAD_BYTES ((size_t)80 * 1024)
 
+/* See run_again. */
+#define RERUNS_MAX    32
+#define BUSY_PAUSE_MS 1
+#define IDLE_PAUSE_MS 100
+
 /* ---- running ---- */
 
 static void daemon_run(struct http_server *server);
@@ -36,14 +41,48 @@ static void on_ready(uv_poll_t *poll, int status, int events)
 {
     UNUSED(status);
     UNUSED(events);
-    daemon_run(poll->data);
+    struct http_server *server = poll->data;
+    server->reruns = 0;
+    daemon_run(server);
 }
 
 void http_server_kick(struct http_server *server)
 {
     if (!server->closing) {
+        server->reruns = 0;
         uv_idle_start(&server->kick, on_kick);
     }
+}
+
+static bool is_suspended(const struct http_request *request)
+{
+    return request->suspended || (request->stream && request->stream->suspended);
+}
+
+static bool is_transferring(const struct http_server *server)
+{
+    size_t pos = 0;
+    void *request = NULL;
+    while (map_u64_next(&server->requests, &pos, NULL, &request)) {
+        if (!is_suspended(request)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* While a TLS handshake waits for its client, libmicrohttpd 0.9.75 always asks to run
+ * again at once, so one slow client would occupy a core. Pauses end as soon as a socket
+ * is ready or a response is queued. */
+static void run_again(struct http_server *server)
+{
+    if (server->tls == NULL || ++server->reruns < RERUNS_MAX) {
+        uv_idle_start(&server->kick, on_kick);
+        return;
+    }
+    server->reruns = 0;
+    uv_timer_start(&server->timer, on_timer,
+                   is_transferring(server) ? BUSY_PAUSE_MS : IDLE_PAUSE_MS, 0);
 }
 
 /* Lets the daemon do what can be done now, and sets when it must run again. */
@@ -58,7 +97,7 @@ static void daemon_run(struct http_server *server)
     if (MHD_get_timeout(server->daemon, &wait_ms) != MHD_YES) {
         uv_timer_stop(&server->timer);
     } else if (wait_ms == 0) {
-        http_server_kick(server);
+        run_again(server);
     } else {
         uv_timer_start(&server->timer, on_timer, wait_ms, 0);
     }
@@ -298,7 +337,7 @@ static void resume_all(struct http_server *server)
     void *value = NULL;
     while (map_u64_next(&server->requests, &pos, NULL, &value)) {
         struct http_request *request = value;
-        if (request->suspended || (request->stream && request->stream->suspended)) {
+        if (is_suspended(request)) {
             MHD_resume_connection(request->connection);
         }
     }

@@ -26,6 +26,7 @@ struct http_server {
     uv_timer_t timer; /* the daemon's own time limits */
     uv_idle_t kick;   /* active: the daemon has to run without being told by a socket */
     VEC(uint64_t) wanting; /* streams whose source is to be asked for more */
+    unsigned reruns;       /* consecutive runs that only the daemon itself asked for */
     bool closing;
     unsigned handles_open;
     void (*closed)(void *);

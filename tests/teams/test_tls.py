@@ -13,7 +13,7 @@ from lab import DEADLINE_S, equal, grid, main
 
 COORDINATOR = ("coordinator", "--listen", "tcp://127.0.0.1:*", "--http", "127.0.0.1:0")
 MLMODEL = """flavors:
-  winnow: {command: [sh, model.sh], rows: csv}
+  command: {run: sh model.sh, rows: csv}
 signature:
   inputs: '[{"name": "x", "type": "long"}]'
 """
@@ -58,7 +58,7 @@ def streams_and_files(lab):
     _, url = https_coordinator(lab, *authority.issue("server"))
     data = os.urandom(1 << 20) * 8
     file = f"{url}/api/2.0/mlflow-artifacts/artifacts/large.bin"
-    request(authority, file, data, "PUT", Origin=url).close()
+    request(authority, file, data, "PUT").close()
     assert request(authority, file).read() == data
     equal(request(authority, file, Range="bytes=5000000-5000009").read(), data[5000000:5000010])
     events = request(authority, f"{url}/api/winnow/v1/events")
