@@ -32,6 +32,7 @@ static const struct table_column ls_columns[] = {
     { "name", "name", OUTPUT_TEXT, TABLE_KEY },
     { "best", "best", OUTPUT_TEXT, TABLE_KEY },
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
+    { "owner", "owner", OUTPUT_TEXT, TABLE_PLAIN },
     { "experiment", "experiment", OUTPUT_TEXT, TABLE_PLAIN },
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "failure.reason", "first failure", OUTPUT_TEXT, TABLE_LONG },

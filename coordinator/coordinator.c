@@ -339,6 +339,11 @@ open_store_thread(struct coordinator *c, struct store *store, struct err *err)
     return store_thread_start(&config, store, &c->store, err);
 }
 
+static struct policy *current_policy(void *ctx)
+{
+    return coordinator_policy(ctx);
+}
+
 static void on_query_done(
     void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
 {
@@ -723,10 +728,10 @@ enum err_code coordinator_create(const struct coordinator_config *config,
         return code;
     }
     handles_init(c);
-    queries_init(&c->queries, c->loop, c->home, on_query_done, c);
+    queries_init(&c->queries, c->loop, c->home, on_query_done, current_policy, c);
     open_bucket(c);
     c->uploads = make_uploads(c, config->artifact_quota_bytes);
-    queries_init(&c->packages, c->loop, c->home, on_query_done, c);
+    queries_init(&c->packages, c->loop, c->home, on_query_done, current_policy, c);
     notices_open(c);
     pool_jobs_open(c, config);
     inbox_add(&c->inbox, (struct item){ .kind = ITEM_START });

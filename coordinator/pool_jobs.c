@@ -136,12 +136,14 @@ static json_t *pool_json(const struct coordinator *c, const struct pool *pool)
     return object;
 }
 
-json_t *pool_jobs_json(const struct coordinator *c)
+json_t *pool_jobs_json(const struct coordinator *c, const struct sweep_scope *scope)
 {
     const struct pools *pools = engine_pools(c->engine);
     json_t *all = json_array();
     for (size_t i = 0; i < pools->list.len; i++) {
-        json_push(all, pool_json(c, pools->list.ptr[i]));
+        if (!sweep_scope_hides(scope, pools->list.ptr[i]->sweep)) {
+            json_push(all, pool_json(c, pools->list.ptr[i]));
+        }
     }
     return all;
 }

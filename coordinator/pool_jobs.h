@@ -8,6 +8,7 @@
 #include "base/json.h"
 
 struct coordinator;
+struct sweep_scope;
 struct coordinator_config;
 struct pool_answer;
 struct pool_call;
@@ -23,6 +24,7 @@ void pool_jobs_answer_destroy(struct pool_answer *answer);
 /* [{"name", "kind", "sweep"?, "state": "in use" | "stopped" | "leaving", "cause"?,
  * "max_jobs", "ended", "last"?, "fails", "jobs": [{"name", "id"?, "state", "agent",
  * "words"?}], "max_waiting"?, "limit"?}] */
-json_t *pool_jobs_json(const struct coordinator *c) MUST_USE;
+json_t *pool_jobs_json(const struct coordinator *c,
+                       const struct sweep_scope *scope) MUST_USE;
 
 #endif

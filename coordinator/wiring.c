@@ -11,6 +11,7 @@
 #include "coordinator/engine/engine.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
+#include "store/access/snapshot.h"
 #include "store/store.h"
 
 struct replay {
@@ -99,6 +100,7 @@ enum err_code wiring_engine(struct store *store,
     }
     struct replay replay = { .engine = engine_create(&config), .options = options };
     struct curve_feed feed = { .engine = replay.engine, .store = store, .err = err };
+    engine_set_has_users(replay.engine, policy_has_users(store_policy(store)));
     code = store_replay(store, replay_record, &replay, err);
     if (code == ERR_OK) {
         engine_each_curve(replay.engine, feed_curve, &feed);

@@ -109,6 +109,20 @@ static void migrate_step(struct db *db, int64_t version)
     DB_TRY(db, db_exec(db, pragmas, &db->failure));
 }
 
+/* Before schema 9 only a sweep's first record named the key that submitted it. */
+static void fill_sweep_owners(struct db *db)
+{
+    struct event_scratch scratch = { 0 };
+    struct record record;
+    struct stmt *row = stmt_use(db, SQL_SWEEP_CREATIONS);
+    while (events_next(row, &scratch, &record)) {
+        struct stmt *stmt = stmt_of(db, SQL_SWEEP_OWNER, record.key.sweep);
+        bind_text(stmt, record.as.sweep_created.user);
+        stmt_do(stmt);
+    }
+    event_scratch_fini(&scratch);
+}
+
 /* The file's version, which is one of ours; *empty_out: it has no table yet. */
 static int64_t read_version(struct db *db, bool *empty_out)
 {
@@ -152,8 +166,11 @@ enum err_code migrate_up(struct db *db, struct err *err)
         return db_end(db, err);
     }
     stmt_do(stmt_use(db, SQL_BEGIN));
-    for (; version < migrate_version(); version++) {
-        migrate_step(db, version);
+    for (int64_t step = version; step < migrate_version(); step++) {
+        migrate_step(db, step);
+    }
+    if (version < 9) {
+        fill_sweep_owners(db);
     }
     put_code_names(db);
     stmt_do(stmt_use(db, SQL_COMMIT));

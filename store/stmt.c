@@ -126,6 +126,15 @@ static void text_number(sqlite3_context *context, int len, sqlite3_value **value
     }
 }
 
+/* current_user(): the caller as the owner of sweeps; NULL for the home's owner. */
+static void current_user(sqlite3_context *context, int len, sqlite3_value **values)
+{
+    const struct db *db = sqlite3_user_data(context);
+    UNUSED(len);
+    UNUSED(values);
+    sqlite3_result_text(context, db->user, -1, SQLITE_STATIC);
+}
+
 static enum err_code open_file(
     struct db *db, const char *path, bool readonly, const char *vfs, struct err *err)
 {
@@ -142,6 +151,10 @@ static enum err_code open_file(
         rc = sqlite3_create_function_v2(db->raw, "text_number", 1,
                                         SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
                                         text_number, NULL, NULL, NULL);
+    }
+    if (rc == SQLITE_OK) {
+        rc = sqlite3_create_function_v2(db->raw, "current_user", 0, SQLITE_UTF8, db,
+                                        current_user, NULL, NULL, NULL);
     }
     return rc == SQLITE_OK ? ERR_OK : db_error(db, rc, "open", err);
 }
@@ -212,11 +225,19 @@ void db_limit(struct db *db, int64_t steps)
     sqlite3_progress_handler(db->raw, steps == 0 ? 0 : STEPS_CHECKED, on_steps, db);
 }
 
+static int prepare(struct stmt *stmt, const char *sql, unsigned flags)
+{
+    const struct db *db = stmt->db;
+    AUTO_FREE char *translated = db->translate != NULL ? db->translate(sql) : NULL;
+    return sqlite3_prepare_v3(db->raw, translated != NULL ? translated : sql, -1, flags,
+                              &stmt->raw, NULL);
+}
+
 enum err_code
 stmt_open(struct stmt *stmt, struct db *db, const char *sql, struct err *err)
 {
     *stmt = (struct stmt){ .db = db };
-    int rc = sqlite3_prepare_v2(db->raw, sql, -1, &stmt->raw, NULL);
+    int rc = prepare(stmt, sql, 0);
     return rc == SQLITE_OK ? ERR_OK : db_error(db, rc, "read", err);
 }
 
@@ -240,8 +261,7 @@ struct stmt *stmt_use(struct db *db, enum sql_id id)
     stmt->rc = SQLITE_OK;
     if (stmt->raw == NULL) {
         stmt->db = db;
-        stmt->rc = sqlite3_prepare_v3(db->raw, sql_texts[id], -1,
-                                      SQLITE_PREPARE_PERSISTENT, &stmt->raw, NULL);
+        stmt->rc = prepare(stmt, sql_texts[id], SQLITE_PREPARE_PERSISTENT);
     }
     return stmt;
 }

@@ -32,6 +32,11 @@ struct sqlite3_stmt;
 /* Events of coordinators, sweeps and agents: all but those of trials. */
 #define SQL_EVENTS_RARE "kind IN (1, 2, 3, 4, 17, 18, 28)"
 
+#define SQL_HAS_USERS                                                                  \
+    "EXISTS (SELECT 1 FROM subjects WHERE id > 0 AND name NOT GLOB '@*')"
+/* Whether a sweep or run with that owner is the caller's; as sweep_is_own. */
+#define SQL_IS_OWN(owner) "(NOT " SQL_HAS_USERS " OR " owner " IS current_user())"
+
 enum sql_id {
 #define X(name, text) SQL_##name,
 #include "store/sql.def"
@@ -53,6 +58,10 @@ struct db {
     char *path;         /* for messages */
     struct err failure; /* the first one, see db_end */
     int64_t steps_left; /* see db_limit */
+    const char *user;   /* the result of current_user() in SQL; borrowed */
+    /* Rewrites each statement before it is prepared; NULL: none. The result is owned.
+     */
+    char *(*translate)(const char *sql);
     struct stmt stmts[SQL_NR];
 };
 

@@ -23,6 +23,7 @@ struct sweep_experiment {
 /* Sweeps in the default experiment have no entry. Zeroed is empty. */
 struct sweep_experiments {
     struct map_u64 by_sweep; /* sweep key → struct sweep_experiment, owned */
+    uint32_t last_sweep;     /* later ones are not stored yet */
 };
 
 void sweep_experiments_fini(struct sweep_experiments *experiments);

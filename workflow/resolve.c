@@ -52,6 +52,7 @@ enum err_code resolver_search(
     json_t *args = json_object_with("filter", filter);
     mem_free(filter);
     json_put_i64(args, "max_results", max);
+    json_put_bool(args, "own", true); /* as the coordinator matches step keys */
     enum err_code code = resolver_query(self, "search", args, &page, err);
     *out = json_incref(json_object_get(page, "runs"));
     return code == ERR_NOTFOUND ? ERR_OK : code;

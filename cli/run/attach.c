@@ -41,7 +41,9 @@ static json_t *find_sweep(const struct local_run_config *config,
         return NULL;
     }
     const char *state = json_text(sweep, "state");
-    bool is_meant = config->file == NULL || strcmp(json_text(sweep, "name"), ref) == 0;
+    bool is_own = json_str(sweep, "owner") == NULL;
+    bool is_meant =
+        config->file == NULL || (is_own && strcmp(json_text(sweep, "name"), ref) == 0);
     return is_meant && (strcmp(state, "running") == 0 || strcmp(state, "paused") == 0)
                ? json_incref(sweep)
                : NULL;

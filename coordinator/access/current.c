@@ -32,6 +32,7 @@ void coordinator_policy_replace(struct coordinator *c)
     }
     policy_unref(policy->main);
     policy->main = policy_ref(policy->written);
+    engine_set_has_users(c->engine, policy_has_users(policy->main));
     policy_unref(atomic_exchange(&policy->for_http, policy_ref(policy->main)));
 }
 

@@ -34,10 +34,7 @@
 #include "coordinator/engine/trials/engine_posted.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_trial.h"
-#include "core/internal_sweep.h"
 
-/* Shortest prefix of a run id that names a sweep. */
-#define REF_PREFIX_MIN 6u
 /* The two clocks are read one after the other, so a smaller change is not a jump. */
 #define CLOCK_JUMP_MS_MIN 1000
 /* The most of a time budget that a killed coordinator leaves uncounted. */
@@ -145,117 +142,6 @@ struct attempt_key attempt_key_of(const struct attempt *attempt)
                                  .attempt = attempt->number };
 }
 
-static bool is_internal(const struct sweep *sweep)
-{
-    return internal_sweep_matches(sweep->spec->name, sweep->spec->text);
-}
-
-/* As SQL_REF_NAME: an internal sweep never hides a user's. */
-struct sweep *engine_sweep_by_name(const struct engine *engine, const char *name)
-{
-    struct sweep *newest = NULL;
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
-        struct sweep *sweep = item;
-        if (!sweep->leaving && strcmp(sweep->spec->name, name) == 0
-            && (newest == NULL || is_internal(newest) || !is_internal(sweep))) {
-            newest = sweep;
-        }
-    }
-    return newest;
-}
-
-static bool is_repetition(const struct sweep *sweep)
-{
-    for (size_t i = 0; i < sweep->spec->tags_len; i++) {
-        if (strcmp(sweep->spec->tags[i].key, TAG_REPRODUCES) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* As SQL_REF_LAST. */
-static struct sweep *newest_sweep(const struct engine *engine)
-{
-    struct sweep *newest = NULL;
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
-        const struct sweep *sweep = item;
-        if (!sweep->leaving && !is_internal(sweep)
-            && (newest == NULL || is_repetition(newest) || !is_repetition(sweep))) {
-            newest = item;
-        }
-    }
-    return newest;
-}
-
-/* Sweeps whose run id begins with ref; *sweep_out is one of them. */
-static size_t
-count_prefix(const struct engine *engine, const char *ref, struct sweep **sweep_out)
-{
-    size_t len = strlen(ref);
-    size_t found = 0;
-    size_t pos = 0;
-    void *item = NULL;
-    while (len >= REF_PREFIX_MIN && map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
-        struct sweep *sweep = item;
-        if (!sweep->leaving && strncmp(sweep->run_id.hex, ref, len) == 0) {
-            *sweep_out = sweep;
-            found++;
-        }
-    }
-    return found;
-}
-
-/* The sweep's name that ref most likely means, or NULL. */
-static const char *nearest_name(const struct engine *engine, const char *ref)
-{
-    AUTO_VEC VEC(const char *) names = { 0 };
-    size_t pos = 0;
-    void *item = NULL;
-    vec_push(&names, "last");
-    while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
-        const struct sweep *sweep = item;
-        vec_push(&names, sweep->spec->name);
-    }
-    return str_nearest(str_from(ref), names.ptr, names.len);
-}
-
-struct sweep *
-engine_sweep_by_ref(const struct engine *engine, const char *ref, struct err *err)
-{
-    struct sweep *sweep = strcmp(ref, "last") == 0 ? newest_sweep(engine)
-                                                   : engine_sweep_by_name(engine, ref);
-    if (sweep != NULL) {
-        return sweep;
-    }
-    size_t found = count_prefix(engine, ref, &sweep);
-    if (found == 1) {
-        return sweep;
-    }
-    const char *nearest = nearest_name(engine, ref);
-    if (found > 1) {
-        err_set(err, ERR_NOTFOUND,
-                "'%s' is ambiguous: it matches %zu sweeps; use more digits of the id",
-                ref, found);
-    } else if (nearest != NULL) {
-        err_set(err, ERR_NOTFOUND, "no sweep '%s', did you mean '%s'?", ref, nearest);
-    } else {
-        err_set(err, ERR_NOTFOUND, "no sweep '%s'", ref);
-    }
-    return NULL;
-}
-
-struct sweep *engine_sweep_by_run(const struct engine *engine, const char *run_id)
-{
-    struct sweep *sweep = NULL;
-    bool found = run_id_is_valid(run_id) && count_prefix(engine, run_id, &sweep) == 1;
-    return found ? sweep : NULL;
-}
-
 bool engine_find_run(const struct engine *engine, const char *run_id, uint32_t *key_out)
 {
     struct run_id run;
@@ -283,7 +169,7 @@ enum err_code engine_find_sweep(const struct engine *engine,
                                 uint32_t *sweep_out,
                                 struct err *err)
 {
-    const struct sweep *sweep = engine_sweep_by_ref(engine, ref, err);
+    const struct sweep *sweep = engine_sweep_by_ref(engine, NULL, ref, err);
     if (sweep == NULL) {
         return ERR_NOTFOUND;
     }

@@ -165,6 +165,7 @@ void engine_each_agent(const struct engine *engine, engine_agent_fn fn, void *ct
 /* The trials that run at it, by sweep's name and number. */
 typedef void (*engine_run_fn)(void *ctx, const char *sweep, uint32_t trial);
 void engine_each_run_at(const struct engine *engine,
+                        const struct sweep_scope *scope,
                         const char *agent_id,
                         engine_run_fn fn,
                         void *ctx);

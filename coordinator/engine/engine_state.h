@@ -487,6 +487,7 @@ struct engine {
     bool started;            /* EV_START was taken … */
     struct mono began;       /* … then */
     bool disk_full;
+    bool has_users;     /* see engine_set_has_users */
     bool collecting;    /* see EV_COLLECTING */
     uint64_t collector; /* its peer; 0: none */
     bool draining, drained_notified;
@@ -522,12 +523,20 @@ struct trial *engine_trial(const struct engine *engine, struct attempt_key key);
 struct trial *sweep_trial(const struct sweep *sweep, uint32_t number);
 struct attempt_key attempt_key_of(const struct attempt *attempt);
 /* NULL with the error set when no sweep, or more than one, is meant. */
-struct sweep *
-engine_sweep_by_ref(const struct engine *engine, const char *ref, struct err *err);
+struct sweep *engine_sweep_by_ref(const struct engine *engine,
+                                  const struct sweep_scope *scope,
+                                  const char *ref,
+                                  struct err *err);
 /* The sweep with that run id, or NULL. */
 struct sweep *engine_sweep_by_run(const struct engine *engine, const char *run_id);
-/* The newest sweep of that name, or NULL. */
-struct sweep *engine_sweep_by_name(const struct engine *engine, const char *name);
+/* The newest sweep of that name, the caller's own first; or NULL. */
+struct sweep *engine_sweep_by_name(const struct engine *engine,
+                                   const struct sweep_scope *scope,
+                                   const char *name);
+/* `user` is as in ev_submit. */
+bool sweep_is_own(const struct engine *engine,
+                  const struct sweep *sweep,
+                  const char *user);
 
 /* Appends FX_SEND after commit; takes what the message owns. */
 void engine_send(struct effects *effects, uint64_t peer, struct message message);

@@ -605,10 +605,11 @@ static bool submit_to_existing(struct engine *engine,
 {
     const struct ev_submit *submit = &event->as.submit;
     bool is_step = step_is_submitted(submit, spec);
-    struct sweep *same = is_step             ? step_find_sweep(engine, submit, spec)
-                         : submit->force_new ? NULL
-                                             : engine_sweep_by_name(engine, spec->name);
-    if (same == NULL
+    struct sweep *same = is_step ? step_find_sweep(engine, submit, spec)
+                         : submit->force_new
+                             ? NULL
+                             : engine_sweep_by_name(engine, submit->scope, spec->name);
+    if (same == NULL || !sweep_is_own(engine, same, submit->user)
         || (!is_step && internal_sweep_matches(spec->name, same->spec->text))) {
         return false; /* an internal sweep does not reserve its name */
     }
@@ -717,7 +718,7 @@ void engine_on_steer(struct engine *engine,
 {
     const struct ev_steer *steer = &event->as.steer;
     struct err err = { 0 };
-    struct sweep *sweep = engine_sweep_by_ref(engine, steer->sweep, &err);
+    struct sweep *sweep = engine_sweep_by_ref(engine, NULL, steer->sweep, &err);
     if (sweep == NULL) {
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
         return;

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/times.h"
+#include "coordinator/engine/sweep_scope.h"
 #include "coordinator/pool/pool.h"
 #include "core/ids.h"
 #include "core/message.h"
@@ -87,7 +88,8 @@ struct ev_submit {
     bool force_new;        /* --new */
     bool command_optional; /* ask-tell: no command, project or bound needed */
     struct origin origin;
-    const char *user; /* name of the key of who submits it; NULL: none */
+    const char *user;                /* name of the key of who submits it; NULL: none */
+    const struct sweep_scope *scope; /* of that user; NULL: the home's owner's */
     /* What `import` of the file names, needed only if a new sweep is made: a JSON array
      * as for STEER_IMPORT, or why it could not be read. Both may be NULL. */
     const char *imports;

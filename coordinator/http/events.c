@@ -1,26 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* events.c – one reader follows the store's events for all who listen.
+/* events.c – follows the store's events for all who listen.
  *
- * Owns: listeners and the reader. Knows: that one look behind the slowest listener
- * serves them all. A commit tells that there may be something new; looks never overlap,
- * and without listeners there are none. */
+ * Listeners who get all events share one query, which starts behind the slowest of
+ * them. A listener who names a sweep, or from whom something is hidden, has its own. A
+ * commit starts a round of these queries, and rounds never overlap. */
 #include "coordinator/http/events.h"
 
 #include <stdatomic.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/owned.h"
+#include "base/sys/clock.h"
+#include "coordinator/access/current.h"
 #include "coordinator/http/http_thread_internal.h"
+#include "store/visibility.h"
 
 /* A sign of life finds out who has left, and keeps proxies from giving up. */
 #define ALIVE_MS 15000
 
+#define NO_LOOK SIZE_MAX
+
 struct listener {
     uint64_t id;
+    struct principal who;
     int64_t after; /* -1: not known yet: from now on */
     char *sweep;   /* NULL: all */
+    size_t look;   /* its index in the current round; NO_LOOK: it came later */
+};
+
+/* One query of a round. */
+struct look {
+    struct principal who;
+    bool restricted;
+    int64_t after;
+    char *sweep;
+    int64_t newest; /* the home's newest event before the query */
+    json_t *found;  /* NULL: it failed */
 };
 
 struct events {
@@ -30,9 +47,9 @@ struct events {
     uv_async_t committed;
     uv_timer_t alive;
     uv_work_t work;
-    struct store_reader *reader;
-    int64_t after; /* of the look that runs */
-    json_t *found; /* … and what it found; NULL: nothing, it failed */
+    struct store_reader *reader, *restricted_reader;
+    struct policy *policy; /* of the current round */
+    VEC(struct look) looks;
     bool looking, again;
 };
 
@@ -44,37 +61,58 @@ static void listener_drop(struct events *events, size_t i)
     atomic_store(&events->listeners_len, events->listeners.len);
 }
 
-/* ---- looking ---- */
-
-static void look_run(uv_work_t *work)
+/* Ends the streams of removed users and of revoked or expired tokens. */
+static void drop_revoked(struct events *events)
 {
-    struct events *events = container_of(work, struct events, work);
-    AUTO_JSON json_t *args = json_object();
-    if (events->reader == NULL
-        && store_reader_open(events->http->home, &events->reader, NULL) != ERR_OK) {
-        return;
+    const struct policy *policy = coordinator_http_policy(events->http->coordinator);
+    for (size_t i = events->listeners.len; i > 0; i--) {
+        const struct listener *listener = &events->listeners.ptr[i - 1];
+        if (!policy_is_valid(policy, &listener->who, clock_wall().ms)) {
+            http_stream_end(events->http->server, listener->id);
+            listener_drop(events, i - 1);
+        }
     }
-    if (events->after >= 0) {
-        json_put_i64(args, "after", events->after);
-    }
-    IGNORE_ERR(store_query(events->reader, "events", args, &events->found, NULL),
-               "the next commit tries again");
 }
 
-/* Sends it to the listener unless it has it or did not ask for it; false: it has left.
- */
+/* ---- looking ---- */
+
+static enum err_code look_run(struct events *events, struct look *look)
+{
+    struct store_reader **reader =
+        look->restricted ? &events->restricted_reader : &events->reader;
+    enum err_code code =
+        *reader != NULL
+            ? ERR_OK
+            : store_reader_open_as(events->http->home, look->restricted, reader, NULL);
+    code = code == ERR_OK ? store_newest_event(*reader, &look->newest, NULL) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_JSON json_t *args = json_object();
+    json_put_i64(args, "after",
+                 look->after < look->newest ? look->after : look->newest);
+    json_put_optional(args, "name", look->sweep);
+    store_reader_set_caller(*reader, events->policy, &look->who);
+    return store_query(*reader, "events", args, &look->found, NULL);
+}
+
+static void round_run(uv_work_t *work)
+{
+    struct events *events = container_of(work, struct events, work);
+    for (size_t i = 0; i < events->looks.len; i++) {
+        IGNORE_ERR(look_run(events, &events->looks.ptr[i]),
+                   "the next commit tries again");
+    }
+}
+
+/* Sends it to the listener unless it has it; false: it has left. */
 static bool tell(struct events *events, struct listener *listener, const json_t *event)
 {
     int64_t id = json_int(event, "id");
-    const char *sweep = json_str(event, "sweep");
     if (id <= listener->after) {
         return true;
     }
     listener->after = id;
-    if (listener->sweep != NULL
-        && (sweep == NULL || strcmp(sweep, listener->sweep) != 0)) {
-        return true;
-    }
     AUTO_FREE char *data = json_dump_line(event);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(HTTP_STREAM_BYTES_MAX);
     strbuf_addf(&text, "id: %lld\nevent: %s\ndata: %s\n\n", (long long)id,
@@ -89,72 +127,93 @@ static void greet(struct events *events, uint64_t id)
                "a client that has left is found out later");
 }
 
+/* False: the listener has left. */
+static bool
+tell_look(struct events *events, struct listener *listener, const struct look *look)
+{
+    const json_t *list = json_object_get(look->found, "events");
+    bool there = true;
+    if (listener->after < 0) {
+        listener->after = look->newest;
+        greet(events, listener->id);
+    }
+    for (size_t i = 0; i < json_array_size(list) && there; i++) {
+        there = tell(events, listener, json_array_get(list, i));
+    }
+    if (json_array_size(list) > 0) {
+        events->again = true;
+    } else if (listener->after < look->newest) {
+        listener->after = look->newest; /* the rest is not for this listener */
+    }
+    return there;
+}
+
 static void tell_all(struct events *events)
 {
-    const json_t *list = json_object_get(events->found, "events");
-    int64_t last = json_int(events->found, "last");
+    drop_revoked(events);
     for (size_t i = events->listeners.len; i > 0; i--) {
         struct listener *listener = &events->listeners.ptr[i - 1];
-        bool there = true;
-        if (listener->after < 0) { /* it came after this look began, or with it */
-            if (events->after < 0) {
-                listener->after = last;
-                greet(events, listener->id);
-            }
-            events->again = true;
-            continue;
-        }
-        for (size_t k = 0; k < json_array_size(list) && there; k++) {
-            there = tell(events, listener, json_array_get(list, k));
-        }
-        if (!there) {
+        const struct look *look =
+            listener->look != NO_LOOK ? &events->looks.ptr[listener->look] : NULL;
+        if (look != NULL && look->found != NULL && !tell_look(events, listener, look)) {
             listener_drop(events, i - 1);
         }
     }
-    events->again = events->again || json_array_size(list) > 0;
 }
 
-static void look(struct events *events);
+static void round_start(struct events *events);
 
-static void look_done(uv_work_t *work, int status)
+static void round_done(uv_work_t *work, int status)
 {
     struct events *events = container_of(work, struct events, work);
     UNUSED(status);
     events->looking = false;
-    if (events->found != NULL && !events->http->stopping) {
+    if (!events->http->stopping) {
         tell_all(events);
     }
-    json_decref(events->found);
-    events->found = NULL;
+    for (size_t i = 0; i < events->looks.len; i++) {
+        json_decref(events->looks.ptr[i].found);
+    }
+    vec_free_members(&events->looks, sweep);
+    policy_unref(mem_take(&events->policy));
     if (events->again && !events->http->stopping) {
-        look(events);
+        round_start(events);
     }
 }
 
-/* From behind the slowest; a listener that has no place yet gets one first. */
-static void look(struct events *events)
+static void round_start(struct events *events)
 {
-    if (events->looking) {
-        events->again = true;
+    events->again = events->looking;
+    if (events->looking || events->listeners.len == 0) {
         return;
     }
-    events->again = false;
-    if (events->listeners.len == 0) {
-        return;
-    }
-    events->after = INT64_MAX;
+    events->policy = policy_ref(coordinator_http_policy(events->http->coordinator));
+    size_t shared = NO_LOOK;
     for (size_t i = 0; i < events->listeners.len; i++) {
-        int64_t after = events->listeners.ptr[i].after;
-        events->after = after < events->after ? after : events->after;
+        struct listener *listener = &events->listeners.ptr[i];
+        bool restricted = !policy_reads_all(events->policy, &listener->who);
+        bool shares = !restricted && listener->sweep == NULL;
+        listener->look = shares && shared != NO_LOOK ? shared : events->looks.len;
+        shared = shares ? listener->look : shared;
+        if (listener->look == events->looks.len) {
+            struct look look = { .who = listener->who,
+                                 .restricted = restricted,
+                                 .after = INT64_MAX,
+                                 .sweep = mem_strdup(listener->sweep) };
+            vec_push(&events->looks, look);
+        }
+        int64_t *after = &events->looks.ptr[listener->look].after;
+        *after =
+            listener->after >= 0 && listener->after < *after ? listener->after : *after;
     }
     events->looking = true;
-    int rc = uv_queue_work(&events->http->loop, &events->work, look_run, look_done);
+    int rc = uv_queue_work(&events->http->loop, &events->work, round_run, round_done);
     ASSERT(rc == 0);
 }
 
 static void on_committed(uv_async_t *async)
 {
-    look(async->data);
+    round_start(async->data);
 }
 
 void events_notify(struct events *events)
@@ -169,6 +228,7 @@ void events_notify(struct events *events)
 static void on_alive(uv_timer_t *timer)
 {
     struct events *events = timer->data;
+    drop_revoked(events);
     for (size_t i = events->listeners.len; i > 0; i--) {
         if (!http_stream_write(events->http->server, events->listeners.ptr[i - 1].id,
                                STR_LIT(":\n\n"))) {
@@ -177,9 +237,17 @@ static void on_alive(uv_timer_t *timer)
     }
 }
 
-void events_listen(struct events *events, uint64_t id, int64_t after, const char *sweep)
+void events_listen(struct events *events,
+                   const struct principal *who,
+                   uint64_t id,
+                   int64_t after,
+                   const char *sweep)
 {
-    struct listener listener = { .id = id, .after = after, .sweep = mem_strdup(sweep) };
+    struct listener listener = { .id = id,
+                                 .who = *who,
+                                 .after = after,
+                                 .sweep = mem_strdup(sweep),
+                                 .look = NO_LOOK };
     if (!http_stream_begin(events->http->server, id, "text/event-stream")) {
         mem_free(listener.sweep);
         return;
@@ -189,7 +257,7 @@ void events_listen(struct events *events, uint64_t id, int64_t after, const char
     }
     vec_push(&events->listeners, listener);
     atomic_store(&events->listeners_len, events->listeners.len);
-    look(events);
+    round_start(events);
 }
 
 /* ---- life ---- */
@@ -222,5 +290,6 @@ void events_destroy(struct events *events)
     }
     vec_fini(&events->listeners);
     store_reader_close(events->reader);
+    store_reader_close(events->restricted_reader);
     mem_free(events);
 }

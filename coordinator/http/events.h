@@ -9,12 +9,15 @@
 
 struct events;
 struct http_thread;
+struct principal;
 
 struct events *events_create(struct http_thread *http);
 
 /* Makes request `id` a stream of events behind `after` (-1: from now on), all or those
- * of one sweep by its name (copied; NULL: all). */
+ * of one sweep by its name (copied; NULL: all). It has only the events that `who`
+ * may read, and ends when `who` is no longer valid. */
 void events_listen(struct events *events,
+                   const struct principal *who,
                    uint64_t id,
                    int64_t after,
                    const char *sweep);

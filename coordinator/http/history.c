@@ -20,6 +20,7 @@ struct history {
     struct http_thread *http;
     uint64_t id;
     json_t *request;
+    struct principal who;
     bool begun;   /* the answer has */
     bool reading; /* a page */
     bool over;    /* the request is */
@@ -49,6 +50,7 @@ static void read_page(struct history *history)
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = EP_METRIC_HISTORY;
     op->request = json_copy(history->request);
+    op->who = history->who;
     history->reading = true;
     http_thread_then(history->http, history->id, on_page, history);
     http_thread_read(history->http, history->id, op);
@@ -163,8 +165,9 @@ static void on_page(void *ctx,
 void history_answer(struct http_thread *http, uint64_t id, struct track_op *op)
 {
     struct history *history = mem_alloc(sizeof *history);
-    *history =
-        (struct history){ .http = http, .id = id, .request = json_incref(op->request) };
+    *history = (struct history){
+        .http = http, .id = id, .request = json_incref(op->request), .who = op->who
+    };
     json_put_i64(history->request, "max_results", PAGE_POINTS);
     track_op_destroy(op);
     read_page(history);

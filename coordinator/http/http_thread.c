@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/mpsc.h"
+#include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/files/s3_read.h"
 #include "coordinator/http/artifacts.h"
@@ -272,6 +273,12 @@ static void on_read(
     }
 }
 
+static struct policy *current_policy(void *ctx)
+{
+    const struct http_thread *http = ctx;
+    return coordinator_http_policy(http->coordinator);
+}
+
 static void on_read_file(void *ctx, uint64_t id, int fd, uint64_t len)
 {
     struct http_thread *http = ctx;
@@ -295,7 +302,9 @@ void http_thread_list(struct http_thread *http,
 {
     uint64_t id = http_request_id(request);
     AUTO_FREE char *text = json_dump_line(args);
-    if (queries_add(&http->reads, 0, id, verb, text, STR_LIT("")) != ERR_OK) {
+    const struct principal who = auth_principal(http, request);
+    const struct query_caller caller = { .who = &who, .id = id };
+    if (queries_add(&http->reads, caller, verb, text, STR_LIT("")) != ERR_OK) {
         http_thread_answer_err(http, id, ERR_AGAIN, "too many requests are waiting");
     }
 }
@@ -385,7 +394,7 @@ static enum err_code http_thread_create(const struct http_thread_config *config,
     map_str_init(&http->views);
     map_u64_init(&http->thens);
     map_u64_init(&http->s3_downloads);
-    queries_init(&http->reads, &http->loop, http->home, on_read, http);
+    queries_init(&http->reads, &http->loop, http->home, on_read, current_policy, http);
     queries_to_files(&http->reads, http->incoming, on_read_file);
     int rc = uv_loop_init(&http->loop);
     ASSERT(rc == 0);

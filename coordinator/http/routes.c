@@ -190,7 +190,8 @@ static void answer_events(struct http_thread *http, struct http_request *request
                                "after: expected the id of an event");
         return;
     }
-    events_listen(http->events, http_request_id(request), after,
+    const struct principal who = auth_principal(http, request);
+    events_listen(http->events, &who, http_request_id(request), after,
                   http_request_query(request, "sweep"));
 }
 

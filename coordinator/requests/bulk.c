@@ -200,8 +200,8 @@ static enum err_code request_plan(const struct request *request, struct err *err
     }
     struct pending pending = request_pending(request);
     uint64_t token = requests_token(c, &pending);
-    if (queries_add_then(&c->queries, pending.peer, token, "bulk_plan",
-                         request->args_text, on_plan)
+    const struct query_caller caller = { request->who, pending.peer, token };
+    if (queries_add_then(&c->queries, caller, "bulk_plan", request->args_text, on_plan)
         != ERR_OK) {
         mem_free(map_u64_del(&c->pending, token));
         request->session->requests_open--;

@@ -14,6 +14,7 @@
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/origin.h"
 #include "coordinator/requests/request.h"
+#include "coordinator/requests/sweep_scope.h"
 #include "store/store.h"
 
 uint64_t requests_token(struct coordinator *c, const struct pending *pending)
@@ -96,7 +97,10 @@ enum err_code on_submit(const struct request *request, struct err *err)
         code = request_authorize_submit(request, &submit, err);
     }
     if (code == ERR_OK) {
+        AUTO_SWEEP_SCOPE struct sweep_scope scope =
+            sweep_scope_of(request->c, request->who);
         struct pending pending = request_pending(request);
+        submit.scope = &scope;
         requests_submit(request->c, &submit, &pending);
     }
     return code;
@@ -405,9 +409,12 @@ enum err_code on_explain(const struct request *request, struct err *err)
     uint32_t trial = is_trial ? (uint32_t)number : 0;
     struct event tick = coordinator_event(c, EV_TICK, 0);
     coordinator_step(c, &tick);
-    code = explain_json(c->engine, sweep, is_trial ? &trial : NULL, &answer, err);
+    AUTO_SWEEP_SCOPE struct sweep_scope scope =
+        sweep_scope_of(request->c, request->who);
+    code =
+        explain_json(c->engine, &scope, sweep, is_trial ? &trial : NULL, &answer, err);
     if (code == ERR_OK) {
-        notices_explain(c, sweep, answer);
+        notices_explain(c, json_text(json_object_get(answer, "sweep"), "id"), answer);
         reply_when_written(request, answer);
     }
     return code;

@@ -205,13 +205,14 @@ static json_t *reasons_json(const struct explanation *found)
 }
 
 enum err_code explain_json(const struct engine *engine,
+                           const struct sweep_scope *scope,
                            const char *sweep,
                            const uint32_t *trial,
                            json_t **out,
                            struct err *err)
 {
     AUTO_EXPLANATION struct explanation found = { 0 };
-    enum err_code code = engine_explain(engine, sweep, trial, &found, err);
+    enum err_code code = engine_explain(engine, scope, sweep, trial, &found, err);
     if (code != ERR_OK) {
         return code;
     }

@@ -14,10 +14,12 @@
 #include "base/json.h"
 
 struct engine;
+struct sweep_scope;
 
 /* Explains the sweep, or its trial number *trial when that is not NULL. *out is a new
  * reference. ERR_NOTFOUND when there is none. */
 enum err_code explain_json(const struct engine *engine,
+                           const struct sweep_scope *scope,
                            const char *sweep,
                            const uint32_t *trial,
                            json_t **out,

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* look.c – see look.h. Owns the shapes. Does not know who asks. */
+/* look.c – see look.h. Owns the shapes. */
 #include "coordinator/requests/look.h"
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/files/offloader.h"
+#include "coordinator/requests/sweep_scope.h"
 
 /* Sweeps that are not over; a home with more is not watched sweep by sweep. */
 #define SWEEPS_MAX 256
@@ -28,6 +30,7 @@ static void push_trial(void *ctx, const char *sweep, uint32_t trial)
 
 struct agent_list {
     const struct engine *engine;
+    const struct sweep_scope *scope;
     struct map_str programs; /* of those that are connected, by id */
     json_t *agents;
 };
@@ -55,13 +58,14 @@ static void push_agent(void *ctx, const struct agent_summary *agent)
     json_put_i64(object, "used_gpus", bits_in(agent->used_gpus));
     json_put_optional(object, "aside", agent->quarantine_cause);
     json_put(object, "trials", trials);
-    engine_each_run_at(list->engine, agent->id, push_trial, trials);
+    engine_each_run_at(list->engine, list->scope, agent->id, push_trial, trials);
 }
 
-json_t *look_agents(const struct coordinator *c)
+json_t *look_agents(const struct coordinator *c, const struct principal *who)
 {
+    AUTO_SWEEP_SCOPE struct sweep_scope scope = sweep_scope_of(c, who);
     json_t *agents = json_array();
-    struct agent_list list = { .engine = c->engine, .agents = agents };
+    struct agent_list list = { .engine = c->engine, .scope = &scope, .agents = agents };
     size_t pos = 0;
     void *next = NULL;
     while (map_u64_next(&c->sessions.by_peer, &pos, NULL, &next)) {
@@ -109,6 +113,13 @@ static void put_sweep(json_t *gauges, const struct coordinator *c, uint32_t key)
     }
 }
 
+static int64_t running_trials(const struct coordinator *c, uint32_t key)
+{
+    struct sweep_summary summary;
+    engine_summary(c->engine, key, &summary);
+    return summary.counts[TRIAL_RUNNING];
+}
+
 static void put_bucket(json_t *gauges, const struct coordinator *c)
 {
     if (c->offloader != NULL) {
@@ -121,22 +132,37 @@ static void put_bucket(json_t *gauges, const struct coordinator *c)
     }
 }
 
-json_t *look_gauges(const struct coordinator *c)
+json_t *look_gauges(const struct coordinator *c, const struct principal *who)
 {
-    uint32_t keys[SWEEPS_MAX];
+    AUTO_SWEEP_SCOPE struct sweep_scope scope = sweep_scope_of(c, who);
+    bool reads_all = policy_reads_all(coordinator_policy(c), who);
+    size_t active = engine_sweeps_active(c->engine, NULL, 0);
+    AUTO_FREE uint32_t *keys = mem_alloc_array(active, sizeof *keys);
+    size_t sweeps = 0;
+    int64_t running = 0;
+    engine_sweeps_active(c->engine, keys, active);
+    for (size_t i = 0; i < active; i++) {
+        if (!sweep_scope_hides(&scope, keys[i])) {
+            running += reads_all ? 0 : running_trials(c, keys[i]);
+            keys[sweeps++] = keys[i];
+        }
+    }
     struct agent_sums sums = { 0 };
     json_t *gauges = json_object();
-    size_t sweeps = engine_sweeps_active(c->engine, keys, SWEEPS_MAX);
     engine_each_agent(c->engine, sum_agent, &sums);
     json_put_i64(gauges, "agents", sums.connected);
     json_put_i64(gauges, "agents_aside", sums.quarantined);
     json_put_i64(gauges, "slots", sums.slots);
-    json_put_i64(gauges, "attempts", sums.running);
+    json_put_i64(gauges, "attempts", reads_all ? sums.running : running);
     json_put_i64(gauges, "sweeps_active", (int64_t)sweeps);
-    json_put_i64(gauges, "commits_total", (int64_t)c->commits);
-    json_put_i64(gauges, "records_total", (int64_t)c->records);
+    if (reads_all) { /* totals include the work in hidden experiments */
+        json_put_i64(gauges, "commits_total", (int64_t)c->commits);
+        json_put_i64(gauges, "records_total", (int64_t)c->records);
+    }
     json_put_i64(gauges, "disk_full", c->disk_full ? 1 : 0);
-    put_bucket(gauges, c);
+    if (reads_all) {
+        put_bucket(gauges, c);
+    }
     for (size_t i = 0; i < sweeps && i < SWEEPS_MAX; i++) {
         put_sweep(gauges, c, keys[i]);
     }

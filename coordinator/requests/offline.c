@@ -217,7 +217,7 @@ static enum err_code explain_sweep(struct store_reader *reader,
     if (code != ERR_OK) {
         return code;
     }
-    code = explain_json(engine, sweep, NULL, &answer, err);
+    code = explain_json(engine, NULL, sweep, NULL, &answer, err);
     engine_destroy(engine);
     if (code == ERR_OK && is_ending(answer)) {
         return err_set(err, ERR_UNSUPPORTED, "its trials matter");
@@ -254,7 +254,7 @@ enum err_code coordinator_offline_explain(const char *home,
         code = wiring_engine_to_ask(reader, &options, &engine, err);
     }
     if (code == ERR_OK) {
-        code = explain_json(engine, sweep, trial, out, err);
+        code = explain_json(engine, NULL, sweep, trial, out, err);
         engine_destroy(engine);
     }
     store_reader_close(reader);

@@ -26,6 +26,7 @@
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/packages.h"
 #include "store/store.h"
+#include "store/visibility.h"
 
 struct query {
     struct list_node node;
@@ -33,6 +34,9 @@ struct query {
     struct queries *owner;
     queries_done_fn done;
     struct store_reader *reader; /* NULL until opened */
+    struct principal who;
+    struct policy *policy; /* as it was when the query started */
+    bool restricted;
     uint64_t peer, id;
     struct track_op *op; /* NULL: a verb */
     char *verb, *args;
@@ -107,13 +111,63 @@ static enum err_code collect_packages(const char *home,
     return code;
 }
 
+static enum err_code prepare_reader(struct query *query, struct err *err)
+{
+    enum err_code code =
+        query->reader != NULL
+            ? ERR_OK
+            : store_reader_open_as(query->owner->home, query->restricted,
+                                   &query->reader, err);
+    if (code == ERR_OK) {
+        store_reader_set_caller(query->reader, query->policy, &query->who);
+    }
+    return code;
+}
+
+/* Knowing a hash gives no right to the content. Packages contain their sweep file with
+ * its webhook URLs, so they are only for those who could run them. */
+static enum err_code
+check_hash(const struct query *query, const char *hash, struct err *err)
+{
+    const struct policy_target home = { .scope = SCOPE_HOME };
+    bool found =
+        !query->restricted && policy_may(query->policy, &query->who, MAY_RUN, home);
+    enum err_code code =
+        found ? ERR_OK : store_artifact_wanted(query->reader, hash, &found, err);
+    if (code != ERR_OK || found) {
+        return code;
+    }
+    code = store_hash_is_visible(query->reader, hash, &found, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    return found
+               ? policy_check(query->policy, &query->who, MAY_RUN, home, NULL, err)
+               : err_set(err, ERR_NOTFOUND,
+                         "the file's content is missing or has not been uploaded yet");
+}
+
+static enum err_code
+answer_hash(struct query *query, const json_t *args, struct err *err)
+{
+    struct artifact_piece piece;
+    enum err_code code = artifact_piece_parse(args, &piece, err);
+    code = code == ERR_OK ? check_hash(query, piece.hash.hex, err) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (strcmp(query->verb, QUERY_HASH_CHECK) == 0) {
+        strbuf_adds(&query->text, query->args);
+        return ERR_OK;
+    }
+    return artifact_read(query->owner->home, &piece, &query->text, err);
+}
+
 static enum err_code
 answer_op(struct query *query, struct track_op *op, struct err *err)
 {
-    enum err_code code = ERR_OK;
-    if (query->reader == NULL) {
-        code = store_reader_open(query->owner->home, &query->reader, err);
-    }
+    enum err_code code = prepare_reader(query, err);
+    op->who = query->who;
     return code == ERR_OK ? store_read(query->reader, op, &query->text, err) : code;
 }
 
@@ -143,17 +197,14 @@ static enum err_code query_answer(struct query *query, struct err *err)
         track_op_destroy(op);
         return code;
     }
-    if (code == ERR_OK && query->reader == NULL) {
-        code = store_reader_open(home, &query->reader, err);
-    }
+    code = code == ERR_OK ? prepare_reader(query, err) : code;
     if (code != ERR_OK) {
         return code;
     }
     store_reader_keep(query->reader);
-    if (strcmp(query->verb, ARTIFACT_READ_VERB) == 0) {
-        struct artifact_piece piece;
-        code = artifact_piece_parse(args, &piece, err);
-        return code == ERR_OK ? artifact_read(home, &piece, &query->text, err) : code;
+    if (strcmp(query->verb, ARTIFACT_READ_VERB) == 0
+        || strcmp(query->verb, QUERY_HASH_CHECK) == 0) {
+        return answer_hash(query, args, err);
     }
     return answer_verb(query, args, err);
 }
@@ -175,6 +226,7 @@ static void query_destroy(struct query *query)
         close(query->fd);
     }
     strbuf_fini(&query->text);
+    policy_unref(query->policy);
     track_op_destroy(query->op);
     mem_free(query->verb);
     mem_free(query->args);
@@ -184,13 +236,21 @@ static void query_destroy(struct query *query)
 
 static void query_done(uv_work_t *work, int status);
 
+static struct idle_readers *idle_readers_for(const struct query *query)
+{
+    return query->restricted ? &query->owner->idle_restricted : &query->owner->idle;
+}
+
 static void queries_start(struct queries *queries)
 {
     while (queries->running < REQUESTS_READERS && !list_is_empty(&queries->waiting)) {
         struct query *query =
             container_of(list_pop_head(&queries->waiting), struct query, node);
-        if (queries->idle_len > 0) {
-            query->reader = queries->idle[--queries->idle_len];
+        query->policy = policy_ref(queries->policy(queries->ctx));
+        query->restricted = !policy_reads_all(query->policy, &query->who);
+        struct idle_readers *idle = idle_readers_for(query);
+        if (idle->len > 0) {
+            query->reader = idle->ptr[--idle->len];
         }
         int rc = uv_queue_work(queries->loop, &query->work, query_run, query_done);
         ASSERT(rc == 0);
@@ -205,8 +265,9 @@ static void query_done(uv_work_t *work, int status)
     UNUSED(status);
     queries->running--;
     if (query->reader != NULL) {
-        ASSERT(queries->idle_len < REQUESTS_READERS);
-        queries->idle[queries->idle_len++] = query->reader;
+        struct idle_readers *idle = idle_readers_for(query);
+        ASSERT(idle->len < REQUESTS_READERS);
+        idle->ptr[idle->len++] = query->reader;
     }
     size_t len = query->text.len;
     if (query->code == ERR_OK && query->fd >= 0) {
@@ -224,9 +285,12 @@ void queries_init(struct queries *queries,
                   struct uv_loop_s *loop,
                   const char *home,
                   queries_done_fn done,
+                  queries_policy_fn policy,
                   void *ctx)
 {
-    *queries = (struct queries){ .loop = loop, .home = home, .done = done, .ctx = ctx };
+    *queries = (struct queries){
+        .loop = loop, .home = home, .done = done, .policy = policy, .ctx = ctx
+    };
     list_init(&queries->waiting);
 }
 
@@ -238,13 +302,14 @@ void queries_to_files(struct queries *queries,
     queries->done_file = done_file;
 }
 
-static struct query *query_create(struct queries *queries, uint64_t peer, uint64_t id)
+static struct query *query_create(struct queries *queries, struct query_caller caller)
 {
     struct query *query = mem_alloc(sizeof *query);
     query->owner = queries;
     query->done = queries->done;
-    query->peer = peer;
-    query->id = id;
+    query->who = *caller.who;
+    query->peer = caller.peer;
+    query->id = caller.id;
     query->fd = -1;
     query->text = STRBUF_INIT(REQUESTS_ANSWER_BYTES_MAX);
     return query;
@@ -262,8 +327,7 @@ static bool is_full(const struct queries *queries)
 }
 
 enum err_code queries_add(struct queries *queries,
-                          uint64_t peer,
-                          uint64_t id,
+                          struct query_caller caller,
                           const char *verb,
                           const char *args,
                           struct str data)
@@ -271,7 +335,7 @@ enum err_code queries_add(struct queries *queries,
     if (is_full(queries)) {
         return ERR_AGAIN;
     }
-    struct query *query = query_create(queries, peer, id);
+    struct query *query = query_create(queries, caller);
     query->verb = mem_strdup(verb);
     query->args = mem_strdup(args);
     query->data = mem_dup(data.ptr, data.len);
@@ -281,8 +345,7 @@ enum err_code queries_add(struct queries *queries,
 }
 
 enum err_code queries_add_then(struct queries *queries,
-                               uint64_t peer,
-                               uint64_t id,
+                               struct query_caller caller,
                                const char *verb,
                                const char *args,
                                queries_done_fn done)
@@ -290,7 +353,7 @@ enum err_code queries_add_then(struct queries *queries,
     if (is_full(queries)) {
         return ERR_AGAIN;
     }
-    struct query *query = query_create(queries, peer, id);
+    struct query *query = query_create(queries, caller);
     query->verb = mem_strdup(verb);
     query->args = mem_strdup(args);
     query->done = done;
@@ -300,7 +363,8 @@ enum err_code queries_add_then(struct queries *queries,
 
 void queries_add_op(struct queries *queries, uint64_t id, struct track_op *op)
 {
-    struct query *query = query_create(queries, 0, id);
+    struct query *query =
+        query_create(queries, (struct query_caller){ .who = &op->who, .id = id });
     query->op = op;
     query_wait(query);
 }
@@ -319,7 +383,11 @@ void queries_cancel(struct queries *queries)
 void queries_fini(struct queries *queries)
 {
     ASSERT(queries->running == 0);
-    while (queries->idle_len > 0) {
-        store_reader_close(queries->idle[--queries->idle_len]);
+    while (queries->idle.len > 0) {
+        store_reader_close(queries->idle.ptr[--queries->idle.len]);
+    }
+    while (queries->idle_restricted.len > 0) {
+        store_reader_close(
+            queries->idle_restricted.ptr[--queries->idle_restricted.len]);
     }
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* queries.h – look-ups in the store on the uv pool, a few at a time. */
+/* queries.h – look-ups in the store on the uv pool, a few at a time. Each
+ * sees only what its caller may read (store/visibility.h). */
 #ifndef COORDINATOR_REQUESTS_QUERIES_H
 #define COORDINATOR_REQUESTS_QUERIES_H
 
@@ -12,12 +13,17 @@
 #include "base/str.h"
 #include "coordinator/requests/requests.h"
 
+struct policy;
+struct principal;
 struct store_reader;
 struct track_op;
 struct uv_loop_s;
 
 /* The verb of a request of the tracking interface that only reads. */
 #define QUERY_TRACK "track"
+/* Fails as ARTIFACT_READ_VERB does for a hidden hash, else responds with its arguments.
+ */
+#define QUERY_HASH_CHECK "hash_check"
 
 /* Gets the answer; takes text (JSON, or the error's words). */
 typedef void (*queries_done_fn)(
@@ -26,23 +32,38 @@ typedef void (*queries_done_fn)(
 /* Gets an answer that became a file: at its beginning, without a name; takes fd. */
 typedef void (*queries_file_fn)(void *ctx, uint64_t id, int fd, uint64_t len);
 
+/* The current policy; borrowed. */
+typedef struct policy *(*queries_policy_fn)(void *ctx);
+
+/* Who asks, and where the response goes. */
+struct query_caller {
+    const struct principal *who; /* copied */
+    uint64_t peer, id;
+};
+
+struct idle_readers {
+    struct store_reader *ptr[REQUESTS_READERS]; /* opened when first needed */
+    size_t len;
+};
+
 struct queries {
     struct uv_loop_s *loop;
     const char *home; /* borrowed */
     queries_done_fn done;
+    queries_policy_fn policy;
     void *ctx;
     const char *dir; /* NULL: no answer becomes a file */
     queries_file_fn done_file;
     struct list waiting;
     size_t running;
-    struct store_reader *idle[REQUESTS_READERS]; /* opened when first needed */
-    size_t idle_len;
+    struct idle_readers idle, idle_restricted;
 };
 
 void queries_init(struct queries *queries,
                   struct uv_loop_s *loop,
                   const char *home,
                   queries_done_fn done,
+                  queries_policy_fn policy,
                   void *ctx);
 
 /* From now on long lists go to files in the folder `dir` (borrowed), and done_file is
@@ -55,16 +76,14 @@ void queries_to_files(struct queries *queries,
  * request's data; all are copied. done is called later with peer and id. ERR_AGAIN: too
  * many are waiting; done is not called. */
 enum err_code queries_add(struct queries *queries,
-                          uint64_t peer,
-                          uint64_t id,
+                          struct query_caller caller,
                           const char *verb,
                           const char *args,
                           struct str data) MUST_USE;
 
 /* As queries_add, but the response goes to `done`, with the context of all queries. */
 enum err_code queries_add_then(struct queries *queries,
-                               uint64_t peer,
-                               uint64_t id,
+                               struct query_caller caller,
                                const char *verb,
                                const char *args,
                                queries_done_fn done) MUST_USE;

@@ -22,6 +22,7 @@
 #include "coordinator/requests/look.h"
 #include "coordinator/requests/request.h"
 #include "coordinator/requests/track_many.h"
+#include "coordinator/requests/sweep_scope.h"
 #include "store/store.h"
 
 #ifndef WINNOW_VERSION
@@ -37,6 +38,11 @@ struct pending request_pending(const struct request *request)
     return (struct pending){ .peer = request->session->peer,
                              .id = request->id,
                              .who = *request->who };
+}
+
+static struct query_caller query_caller_of(const struct request *request)
+{
+    return (struct query_caller){ request->who, request->session->peer, request->id };
 }
 
 /* ---- answered here ---- */
@@ -85,19 +91,21 @@ enum err_code on_version(const struct request *request, struct err *err)
 
 enum err_code on_agents(const struct request *request, struct err *err)
 {
-    AUTO_JSON json_t *agents = look_agents(request->c);
+    AUTO_JSON json_t *agents = look_agents(request->c, request->who);
     return reply_plain(request, agents, err);
 }
 
 enum err_code on_pools(const struct request *request, struct err *err)
 {
-    AUTO_JSON json_t *pools = pool_jobs_json(request->c);
+    AUTO_SWEEP_SCOPE struct sweep_scope scope =
+        sweep_scope_of(request->c, request->who);
+    AUTO_JSON json_t *pools = pool_jobs_json(request->c, &scope);
     return reply_plain(request, pools, err);
 }
 
 enum err_code on_gauges(const struct request *request, struct err *err)
 {
-    AUTO_JSON json_t *gauges = look_gauges(request->c);
+    AUTO_JSON json_t *gauges = look_gauges(request->c, request->who);
     return reply_plain(request, gauges, err);
 }
 
@@ -154,7 +162,7 @@ enum err_code on_track(const struct request *request, struct err *err)
         return ERR_OK;
     }
     track_op_destroy(op); /* it is read again on the pool's thread */
-    code = queries_add(&c->queries, request->session->peer, request->id, QUERY_TRACK,
+    code = queries_add(&c->queries, query_caller_of(request), QUERY_TRACK,
                        request->args_text, STR_LIT(""));
     request->session->requests_open -= code == ERR_OK ? 0 : 1;
     return code == ERR_OK ? code
@@ -177,8 +185,8 @@ enum err_code on_track_many(const struct request *request, struct err *err)
 
 enum err_code on_query(const struct request *request, struct err *err)
 {
-    if (queries_add(&request->c->queries, request->session->peer, request->id,
-                    request->verb, request->args_text, STR_LIT(""))
+    if (queries_add(&request->c->queries, query_caller_of(request), request->verb,
+                    request->args_text, STR_LIT(""))
         != ERR_OK) {
         return err_set(err, ERR_AGAIN, "more than %d requests are waiting",
                        REQUESTS_QUERIES_MAX);
@@ -189,19 +197,36 @@ enum err_code on_query(const struct request *request, struct err *err)
 
 /* ---- files ---- */
 
+/* `text` has the request's arguments if the caller may read the file. */
+static void on_hash_checked(
+    void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
+{
+    struct coordinator *c = ctx;
+    struct artifact_piece piece;
+    struct err err = { 0 };
+    AUTO_JSON json_t *args = NULL;
+    code = code == ERR_OK ? json_parse(text, len, &args, &err)
+                          : err_set(&err, code, "%s", text);
+    mem_free(text);
+    code = code == ERR_OK ? artifact_piece_parse(args, &piece, &err) : code;
+    if (code == ERR_OK
+        && (c->s3_reads == NULL || !s3_reads_add(c->s3_reads, peer, id, &piece))) {
+        code = err_set(&err, ERR_AGAIN, "too many files are being read");
+    }
+    if (code != ERR_OK) {
+        c->queries.done(c, peer, id, code, mem_strdup(err.msg), strlen(err.msg));
+    }
+}
+
 /* Of a home with a bucket the bytes may have to come from there. */
 enum err_code on_artifact_bytes(const struct request *request, struct err *err)
 {
-    struct coordinator *c = request->c;
-    struct artifact_piece piece;
-    if (c->s3_reads == NULL) {
+    if (request->c->s3_reads == NULL) {
         return on_query(request, err);
     }
-    enum err_code code = artifact_piece_parse(request->args, &piece, err);
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (!s3_reads_add(c->s3_reads, request->session->peer, request->id, &piece)) {
+    if (queries_add_then(&request->c->queries, query_caller_of(request),
+                         QUERY_HASH_CHECK, request->args_text, on_hash_checked)
+        != ERR_OK) {
         return err_set(err, ERR_AGAIN, "too many files are being read");
     }
     request->session->requests_open++;
@@ -213,7 +238,7 @@ enum err_code on_blob(const struct request *request, struct err *err)
 {
     struct queries *packages = &request->c->packages;
     if (packages->waiting.len >= REQUESTS_PIECES_MAX
-        || queries_add(packages, request->session->peer, request->id, request->verb,
+        || queries_add(packages, query_caller_of(request), request->verb,
                        request->args_text, request->data)
                != ERR_OK) {
         return err_set(err, ERR_AGAIN, "more than %d chunks are waiting",

@@ -337,7 +337,12 @@ enum err_code check_trial_find(const struct where *where,
     }
     AUTO_FREE char *filter =
         mem_printf("kind = 'sweep' and tags.`" TAG_STEP_KEY "` = '%s'", out->key.hex);
-    enum err_code code = look_ask(look, "search", "filter", filter, &found, err);
+    AUTO_JSON json_t *args = json_object_with("filter", filter);
+    json_put_bool(args, "own", true); /* another user could have forged the key */
+    enum err_code code = look_query(look, "search", args, &found, err);
+    if (code == ERR_USAGE) { /* a released coordinator, which has no users */
+        code = look_ask(look, "search", "filter", filter, &found, err);
+    }
     const char *sweep =
         json_str(json_array_get(json_object_get(found, "runs"), 0), "run_id");
     if (sweep == NULL) {

@@ -36,21 +36,24 @@ static int64_t push_events(struct stmt *row, json_t *events, int64_t last)
 json_t *query_events(struct store_reader *reader, struct json_reader *args)
 {
     const char *sweep = NULL;
+    const char *name = NULL;
     int64_t limit = EVENTS_LIMIT_DEFAULT;
     int64_t last = -1;
     json_read_opt_i64(args, "after", &last);
     json_read_opt_str(args, "sweep", &sweep);
+    json_read_opt_str(args, "name", &name);
     json_read_opt_i64(args, "limit", &limit);
     AUTO_REF struct ref ref = ref_find_sweep(reader, sweep);
     json_t *result = json_object();
     json_t *events = put_array(result, "events");
     if (last < 0) {
-        last = stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST), 0);
+        last = stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST_VISIBLE), 0);
     } else {
         struct stmt *row = stmt_use(&reader->db, SQL_EVENTS_AFTER);
         bind_i64(row, last);
         bind_u64(row, ref.run);
         bind_i64(row, limit);
+        bind_text(row, name);
         last = push_events(row, events, last);
     }
     json_put_i64(result, "last", last);

@@ -133,6 +133,7 @@ json_t *query_search(struct store_reader *reader, struct json_reader *args)
     read_experiments(args, &search);
     json_read_opt_str(args, "parent", &parent);
     json_read_opt_str(args, "below", &below);
+    json_read_opt_bool(args, "own", &search.own);
     AUTO_REF struct ref parent_ref = ref_find(reader, parent);
     AUTO_REF struct ref below_ref = ref_find(reader, below);
     search.parent = parent_ref.run;

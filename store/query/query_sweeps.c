@@ -41,6 +41,7 @@ enum sweep_column {
     COL_EXPERIMENT_ID,
     COL_EXPERIMENT,
     COL_INTERNAL,
+    COL_OWNER,
 };
 
 /* Columns of SQL_SWEEP_COUNTS. */
@@ -294,6 +295,7 @@ static void put_membership(json_t *sweep, struct stmt *row)
     if (col_i64(row, COL_INTERNAL) != 0) {
         json_put_bool(sweep, "internal", true);
     }
+    put_col_text(sweep, "owner", row, COL_OWNER);
 }
 
 json_t *query_ls(struct store_reader *reader, struct json_reader *args)

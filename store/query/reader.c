@@ -143,6 +143,7 @@ void store_reader_close(struct store_reader *reader)
         members_destroy(reader->members);
         browse_cache_destroy(reader->browse);
         db_close(&reader->db);
+        reader_caller_destroy(reader->caller);
         mem_free(reader->home);
         mem_free(reader->logs_dir);
         source_close(&reader->source);

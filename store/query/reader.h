@@ -23,10 +23,15 @@ struct store_reader {
         *to;       /* receives long responses row by row; NULL: no text is wanted */
     bool as_typed; /* the query asks for parameters in their spelling */
     bool spilled;  /* some rows are there already */
-    struct cache *cache;         /* NULL: the reader serves a single query */
-    struct members *members;     /* of the last subject that had any; NULL: none */
-    struct browse_cache *browse; /* NULL: none yet */
+    struct cache *cache;          /* NULL: the reader serves a single query */
+    struct members *members;      /* of the last subject that had any; NULL: none */
+    struct browse_cache *browse;  /* NULL: none yet */
+    struct reader_caller *caller; /* NULL: the home's owner */
 };
+
+/* See visibility.h. */
+void reader_caller_destroy(struct reader_caller *caller);
+void visible_views_create(struct db *db);
 
 /* Between these two the reader sees one state of the store. The end gives the first
  * failure since the beginning. */

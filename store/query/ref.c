@@ -193,7 +193,8 @@ static uint64_t find_sweep_name(struct store_reader *reader, const char *text)
     return stmt_u64(row);
 }
 
-/* As with sweeps, the name of a workflow means its newest run; 0: none. */
+/* As with sweeps, the name of a workflow means its newest run, the caller's own
+ * first; 0: none. */
 static uint64_t find_workflow_name(struct store_reader *reader, const char *text)
 {
     struct stmt *row = stmt_use(&reader->db, SQL_WORKFLOW_NEWEST);
@@ -273,7 +274,9 @@ find_plain(struct store_reader *reader, const char *text, struct subject_ref *ou
             ? find_experiment(reader, text + strlen(REF_EXPERIMENT_PREFIX), true)
             : -1;
     bool shared = false;
-    uint64_t run = experiment < 0 ? find_sweep_name(reader, text) : 0;
+    /* A full id comes first, so that nobody can capture it by naming a sweep so. */
+    uint64_t run = run_id_is_valid(text) ? find_prefix(reader, text) : 0;
+    run = run != 0 || experiment >= 0 ? run : find_sweep_name(reader, text);
     run = run != 0 ? run : find_prefix(reader, text);
     /* Programs test by a full id whether a run exists, so that is never a name. */
     if (run == 0 && experiment < 0 && !run_id_is_valid(text) && text[0] != '\0') {

@@ -101,6 +101,8 @@ void sweep_experiments_move(struct sweep_experiments *from,
     size_t pos = 0;
     uint64_t sweep = 0;
     void *experiment = NULL;
+    to->last_sweep =
+        from->last_sweep > to->last_sweep ? from->last_sweep : to->last_sweep;
     while (map_u64_next(&from->by_sweep, &pos, &sweep, &experiment)) {
         experiment_destroy(map_u64_set(&to->by_sweep, sweep, experiment));
         map_u64_del(&from->by_sweep, sweep);
@@ -111,6 +113,7 @@ void sweep_experiments_read(struct db *db,
                             uint32_t first,
                             struct sweep_experiments *out)
 {
+    out->last_sweep = (uint32_t)(stmt_i64(stmt_use(db, SQL_SWEEP_NEXT), 1) - 1);
     struct stmt *row = stmt_of(db, SQL_SWEEP_EXPERIMENTS, first);
     while (stmt_next(row)) {
         struct sweep_experiment *experiment = mem_alloc(sizeof *experiment);

@@ -130,6 +130,11 @@ static void add_conditions(const struct searcher *s, struct sql *sql)
                  : search->view == SEARCH_DELETED ? " AND r.lifecycle = 1"
                                                   : "");
     sql_add(sql, search->trials ? " AND r.kind = 2" : "");
+    if (search->own) {
+        sql_add(sql, " AND r.kind < 2 AND " SQL_IS_OWN(
+                         "iif(r.kind = 1, (SELECT owner FROM sweeps WHERE run = r.id), "
+                         "r.owner)"));
+    }
     if (search->parent != 0) {
         sql_add(sql, " AND r.parent = ");
         sql_add_i64(sql, (int64_t)search->parent);

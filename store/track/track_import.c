@@ -84,6 +84,7 @@ static void insert_run(struct track *t, int64_t experiment)
     bind_text(stmt, track_text(t, "user_id"));
     bind_i64(stmt, start_ms != 0 ? start_ms : t->op->time_ms);
     bind_i64(stmt, start_ms);
+    bind_null(stmt); /* the home's owner imports */
     stmt_do(stmt);
     nesting_adopt(t->db, t->op->run_key, track_text(t, "run_id"));
     put_end(t, t->op->run_key, STATUS_SCHEDULED, 0); /* until its end is imported */

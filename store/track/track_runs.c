@@ -64,6 +64,7 @@ static void insert(struct track *t, int64_t experiment, const char *name)
     bind_text(stmt, track_text(t, "user_id"));
     bind_i64(stmt, t->op->time_ms);
     bind_i64(stmt, track_i64(t, "start_time"));
+    bind_text(stmt, principal_sweep_owner(&t->op->who));
     stmt_do(stmt);
     nesting_adopt(t->db, t->op->run_key, t->op->run_id.hex);
 }

@@ -578,7 +578,8 @@ static void say_why(const struct sim *sim, const char *name)
 {
     struct explanation why;
     struct err err = { 0 };
-    if (engine_explain(coord_engine(sim->coord), name, NULL, &why, &err) == ERR_OK) {
+    if (engine_explain(coord_engine(sim->coord), NULL, name, NULL, &why, &err)
+        == ERR_OK) {
         for (size_t i = 0; i < why.reasons.len; i++) {
             fprintf(stderr, "  %s\n", why.reasons.ptr[i].text);
         }

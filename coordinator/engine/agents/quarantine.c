@@ -236,18 +236,22 @@ static struct evidence gather(const struct engine *engine, const struct agent *a
 }
 
 /* "the last 5 attempts failed (svm/3, svm/4, …) while none did at agent 'b'" */
-static char *print_evidence(const struct agent *agent, const struct evidence *found)
+static char *print_evidence(const struct engine *engine,
+                            const struct agent *agent,
+                            const struct evidence *found)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(CAUSE_BYTES_MAX);
     ASSERT(found->len > 0 && found->other != NULL);
-    strbuf_addf(&text, "its last %zu attempts failed (", found->len);
-    for (size_t i = found->len; i > 0; i--) {
+    strbuf_addf(&text, "its last %zu attempts failed", found->len);
+    /* All users see an agent's state, but not each other's sweeps. */
+    for (size_t i = engine->has_users ? 0 : found->len; i > 0; i--) {
         const struct trial *trial = found->last[i - 1]->trial;
-        strbuf_addf(&text, "%s%.*s/%u", i < found->len ? ", " : "", NAME_BYTES_SHOWN,
-                    trial->sweep->spec->name, trial->number);
+        strbuf_addf(&text, "%s%.*s/%u%s", i < found->len ? ", " : " (",
+                    NAME_BYTES_SHOWN, trial->sweep->spec->name, trial->number,
+                    i == 1 ? ")" : "");
     }
     bool well = who_did_well(agent, found->last[0]->trial->sweep) == found->other;
-    strbuf_addf(&text, ") while %s at agent '%.*s'",
+    strbuf_addf(&text, " while %s at agent '%.*s'",
                 well ? "trials ended well" : "none failed", NAME_BYTES_SHOWN,
                 found->other->id);
     return strbuf_take(&text);
@@ -277,7 +281,7 @@ static void judge(struct engine *engine, struct agent *agent, struct effects *ef
 {
     struct evidence found = gather(engine, agent);
     if (found.len >= agent_failure_limit(agent) && found.trials >= QUARANTINE_TRIALS) {
-        AUTO_FREE char *cause = print_evidence(agent, &found);
+        AUTO_FREE char *cause = print_evidence(engine, agent, &found);
         set_aside(engine, agent, true, cause, effects);
     }
 }

@@ -98,8 +98,11 @@ bool step_is_submitted(const struct ev_submit *submit, const struct sweep_spec *
     return submitted_tag(submit, spec, TAG_STEP_KEY) != NULL;
 }
 
-static struct sweep *
-newest_with_key(const struct engine *engine, const char *name, const char *key)
+/* Clients compute the keys, so another user's sweep is no proof of the same result. */
+static struct sweep *newest_with_key(const struct engine *engine,
+                                     const struct ev_submit *submit,
+                                     const char *name,
+                                     const char *key)
 {
     struct sweep *newest = NULL;
     size_t pos = 0;
@@ -108,6 +111,8 @@ newest_with_key(const struct engine *engine, const char *name, const char *key)
         struct sweep *sweep = item;
         if (!sweep->leaving && sweep->step_key != NULL
             && strcmp(sweep->step_key, key) == 0 && strcmp(sweep->spec->name, name) == 0
+            && sweep_is_own(engine, sweep, submit->user)
+            && !sweep_scope_hides(submit->scope, sweep->key)
             && (newest == NULL || sweep->key > newest->key)) {
             newest = sweep;
         }
@@ -119,8 +124,8 @@ struct sweep *step_find_sweep(const struct engine *engine,
                               const struct ev_submit *submit,
                               const struct sweep_spec *spec)
 {
-    struct sweep *sweep =
-        newest_with_key(engine, spec->name, submitted_tag(submit, spec, TAG_STEP_KEY));
+    struct sweep *sweep = newest_with_key(engine, submit, spec->name,
+                                          submitted_tag(submit, spec, TAG_STEP_KEY));
     if (sweep == NULL || sweep->misfit || sweep->state == SWEEP_FAILED) {
         return NULL;
     }

@@ -40,6 +40,7 @@ const struct pools *engine_pools(const struct engine *engine)
 }
 
 void engine_each_run_at(const struct engine *engine,
+                        const struct sweep_scope *scope,
                         const char *agent_id,
                         engine_run_fn fn,
                         void *ctx)
@@ -50,7 +51,8 @@ void engine_each_run_at(const struct engine *engine,
     }
     LIST_FOREACH (node, &agent->attempts) {
         const struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        if (!attempt->prefetch && !attempt->suspect) {
+        if (!attempt->prefetch && !attempt->suspect
+            && !sweep_scope_hides(scope, attempt->trial->sweep->key)) {
             fn(ctx, attempt->trial->sweep->spec->name, attempt->trial->number);
         }
     }

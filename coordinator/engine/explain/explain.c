@@ -473,14 +473,22 @@ static void describe_trial(const struct asking *ask)
 
 /* ---- asking ---- */
 
+const char *explain_ref(const struct asking *ask, const struct sweep *sweep)
+{
+    return engine_sweep_by_name(ask->engine, ask->scope, sweep->spec->name) == sweep
+               ? sweep->spec->name
+               : sweep->run_id.hex;
+}
+
 enum err_code engine_explain(const struct engine *engine,
+                             const struct sweep_scope *scope,
                              const char *ref,
                              const uint32_t *trial,
                              struct explanation *out,
                              struct err *err)
 {
     *out = (struct explanation){ .live = engine->started, .is_trial = trial != NULL };
-    const struct sweep *sweep = engine_sweep_by_ref(engine, ref, err);
+    const struct sweep *sweep = engine_sweep_by_ref(engine, scope, ref, err);
     if (sweep == NULL) {
         return ERR_NOTFOUND;
     }
@@ -488,14 +496,14 @@ enum err_code engine_explain(const struct engine *engine,
         return err_set(err, ERR_NOTFOUND, "sweep '%s' has no trial %u",
                        sweep->spec->name, *trial);
     }
-    bool newest = engine_sweep_by_name(engine, sweep->spec->name) == sweep;
     struct asking ask = {
         .engine = engine,
+        .scope = scope,
         .sweep = sweep,
         .trial = trial != NULL ? sweep->trials.ptr[*trial] : NULL,
-        .name = newest ? sweep->spec->name : sweep->run_id.hex,
         .out = out,
     };
+    ask.name = explain_ref(&ask, sweep);
     describe_sweep(&ask);
     if (ask.trial != NULL) {
         describe_trial(&ask);

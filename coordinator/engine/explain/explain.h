@@ -16,6 +16,7 @@
 #include "base/err.h"
 #include "base/vec.h"
 #include "coordinator/engine/engine.h"
+#include "coordinator/engine/sweep_scope.h"
 #include "core/states.h"
 
 /* X(SUFFIX, "name"); names are what scripts see and are never changed. */
@@ -148,6 +149,7 @@ const char *explain_code_name(enum explain_code code);
  * ERR_NOTFOUND when there is none. explanation_fini in any case. */
 MUST_USE
 enum err_code engine_explain(const struct engine *engine,
+                             const struct sweep_scope *scope,
                              const char *ref,
                              const uint32_t *trial,
                              struct explanation *out,

@@ -16,6 +16,7 @@
 /* What is asked about. */
 struct asking {
     const struct engine *engine;
+    const struct sweep_scope *scope;
     const struct sweep *sweep;
     const struct trial *trial; /* NULL: the sweep itself */
     const char *name;          /* of the sweep, for commands */
@@ -30,6 +31,9 @@ void because(const struct asking *ask,
              enum explain_code code,
              char *text,
              char *change);
+
+/* What names the sweep in the caller's commands: its name if that does, else its id. */
+const char *explain_ref(const struct asking *ask, const struct sweep *sweep);
 
 static inline const char *plural(uint64_t n)
 {

@@ -443,12 +443,17 @@ static char *print_turn(const struct sweep *next, const struct sweep *mine)
 static void tell_turn(const struct asking *ask)
 {
     const struct sweep *next = next_in_turn(ask->engine);
-    if (next != NULL && next != ask->sweep) {
+    if (next != NULL && sweep_scope_hides(ask->scope, next->key)) {
+        because(
+            ask, EXPLAIN_OTHER_SWEEP,
+            mem_strdup("the next free slot goes to another sweep"),
+            mem_printf("raise run.weight or run.priority: winnow edit %s", ask->name));
+    } else if (next != NULL && next != ask->sweep) {
         because(
             ask, EXPLAIN_OTHER_SWEEP, print_turn(next, ask->sweep),
             mem_printf(
                 "winnow pause %s, or raise run.weight or run.priority: winnow edit %s",
-                next->spec->name, ask->name));
+                explain_ref(ask, next), ask->name));
     }
 }
 
@@ -555,7 +560,13 @@ static void tell_kept(const struct asking *ask, const struct resources *need)
     void *item = NULL;
     while (map_u64_next(&ask->engine->peers, &pos, NULL, &item)) {
         const struct agent *agent = item;
-        if (agent->keeps_for != NULL && agent_could(agent, need)) {
+        bool reserves = agent->keeps_for != NULL && agent_could(agent, need);
+        if (reserves && sweep_scope_hides(ask->scope, agent->keeps_for->key)) {
+            because(ask, EXPLAIN_KEPT,
+                    mem_printf("agent '%s' is reserving resources for another sweep",
+                               agent->id),
+                    mem_strdup("wait for that sweep's trial to start"));
+        } else if (reserves) {
             AUTO_STRBUF struct strbuf kept = STRBUF_INIT(TEXT_BYTES_MAX);
             print_needs(sweep_next_needs(agent->keeps_for), &kept);
             because(
@@ -564,7 +575,7 @@ static void tell_kept(const struct asking *ask, const struct resources *need)
                            "get enough resources",
                            agent->id, strbuf_cstr(&kept), agent->keeps_for->spec->name),
                 mem_printf("wait for that sweep's trial to start, or winnow pause %s",
-                           agent->keeps_for->spec->name));
+                           explain_ref(ask, agent->keeps_for)));
         }
     }
 }
@@ -581,8 +592,8 @@ static void tell_unprepared(const struct asking *ask)
                                agent->id,
                                lacks->cause != NULL ? lacks->cause
                                                     : "the matching line is unknown"),
-                    mem_printf("winnow pause %s, then winnow resume %s",
-                               ask->sweep->spec->name, ask->sweep->spec->name));
+                    mem_printf("winnow pause %s, then winnow resume %s", ask->name,
+                               ask->name));
         } else if (agent_is_usable(agent) && agent_rests(ask->engine, agent, ask->sweep)
                    && agent_lacks(ask->engine, agent, ask->sweep) == lacks) {
             because(ask, EXPLAIN_UNPREPARED,

@@ -13,9 +13,9 @@ void explain(const struct engine *engine,
 {
     uint32_t number = (uint32_t)trial;
     struct err err = { 0 };
-    assert_ok(
-        engine_explain(engine, ref, trial == OF_SWEEP ? NULL : &number, out, &err),
-        &err);
+    assert_ok(engine_explain(engine, NULL, ref, trial == OF_SWEEP ? NULL : &number, out,
+                             &err),
+              &err);
 }
 
 void expect_in(const struct engine *engine,

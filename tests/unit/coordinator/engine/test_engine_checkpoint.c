@@ -167,7 +167,8 @@ static void test_explain_says_what_it_waits_for(void **state)
     rig_advance(&rig, 10000);
     struct explanation found;
     uint32_t trial = 0;
-    assert_int_equal(engine_explain(rig.engine, "s", &trial, &found, NULL), ERR_OK);
+    assert_int_equal(engine_explain(rig.engine, NULL, "s", &trial, &found, NULL),
+                     ERR_OK);
     assert_int_equal(found.reasons.len, 1);
     assert_int_equal(found.reasons.ptr[0].code, EXPLAIN_CHECKPOINT);
     assert_string_equal(

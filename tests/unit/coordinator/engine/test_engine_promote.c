@@ -278,7 +278,8 @@ static void explain_says_what_it_takes(void **state)
     stopped_at(&rig, 1, key(0, 1), 1, 0.5);
     struct explanation found;
     uint32_t trial = 0;
-    assert_int_equal(engine_explain(rig.engine, "s", &trial, &found, NULL), ERR_OK);
+    assert_int_equal(engine_explain(rig.engine, NULL, "s", &trial, &found, NULL),
+                     ERR_OK);
     assert_int_equal(found.reasons.len, 1);
     assert_int_equal(found.reasons.ptr[0].code, EXPLAIN_STANDBY);
     assert_string_equal(found.reasons.ptr[0].text,

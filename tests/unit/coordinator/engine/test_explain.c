@@ -549,9 +549,11 @@ static void test_wrong_refs(void **state)
     struct explanation found;
     struct err err = { 0 };
     uint32_t trial = 0;
-    assert_code(engine_explain(rig.engine, "none", NULL, &found, &err), ERR_NOTFOUND);
+    assert_code(engine_explain(rig.engine, NULL, "none", NULL, &found, &err),
+                ERR_NOTFOUND);
     explanation_fini(&found);
-    assert_code(engine_explain(rig.engine, "s", &trial, &found, &err), ERR_NOTFOUND);
+    assert_code(engine_explain(rig.engine, NULL, "s", &trial, &found, &err),
+                ERR_NOTFOUND);
     assert_string_equal(err.msg, "sweep 's' has no trial 0");
     explanation_fini(&found);
     rig_fini(&rig);

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* visibility.c – a reader's caller, and the SQL functions through which the views of a
+ * restricted reader ask the policy. */
+#include "store/visibility.h"
+
+#include <sqlite3.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "store/query/browse/browse_cache.h"
+#include "store/query/logged/members.h"
+#include "store/query/reader.h"
+
+/* Decisions that are cached for each kind of object, by id modulo this number. */
+#define DECISIONS_MAX 4096
+
+enum object_kind {
+    OBJECT_EXPERIMENT,
+    OBJECT_MODEL,
+    OBJECT_RUN,
+    OBJECT_SWEEP,
+    OBJECT_KIND_NR
+};
+
+struct decision {
+    int64_t id;
+    uint64_t request; /* for which it was made */
+    bool allowed;
+};
+
+/* The context of one SQL function. */
+struct checker {
+    struct store_reader *reader;
+    enum object_kind kind;
+    struct decision decisions[DECISIONS_MAX];
+};
+
+struct reader_caller {
+    struct policy *policy; /* NULL: not set yet */
+    struct principal who;
+    uint64_t request;         /* counts up, which invalidates all decisions */
+    struct checker *checkers; /* one for each kind; NULL: not restricted */
+};
+
+static bool may_read(struct checker *checker, int64_t id);
+
+/* NOLINTNEXTLINE(misc-no-recursion): one level, from a run to its experiment */
+static bool decide(const struct checker *checker, int64_t id)
+{
+    const struct reader_caller *caller = checker->reader->caller;
+    if (checker->kind == OBJECT_RUN || checker->kind == OBJECT_SWEEP) {
+        enum sql_id sql = checker->kind == OBJECT_RUN ? SQL_EXPERIMENT_OF_RUN
+                                                      : SQL_EXPERIMENT_OF_SWEEP;
+        int64_t experiment =
+            stmt_i64(stmt_of(&checker->reader->db, sql, (uint64_t)id), INT64_MIN);
+        return experiment != INT64_MIN
+               && may_read(&caller->checkers[OBJECT_EXPERIMENT], experiment);
+    }
+    const struct policy_target target = { .scope = checker->kind == OBJECT_MODEL
+                                                       ? SCOPE_MODEL
+                                                       : SCOPE_EXPERIMENT,
+                                          .id = id };
+    return policy_may(caller->policy, &caller->who, MAY_READ, target);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): see decide */
+static bool may_read(struct checker *checker, int64_t id)
+{
+    const struct reader_caller *caller = checker->reader->caller;
+    struct decision *cached = &checker->decisions[(uint64_t)id % DECISIONS_MAX];
+    if (caller->policy == NULL) {
+        return false;
+    }
+    if (cached->id != id || cached->request != caller->request) {
+        bool allowed = decide(checker, id);
+        /* A search can interrupt the lookup, and continue with another statement. */
+        uint64_t request = db_ok(&checker->reader->db) ? caller->request : 0;
+        *cached = (struct decision){ .id = id, .request = request, .allowed = allowed };
+    }
+    return cached->allowed;
+}
+
+static void sql_may_read(sqlite3_context *context, int len, sqlite3_value **values)
+{
+    UNUSED(len);
+    bool allowed =
+        sqlite3_value_type(values[0]) == SQLITE_INTEGER
+        && may_read(sqlite3_user_data(context), sqlite3_value_int64(values[0]));
+    sqlite3_result_int(context, allowed ? 1 : 0);
+}
+
+static void restrict_reader(struct store_reader *reader)
+{
+    static const char *const functions[OBJECT_KIND_NR] = {
+        [OBJECT_EXPERIMENT] = "may_read_experiment",
+        [OBJECT_MODEL] = "may_read_model",
+        [OBJECT_RUN] = "may_read_run",
+        [OBJECT_SWEEP] = "may_read_sweep",
+    };
+    struct db *db = &reader->db;
+    reader->caller = mem_alloc(sizeof *reader->caller);
+    reader->caller->checkers = mem_alloc_array(OBJECT_KIND_NR, sizeof(struct checker));
+    for (size_t i = 0; i < OBJECT_KIND_NR; i++) {
+        struct checker *checker = &reader->caller->checkers[i];
+        checker->reader = reader;
+        checker->kind = (enum object_kind)i;
+        /* They are constant during one execution, so SQLite may hoist their calls. */
+        int rc = sqlite3_create_function_v2(db->raw, functions[i], 1,
+                                            SQLITE_UTF8 | SQLITE_DETERMINISTIC, checker,
+                                            sql_may_read, NULL, NULL, NULL);
+        if (rc != SQLITE_OK) {
+            DB_TRY(db, db_error(db, rc, "open", &db->failure));
+        }
+    }
+    visible_views_create(db);
+}
+
+enum err_code store_reader_open_as(const char *home,
+                                   bool restricted,
+                                   struct store_reader **out,
+                                   struct err *err)
+{
+    struct store_reader *reader = NULL;
+    enum err_code code = store_reader_open(home, &reader, err);
+    if (code == ERR_OK && restricted) {
+        restrict_reader(reader);
+        code = db_end(&reader->db, err);
+    }
+    if (code != ERR_OK) {
+        store_reader_close(reader);
+        return code;
+    }
+    *out = reader;
+    return ERR_OK;
+}
+
+static bool sees_the_same(const struct reader_caller *caller,
+                          const struct policy *policy,
+                          const struct principal *who)
+{
+    return caller->policy == policy && caller->who.kind == who->kind
+           && caller->who.token == who->token
+           && strcmp(caller->who.name, who->name) == 0
+           && memcmp(caller->who.groups, who->groups, sizeof who->groups) == 0;
+}
+
+void store_reader_set_caller(struct store_reader *reader,
+                             struct policy *policy,
+                             const struct principal *who)
+{
+    if (reader->caller == NULL) {
+        reader->caller = mem_alloc(sizeof *reader->caller);
+    }
+    struct reader_caller *caller = reader->caller;
+    /* These caches span experiments. The cache of trials belongs to one sweep, which
+     * each query must find first. */
+    if (caller->checkers != NULL && !sees_the_same(caller, policy, who)) {
+        members_destroy(mem_take(&reader->members));
+        browse_cache_destroy(mem_take(&reader->browse));
+    }
+    struct policy *previous = caller->policy;
+    caller->policy = policy_ref(policy);
+    policy_unref(previous);
+    caller->who = *who;
+    caller->request++;
+    reader->db.user = principal_sweep_owner(&caller->who);
+}
+
+void reader_caller_destroy(struct reader_caller *caller)
+{
+    if (caller != NULL) {
+        policy_unref(caller->policy);
+        mem_free(caller->checkers);
+        mem_free(caller);
+    }
+}
+
+struct hash_search {
+    const char *hash;
+    bool found;
+};
+
+static void compare_hash(void *ctx, const char *hash)
+{
+    struct hash_search *search = ctx;
+    search->found = search->found || strcmp(hash, search->hash) == 0;
+}
+
+enum err_code store_hash_is_visible(struct store_reader *reader,
+                                    const char *hash,
+                                    bool *visible_out,
+                                    struct err *err)
+{
+    struct hash_search search = { .hash = hash };
+    enum err_code code = store_artifact_wanted(reader, hash, &search.found, err);
+    if (code == ERR_OK && !search.found) {
+        code = store_named_blobs(reader, compare_hash, &search, err);
+    }
+    *visible_out = code == ERR_OK && search.found;
+    return code;
+}
+
+enum err_code
+store_newest_event(struct store_reader *reader, int64_t *id_out, struct err *err)
+{
+    *id_out = stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST), 0);
+    return db_end(&reader->db, err);
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* visibility.h – readers that show only what their caller may read.
+ *
+ * On a restricted reader, a temporary view of the same name shadows each table, so
+ * every query is filtered before it counts, sorts or pages. The views ask the policy
+ * through SQL functions, so changing the caller prepares nothing again. Callers for
+ * whom policy_reads_all holds use ordinary readers. */
+#ifndef STORE_VISIBILITY_H
+#define STORE_VISIBILITY_H
+
+#include "core/access/policy.h"
+
+struct store_reader;
+
+/* As store_reader_open. A restricted reader shows nothing until it has a caller. */
+enum err_code store_reader_open_as(const char *home,
+                                   bool restricted,
+                                   struct store_reader **out,
+                                   struct err *err) MUST_USE;
+
+/* Sets who asks the following queries; call it for each request. On any reader, names
+ * and `last` then mean the caller's own sweeps first. */
+void store_reader_set_caller(struct store_reader *reader,
+                             struct policy *policy,
+                             const struct principal *who);
+
+/* Whether the reader sees an artifact, package or input with this SHA-256. */
+enum err_code store_hash_is_visible(struct store_reader *reader,
+                                    const char *hash,
+                                    bool *visible_out,
+                                    struct err *err) MUST_USE;
+
+/* The id of the newest event, including hidden ones. It lets a stream skip them. */
+enum err_code store_newest_event(struct store_reader *reader,
+                                 int64_t *id_out,
+                                 struct err *err) MUST_USE;
+
+#endif
