@@ -198,6 +198,8 @@ static enum err_code serve_open(struct serve *serve,
                                 struct err *err)
 {
     AUTO_FREE char *token = NULL;
+    AUTO_FREE char *proxy_secret = NULL;
+    struct http_proxy proxy = { .secret = NULL };
     const struct access_share share = { home, serve->share, serve->key };
     AUTO_FREE char *shared = serve->share != NULL ? access_listen(&share) : NULL;
     AUTO_FREE char *access = serve->share != NULL ? access_own_file(&share) : NULL;
@@ -212,6 +214,7 @@ static enum err_code serve_open(struct serve *serve,
         .listen_is_default = !opt_given(opts, OPT_LISTEN),
         .http_ops = &http_thread_ops,
         .http = http_of(opts),
+        .http_proxy = &proxy,
         .http_tls = &serve->tls,
         .http_optional = !opt_given(opts, OPT_HTTP) && serve->tls.cert == NULL,
         .log_level_max = LOG_LEVEL_INFO,
@@ -235,6 +238,9 @@ static enum err_code serve_open(struct serve *serve,
     }
     if (r.code == ERR_OK) {
         r.code = read_prefix(opts, &prefix, err);
+    }
+    if (r.code == ERR_OK) {
+        r.code = http_proxy_read(opts, &proxy, &proxy_secret, err);
     }
     config.http_token = token;
     config.artifacts = opts->values[OPT_ARTIFACTS];

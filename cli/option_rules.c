@@ -82,6 +82,8 @@ static const struct option_rule rules[] = {
       .why = "with --http none" },
     { "coordinator", OPTS(OPT_HTTP_CERT, OPT_HTTP_KEY), .when = has_no_http,
       .why = "with --http none" },
+    { "coordinator", OPTS(OPT_HTTP_USER_HEADER, OPT_HTTP_GROUPS_HEADER, OPT_HTTP_PROXY_SECRET_FILE),
+      .when = has_no_http, .why = "with --http none" },
     { "pool", OPTS(OPT_NAME, OPT_SLOTS, OPT_IDLE_EXIT, POOL_OPTIONS), .when = adds_no_pool,
       .why = "except with `pool add`" },
     { "pool", OPTS(OPT_DRY_RUN), .when = lists_pools,

@@ -676,6 +676,9 @@ static enum err_code open_http(struct coordinator *c,
                                        .prefix = config->http_prefix,
                                        .tls = config->http_tls,
                                        .quota_bytes = config->artifact_quota_bytes };
+    if (config->http_proxy != NULL) {
+        http.proxy = *config->http_proxy;
+    }
     c->http_ops = config->http_ops;
     enum err_code code = c->http_ops->create(&http, &c->http, err);
     if (code == ERR_EXISTS && config->http_else != NULL) {

@@ -44,6 +44,7 @@ struct coordinator_callbacks {
 };
 
 struct http_ops;
+struct http_proxy;
 
 struct coordinator_config {
     struct uv_loop_s *loop; /* borrowed; must outlive the coordinator */
@@ -58,8 +59,9 @@ struct coordinator_config {
     const struct http_ops *http_ops; /* answers HTTP; needed with `http` */
     const char *http;        /* "HOST:PORT" for the tracking interface; NULL: none */
     const char *http_else;   /* where else, when that port is taken; NULL: nowhere */
-    const char *http_token;  /* asked of its clients; NULL: none, on loopback only */
+    const char *http_token;  /* asked of its clients; NULL: none */
     const char *http_prefix; /* of paths, "/lab"; see http/server.h; NULL: none */
+    const struct http_proxy *http_proxy;    /* NULL: none */
     const struct http_tls_config *http_tls; /* NULL: unencrypted */
     bool http_optional;  /* go on without HTTP when its port is taken */
     int64_t lease_ms;    /* 0: COORDINATOR_LEASE_MS_DEFAULT */

@@ -15,20 +15,28 @@ struct coordinator;
 struct http_tls_config;
 struct http_thread;
 
+/* A reverse proxy that authenticates users. All NULL: there is none. */
+struct http_proxy {
+    const char *user_header;
+    const char *groups_header; /* may be NULL */
+    const char *secret;
+};
+
 struct http_thread_config {
-    struct coordinator *coordinator; /* its loop must run until `stop` */
-    const char *home;                /* copied */
-    const char *listen;              /* "HOST:PORT" */
-    const char *token;               /* copied; NULL: none, and then on loopback only */
-    const char *prefix;              /* see http/server.h */
+    struct coordinator *coordinator;   /* its loop must run until `stop` */
+    const char *home;                  /* copied */
+    const char *listen;                /* "HOST:PORT" */
+    const char *token;                 /* copied; NULL: none */
+    const char *prefix;                /* see http/server.h */
+    struct http_proxy proxy;           /* copied */
     const struct http_tls_config *tls; /* see http/server.h */
     uint64_t quota_bytes; /* all artifacts together; 0: as the disk allows */
 };
 
 struct http_ops {
     /* Listens; answers from `run` on.
-     *   ERR_DENIED  it would be reachable from outside without a token
-     *   ERR_EXISTS  the port is taken */
+     *   ERR_DENIED  it would be reachable from outside, but nobody there can
+     * authenticate ERR_EXISTS  the port is taken */
     enum err_code (*create)(const struct http_thread_config *config,
                             struct http_thread **out,
                             struct err *err);
@@ -37,6 +45,8 @@ struct http_ops {
     const char *(*address)(const struct http_thread *http);
     /* Something was committed. */
     void (*committed)(struct http_thread *http);
+    /* Users, tokens or grants have changed. */
+    void (*policy_changed)(struct http_thread *http);
     /* Answers nothing more; returns when its thread has ended. Harmless twice. */
     void (*stop)(struct http_thread *http);
     /* After `stop`: closes what it has on the coordinator's loop; the callback comes

@@ -75,12 +75,11 @@ static bool is_local_name(const char *host)
 /* ---- pages ---- */
 
 /* The page came from where it now asks. */
-static bool is_same_origin(const char *origin, const char *host)
+static bool has_origin(const struct access_head *head, const char *scheme)
 {
-    static const char scheme[] = "http://";
-    size_t len = sizeof scheme - 1;
-    return host != NULL && strncasecmp(origin, scheme, len) == 0
-           && strcasecmp(origin + len, host) == 0;
+    size_t len = strlen(scheme);
+    return head->host != NULL && strncasecmp(head->origin, scheme, len) == 0
+           && strcasecmp(head->origin + len, head->host) == 0;
 }
 
 /* Somebody follows a link to here: the page that has it learns nothing, and a GET
@@ -91,13 +90,17 @@ static bool is_navigation(const struct access_head *head)
            && (head->fetch_dest == NULL || is_word(head->fetch_dest, "document"));
 }
 
-static bool is_foreign_page(const struct access_head *head)
+static bool is_foreign_site(const struct access_head *head)
 {
-    if (head->origin != NULL && !is_same_origin(head->origin, head->host)) {
-        return true;
-    }
     return head->fetch_site != NULL && !is_word(head->fetch_site, "same-origin")
            && !is_word(head->fetch_site, "none") && !is_navigation(head);
+}
+
+static bool is_foreign_page(const struct access_head *head)
+{
+    return (head->origin != NULL
+            && !has_origin(head, head->is_tls ? "https://" : "http://"))
+           || is_foreign_site(head);
 }
 
 bool access_is_json(const char *type)
@@ -111,23 +114,32 @@ bool access_is_json(const char *type)
 
 /* ---- the decision ---- */
 
-enum access_verdict access_check(const struct access_head *head, bool is_owner)
+static enum access_verdict check_body(const struct access_head *head)
 {
     bool reads = strcmp(head->method, "GET") == 0 || strcmp(head->method, "HEAD") == 0;
+    bool needs_json =
+        !reads && !head->takes_file && (head->has_body || head->type != NULL);
+    return needs_json && !access_is_json(head->type) ? ACCESS_NOT_JSON : ACCESS_GIVEN;
+}
+
+enum access_verdict access_check(const struct access_head *head, bool is_owner)
+{
     if (!is_owner) {
         return ACCESS_OTHER_USER;
     }
     if (head->host != NULL && !is_local_name(head->host)) {
         return ACCESS_FOREIGN_NAME;
     }
-    if (is_foreign_page(head)) {
-        return ACCESS_FOREIGN_PAGE;
-    }
-    if (!reads && !head->takes_file && (head->has_body || head->type != NULL)
-        && !access_is_json(head->type)) {
-        return ACCESS_NOT_JSON;
-    }
-    return ACCESS_GIVEN;
+    return is_foreign_page(head) ? ACCESS_FOREIGN_PAGE : check_body(head);
+}
+
+/* A proxy may change the scheme and Host, so the browser's own comparison counts too.
+ */
+enum access_verdict access_check_proxied(const struct access_head *head)
+{
+    bool is_same = head->origin == NULL || is_word(head->fetch_site, "same-origin")
+                   || has_origin(head, "https://") || has_origin(head, "http://");
+    return is_same && !is_foreign_site(head) ? check_body(head) : ACCESS_FOREIGN_ORIGIN;
 }
 
 #define CURE                                                                           \
@@ -147,6 +159,10 @@ static const struct {
                               "or " CURE },
     [ACCESS_FOREIGN_PAGE] = { "foreign_page", "without a token this coordinator "
                                               "rejects cross-origin requests: " CURE },
+    [ACCESS_FOREIGN_ORIGIN] = { "foreign_origin",
+                                "cross-origin requests need a token; if this is "
+                                "winnow's "
+                                "own page, make the proxy pass on the Host header" },
     /* MLflow's words. */
     [ACCESS_NOT_JSON] = { "not_json",
                           "Bad Request. Content-Type must be 'application/json'." },

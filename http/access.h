@@ -18,6 +18,7 @@ struct access_head {
     const char *fetch_mode;
     const char *fetch_dest;
     const char *type; /* Content-Type */
+    bool is_tls;
     bool has_body;
     bool takes_file; /* the path takes files, whose type may be any; else JSON */
 };
@@ -27,16 +28,21 @@ struct access_head access_head_of(struct http_request *request, bool takes_file)
 
 enum access_verdict {
     ACCESS_GIVEN,
-    ACCESS_OTHER_USER,   /* the connection is not the user's, nor root's */
-    ACCESS_FOREIGN_NAME, /* Host names something else than this machine */
-    ACCESS_FOREIGN_PAGE, /* a browser asks for a page that is not of this server */
-    ACCESS_NOT_JSON,     /* a body that any page could send */
+    ACCESS_OTHER_USER,     /* the connection is not the user's, nor root's */
+    ACCESS_FOREIGN_NAME,   /* Host names something else than this machine */
+    ACCESS_FOREIGN_PAGE,   /* a browser asks for a page that is not of this server */
+    ACCESS_FOREIGN_ORIGIN, /* the same behind a proxy */
+    ACCESS_NOT_JSON,       /* a body that any page could send */
     ACCESS_NR
 };
 
 /* The first rule that the request breaks. `is_owner`: the peer is a user who can access
  * this process's files anyway. */
 enum access_verdict access_check(const struct access_head *head, bool is_owner);
+
+/* The rules for a request that a proxy has authenticated, usually by a cookie, which
+ * browsers attach for any site. */
+enum access_verdict access_check_proxied(const struct access_head *head);
 
 /* A word for logs, and the message for the client. Static. */
 const char *access_name(enum access_verdict verdict);

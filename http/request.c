@@ -313,6 +313,7 @@ struct access_head access_head_of(struct http_request *request, bool takes_file)
         .fetch_mode = http_request_header(request, "Sec-Fetch-Mode"),
         .fetch_dest = http_request_header(request, "Sec-Fetch-Dest"),
         .type = http_request_header(request, "Content-Type"),
+        .is_tls = request->server->tls != NULL,
         .has_body = http_request_has_body(request),
         .takes_file = takes_file,
     };

@@ -2,9 +2,12 @@
 /* http_token.c – reads an authentication token from a private file. */
 #include "cli/io/http_token.h"
 
+#include <string.h>
+
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/secret_file.h"
+#include "coordinator/http_ops.h"
 
 /* It is typed or made by a tool; nobody needs more. */
 #define TOKEN_BYTES_MAX 4096
@@ -22,9 +25,8 @@ static struct str first_line(struct str text)
     return STR_LIT("");
 }
 
-enum err_code http_token_read(const struct opts *opts, char **out, struct err *err)
+static enum err_code read_secret(const char *path, char **out, struct err *err)
 {
-    const char *path = opts->values[OPT_HTTP_TOKEN_FILE];
     if (path == NULL) {
         return ERR_OK;
     }
@@ -41,4 +43,44 @@ enum err_code http_token_read(const struct opts *opts, char **out, struct err *e
     }
     *out = mem_strndup(line.ptr, line.len);
     return ERR_OK;
+}
+
+enum err_code http_token_read(const struct opts *opts, char **out, struct err *err)
+{
+    return read_secret(opts->values[OPT_HTTP_TOKEN_FILE], out, err);
+}
+
+static bool is_header_name(const char *name)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                  "0123456789-_";
+    return name[0] != '\0' && name[strspn(name, allowed)] == '\0';
+}
+
+enum err_code http_proxy_read(const struct opts *opts,
+                              struct http_proxy *out,
+                              char **secret_out,
+                              struct err *err)
+{
+    const char *user = opts->values[OPT_HTTP_USER_HEADER];
+    const char *groups = opts->values[OPT_HTTP_GROUPS_HEADER];
+    const char *path = opts->values[OPT_HTTP_PROXY_SECRET_FILE];
+    if ((user != NULL && !is_header_name(user))
+        || (groups != NULL && !is_header_name(groups))) {
+        return err_set(err, ERR_USAGE,
+                       "--http-user-header and --http-groups-header take the name of a "
+                       "header, such as X-Forwarded-User");
+    }
+    if ((user != NULL || groups != NULL || path != NULL)
+        && (user == NULL || path == NULL)) {
+        return err_set(
+            err, ERR_USAGE,
+            "a proxy needs both --http-user-header and --http-proxy-secret-file, "
+            "since any client can send a header");
+    }
+    enum err_code code = read_secret(path, secret_out, err);
+    if (code == ERR_OK) {
+        *out = (struct http_proxy){ user, groups, *secret_out };
+    }
+    return code;
 }

@@ -11,4 +11,13 @@
 enum err_code
 http_token_read(const struct opts *opts, char **out, struct err *err) MUST_USE;
 
+struct http_proxy;
+
+/* The options of a single sign-on proxy. *out borrows from opts and from *secret_out,
+ * which is owned and stays NULL without a proxy. */
+enum err_code http_proxy_read(const struct opts *opts,
+                              struct http_proxy *out,
+                              char **secret_out,
+                              struct err *err) MUST_USE;
+
 #endif

@@ -92,6 +92,12 @@
     X(HTTP_CERT, "http-cert", 0, "FILE",                                               \
       "serve HTTPS with the certificate chain in FILE (PEM); reloaded when renewed")   \
     X(HTTP_KEY, "http-key", 0, "FILE", "private key of --http-cert (PEM)")             \
+    X(HTTP_USER_HEADER, "http-user-header", 0, "NAME",                                 \
+      "header in which a single sign-on proxy sends the user's name")                  \
+    X(HTTP_GROUPS_HEADER, "http-groups-header", 0, "NAME",                             \
+      "header in which that proxy sends the user's groups")                            \
+    X(HTTP_PROXY_SECRET_FILE, "http-proxy-secret-file", 0, "FILE",                     \
+      "secret that the proxy sends in the header X-Winnow-Proxy-Secret")               \
     X(HTTP_PREFIX, "http-prefix", 0, "PATH",                                           \
       "URL path behind a reverse proxy, such as /lab")                                 \
     X(LEASE, "lease", 0, "TIME",                                                       \

@@ -34,6 +34,9 @@ void coordinator_policy_replace(struct coordinator *c)
     policy->main = policy_ref(policy->written);
     engine_set_has_users(c->engine, policy_has_users(policy->main));
     policy_unref(atomic_exchange(&policy->for_http, policy_ref(policy->main)));
+    if (c->http != NULL) {
+        c->http_ops->policy_changed(c->http);
+    }
 }
 
 struct policy *coordinator_policy(const struct coordinator *c)

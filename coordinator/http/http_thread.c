@@ -317,6 +317,7 @@ static void on_stop(uv_async_t *async)
     http->stopping = true;
     queries_cancel(&http->reads);
     http_server_close(http->server, NULL, NULL);
+    auth_stop(http->auth);
     events_stop(http->events);
     s3_reads_close(http->s3_reads, NULL, NULL);
     uv_close((uv_handle_t *)&http->answered, NULL);
@@ -351,7 +352,7 @@ static void http_thread_destroy(struct http_thread *http)
     queue_destroy(http->answers);
     queue_destroy(http->errands);
     mem_free(http->home);
-    mem_free(http->token);
+    auth_destroy(http->auth);
     mem_free(http->prefix);
     mem_free(http->incoming);
     quota_fini(&http->room.quota);
@@ -369,10 +370,11 @@ static enum err_code open_server(struct http_thread *http,
                                   .cb = http_thread_callbacks,
                                   .ctx = http };
     enum err_code code = http_server_create(&config, &http->server, err);
-    if (code == ERR_OK && http->token == NULL && !http_server_is_local(http->server)) {
+    if (code == ERR_OK && !auth_has_credentials(http->auth)
+        && !http_server_is_local(http->server)) {
         code = err_set(err, ERR_DENIED,
                        "serving HTTP on '%s' requires a token for authentication: pass "
-                       "--http-token-file",
+                       "--http-token-file, or run winnow users add first",
                        asked->listen);
     }
     return code;
@@ -385,7 +387,7 @@ static enum err_code http_thread_create(const struct http_thread_config *config,
     struct http_thread *http = mem_alloc(sizeof *http);
     http->coordinator = config->coordinator;
     http->home = mem_strdup(config->home);
-    http->token = mem_strdup(config->token);
+    http->auth = auth_create(http, config);
     http->prefix = mem_strdup(config->prefix);
     http->incoming = artifacts_incoming(config->home);
     http->room.quota_bytes = config->quota_bytes;
@@ -413,6 +415,7 @@ static void http_thread_run(struct http_thread *http)
     int rc = uv_async_init(&http->loop, &http->answered, on_answered);
     ASSERT(rc == 0);
     http->answered.data = http;
+    auth_start(http->auth);
     http->events = events_create(http);
     http->s3_reads =
         s3_reads_create(&http->loop, http->home, s3_download_on_chunk, http);
@@ -438,6 +441,13 @@ static void http_thread_committed(struct http_thread *http)
 {
     if (http->events != NULL) {
         events_notify(http->events);
+    }
+}
+
+static void http_thread_policy_changed(struct http_thread *http)
+{
+    if (http->runs) {
+        auth_policy_changed(http->auth);
     }
 }
 
@@ -478,6 +488,7 @@ const struct http_ops http_thread_ops = {
     .run = http_thread_run,
     .address = http_thread_address,
     .committed = http_thread_committed,
+    .policy_changed = http_thread_policy_changed,
     .stop = http_thread_stop,
     .close = http_thread_close,
     .destroy = http_thread_destroy,

@@ -15,19 +15,19 @@
 #include "coordinator/http/events.h"
 #include "coordinator/http/http_thread.h"
 #include "coordinator/requests/queries.h"
-#include "http/access.h"
 #include "http/server.h"
 #include "store/store.h"
 
 /* Requests between the two threads, each way: more than connections there can be. */
 #define HTTP_QUEUE_MAX 8192
 
+struct auth;
 struct s3_reads;
 
 struct http_thread {
     struct coordinator *coordinator;
     char *home;
-    char *token;    /* NULL: none asked for */
+    struct auth *auth;
     char *prefix;   /* of paths; NULL: none */
     char *incoming; /* folder of bodies that are files */
     struct {
@@ -35,10 +35,6 @@ struct http_thread {
         struct quota quota;
         struct mono counted_at;
     } room;
-    struct {
-        struct mono logged_at;
-        uint64_t unsaid; /* since then */
-    } refused[ACCESS_NR];
     uv_thread_t thread;
     bool runs;
     bool stopping;

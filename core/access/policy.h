@@ -109,6 +109,9 @@ bool policy_has_subject(const struct policy *policy, const char *subject);
 /* Whether a user was ever added. Removing all users does not lift the restrictions. */
 bool policy_has_users(const struct policy *policy);
 
+/* Whether a token was ever created. */
+bool policy_has_tokens(const struct policy *policy);
+
 /* ---- identities; each gives PRINCIPAL_NONE if the policy does not know it ---- */
 
 /* In any case of letters. `groups` is a proxy's header, separated by commas or bars, or

@@ -56,6 +56,11 @@ void policy_add_token(struct policy *policy, const char *hash, struct token_row 
     map_str_set(&policy->token_ids, str_from(hash), token);
 }
 
+void policy_set_has_tokens(struct policy *policy)
+{
+    policy->has_tokens = true;
+}
+
 struct policy *policy_ref(struct policy *policy)
 {
     atomic_fetch_add(&policy->refs, 1);

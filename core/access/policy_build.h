@@ -39,5 +39,7 @@ void policy_add_subject(struct policy *policy, struct subject_row row);
 void policy_add_member(struct policy *policy, uint32_t user, uint32_t group);
 void policy_add_grant(struct policy *policy, struct grant_row row);
 void policy_add_token(struct policy *policy, const char *hash, struct token_row row);
+/* Records that a token was created, even if all are revoked. */
+void policy_set_has_tokens(struct policy *policy);
 
 #endif

@@ -127,3 +127,8 @@ bool policy_is_valid(const struct policy *policy,
     return user != NULL && !user->row.removed
            && (!who->by_account || map_u64_get(&policy->accounts, who->uid) == user);
 }
+
+bool policy_has_tokens(const struct policy *policy)
+{
+    return policy->has_tokens;
+}

@@ -21,6 +21,7 @@ struct policy_subject {
 struct policy {
     atomic_uint refs;
     bool has_users;
+    bool has_tokens;
     bool hides;               /* some grant is NO_PERMISSIONS */
     struct map_u64 subjects;  /* id → struct policy_subject, owned */
     struct map_str names;     /* the same by name */

@@ -39,6 +39,11 @@ struct policy *policy_load(struct db *db)
                                              .read_only = col_i64(row, 3) != 0,
                                              .expires_ms = col_i64(row, 4) });
     }
+    for (struct stmt *row = stmt_use(db, SQL_TOKEN_NEXT); stmt_next(row);) {
+        if (col_i64(row, 0) > 1) {
+            policy_set_has_tokens(policy);
+        }
+    }
     return policy;
 }
 

@@ -18,7 +18,7 @@ char *token_generate(void)
     char hex[2 * sizeof random + 1];
     clock_entropy(random, sizeof random);
     ascii_hex_print(random, sizeof random, hex);
-    return mem_printf("wnw_%s", hex); /* the prefix lets secret scanners find it */
+    return mem_printf(TOKEN_PREFIX "%s", hex);
 }
 
 void token_hash(const char *token, char hash_out[TOKEN_HASH_SIZE])

@@ -5,6 +5,8 @@
 
 #include "core/access/policy.h"
 
+/* Distinguishes tokens from other passwords, also for secret scanners. */
+#define TOKEN_PREFIX "wnw_"
 /* A SHA-256 in hexadecimal digits, with its NUL. */
 #define TOKEN_HASH_SIZE 65
 

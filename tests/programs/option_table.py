@@ -257,6 +257,8 @@ CLUSTERS = [
            then=http_status("/lab/api/2.0/mlflow/experiments/get?experiment_id=0")),
     TestedIn("coordinator [--http-cert] [--http-key]", "teams/test_tls.py:protocols"),
     TestedIn("serve [--http-cert] [--http-key]", "teams/test_tls.py:model_server"),
+    *[TestedIn(f"coordinator [--http-{option}]", "teams/test_identity.py:proxy")
+      for option in ["user-header", "groups-header", "proxy-secret-file"]],
     TestedIn("coordinator [--lease]", "integration/t3700_away.py:agent_frozen"),
     TestedIn("coordinator [--artifacts]", "answers/test_bucket.py:over_http"),
     TestedIn("coordinator [--artifact-quota]", "integration/t7300_artifacts.py:quota"),

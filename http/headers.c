@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* headers.c – counts the occurrences of a request header. */
+#include "http/headers.h"
+
+#include <strings.h>
+
+#include "http/server_internal.h"
+
+struct header_count {
+    const char *name;
+    size_t count;
+};
+
+static enum MHD_Result
+count_header(void *ctx, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+    struct header_count *wanted = ctx;
+    UNUSED(kind);
+    UNUSED(value);
+    wanted->count += strcasecmp(name, wanted->name) == 0;
+    return MHD_YES;
+}
+
+const char *http_request_only_header(struct http_request *request, const char *name)
+{
+    struct header_count wanted = { .name = name };
+    MHD_get_connection_values(request->connection, MHD_HEADER_KIND, count_header,
+                              &wanted);
+    return wanted.count == 1 ? http_request_header(request, name) : NULL;
+}
