@@ -141,6 +141,7 @@ struct steer_edit {
     uint32_t revision;     /* the text was made from this one; 0: not said */
     bool resume;           /* a sweep that is paused, stopped or failed runs again */
     bool dry_run;          /* only say what would happen */
+    bool keeps_program;    /* the editor may not change what runs as the owner */
     /* package NULL: as it was, unless the file names another project, which has none */
     struct origin origin;
 };
@@ -161,7 +162,8 @@ struct ev_steer {
     struct origin origin; /* STEER_PROJECT */
     uint32_t trial;       /* STEER_REPRODUCE … */
     struct run_id run_id; /* … random, from the shell, for the new sweep … */
-    const char *user;     /* … whose it will be, as in ev_submit */
+    const char *user;     /* … whose it will be, as in ev_submit … */
+    bool without_pools;   /* … and who may not submit batch jobs */
 };
 
 struct ev_drain {

@@ -16,6 +16,8 @@
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "coordinator/files/artifact_files.h"
+#include "coordinator/files/receipts.h"
 #include "project/package/blob.h"
 #include "store/store.h"
 
@@ -81,6 +83,18 @@ static void look_through(struct collection *collection, const char *blobs)
     }
 }
 
+static void look_through_received(struct collection *collection, const char *parent)
+{
+    AUTO_FREE char *received = fsx_path_join(parent, RECEIPTS_DIR);
+    AUTO_DIR struct dir dir = dir_open(received);
+    while (dir_next(&dir)) {
+        if (dir.name[0] != '.') {
+            AUTO_FREE char *path = fsx_path_join(received, dir.name);
+            look_through(collection, path);
+        }
+    }
+}
+
 enum err_code
 package_collect(const char *home, bool dry_run, json_t **answer_out, struct err *err)
 {
@@ -95,7 +109,10 @@ package_collect(const char *home, bool dry_run, json_t **answer_out, struct err 
     store_reader_close(reader);
     if (code == ERR_OK) {
         AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
+        AUTO_FREE char *artifacts = artifact_files_dir(home);
         look_through(&collection, blobs);
+        look_through_received(&collection, blobs);
+        look_through_received(&collection, artifacts);
         *answer_out = json_object();
         json_put_i64(*answer_out, "files", (int64_t)collection.files);
         json_put_i64(*answer_out, "bytes", (int64_t)collection.bytes);

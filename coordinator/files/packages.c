@@ -12,12 +12,14 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
+#include "coordinator/files/receipts.h"
 #include "coordinator/files/s3_read.h"
 #include "project/package/blob.h"
 #include "store/s3/bucket.h"
 #include "store/s3/home.h"
 
 #include <inttypes.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Left free for the store, which must be able to write on. */
@@ -217,4 +219,65 @@ enum err_code artifact_put(const char *home,
         answer(&put, have, out);
     }
     return code;
+}
+
+/* ---- callers from whom something is hidden ---- */
+
+/* The bytes join those of everybody else only when they are complete and verified. */
+static enum err_code take_privately(const struct home_caller *caller,
+                                    struct shelf shared,
+                                    const struct put *put,
+                                    struct str piece,
+                                    struct strbuf *out,
+                                    struct err *err)
+{
+    AUTO_FREE char *dir = receipts_dir(caller, shared.dir);
+    AUTO_FREE char *path = blob_path(dir, &put->hash);
+    const struct shelf own = { .dir = dir, .check = shared.check };
+    uint64_t have = put->size;
+    enum err_code code = take(caller->home, &own, put, piece, &have, err);
+    if (code == ERR_OK && have == put->size) {
+        code = blob_keep_file(shared.dir, path, &put->hash, err);
+        code = code == ERR_OK ? receipts_add(caller, &put->hash, err) : code;
+    }
+    if (code == ERR_OK) {
+        answer(put, have, out);
+    }
+    return code;
+}
+
+enum err_code package_put_as(const struct home_caller *caller,
+                             const char *verb,
+                             const json_t *args,
+                             struct str piece,
+                             struct strbuf *out,
+                             struct err *err)
+{
+    struct put put = { .size = 0 };
+    const char *home = caller->home;
+    bool is_package = strcmp(verb, PACKAGE_PUT_VERB) == 0;
+    bool copies = is_package && json_flag(args, "from_artifact");
+    enum err_code code = read_put(args, &put, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FREE char *dir =
+        is_package ? fsx_path_join(home, BLOB_FOLDER) : artifact_files_dir(home);
+    bool is_stored = is_package ? blob_size(dir, &put.hash, NULL, NULL) == ERR_OK
+                                : artifact_files_have(home, &put.hash);
+    bool allowed = copies || (is_stored && piece.len == 0)
+                       ? receipts_allow(caller, &put.hash)
+                       : receipts_have(caller, &put.hash);
+    if (allowed || (is_package && put.size > SIZE_MAX_BYTES)) {
+        return is_package ? package_put(home, args, piece, out, err)
+                          : artifact_put(home, args, piece, out, err);
+    }
+    if (copies) {
+        return err_set(err, ERR_NOTFOUND, "no artifact has the hash %.12s…",
+                       put.hash.hex);
+    }
+    const struct shelf shared = { .dir = dir,
+                                  .check =
+                                      is_package ? check_package : artifact_files_fit };
+    return take_privately(caller, shared, &put, piece, out, err);
 }

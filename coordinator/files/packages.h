@@ -10,6 +10,8 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 
+struct home_caller;
+
 /* The verb of clients for it. */
 #define PACKAGE_PUT_VERB "blob"
 /* Bytes of one piece; what a message holds, with room for the rest of it. */
@@ -37,6 +39,15 @@ enum err_code artifact_put(const char *home,
                            struct str piece,
                            struct strbuf *out,
                            struct err *err) MUST_USE;
+
+/* One of the two verbs above for a client, who may have to upload bytes that the home
+ * already has: see receipts.h. */
+enum err_code package_put_as(const struct home_caller *caller,
+                             const char *verb,
+                             const json_t *args,
+                             struct str piece,
+                             struct strbuf *out,
+                             struct err *err) MUST_USE;
 
 /* The verb of clients for it, with {"dry_run"?}. */
 #define PACKAGE_COLLECT_VERB "gc"

@@ -14,6 +14,8 @@
 #include "base/yaml.h"
 #include "coordinator/access/current.h"
 #include "coordinator/engine/engine.h"
+#include "coordinator/files/receipts.h"
+#include "coordinator/requests/sweep_scope.h"
 #include "coordinator/wiring.h"
 #include "core/step_tags.h"
 #include "store/store.h"
@@ -52,6 +54,33 @@ bool request_is_operator(const struct request *request)
 /* ---- the object of a verb ---- */
 
 static enum err_code
+check_sweep(const struct request *request, const struct verb *verb, struct err *err)
+{
+    const struct policy *policy = coordinator_policy(request->c);
+    struct found_sweep sweep;
+    struct json_reader r = json_reader(request->args, err);
+    const char *ref = json_read_str(&r, "sweep");
+    enum err_code code =
+        r.code == ERR_OK ? sweep_scope_find(request->c, request->who, ref, &sweep, err)
+                         : r.code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FREE char *name =
+        mem_printf("sweep '%s'", engine_spec(request->c->engine, sweep.key)->name);
+    const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
+                                          .id = sweep.experiment,
+                                          .owner = sweep.owner };
+    json_put_str(request->args, "sweep", sweep.id.hex);
+    if (verb->object == VERB_ON_CONTROLLED_SWEEP) {
+        code = policy_check(policy, request->who, MAY_CONTROL, target, name, err);
+    }
+    return code == ERR_OK
+               ? policy_check(policy, request->who, verb->action, target, name, err)
+               : code;
+}
+
+static enum err_code
 check_run(const struct request *request, enum policy_action action, struct err *err)
 {
     const struct home_caller caller = request_caller(request);
@@ -79,7 +108,7 @@ request_authorize(const struct request *request, enum verb_id id, struct err *er
         return code;
     }
     return verb->object == VERB_ON_RUN ? check_run(request, verb->action, err)
-                                       : check_home(request, MAY_OPERATE, err);
+                                       : check_sweep(request, verb, err);
 }
 
 /* ---- sweep files ---- */
@@ -95,6 +124,51 @@ check_local_actions(const struct request *request, const char *text, struct err 
         err, ERR_DENIED,
         "only the coordinator's own user may define pools, or commands and variables "
         "in notify: use --home on its machine, ask an admin, or notify a plain url");
+}
+
+static bool may_name_hash(const struct home_caller *caller, const char *hex)
+{
+    struct blob_hash hash;
+    return hex == NULL
+           || (blob_hash_parse(str_from(hex), &hash) && receipts_allow(caller, &hash));
+}
+
+static bool may_name_diff(const struct home_caller *caller,
+                          const char *text,
+                          const struct origin *origin)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    bool allowed = yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK;
+    const struct yaml_node *tags = allowed ? yaml_get(root, "tags") : NULL;
+    const struct yaml_node *tag = tags != NULL ? yaml_get(tags, TAG_SOURCE_DIFF) : NULL;
+    for (size_t i = 0; i < origin->tags_len; i++) {
+        allowed = allowed
+                  && (strcmp(origin->tags[i].name, TAG_SOURCE_DIFF) != 0
+                      || may_name_hash(caller, origin->tags[i].value));
+    }
+    return allowed && may_name_hash(caller, tag != NULL ? tag->text : NULL);
+}
+
+/* origin_read has checked the package. */
+static enum err_code check_hashes(const struct home_caller *caller,
+                                  const char *text,
+                                  const struct origin *origin,
+                                  struct err *err)
+{
+    struct input_list CLEANUP(input_list_fini) inputs = { .len = 0 };
+    enum err_code code = input_list_of_text(text, &inputs, err);
+    for (size_t i = 0; code == ERR_OK && i < inputs.len; i++) {
+        if (!may_name_hash(caller, inputs.ptr[i].blob)) {
+            code = err_set(err, ERR_NOTFOUND,
+                           "input '%s' has not been uploaded to the coordinator",
+                           inputs.ptr[i].name);
+        }
+    }
+    return code != ERR_OK || may_name_diff(caller, text, origin)
+               ? code
+               : err_set(err, ERR_NOTFOUND,
+                         "the file of the tag " TAG_SOURCE_DIFF
+                         " has not been uploaded to the coordinator");
 }
 
 /* As on the sweep's run, the file's tags override those of the request. */
@@ -140,14 +214,34 @@ enum err_code request_authorize_submit(const struct request *request,
         .parent = tag_of(spec, &submit->origin, TAG_STEP_PARENT),
         .reproduces = tag_of(spec, &submit->origin, TAG_REPRODUCES),
     };
-    return rights_check_sweep(&caller, &references, err);
+    code = rights_check_sweep(&caller, &references, err);
+    return code == ERR_OK ? check_hashes(&caller, submit->text, &submit->origin, err)
+                          : code;
 }
 
 enum err_code request_authorize_edit(const struct request *request,
                                      struct ev_steer *steer,
                                      struct err *err)
 {
-    return check_local_actions(request, steer->edit.text, err);
+    if (request_is_operator(request)) {
+        return check_local_actions(request, steer->edit.text, err);
+    }
+    struct found_sweep sweep;
+    enum err_code code =
+        sweep_scope_find(request->c, request->who, steer->sweep, &sweep, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (sweep.owner == NULL || strcmp(sweep.owner, request->who->name) != 0) {
+        steer->edit.keeps_program = true;
+        steer->edit.origin.tags_len = 0;
+        return ERR_OK;
+    }
+    const struct home_caller caller = request_caller(request);
+    code = check_local_actions(request, steer->edit.text, err);
+    return code == ERR_OK
+               ? check_hashes(&caller, steer->edit.text, &steer->edit.origin, err)
+               : code;
 }
 
 /* ---- tracking requests ---- */
@@ -157,9 +251,17 @@ enum err_code request_authorize_op(const struct request *request,
                                    struct err *err)
 {
     const struct endpoint *endpoint = endpoint_get(op->endpoint);
+    const struct home_caller caller = request_caller(request);
     op->who = *request->who;
     if (!endpoint->writes) {
         return check_home(request, endpoint->action, err);
+    }
+    /* An agent has hashed the file of its trial itself. */
+    if (op->endpoint == EP_ARTIFACT_KEEP && op->who.kind == PRINCIPAL_USER
+        && !may_name_hash(&caller, json_text(op->request, "hash"))) {
+        return err_set(err, ERR_STATE,
+                       "the content of '%.100s' must be uploaded before it is added",
+                       json_text(op->request, "path"));
     }
     return ERR_OK;
 }

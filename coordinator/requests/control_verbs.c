@@ -88,7 +88,8 @@ enum err_code on_submit(const struct request *request, struct err *err)
     json_read_opt_bool(&r, "new", &submit.force_new);
     json_read_opt_str(&r, "imports", &submit.imports);
     json_read_opt_str(&r, "imports_error", &submit.imports_error);
-    origin_read(&r, request->c->home, &held, &submit.origin);
+    const struct home_caller caller = request_caller(request);
+    origin_read(&r, &caller, &held, &submit.origin);
     enum err_code code = json_reader_end(&r);
     if (code == ERR_OK) {
         code = requests_submit_check(request->c, &submit, err);
@@ -273,6 +274,7 @@ enum err_code on_reproduce(const struct request *request, struct err *err)
     }
     clock_entropy(random, sizeof random);
     ev.run_id = run_id_from_bytes(random);
+    ev.without_pools = !request_is_operator(request);
     return steer_read(request, &r, &ev);
 }
 
@@ -314,7 +316,8 @@ enum err_code on_edit(const struct request *request, struct err *err)
     json_read_opt_u32(&r, "revision", &ev.edit.revision);
     json_read_opt_bool(&r, "resume", &ev.edit.resume);
     json_read_opt_bool(&r, "dry_run", &ev.edit.dry_run);
-    origin_read(&r, request->c->home, &held, &ev.edit.origin);
+    const struct home_caller caller = request_caller(request);
+    origin_read(&r, &caller, &held, &ev.edit.origin);
     if (r.code == ERR_OK) {
         r.code = sweep_size_check(ev.edit.text, ev.edit.mlproject, err);
     }

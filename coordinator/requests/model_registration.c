@@ -9,8 +9,10 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/user.h"
+#include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
+#include "coordinator/requests/sweep_scope.h"
 #include "store/store.h"
 
 struct registered {
@@ -48,6 +50,17 @@ static void on_written(void *ctx, uint64_t id, struct track_op *op)
     coordinator_wake(registered->c);
 }
 
+/* The sweep's owner, with the rights that it has now. */
+static struct principal registrar(const struct coordinator *c, const struct run_id *id)
+{
+    struct found_sweep sweep;
+    if (sweep_scope_find(c, &c->owner, id->hex, &sweep, NULL) != ERR_OK) {
+        return principal_make(PRINCIPAL_NONE, NULL);
+    }
+    return sweep.owner != NULL ? policy_key(coordinator_policy(c), sweep.owner)
+                               : c->owner;
+}
+
 void model_registration_start(struct coordinator *c, const struct fx_register *fx)
 {
     const struct sweep_spec *spec = engine_spec(c->engine, fx->sweep);
@@ -60,7 +73,7 @@ void model_registration_start(struct coordinator *c, const struct fx_register *f
     *registered = (struct registered){ .c = c, .asked = *fx };
     op->endpoint = EP_VERSION_BEST;
     op->user = user_name(getuid());
-    op->who = c->owner;
+    op->who = registrar(c, &summary.run_id);
     op->request = json_object();
     json_put_str(op->request, "run_id", run.hex);
     json_put_str(op->request, "name", spec->model.name);

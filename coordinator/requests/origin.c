@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
+#include "coordinator/files/receipts.h"
 #include "project/package/blob.h"
 
 void origin_args_fini(struct origin_args *held)
@@ -46,13 +47,16 @@ static void read_tags(struct json_reader *r,
     origin->tags = held->tags;
 }
 
-static void check_package(struct json_reader *r, const char *home, const char *package)
+static void check_package(struct json_reader *r,
+                          const struct home_caller *caller,
+                          const char *package)
 {
-    AUTO_FREE char *dir = fsx_path_join(home, BLOB_FOLDER);
+    AUTO_FREE char *dir = fsx_path_join(caller->home, BLOB_FOLDER);
     struct blob_hash hash;
     if (!blob_hash_parse(str_from(package), &hash)) {
         json_reader_fail(r, ERR_INVALID, "project: expected the SHA-256 of a package");
-    } else if (blob_size(dir, &hash, NULL, NULL) != ERR_OK) {
+    } else if (blob_size(dir, &hash, NULL, NULL) != ERR_OK
+               || !receipts_allow(caller, &hash)) {
         json_reader_fail(
             r, ERR_NOTFOUND,
             "project: the package %.12s… has not been uploaded to the coordinator",
@@ -61,7 +65,7 @@ static void check_package(struct json_reader *r, const char *home, const char *p
 }
 
 void origin_read(struct json_reader *r,
-                 const char *home,
+                 const struct home_caller *caller,
                  struct origin_args *held,
                  struct origin *out)
 {
@@ -69,7 +73,7 @@ void origin_read(struct json_reader *r,
     json_read_opt_str(r, "project", &out->package);
     json_read_opt_object(r, "tags", &tags);
     if (out->package != NULL) {
-        check_package(r, home, out->package);
+        check_package(r, caller, out->package);
     }
     if (tags != NULL) {
         read_tags(r, tags, held, out);

@@ -6,6 +6,7 @@
 #include "base/compiler.h"
 #include "base/json_reader.h"
 #include "coordinator/engine/event.h"
+#include "store/rights.h"
 
 /* What a `struct origin` borrows beside the arguments themselves. */
 struct origin_args {
@@ -17,7 +18,7 @@ void origin_args_fini(struct origin_args *held);
 /* "project" and "tags" of `submit` and `edit`. ERR_NOTFOUND: the package is not in
  * home/blobs, so no agent could get it. */
 void origin_read(struct json_reader *r,
-                 const char *home,
+                 const struct home_caller *caller,
                  struct origin_args *held,
                  struct origin *out);
 

@@ -25,6 +25,7 @@
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/packages.h"
+#include "store/rights.h"
 #include "store/store.h"
 #include "store/visibility.h"
 
@@ -179,13 +180,12 @@ static enum err_code query_answer(struct query *query, struct err *err)
     const char *home = query->owner->home;
     AUTO_JSON json_t *args = NULL;
     enum err_code code = json_parse(query->args, strlen(query->args), &args, err);
-    if (code == ERR_OK && strcmp(query->verb, PACKAGE_PUT_VERB) == 0) {
+    if (code == ERR_OK
+        && (strcmp(query->verb, PACKAGE_PUT_VERB) == 0
+            || strcmp(query->verb, ARTIFACT_PUT_VERB) == 0)) {
+        const struct home_caller caller = { home, query->policy, &query->who };
         struct str piece = str_from_n(query->data, query->data_len);
-        return package_put(home, args, piece, &query->text, err);
-    }
-    if (code == ERR_OK && strcmp(query->verb, ARTIFACT_PUT_VERB) == 0) {
-        struct str piece = str_from_n(query->data, query->data_len);
-        return artifact_put(home, args, piece, &query->text, err);
+        return package_put_as(&caller, query->verb, args, piece, &query->text, err);
     }
     if (code == ERR_OK && strcmp(query->verb, PACKAGE_COLLECT_VERB) == 0) {
         return collect_packages(home, args, &query->text, err);

@@ -30,6 +30,7 @@ struct waiting {
 };
 
 struct tracker {
+    struct principal owner;
     tracker_done_fn done;
     void *ctx;
     struct client *client;       /* of the process that holds the home, or … */
@@ -61,6 +62,7 @@ enum err_code
 tracker_open(const struct tracker_config *config, struct tracker **out, struct err *err)
 {
     struct tracker *tracker = mem_alloc(sizeof *tracker);
+    tracker->owner = store_owner();
     tracker->done = config->done;
     tracker->ctx = config->ctx;
     enum err_code code =
@@ -105,11 +107,12 @@ void tracker_close(struct tracker *tracker)
 
 /* ---- reading ---- */
 
-static struct track_op *op_of(enum endpoint_id endpoint, json_t *request_taken)
+static struct track_op *
+op_of(const struct tracker *tracker, enum endpoint_id endpoint, json_t *request_taken)
 {
     struct track_op *op = mem_alloc(sizeof *op);
     op->endpoint = endpoint;
-    op->who = store_owner();
+    op->who = tracker->owner;
     op->request = request_taken;
     op->time_ms = clock_wall().ms;
     return op;
@@ -121,7 +124,7 @@ static enum err_code read_text(struct tracker *tracker,
                                struct strbuf *out,
                                struct err *err)
 {
-    struct track_op *op = op_of(endpoint, request_taken);
+    struct track_op *op = op_of(tracker, endpoint, request_taken);
     enum err_code code = tracker->reader != NULL
                              ? endpoint_check(endpoint, op->request, err)
                              : err_set(err, ERR_NOTFOUND, "there is no home yet");
@@ -267,7 +270,7 @@ static enum err_code write_to_store(struct tracker *tracker, struct err *err)
             continue;
         }
         whose[good] = i;
-        ops[good] = op_of(waiting->endpoint, json_incref(waiting->request));
+        ops[good] = op_of(tracker, waiting->endpoint, json_incref(waiting->request));
         if (endpoint_takes_run_key(waiting->endpoint)) {
             ops[good]->run_key = tracker->run_key++;
         }

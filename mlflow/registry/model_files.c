@@ -247,6 +247,12 @@ static enum err_code store_file(const struct where *where,
     json_put_str(request, "hash", bytes.hash.hex);
     json_put_i64(request, "size", (int64_t)bytes.size);
     code = where_track(where, EP_ARTIFACT_KEEP, request, &response, err);
+    if (code == ERR_STATE && where->connect != NULL) { /* see files/receipts.h */
+        code = upload_file(where, ARTIFACT_PUT_VERB, &bytes, err);
+        code = code == ERR_OK
+                   ? where_track(where, EP_ARTIFACT_KEEP, request, &response, err)
+                   : code;
+    }
     if (code != ERR_OK) {
         return code;
     }

@@ -485,6 +485,25 @@ static void carry_out(struct engine *engine,
     answer(effects, event->token, edit, differs ? "edited" : "unchanged", outside);
 }
 
+/* Trials run with the rights, agents and secrets of the sweep's owner. */
+static enum err_code check_same_program(const struct edit *edit, struct err *err)
+{
+    static const char *const limits[] = {
+        "budget",     "search",         "stop",      "run.parallel", "run.priority",
+        "run.weight", "run.time_limit", "run.grace", "run.retry",    "run.resources"
+    };
+    if (!origin_differs(edit->sweep, edit->origin)
+        && sweep_spec_differs_only_in(edit->was, edit->spec, limits,
+                                      ARRAY_LEN(limits))) {
+        return ERR_OK;
+    }
+    return err_set(
+        err, ERR_DENIED,
+        "sweep '%s' belongs to someone else, so you can edit only budget, search, "
+        "stop and the limits in run; submit the file as your own sweep instead",
+        edit->was->name);
+}
+
 static enum err_code edit_prepare(struct engine *engine,
                                   const struct steer_edit *ev,
                                   struct edit *edit,
@@ -529,7 +548,8 @@ static enum err_code edit_prepare(struct engine *engine,
         && (origin_differs(edit->sweep, edit->origin)
             || !sweep_spec_differs_only_in(edit->was, edit->spec, outside_key,
                                            ARRAY_LEN(outside_key)));
-    return check_changes(edit, err);
+    code = ev->keeps_program ? check_same_program(edit, err) : ERR_OK;
+    return code == ERR_OK ? check_changes(edit, err) : code;
 }
 
 void engine_on_edit(struct engine *engine,

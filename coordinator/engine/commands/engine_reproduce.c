@@ -9,6 +9,7 @@
 #include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "core/spec/spec_reproduce.h"
+#include "core/spec/spec_set.h"
 #include "core/suggest/open_space.h"
 
 /* NULL with the error set when it has not run. */
@@ -82,6 +83,9 @@ void engine_on_reproduce(struct engine *engine,
                                     .point = strbuf_cstr(&point) };
     if (code == ERR_OK) {
         code = spec_reproduce_text(&again, &text, &err);
+    }
+    if (code == ERR_OK && steer->without_pools && file->spec->pools_len > 0) {
+        code = spec_text_replace(&text, "pools", NULL, &err);
     }
     if (code != ERR_OK) {
         engine_reply(effects, event->token, code, mem_strdup(err.msg));
