@@ -21,6 +21,7 @@
 #include "agent/prepare/cache_root.h"
 #include "agent/prepare/fetch.h"
 #include "agent/prepare/programs.h"
+#include "agent/secrets.h"
 #include "agent/usage.h"
 #include "agent/wire.h"
 #include "base/limits.h"
@@ -83,11 +84,15 @@ void agent_feed_one(struct agent *agent, struct agent_event *event)
     agent->stepping = true;
     event->now = clock_mono();
     event->wall = clock_wall();
-    agent_step(agent->core, event, &agent->effects);
+    struct agent_event masked = *event;
+    struct masked_texts texts = { .first = NULL };
+    secrets_mask_event(agent, &masked, &texts);
+    agent_step(agent->core, &masked, &agent->effects);
     for (size_t i = 0; i < agent->effects.items.len; i++) {
         agent_carry_out(agent, &agent->effects.items.ptr[i]);
     }
     agent_effects_reset(&agent->effects);
+    masked_texts_fini(&texts);
     mem_free(mem_take(&agent->packed));
     agent->stepping = false;
 }
@@ -120,6 +125,7 @@ static void on_upkeep(uv_timer_t *timer)
 {
     struct agent *agent = timer->data;
     work_dir_upkeep(agent);
+    gpu_claims_upkeep(&agent->gpu_claims);
     recovery_poll(agent);
     publisher_poll(agent->publisher);
     outputs_poll(agent);
@@ -406,6 +412,8 @@ static void agent_free(struct agent *agent)
     trial_env_fini(&agent->env);
     nodes_fini(&agent->nodes);
     cpu_claim_release(&agent->cpus);
+    gpu_claims_fini(&agent->gpu_claims);
+    mem_free(agent->variables);
     groups_close(agent->groups);
     if (agent->lock_fd >= 0 && agent->work_dir != NULL) {
         identity_unlock(agent->work_dir, agent->lock_fd);
@@ -535,6 +543,7 @@ static enum err_code resources_settle(struct agent *agent,
         code = nodes_find(config->nodes, &agent->nodes, err);
     }
     agent->slots = config->slots > 0 ? config->slots : agent->resources.cpus;
+    gpu_claims_init(&agent->gpu_claims, "", &agent->resources);
     if (agent->resources.gpus.len > 0 && agent->usage_ms > 0) {
         agent->gpu_watch = gpu_watch_create(agent->loop, agent->usage_ms);
     }
@@ -714,6 +723,7 @@ enum err_code agent_create(const struct agent_config *config,
                       : config->usage_ms > 0 ? config->usage_ms
                                              : 0;
     agent->io_buf = mem_alloc(OUTPUT_BUF_BYTES);
+    agent->variables = secrets_available((const char *const *)environ);
     agent->decoder = codec_decoder_create(MSG_FROM_COORDINATOR);
     list_init(&agent->clients);
     uv_timer_init(agent->loop, &agent->timer);

@@ -12,6 +12,7 @@
 #include "agent/engine/agent_core.h"
 #include "agent/follow/follow.h"
 #include "agent/machine/cpu_claim.h"
+#include "agent/machine/gpu_claim.h"
 #include "agent/machine/gpu_watch.h"
 #include "agent/machine/groups.h"
 #include "agent/machine/node_usage.h"
@@ -58,6 +59,7 @@ struct oom_kills {
 struct output {
     struct poll_source source;
     struct trial *trial;
+    struct secret_stream unmasked;
     struct strbuf partial; /* the line that has not ended yet … */
     size_t drawn;          /* … and how much of it was drawn over and read */
     bool skipping;         /* in a line that was too long; no metrics until its end */
@@ -114,6 +116,7 @@ struct trial {
     bool has_objective; /* it has reported that metric */
     bool gone;          /* nothing of its program runs any more */
     uint64_t gpu_mask;
+    int gpu_claim; /* see gpu_claims_take; -1: none */
     struct mono started_at;
     struct mono looked_at; /* its usage, last … */
     uint64_t cpu_ms;       /* … and what it had used then */
@@ -177,6 +180,7 @@ struct agent {
     struct resources_found resources;
     struct nodes nodes;
     struct cpu_claim cpus;
+    struct gpu_claims gpu_claims;
     struct err unbound;    /* why there is none */
     struct groups *groups; /* NULL: none can be made */
     struct oom_kills oom_kills;
@@ -204,6 +208,7 @@ struct agent {
     bool peer_counts_bytes;   /* its coordinator is older: report_truncate.h */
     bool spool_failed;        /* said once: the spool cannot be written */
     bool idle_gpus_told;      /* trials leave the job's GPUs idle */
+    bool gpu_locks_warned;    /* GPUs cannot be claimed */
     bool buffering_warned;    /* programs hold their output back */
     bool leaving;             /* an end without waiting was asked for */
     atomic_bool hurry;        /* what runs on the pool is to end soon */
@@ -218,6 +223,7 @@ struct agent {
     struct recovery *recovery;      /* NULL: none of its files are left */
     struct scratch_pool *scratch;
     struct trial_env env;
+    char *variables;        /* as in struct msg_hello */
     char *io_buf;           /* OUTPUT_BUF_BYTES, for reading outputs */
     struct map_u64 trials;  /* serial → struct trial */
     struct map_str by_name; /* name → struct trial, while its program runs */
@@ -303,6 +309,14 @@ void trial_forget(struct agent *agent, const struct agent_effect *effect);
  * it and calls agent_part_closed. */
 bool trial_close(struct trial *trial);
 void agent_part_closed(void *ctx);
+
+/* ---- trial_gpus.c ---- */
+
+/* Sets gpu_mask to devices that no other trial on this machine has. ERR_AGAIN: wait. */
+enum err_code trial_gpus_claim(struct trial *trial, struct err *err) MUST_USE;
+/* Tags the run if those are not the devices that the coordinator chose. */
+void trial_gpus_report(struct trial *trial);
+void trial_gpus_release(struct trial *trial);
 
 /* ---- trial_memory.c ---- */
 

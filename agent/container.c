@@ -286,6 +286,9 @@ enum err_code container_wrap(struct trial_launch *launch,
     add_head(&wrap, env, words);
     add_places(&wrap, env, words);
     add_variables(&wrap, env->gpus, entries, launch->envc);
+    for (size_t i = 0; i < words->spec->secrets_len; i++) {
+        add_pair(&wrap, "--env", words->spec->secrets[i]);
+    }
     enum err_code code = add_asked(&wrap, docker, entries, launch->envc, err);
     add_wandb_variables(&wrap, env, words);
     add(&wrap, words->environment->image);

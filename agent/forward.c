@@ -15,6 +15,7 @@
 #include "agent/agent_internal.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "proto/wire/parts.h"
 
 /* Questions out at once; the coordinator takes no more of one client. */
 #define ASKED_MAX 60u
@@ -78,6 +79,8 @@ static enum err_code send_question(const struct forwards *forwards,
     struct agent *agent = forwards->agent;
     Winnow__Envelope env;
     Winnow__Request request;
+    Winnow__AttemptKey key;
+    const struct trial *trial = map_u64_get(&agent->trials, what->serial);
     uint8_t *data = NULL;
     size_t len = 0;
     AUTO_FREE char *verb = mem_strdup(what->verb);
@@ -86,6 +89,8 @@ static enum err_code send_question(const struct forwards *forwards,
     request.id = number;
     request.verb = verb;
     request.args = what->args;
+    request.attempt =
+        wire_key_write(&key, trial != NULL ? trial->key : (struct attempt_key){ 0 });
     enum err_code code = codec_pack(&env, &data, &len, NULL);
     return code == ERR_OK ? transport_send(agent->transport, agent->peer, data, len)
                           : code;

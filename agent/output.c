@@ -211,6 +211,24 @@ static void chunk_read(struct output *output, struct str chunk, int64_t time_ms)
 /* ---- reading ----------------------------------------------------------------------
  */
 
+/* Secrets are masked first, so that logs, metrics and log rules never see them. */
+static void
+chunk_mask(struct output *output, struct str chunk, bool is_last, int64_t time_ms)
+{
+    const struct secret_mask *mask = &output->trial->sweep->secrets;
+    struct str masked = secret_stream_add(&output->unmasked, mask, chunk, is_last);
+    if (masked.len > 0) {
+        chunk_read(output, masked, time_ms);
+    }
+}
+
+static void stream_end(struct output *output)
+{
+    int64_t time_ms = clock_wall().ms;
+    chunk_mask(output, STR_LIT(""), true, time_ms);
+    partial_flush(output, true, time_ms);
+}
+
 /* Up to `reads` reads; true: end of file. */
 static bool output_drain(struct output *output, int reads)
 {
@@ -237,7 +255,7 @@ static bool output_drain(struct output *output, int reads)
             output->held_told = true;
             warn_buffering(trial, "the program writes its output in blocks");
         }
-        chunk_read(output, bytes, time_ms);
+        chunk_mask(output, bytes, false, time_ms);
         if ((size_t)n < OUTPUT_BUF_BYTES / 2) {
             return false; /* drained; what has come since is told again */
         }
@@ -427,7 +445,7 @@ static void on_readable(struct poll_source *source)
     uint64_t before = trial->log.size;
     uint64_t had = before + output->partial.len;
     if (output_drain(output, READS_MAX)) {
-        partial_flush(output, true, clock_wall().ms);
+        stream_end(output);
         poller_remove(trial->agent->poller, &output->source);
     } else {
         uint64_t has = trial->log.size + output->partial.len;
@@ -458,7 +476,7 @@ void output_finish(struct output *output)
         more =
             !output_drain(output, 1) && trial->log.size + output->partial.len != size;
     }
-    partial_flush(output, true, clock_wall().ms);
+    stream_end(output);
     poller_remove(trial->agent->poller, &output->source);
     output_tell(output, before);
 }
@@ -561,5 +579,6 @@ void output_fini(struct output *output)
         poller_remove(output->trial->agent->poller, &output->source);
     }
     strbuf_fini(&output->partial);
+    secret_stream_fini(&output->unmasked);
     buffer_detect_fini(&output->held);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "agent/logged_param.h"
+#include "agent/secrets.h"
 #include "base/json.h"
 #include "base/sys/clock.h"
 #include "core/spec/sweep_spec.h"
@@ -128,11 +129,12 @@ static struct trial *asker_of(struct tracking *tracking, struct http_request *re
 {
     AUTO_FREE char *token = http_token(request);
     char *dot = token != NULL ? strchr(token, '.') : NULL;
-    if (dot == NULL || !http_token_eq(dot + 1, tracking->secret.hex)) {
+    if (dot == NULL) {
         return NULL;
     }
-    *dot = '\0';
-    return tracking_trial(tracking, token);
+    AUTO_FREE char *name = mem_strndup(token, (size_t)(dot - token));
+    AUTO_FREE char *expected = tracking_token(tracking, name);
+    return http_token_eq(token, expected) ? tracking_trial(tracking, name) : NULL;
 }
 
 struct mirror *tracking_mirror(struct trial *trial)
@@ -332,6 +334,9 @@ static void handle(void *ctx, struct http_request *request)
     }
     enum err_code code = http_args(request, &args, &err);
     if (code == ERR_OK) {
+        code = secrets_mask_request(&trial->sweep->secrets, &args, &err);
+    }
+    if (code == ERR_OK) {
         endpoint_take_path(id, path, args);
         code = endpoint_check(id, args, &err);
     }
@@ -375,7 +380,11 @@ const char *tracking_url(const struct tracking *tracking)
 
 char *tracking_token(const struct tracking *tracking, const char *name)
 {
-    return mem_printf("%s.%s", name, tracking->secret.hex);
+    /* Hashed, so that a trial cannot derive another trial's token from its own. */
+    struct blob_hash hash;
+    AUTO_FREE char *text = mem_printf("%s.%s", name, tracking->secret.hex);
+    blob_of_bytes(text, strlen(text), &hash);
+    return mem_printf("%s.%.32s", name, hash.hex);
 }
 
 struct closing {

@@ -116,33 +116,59 @@ static bool is_deleted(const struct strbuf *run)
     return stage != NULL && strcmp(stage, "deleted") == 0;
 }
 
-/* The coordinator says whether there is such a run or model. */
-static void on_holder(void *ctx, enum err_code code, struct strbuf *answer)
+static void ask_about_holder(struct arrival *arrival,
+                             const struct trial *trial,
+                             bool writes,
+                             forward_done_fn done)
 {
-    struct arrival *arrival = ctx;
-    struct trial *trial =
-        code == ERR_OK ? tracking_trial(arrival->tracking, arrival->name) : NULL;
+    static const enum endpoint_id of_run[] = { EP_RUN_GET, EP_RUN_LOG_BATCH };
+    static const enum endpoint_id of_model[] = { EP_LOGGED_MODEL_GET,
+                                                 EP_LOGGED_MODEL_LOG_PARAMS };
+    AUTO_JSON json_t *args = json_object();
+    bool is_model = str_starts(str_from(arrival->run), STR_LIT("m-"));
+    json_put_str(args, is_model ? "model_id" : "run_id", arrival->run);
+    tracking_forward(arrival->tracking, trial, (is_model ? of_model : of_run)[writes],
+                     args, done, arrival);
+}
+
+/* The attempt that uploads, if the coordinator's response lets it go on. Else NULL, and
+ * the arrival is dropped. */
+static struct trial *
+uploader(struct arrival *arrival, enum err_code code, struct strbuf *answer)
+{
+    struct trial *trial = NULL;
     if (code != ERR_OK) {
         tracking_refuse(arrival->tracking, arrival->ticket, code, strbuf_cstr(answer));
     } else if (is_deleted(answer)) {
         tracking_refuse(arrival->tracking, arrival->ticket, ERR_INVALID,
                         "The run is deleted.");
-    } else if (trial != NULL) {
-        mirror_confirm(tracking_mirror(trial), str_from(arrival->run));
-        take(arrival, trial);
-        return;
+    } else {
+        trial = tracking_trial(arrival->tracking, arrival->name);
     }
-    arrival_drop(arrival);
+    if (trial == NULL) {
+        arrival_drop(arrival);
+    }
+    return trial;
 }
 
-static void ask_for_holder(struct arrival *arrival, const struct trial *trial)
+static void on_writable(void *ctx, enum err_code code, struct strbuf *answer)
 {
-    AUTO_JSON json_t *args = json_object();
-    bool is_model = str_starts(str_from(arrival->run), STR_LIT("m-"));
-    json_put_str(args, is_model ? "model_id" : "run_id", arrival->run);
-    tracking_forward(arrival->tracking, trial,
-                     is_model ? EP_LOGGED_MODEL_GET : EP_RUN_GET, args, on_holder,
-                     arrival);
+    struct arrival *arrival = ctx;
+    struct trial *trial = uploader(arrival, code, answer);
+    if (trial != NULL) {
+        mirror_confirm(tracking_mirror(trial), str_from(arrival->run));
+        take(arrival, trial);
+    }
+}
+
+/* The run or model exists. The file is stored later, when the trial could not learn of
+ * a refusal, so an empty write checks its permission now. */
+static void on_holder(void *ctx, enum err_code code, struct strbuf *answer)
+{
+    const struct trial *trial = uploader(ctx, code, answer);
+    if (trial != NULL) {
+        ask_about_holder(ctx, trial, true, on_writable);
+    }
 }
 
 static void put(struct tracking *tracking,
@@ -174,7 +200,7 @@ static void put(struct tracking *tracking,
     if (mirror_takes_files(tracking_mirror(trial), place->run)) {
         take(arrival, trial);
     } else {
-        ask_for_holder(arrival, trial);
+        ask_about_holder(arrival, trial, false, on_holder);
     }
 }
 

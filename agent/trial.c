@@ -42,6 +42,7 @@ static void process_close(struct trial *trial)
 {
     recovery_unmark(trial);
     helper_attempt_close(&trial->process);
+    trial_gpus_release(trial);
     follow_destroy(trial->follow);
     trial->follow = NULL;
     output_fini(&trial->outputs[0]);
@@ -391,6 +392,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
         }
         agent_feed(trial->agent, &event);
         tell_environment(trial);
+        trial_gpus_report(trial);
         trial_inputs_keep(trial);
         return;
     }
@@ -484,7 +486,6 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
         return code;
     }
     trial->resumed = checkpoint.resume;
-    trial->gpu_mask = start->gpu_mask;
     trial->is_bound = start->bound != NULL;
     if (trial->is_bound) {
         trial->bound = *start->bound;
@@ -498,7 +499,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .run_id = &trial->run_id,
                                  .tracking_token = token,
                                  .x = start->x,
-                                 .gpu_mask = start->gpu_mask,
+                                 .gpu_mask = trial->gpu_mask,
                                  .cpus = start->cpus,
                                  .work_dir = work_dir,
                                  .tmp_dir = trial->scratch->dir,
@@ -632,6 +633,7 @@ static struct trial *trial_create(struct agent *agent,
                                          .serial = trial->serial };
     trial->outputs[0].source.fd = -1;
     trial->outputs[1].source.fd = -1;
+    trial->gpu_claim = -1;
     helper_attempt_init(&trial->process);
     map_u64_set(&agent->trials, trial->serial, trial);
     return trial;
@@ -640,7 +642,8 @@ static struct trial *trial_create(struct agent *agent,
 static void trial_launch(struct trial *trial, const struct agent_fx_start *start)
 {
     struct err err = { 0 };
-    if (launch_prepare(trial, start, &err) != ERR_OK) {
+    if (trial_gpus_claim(trial, &err) != ERR_OK
+        || launch_prepare(trial, start, &err) != ERR_OK) {
         start_failed(trial, err.code, err.msg);
         return;
     }

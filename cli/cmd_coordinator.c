@@ -10,7 +10,6 @@
 
 #include <uv.h>
 
-#include "agent/join/invite.h"
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
@@ -24,6 +23,7 @@
 #include "coordinator/http/http_thread.h"
 #include "coordinator/launch/pool_setup.h"
 #include "coordinator/local_cluster/takeover.h"
+#include "proto/invite_create.h"
 #include "proto/keys.h"
 
 #define LISTEN_DEFAULT "tcp://127.0.0.1:5570"
@@ -129,10 +129,14 @@ static int print_invite(const struct serve *serve, const char *home)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct err err = { 0 };
     struct invite_request wish = { .home = home,
-                                   .endpoint = coordinator_endpoint(serve->coordinator),
-                                   .warn = output_say };
-    return invite_print(&wish, &out, &err) == ERR_OK ? output_flush(&out)
-                                                     : output_fail(&err);
+                                   .endpoint =
+                                       coordinator_endpoint(serve->coordinator) };
+    AUTO_STRBUF struct strbuf note = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    if (invite_create(&wish, &out, &note, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    output_say("%s", strbuf_cstr(&note));
+    return output_flush(&out);
 }
 
 /* Tells everybody where it is; gives an exit status. */

@@ -2,10 +2,12 @@
 /* cmd_invite.c – `winnow invite`: prints a join token for agents on other machines. */
 #include "cli/io/cmd.h"
 
-#include "agent/join/invite.h"
+#include <unistd.h>
+
 #include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
+#include "proto/invite_create.h"
 
 /* Where the coordinator of the home listens for holders of keys. */
 static enum err_code
@@ -13,7 +15,7 @@ query_endpoint(const struct where *where, json_t **out, struct err *err)
 {
     bool keys = false;
     enum err_code code = where_request(where, "ping", NULL, out, err);
-    if (code == ERR_CLOSED) {
+    if (code == ERR_CLOSED && where->connect == NULL) {
         return err_set(err, ERR_CLOSED,
                        "no coordinator is running in '%s': start one with `winnow "
                        "coordinator --invite`",
@@ -35,23 +37,54 @@ query_endpoint(const struct where *where, json_t **out, struct err *err)
                           "machine can reach it: restart it with --invite");
 }
 
+/* The coordinator checks the caller's rights, and creates the token. */
+static int invite_remotely(const struct where *where,
+                           const struct invite_request *invite)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *response = NULL;
+    struct err err = { 0 };
+    json_put_optional(args, "user", invite->user);
+    json_put_optional(args, "address", invite->address);
+    json_put_i64(args, "for_ms", invite->for_ms);
+    json_put_i64(args, "uses", invite->uses);
+    if (where_request(where, "invite", args, &response, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    output_say("%s", json_text(response, "note"));
+    strbuf_adds(&out, json_text(response, "command"));
+    return output_flush(&out);
+}
+
 int cmd_invite(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_STRBUF struct strbuf note = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *response = NULL;
     struct where where;
     struct err err = { 0 };
     where_resolve_home(opts, &where);
+    bool is_owner = access(where.home, W_OK) == 0;
+    if (opts->values[OPT_CONNECT] != NULL || !is_owner) {
+        where_resolve(opts, &where);
+    }
     struct invite_request invite = { .home = where.home,
                                      .address = opts->values[OPT_ADDRESS],
-                                     .warn = output_say };
+                                     .user = opts->values[OPT_USER] };
     struct opt_reader r = { .opts = opts, .err = &err };
     opt_duration_ms(&r, OPT_FOR, &invite.for_ms);
     opt_u32(&r, OPT_USES, 1, &invite.uses);
     if (r.code != ERR_OK || query_endpoint(&where, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    if (where.connect != NULL || !is_owner || invite.user != NULL) {
+        return invite_remotely(&where, &invite);
+    }
     invite.endpoint = json_text(response, "listen");
-    return invite_print(&invite, &out, &err) == ERR_OK ? output_flush(&out)
-                                                       : output_fail(&err);
+    if (invite_create(&invite, &out, &note, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    output_say("%s", strbuf_cstr(&note));
+    return output_flush(&out);
 }

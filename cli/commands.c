@@ -169,12 +169,13 @@ static const struct verb commands[] = {
               "when it restarts.\n",
       .example = "  winnow coordinator --home lab --listen tcp://127.0.0.1:5570\n" },
     { .name = "invite", .fn = cmd_invite,
-      .options = OPTS(OPT_HOME, OPT_FOR, OPT_USES, OPT_ADDRESS),
+      .options = OPTS(OPT_HOME, OPT_CONNECT, OPT_KEY, OPT_FOR, OPT_USES, OPT_ADDRESS, OPT_USER),
       .summary = "Print a command that adds another machine as an agent",
-      .text = "Run this on the coordinator's machine. The printed command contains a token with\n"
-              "the coordinator's addresses, its public key and a secret. The token expires\n"
-              "after --for, or when --uses agents have joined. Each agent receives its own key,\n"
-              "which stays valid after that.\n",
+      .text = "The printed command contains a token with the coordinator's addresses, its\n"
+              "public key and a secret. The token expires after --for, or when --uses agents\n"
+              "have joined. Each agent receives its own key, which stays valid after that and\n"
+              "only lets it work as an agent. Agents that a user invites, or an admin with\n"
+              "--user, run only that user's sweeps.\n",
       .example = "  winnow invite --home lab\n"
                  "  winnow invite --for 3d --uses 1000\n"
                  "  winnow invite --address lab.example.org:15570\n" },

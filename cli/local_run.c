@@ -558,10 +558,12 @@ static enum err_code make_agent(struct local *local,
                                 const struct local_cluster_config *cluster,
                                 struct err *err)
 {
-    enum err_code code =
-        local_cluster_start_agent(&local->cluster, &local->loop, cluster, err);
+    const struct sweep_spec *spec = local->config->spec;
+    enum err_code code = offer_check_secrets(local->config->listen ? NULL : spec, err);
+    if (code == ERR_OK) {
+        code = local_cluster_start_agent(&local->cluster, &local->loop, cluster, err);
+    }
     if (code == ERR_OK && !local->config->quiet) {
-        const struct sweep_spec *spec = local->config->spec;
         struct agent_status status;
         agent_status(local->cluster.agent, &status);
         offer_say_shortage(&cluster->offer, &status,

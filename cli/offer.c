@@ -9,8 +9,10 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/environ.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
+#include "core/spec/sweep_spec.h"
 
 static enum err_code
 read_memory(const struct opts *opts, uint64_t *bytes_out, struct err *err)
@@ -115,4 +117,16 @@ void offer_say_shortage(const struct offer *offer,
                can, can == 1 ? " runs" : "s run", wanted, each->cpus,
                each->cpus == 1 ? "" : "s", status->resources->cpus == 1 ? "is" : "are",
                strbuf_cstr(&cpus), wanted * each->cpus);
+}
+
+enum err_code offer_check_secrets(const struct sweep_spec *spec, struct err *err)
+{
+    for (size_t i = 0; spec != NULL && i < spec->secrets_len; i++) {
+        if (environ_nonempty(spec->secrets[i]) == NULL) {
+            return err_set(err, ERR_USAGE,
+                           "the sweep needs the secret %s: export it, and run again",
+                           spec->secrets[i]);
+        }
+    }
+    return ERR_OK;
 }

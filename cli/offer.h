@@ -31,4 +31,9 @@ void offer_say_shortage(const struct offer *offer,
                         const struct agent_status *status,
                         const struct resources *need);
 
+struct sweep_spec;
+/* Fails if this process lacks one of the sweep's secrets. `spec` may be NULL. */
+enum err_code offer_check_secrets(const struct sweep_spec *spec,
+                                  struct err *err) MUST_USE;
+
 #endif

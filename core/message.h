@@ -45,11 +45,14 @@ struct msg_hello {
     bool sets_experiment;  /* it passes a sweep's experiment on to the trials */
     bool loses_spelling;   /* it predates SWEEP_RULES 4, and passes 1.0 as 1 */
     bool predates_suggest; /* it cannot run open or advisory sweeps */
+    const char *variables; /* names in its environment, ",A,B,"; NULL: not sent */
     const char *home_id;   /* NULL when nothing is held */
     const struct held_attempt *held;
     size_t held_len;
     /* Not sent; the receiver fills these in. */
     const char *user;    /* name of the CURVE key, NULL without CURVE */
+    const char *owner;   /* it runs only this user's sweeps; NULL: everybody's */
+    bool confined;       /* it may concern itself only with its own attempts */
     uint32_t only_sweep; /* 0: it runs commands of every sweep. Else it runs nothing
                             itself: it hands this sweep's points to somebody who asks,
                             gets as many as EV_WANT says and needs no room for them */

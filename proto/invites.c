@@ -62,6 +62,10 @@ static bool parse_line(struct str line, struct invite *out)
         memcpy(out->public_key, value.ptr, value.len);
         return zmq_curve_text_is_key(out->public_key);
     }
+    if (str_eq_c(word, "user") && value.len > 0 && value.len < sizeof out->user) {
+        memcpy(out->user, value.ptr, value.len);
+        return true;
+    }
     if (!read_number(value, &number)) {
         return false;
     }
@@ -105,16 +109,17 @@ invite_write(const char *keys_dir, const struct invite *invite, struct err *err)
     char until[NUM_TEXT_SIZE];
     AUTO_FREE char *path = invite_path(keys_dir, invite->id);
     wall_format_iso((struct wall){ invite->ends_ms }, until);
-    AUTO_FREE char *text =
-        mem_printf("# lets agents join until %s; remove this file to revoke the token\n"
-                   "public %s\n"
-                   "made_ms %lld\n"
-                   "ends_ms %lld\n"
-                   "uses %llu\n"
-                   "used %llu\n",
-                   until, invite->public_key, (long long)invite->made_ms,
-                   (long long)invite->ends_ms, (unsigned long long)invite->uses,
-                   (unsigned long long)invite->used);
+    AUTO_FREE char *user = mem_printf("user %s\n", invite->user);
+    AUTO_FREE char *text = mem_printf(
+        "# lets agents join until %s; remove this file to revoke the token\n"
+        "public %s\n"
+        "made_ms %lld\n"
+        "ends_ms %lld\n"
+        "uses %llu\n"
+        "used %llu\n%s",
+        until, invite->public_key, (long long)invite->made_ms,
+        (long long)invite->ends_ms, (unsigned long long)invite->uses,
+        (unsigned long long)invite->used, invite->user[0] != '\0' ? user : "");
     return fsx_write_atomic(path, text, strlen(text), 0600, err);
 }
 
@@ -224,6 +229,7 @@ enum err_code invites_admit(const char *keys_dir,
         invite.used++;
         code = invite_write(keys_dir, &invite, err);
     }
-    return code == ERR_OK ? keys_admit(keys_dir, name_out, applicant->public_key, err)
-                          : code;
+    return code == ERR_OK
+               ? keys_admit(keys_dir, name_out, invite.user, applicant->public_key, err)
+               : code;
 }

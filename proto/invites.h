@@ -25,6 +25,7 @@ struct invite {
     char public_key[KEYS_TEXT_SIZE];
     int64_t made_ms, ends_ms; /* by the clock of the coordinator's machine */
     uint64_t uses, used;
+    char user[NAME_BYTES_MAX + 1]; /* whose agents it admits; "": shared ones */
 };
 
 /* Writes an invite; its id is made from the key. Removes those that ended a month ago.

@@ -10,6 +10,7 @@
 #include "base/ascii.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "proto/key_role.h"
 #include "proto/keys_file.h"
 #include "proto/zmq_curve.h"
 
@@ -139,6 +140,7 @@ static enum err_code write_public(const char *path,
 {
     struct keys_file public = { .name = "" };
     memcpy(public.name, file->name, sizeof public.name);
+    memcpy(public.user, file->user, sizeof public.user);
     memcpy(public.public_key, file->public_key, sizeof public.public_key);
     return keys_file_write(path, comment, &public, err);
 }
@@ -331,18 +333,22 @@ enum keys_name keys_name_free(const char *dir,
     return ours ? KEYS_NAME_OURS : KEYS_NAME_FREE;
 }
 
-enum err_code
-keys_admit(const char *dir, const char *name, const char *public_key, struct err *err)
+enum err_code keys_admit(const char *dir,
+                         const char *name,
+                         const char *user,
+                         const char *public_key,
+                         struct err *err)
 {
     struct keys_file file = { .name = "" };
     AUTO_FREE char *agents = agents_dir(dir);
     AUTO_FREE char *path = admitted_path(dir, name);
     memcpy(file.name, name, strlen(name) + 1);
+    memcpy(file.user, user, strlen(user) + 1);
     memcpy(file.public_key, public_key, sizeof file.public_key);
     enum err_code code = fsx_mkdirs(agents, 0700, err);
     return code == ERR_OK
                ? write_public(path,
-                              "joined with a token; remove this file to revoke access",
+                              KEY_JOINED_COMMENT "; remove this file to revoke access",
                               &file, err)
                : code;
 }

@@ -82,9 +82,10 @@ enum keys_name keys_name_free(const char *dir,
                               const char *digits,
                               const char *public_key,
                               char name_out[NAME_BYTES_MAX + 1]);
-/* Admits it under that name. */
+/* Admits it under that name, as an agent of `user`; "" for a shared agent. */
 enum err_code keys_admit(const char *dir,
                          const char *name,
+                         const char *user,
                          const char *public_key,
                          struct err *err) MUST_USE;
 

@@ -7,6 +7,7 @@
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "base/sys/secret_file.h"
+#include "proto/key_role.h"
 #include "proto/zmq_curve.h"
 
 #include <sodium.h>
@@ -25,6 +26,9 @@ static char *word_slot(struct keys_file *file, struct str word)
 {
     if (str_eq_c(word, "name")) {
         return file->name;
+    }
+    if (str_eq_c(word, "user")) {
+        return file->user;
     }
     if (str_eq_c(word, "public")) {
         return file->public_key;
@@ -51,7 +55,7 @@ static const char *parse_line(struct keys_file *file, struct str line)
     if (slot[0] != '\0') {
         return "the field occurs twice";
     }
-    bool is_name = slot == file->name;
+    bool is_name = slot == file->name || slot == file->user;
     size_t max = is_name ? NAME_BYTES_MAX : KEYS_TEXT_SIZE - 1;
     if (value.len == 0 || value.len > max) {
         return "the value has a wrong length";
@@ -72,6 +76,7 @@ parse_text(const char *path, struct str text, struct keys_file *file, struct err
     while (str_split_next(&text, '\n', &line)) {
         number++;
         line = str_trim(line);
+        file->joined |= str_starts(line, STR_LIT("# " KEY_JOINED_COMMENT));
         if (line.len == 0 || line.ptr[0] == '#') {
             continue;
         }
@@ -125,6 +130,7 @@ enum err_code keys_file_write(const char *path,
     strbuf_reset(&text);
     strbuf_addf(&text, "# %s\n", comment);
     add_line(&text, "name", file->name);
+    add_line(&text, "user", file->user);
     add_line(&text, "public", file->public_key);
     add_line(&text, "secret", file->secret_key);
     add_line(&text, "coordinator", file->coordinator_key);

@@ -12,6 +12,8 @@
 /* What a key file may hold; "" when absent. */
 struct keys_file {
     char name[NAME_BYTES_MAX + 1];
+    char user[NAME_BYTES_MAX + 1];
+    bool joined; /* only read: its comment says so, see key_role.h */
     char public_key[KEYS_TEXT_SIZE];
     char secret_key[KEYS_TEXT_SIZE];
     char coordinator_key[KEYS_TEXT_SIZE];

@@ -93,5 +93,5 @@ enum err_code admission_grant(const char *log, const char *keys_dir, struct err 
     }
     AUTO_FREE char *name = mem_printf("worker-%.32s", last);
     AUTO_FREE char *path = mem_printf("%s/agents/%s.pub", keys_dir, name);
-    return fsx_exists(path) ? ERR_OK : keys_admit(keys_dir, name, key, err);
+    return fsx_exists(path) ? ERR_OK : keys_admit(keys_dir, name, "", key, err);
 }

@@ -150,7 +150,7 @@ static enum err_code make_token(struct listener *listener,
         return code;
     }
     join_token_keys(&token, &keys);
-    code = keys_admit(listener->config.dir, WORKER_NAME, keys.public_key, err);
+    code = keys_admit(listener->config.dir, WORKER_NAME, "", keys.public_key, err);
     keys_wipe_agent(&keys);
     listener->token = join_token_print(&token);
     return code;

@@ -192,7 +192,8 @@ static enum err_code
 probe_stall(struct call *self, struct call_step *step, struct err *err)
 {
     static const char *const stalls[] = { "resources", "no_agent",   "outdated",
-                                          "excluded",  "unprepared", "disk_full" };
+                                          "excluded",  "unprepared", "disk_full",
+                                          "secrets",   "other_user" };
     const struct where *where = self->run.where;
     const char *id = json_str(step->record, "run");
     AUTO_JSON json_t *explanation = NULL;
@@ -207,7 +208,8 @@ probe_stall(struct call *self, struct call_step *step, struct err *err)
     const char *change = json_text(reason, "change");
     AUTO_FREE char *text = mem_printf("%s%s%s", json_text(reason, "text"),
                                       change[0] != '\0' ? "; " : "", change);
-    if (self->has_fixed_agents && strcmp(code, "resources") == 0) {
+    if (self->has_fixed_agents
+        && (strcmp(code, "resources") == 0 || strcmp(code, "secrets") == 0)) {
         AUTO_JSON json_t *response = NULL;
         const struct ev_steer stop = { .verb = STEER_STOP, .sweep = id, .cause = text };
         return where_steer(where, &stop, NULL, &response, err);

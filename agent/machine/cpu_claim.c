@@ -14,13 +14,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/machine/limit_text.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/sys/kernel_numbers.h"
 
@@ -100,12 +100,8 @@ size_t cpu_places_find(const struct resources_system *system,
 /* ---- whose they are ---------------------------------------------------------------
  */
 
-/* Made by whoever comes first, for everybody. */
-static int locks_open(void)
+int claim_file_open(const char *path)
 {
-    /* No other thread changes the environment. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *path = getenv(CPU_CLAIM_ENV);
-    path = path != NULL ? path : CPU_CLAIM_FILE;
     int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
     int fd = open(path, flags);
     if (fd < 0 && errno == ENOENT) {
@@ -124,10 +120,10 @@ static int locks_open(void)
     return fd;
 }
 
-static bool lock_cpu(int fd, uint16_t cpu)
+bool claim_file_lock(int fd, off_t byte)
 {
     struct flock lock = {
-        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = cpu, .l_len = 1
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1
     };
     int rc = fcntl(fd, F_OFD_SETLK, &lock);
     if (rc != 0 && errno == EINVAL) {
@@ -170,9 +166,9 @@ enum err_code cpu_claim_take(const struct resources_found *found,
         return code;
     }
     size_t len = cpu_places_find(&here, &found->allowed, all);
-    out->fd = locks_open();
+    out->fd = claim_file_open(environ_or(CPU_CLAIM_ENV, CPU_CLAIM_FILE));
     for (size_t i = 0; i < len && out->len < found->cpus; i++) {
-        if (out->fd < 0 || lock_cpu(out->fd, all[i].cpu)) {
+        if (out->fd < 0 || claim_file_lock(out->fd, all[i].cpu)) {
             out->places[out->len++] = all[i];
         }
     }

@@ -10,6 +10,7 @@
 #include "base/err.h"
 
 #include <stddef.h>
+#include <sys/types.h>
 
 /* Names the file in which agents agree; default /dev/shm/winnow-cpus. */
 #define CPU_CLAIM_ENV "WINNOW_CPU_LOCKS"
@@ -32,5 +33,10 @@ enum err_code cpu_claim_take(const struct resources_found *found,
                              struct cpu_claim *out,
                              struct err *err) MUST_USE;
 void cpu_claim_release(struct cpu_claim *claim);
+
+/* Opens a lock file, or creates it for all Unix accounts; -1 on failure. */
+int claim_file_open(const char *path);
+/* Locks one byte until the descriptor is closed. False: another descriptor has it. */
+bool claim_file_lock(int fd, off_t byte);
 
 #endif

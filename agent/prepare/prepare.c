@@ -147,12 +147,14 @@ static void log_keep(struct strbuf *log, const char *bytes, size_t n)
 
 void prepare_log(struct preparation *prep, const char *bytes, size_t n)
 {
+    struct str text = secret_stream_add(&prep->unmasked, &prep->sweep->secrets,
+                                        str_from_n(bytes, n), false);
     LIST_FOREACH (node, &prep->waits) {
-        log_give(prep->preparer, container_of(node, struct prepare_wait, node),
-                 str_from_n(bytes, n));
+        log_give(prep->preparer, container_of(node, struct prepare_wait, node), text);
     }
-    size_t rest = n < PREPARE_LOG_BYTES / 2 ? 0 : n - PREPARE_LOG_BYTES / 2;
-    log_keep(&prep->log, bytes + rest, n - rest);
+    size_t rest =
+        text.len < PREPARE_LOG_BYTES / 2 ? 0 : text.len - PREPARE_LOG_BYTES / 2;
+    log_keep(&prep->log, text.ptr + rest, text.len - rest);
     kick(prep->preparer);
 }
 
@@ -237,6 +239,7 @@ static void prep_free(struct preparation *prep)
     prepared_unref(prep->made);
     sweep_file_unref(prep->sweep);
     strbuf_fini(&prep->log);
+    secret_stream_fini(&prep->unmasked);
     mem_free(prep);
 }
 

@@ -18,6 +18,7 @@
 #include "agent/prepare/fetch.h"
 #include "agent/prepare/prepare_inputs.h"
 #include "agent/prepare/tool.h"
+#include "agent/process/secret_mask.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/list.h"
@@ -123,7 +124,8 @@ struct preparation {
     struct err cause;  /* … of a failure */
     struct list waits; /* struct prepare_wait */
     struct strbuf log;
-    int64_t wake_at; /* ns as struct mono; INT64_MAX: not */
+    struct secret_stream unmasked; /* what is on its way into `log` */
+    int64_t wake_at;               /* ns as struct mono; INT64_MAX: not */
     void (*wake)(struct preparation *prep);
 };
 

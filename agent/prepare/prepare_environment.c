@@ -208,7 +208,10 @@ static enum err_code list_tidy(const struct env_work *work, struct err *err)
         strbuf_adds(&tidy, at < rest.len ? "." : "");
         rest = str_sub(rest, at + here.len, rest.len);
     }
-    return fsx_write_atomic(path, tidy.ptr, tidy.len, 0600, err);
+    /* URLs of packages may contain credentials. */
+    AUTO_FREE char *masked =
+        secret_mask_text(&work->prep->sweep->secrets, strbuf_cstr(&tidy));
+    return fsx_write_atomic(path, masked, strlen(masked), 0600, err);
 }
 
 /* On the pool. */

@@ -15,9 +15,20 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/strbuf.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/spec/sweep_spec.h"
+
+static enum err_code read_secrets(struct sweep_file *file, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < file->spec->secrets_len && code == ERR_OK; i++) {
+        const char *name = file->spec->secrets[i];
+        code = secret_mask_add(&file->secrets, name, environ_or(name, NULL), err);
+    }
+    return code;
+}
 
 static enum err_code sweep_file_load(struct sweep_file *file,
                                      const struct msg_sweep *message,
@@ -83,7 +94,8 @@ struct sweep_file *sweep_file_create(const struct msg_sweep *message,
     file->experiment_id = mem_printf("%lld", (long long)message->experiment_id);
     file->experiment_location = mem_strdup(message->experiment_location);
     struct err err = { 0 };
-    if (sweep_file_load(file, message, samplers, pruners, &err) != ERR_OK) {
+    if (sweep_file_load(file, message, samplers, pruners, &err) != ERR_OK
+        || read_secrets(file, &err) != ERR_OK) {
         file->error = mem_strdup(err.msg);
     }
     return file;
@@ -118,6 +130,7 @@ void sweep_file_unref(struct sweep_file *file)
     }
     sweep_spec_destroy(file->spec);
     metric_rules_destroy(file->rules);
+    secret_mask_fini(&file->secrets);
     mem_free(file->sweep_id);
     mem_free(file->experiment);
     mem_free(file->experiment_id);

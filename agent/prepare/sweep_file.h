@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "agent/metrics/state/history.h"
+#include "agent/process/secret_mask.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "core/message.h"
@@ -39,6 +40,7 @@ struct sweep_file {
     unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
     uint64_t private_inputs; /* bit i % 64: attempts get a copy of input i */
     struct series_history series;
+    struct secret_mask secrets;
 };
 
 /* Parses what the coordinator sent; never fails, see `error`. One reference. */

@@ -15,10 +15,10 @@
 #include "base/sys/secret_file.h"
 #include "coordinator/client/client.h"
 #include "proto/host.h"
+#include "proto/key_role.h"
 #include "proto/keys.h"
 #include "store/shared_home.h"
 
-#define SHARED_KEY     "agents"
 #define TITLE          "winnow coordinator at "
 #define HEAD           "# " TITLE
 #define FILE_BYTES_MAX ((size_t)16 * 1024)
@@ -29,9 +29,9 @@
 enum err_code access_key(const char *home, char **path_out, struct err *err)
 {
     AUTO_FREE char *keys = fsx_path_join(home, "keys");
-    AUTO_FREE char *path = fsx_path_join(keys, SHARED_KEY ".key");
+    AUTO_FREE char *path = fsx_path_join(keys, KEY_OF_POOLS ".key");
     enum err_code code =
-        fsx_exists(path) ? ERR_OK : keys_generate(keys, SHARED_KEY, err);
+        fsx_exists(path) ? ERR_OK : keys_generate(keys, KEY_OF_POOLS, err);
     if (code == ERR_OK) {
         *path_out = mem_take(&path);
     }

@@ -71,6 +71,9 @@ static void agent_destroy(struct agent *agent)
     mem_free(agent->id);
     mem_free(agent->host);
     mem_free(agent->quarantine_cause);
+    mem_free(agent->key_name);
+    mem_free(agent->owner);
+    mem_free(agent->variables);
     map_u64_fini(&agent->sweeps_sent);
     vec_fini(&agent->failure_streak);
     mem_free(agent);

@@ -176,6 +176,7 @@ struct trial {
     const struct revision *revision; /* whose space x is a point of */
     uint32_t number;
     uint32_t attempts; /* given out so far; the newest one's number */
+    uint32_t agent;    /* key of the agent that got the newest attempt */
     uint32_t outside;  /* the newest space does not allow its point: since which
                           revision; 0: it does */
     uint32_t ran_as;   /* the revision of the sweep's file that its newest attempt got;
@@ -317,6 +318,8 @@ struct sweep {
     struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
     struct map_str names;     /* metric names reported so far, bounded */
+    struct map_u64 earlier;   /* trial << 32 | attempt → struct agent, except for each
+                                 trial's newest attempt */
     struct map_str asked;     /* parameters as trials asked for them → struct space */
     bool has_learned;         /* its open space has grown … */
     uint32_t widenings;       /* … in so many revisions without a new name */
@@ -386,12 +389,14 @@ struct agent {
     uint32_t unprepared;           /* sweeps that have it in sweep.unprepared */
     struct list_node watched_node; /* in engine.watched */
     /* not recorded: */
-    uint64_t peer;         /* its connection; 0: none */
-    struct mono probe_at;  /* while quarantined: time of the next probe */
-    bool expected;         /* lease is running */
-    bool leaving;          /* it is shutting down: gets nothing more */
-    bool loses_spelling;   /* see struct msg_hello */
-    bool predates_suggest; /* likewise */
+    uint64_t peer;                      /* its connection; 0: none */
+    struct mono probe_at;               /* while quarantined: time of the next probe */
+    bool expected;                      /* lease is running */
+    bool leaving;                       /* it is shutting down: gets nothing more */
+    bool loses_spelling;                /* see struct msg_hello */
+    bool predates_suggest;              /* likewise */
+    bool confined;                      /* likewise */
+    char *key_name, *owner, *variables; /* likewise: user, owner and variables */
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */

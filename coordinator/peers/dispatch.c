@@ -14,8 +14,11 @@
 
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/text.h"
 #include "base/times.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/agent_rights.h"
+#include "coordinator/peers/replies.h"
 #include "coordinator/requests/requests.h"
 #include "proto/wire/files.h"
 #include "proto/wire/session.h"
@@ -85,6 +88,19 @@ static struct blob_hash hash_of(const char *text)
     return hash;
 }
 
+/* The same response whether or not the file exists. */
+static void deny_blob(struct session *session, const struct msg_blob_get *get)
+{
+    uint8_t *data = NULL;
+    size_t len = 0;
+    struct msg_blob_data denial = { .hash = get->hash,
+                                    .offset = get->offset,
+                                    .error = "no sweep of this agent needs it" };
+    if (wire_pack_blob_data(&denial, &data, &len, NULL) == ERR_OK) {
+        IGNORE_ERR(session_send(session, data, len), "the agent asks again");
+    }
+}
+
 static void on_blob_get(struct coordinator *c,
                         struct session *session,
                         const struct codec_message *msg)
@@ -93,6 +109,10 @@ static void on_blob_get(struct coordinator *c,
     struct err err = { 0 };
     if (wire_read_blob_get(msg->env->blob_get, &get, &err) != ERR_OK) {
         refuse_message(c, session, msg->type, &err);
+        return;
+    }
+    if (!agent_rights_may_fetch(c, session, get.hash)) {
+        deny_blob(session, &get);
         return;
     }
     struct blob_hash hash = hash_of(get.hash);
@@ -148,7 +168,11 @@ static void to_engine(struct coordinator *c,
 {
     struct event event = coordinator_event(c, EV_HELLO, session->peer);
     struct err err = { 0 };
-    if (wire_event(&c->wire, msg, session->user, &event, &err) != ERR_OK) {
+    struct key_role role;
+    if (wire_event(&c->wire, msg, session->user, &event, &err) != ERR_OK
+        || (msg->type == MSG_HELLO
+            && agent_rights_admit(c, session, &event.as.hello, &role, &err)
+                   != ERR_OK)) {
         refuse_message(c, session, msg->type, &err);
         return;
     }
@@ -163,15 +187,36 @@ static void to_engine(struct coordinator *c,
     coordinator_step(c, &event);
 }
 
+/* Older agents do not name the attempt, and send these verbs only for trials. */
+static bool is_forwarded(const struct session *session, const Winnow__Request *request)
+{
+    const char *verb = text_or(request->verb, "");
+    return request->attempt != NULL
+           || (session->agent_id != NULL
+               && (strcmp(verb, "track") == 0 || strcmp(verb, "artifact_bytes") == 0));
+}
+
 static void on_request(struct coordinator *c,
                        struct session *session,
                        const struct codec_message *msg)
 {
     const Winnow__Request *request = msg->env->request;
+    const Winnow__AttemptKey *named = request->attempt;
     struct str data = { (const char *)request->data.data, request->data.len };
-    requests_handle(
-        c, session, request->id,
-        (struct request_words){ request->verb, request->args, data, &session->who });
+    struct principal who = session->who;
+    struct attempt_key key = { 0 };
+    struct err err = { 0 };
+    if (named != NULL) {
+        key = (struct attempt_key){ named->sweep, named->trial, named->attempt };
+    }
+    if (is_forwarded(session, request)
+        && agent_rights_trial(c, session, named != NULL ? &key : NULL, &who, &err)
+               != ERR_OK) {
+        replies_add_text(session, request->id, err.code, err.msg);
+        return;
+    }
+    requests_handle(c, session, request->id,
+                    (struct request_words){ request->verb, request->args, data, &who });
 }
 
 #define on_hello     to_engine

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/agent_rights.h"
 #include "coordinator/peers/control.h"
 #include "coordinator/peers/join_requests.h"
 #include "coordinator/peers/replies.h"
@@ -56,7 +57,9 @@ static void on_recv(void *ctx,
     /* The key of the control port stands for the home's owner, like the Unix socket. */
     if (session->user == NULL && user_id != NULL && link->kind != LINK_CONTROL) {
         session->user = mem_strdup(user_id);
-        session->who = policy_key(coordinator_policy(c), user_id);
+        session->who = key_is_agents_only(c, user_id)
+                           ? principal_make(PRINCIPAL_AGENT, user_id)
+                           : policy_key(coordinator_policy(c), user_id);
     }
     inbox_add_frame(&c->inbox, session->peer, data, len);
     if (c->inbox.bytes.len > COORDINATOR_INBOX_BYTES_MAX) {

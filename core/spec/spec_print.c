@@ -425,6 +425,7 @@ void sweep_spec_print(const struct sweep_spec *spec, struct strbuf *out)
     spec_print_log(spec, out);
     sweep_spec_print_enqueue(spec, out);
     sweep_spec_print_imports(spec, out);
+    spec_print_secrets(spec, out);
     spec_print_artifacts(spec, out);
     spec_print_model(spec, out);
     spec_print_notify(spec, out);

@@ -75,6 +75,10 @@ void spec_read_log(struct spec_item item, struct sweep_spec *spec);
 /* Appends its lines, if there are any. */
 void spec_print_log(const struct sweep_spec *spec, struct strbuf *out);
 
+/* data/spec_secrets.c: `secrets`. */
+void spec_read_secrets(struct spec_item list, struct sweep_spec *spec);
+void spec_print_secrets(const struct sweep_spec *spec, struct strbuf *out);
+
 /* spec_artifacts.c: `artifacts`. */
 void spec_read_artifacts(struct spec_item item, struct sweep_spec *spec);
 /* Appends its lines, if there are any. */

@@ -251,6 +251,7 @@ static void read_all(struct spec_item root,
     spec_read_pools(spec_key(&file, "pools"), spec);
     spec_read_tags(spec_key(&file, "tags"), spec);
     spec_read_files(&file, spec);
+    spec_read_secrets(spec_key(&file, "secrets"), spec);
     spec_key(&file, "params"); /* see spec_read_space */
     spec_key(&file, "config"); /* read above; errors list the common keys first */
     spec_key(&file, "wandb");
@@ -334,6 +335,14 @@ enum err_code sweep_spec_parse_project(const char *text,
     return ERR_OK;
 }
 
+static void secrets_free(struct sweep_spec *spec)
+{
+    for (size_t i = 0; i < spec->secrets_len; i++) {
+        mem_free(spec->secrets[i]);
+    }
+    mem_free(spec->secrets);
+}
+
 void sweep_spec_destroy(struct sweep_spec *spec)
 {
     if (spec == NULL) {
@@ -366,6 +375,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
         mem_free(spec->imports[i].metric);
     }
     spec_files_fini(spec);
+    secrets_free(spec);
     command_destroy(spec->command);
     config_spec_destroy(spec->config);
     wandb_spec_destroy(spec->wandb);

@@ -286,6 +286,8 @@ struct sweep_spec {
     size_t outputs_len;
     char **code; /* patterns (base/glob.h) in the project, or "." */
     size_t code_len;
+    char **secrets; /* variables that agents must have; NULL without the key */
+    size_t secrets_len;
     bool once;         /* no `space`: one trial, whose parameters are `params` */
     bool no_objective; /* the objective is NO_OBJECTIVE_METRIC */
     bool

@@ -81,6 +81,7 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     body.job = unconst(hello->job);
     body.job_id = unconst(hello->job_id);
     body.job_node = unconst(hello->job_node);
+    body.variables = unconst(hello->variables);
     WIRE_FLAG(&body, may_take_name, hello->may_take_name);
     WIRE_FLAG(&body, sets_experiment, hello->sets_experiment);
     WIRE_FLAG(&body, keeps_spelling, !hello->loses_spelling);
@@ -184,6 +185,7 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .sets_experiment = from->sets_experiment != 0,
                                .loses_spelling = from->keeps_spelling == 0,
                                .predates_suggest = from->suggests == 0,
+                               .variables = from->variables,
                                .home_id = from->home_id,
                                .held = memory->held.ptr,
                                .held_len = memory->held.len };

@@ -130,6 +130,7 @@ class Lab:
         self.env = {k: v for k, v in os.environ.items() if not k.startswith("WINNOW_")}
         self.env["WINNOW_HOME"] = self.home
         self.env["XDG_CACHE_HOME"] = self.path("cache")
+        self.env["WINNOW_GPU_LOCKS"] = self.path("gpu-locks")  # each test is a machine
         atexit.register(self.close)
 
     def path(self, *parts):

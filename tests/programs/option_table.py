@@ -46,10 +46,10 @@ CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 
            "metrics g/0", "artifacts g/0", "project g", "top", "pause one", "resume one",
            "stop one", "edit one --set budget.trials=9", "enqueue g x=1 y=1",
            "import one results.csv", "retry g", "confirm g", "reproduce g/0", "submit g.yaml",
-           "pool", "agents", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
+           "pool", "agents", "invite", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
            "lineage g", "score m/1 rows.csv", "rm g", "gc", "init --from g", "users",
            "groups", "tokens", "grant everybody RUN", "revoke everybody RUN", "grants", "whoami"]
-HOME_ONLY = ["run g.yaml", "replay", "coordinator", "invite", "keygen k", "ask-tell g.yaml",
+HOME_ONLY = ["run g.yaml", "replay", "coordinator", "keygen k", "ask-tell g.yaml",
              "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
 # The parent of this home is a file, so it can be neither opened nor created.
 TARGETS = [Error(f"{line} [--home token/home]", "token") for line in CLIENTS + HOME_ONLY]
@@ -265,6 +265,7 @@ CLUSTERS = [
     *[Error(f"{NEW_COORDINATOR} [{option} 0]", f"{option} is '0'")
       for option in ["--user-slots", "--log-age", "--log-limit"]],
     Effect("invite --address 127.0.0.1 [--for 3d] [--uses 17]", "3 ?d", "17 ", cluster="--share ."),
+    Error("invite --address 127.0.0.1 [--user carol]", "carol", cluster="--share ."),
     Effect("invite [--address 127.0.0.1]", "winnow agent --join", cluster="--share ."),
     Effect(f"{AGENT} [--slots 7] [--cpus 13] [--memory 3GiB] [--gpus 5,6] [--cache own-cache] "
            "[--work-dir own-dir]", "7 slots", "13 cpus", "3 ?GiB", "2 gpus", "files:.* own-cache",

@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "coordinator/engine/agents/assignment.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/active_sweeps.h"
 #include "coordinator/engine/schedule/engine_pool.h"
@@ -130,6 +131,24 @@ static bool admit_collected(struct engine *engine,
     return true;
 }
 
+/* Acknowledges a report or log like that of an attempt that does not exist. */
+static void discard(const struct event *event, struct effects *effects)
+{
+    const struct report *report = &event->as.report;
+    const struct msg_log *log = &event->as.log;
+    struct message ack = { .kind = TO_AGENT_ACK };
+    if (event->kind == EV_REPORT) {
+        ack.as.ack =
+            (struct msg_ack){ .key = report->key,
+                              .seq = report->first_seq + report_entries(report) - 1 };
+    } else {
+        ack.kind = TO_AGENT_LOG_ACK;
+        ack.as.log_ack =
+            (struct msg_log_ack){ .key = log->key, .offset = log->offset + log->len };
+    }
+    engine_send(effects, event->peer, ack);
+}
+
 /* Only the agent that an attempt was assigned to can have written its reports, so the
  * collector needs no identity, and takes nothing away from an agent that is alive. New
  * entries count as a sign of life from that agent. */
@@ -138,12 +157,16 @@ bool engine_reporter(struct engine *engine,
                      struct agent **agent_out,
                      struct effects *effects)
 {
-    if (engine->collector == 0 || event->peer != engine->collector) {
-        *agent_out = engine_heard(engine, event, effects);
-        return *agent_out != NULL;
-    }
     bool is_report = event->kind == EV_REPORT;
     struct attempt_key key = is_report ? event->as.report.key : event->as.log.key;
+    if (engine->collector == 0 || event->peer != engine->collector) {
+        *agent_out = engine_heard(engine, event, effects);
+        if (*agent_out != NULL && !agent_may_report(engine, *agent_out, key)) {
+            discard(event, effects);
+            return false;
+        }
+        return *agent_out != NULL;
+    }
     const struct trial *trial = engine_trial(engine, key);
     struct attempt *live = trial != NULL ? trial->live : NULL;
     *agent_out = live != NULL && live->number == key.attempt ? live->agent : NULL;
@@ -306,6 +329,12 @@ static char *hello_objection(const struct engine *engine,
     }
     const struct agent *known =
         map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
+    if (known != NULL && hello_impersonates(known, hello)) {
+        *code_out = ERR_DENIED;
+        return mem_printf("agent '%s' belongs to another key or user: start this agent "
+                          "with a new --work-dir",
+                          known->id);
+    }
     if (known != NULL && hello->boot < known->boot) {
         *code_out = ERR_STATE;
         return mem_printf("a newer process of agent '%s' has already connected (boot "
@@ -429,8 +458,8 @@ static struct verdict judge(struct engine *engine,
 {
     struct verdict verdict = { .key = held->key, .verdict = VERDICT_FORGET };
     const struct trial *trial = engine_trial(engine, held->key);
-    if (trial == NULL || held->key.attempt == 0
-        || held->key.attempt > trial->attempts) {
+    if (trial == NULL || held->key.attempt == 0 || held->key.attempt > trial->attempts
+        || !agent_may_report(engine, agent, held->key)) {
         return verdict;
     }
     struct attempt *live = held_live(engine, agent, held);
@@ -479,11 +508,21 @@ static void mend_missing(struct engine *engine,
     }
 }
 
+static void set_text(char **field, const char *text)
+{
+    mem_free(*field);
+    *field = mem_strdup(text);
+}
+
 static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
 {
     agent->pid = hello->pid;
     agent->loses_spelling = hello->loses_spelling;
     agent->predates_suggest = hello->predates_suggest;
+    agent->confined = hello->confined;
+    set_text(&agent->key_name, hello->user);
+    set_text(&agent->owner, hello->owner);
+    set_text(&agent->variables, hello->variables);
     agent->slots = hello->slots;
     agent->cpus = hello->cpus;
     agent->memory_bytes = hello->memory_bytes;

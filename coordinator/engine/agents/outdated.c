@@ -104,6 +104,9 @@ const char *outdated_lacks(const struct sweep *sweep)
     if (spec->space->open || spec->stop_advisory || is_check) {
         return "open or advisory sweeps or of model checks";
     }
+    if (spec->secrets != NULL) {
+        return "sweeps with secrets";
+    }
     return spec->has_step_keys ? "sweeps with inputs, outputs, code or params, or "
                                  "without a space or an objective"
                                : NULL;

@@ -25,9 +25,9 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "coordinator/engine/agents/assignment.h"
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/agents/failure_streak.h"
-#include "coordinator/engine/agents/outdated.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/engine_sweep.h"
@@ -58,7 +58,7 @@ bool others_can(const struct engine *engine,
             container_of(engine->leases.nodes[i], struct agent, lease_node);
         if (other != agent && !other->quarantined && !agent_is_leaving(other)
             && other->only_sweep == 0 && could_run(other, sweep)
-            && !outdated_cannot_run(other, sweep)
+            && (other->slots == 0 || agent_is_eligible(other, sweep))
             && agent_lacks(engine, other, sweep) == NULL) {
             return true;
         }
@@ -116,7 +116,7 @@ bool agent_rests(const struct engine *engine,
     bool probe =
         engine->now.ns >= agent->probe_at.ns && list_is_empty(&agent->attempts);
     const struct unprepared *lacks = agent_lacks(engine, agent, sweep);
-    return outdated_cannot_run(agent, sweep) || (lacks != NULL && lacks->excluded)
+    return !agent_is_eligible(agent, sweep) || (lacks != NULL && lacks->excluded)
            || (((agent->quarantined && !probe) || lacks != NULL)
                && others_can(engine, agent, sweep));
 }

@@ -759,6 +759,7 @@ void sweep_destroy(struct sweep *sweep)
     heap_fini(&sweep->holds);
     vec_destroy_all(&sweep->trials, trial_destroy);
     map_str_fini(&sweep->names);
+    map_u64_fini(&sweep->earlier);
     sweep_free_asked(sweep);
     knowledge_destroy(sweep->known);
     knowledge_destroy(sweep->lent);

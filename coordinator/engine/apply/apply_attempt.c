@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "coordinator/engine/agents/assignment.h"
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/apply/apply.h"
@@ -158,6 +159,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
         joined_assigned(trial->joined, attempt->number);
     }
     trial->resumed = false;
+    assignment_note(engine, trial, agent);
     trial->attempts = attempt->number;
     trial->ran_as = assigned->revision;
     trial->live = attempt;

@@ -42,6 +42,8 @@
     X(EXCLUDED, "excluded")       /* who could was excluded by a rule of on_log */     \
     X(UNPREPARED, "unprepared")   /* who could has not its project or environment */   \
     X(OUTDATED, "outdated")       /* an agent is too old for the sweep */              \
+    X(OTHER_USER, "other_user")   /* an agent runs only another user's sweeps */       \
+    X(SECRETS, "secrets")         /* an agent lacks one of the sweep's secrets */      \
     X(OTHER_SWEEP, "other_sweep") /* the next free slot goes to another sweep */       \
     X(SUSPECT, "suspect")         /* queued again, its attempt may still come back */  \
     X(CHECKPOINT, "checkpoint")   /* waits for the agent that has its checkpoint */    \

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/strbuf.h"
+#include "coordinator/engine/agents/assignment.h"
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/agents/outdated.h"
 #include "coordinator/engine/agents/quarantine.h"
@@ -496,7 +497,7 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
         const struct agent *agent = item;
         if (agent_could(agent, need) && agent_rests(ask->engine, agent, ask->sweep)
             && agent_lacks(ask->engine, agent, ask->sweep) == NULL
-            && !outdated_cannot_run(agent, ask->sweep)) {
+            && agent_is_eligible(agent, ask->sweep)) {
             first = first == NULL ? agent : first;
             n++;
         }
@@ -531,6 +532,38 @@ static void tell_outdated(const struct asking *ask)
                 mem_printf("agent '%s' is too old for trials of %s", agent->id,
                            outdated_lacks(ask->sweep)),
                 mem_strdup("upgrade winnow on that machine and restart the agent"));
+    }
+}
+
+static void tell_ineligible(const struct asking *ask, const struct resources *need)
+{
+    const struct agent *lacking = NULL;
+    size_t private_agents = 0;
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&ask->engine->peers, &pos, NULL, &item)) {
+        const struct agent *agent = item;
+        if (!agent_could(agent, need) || outdated_cannot_run(agent, ask->sweep)) {
+            continue;
+        }
+        if (!agent_serves_owner(agent, ask->sweep)) {
+            private_agents++;
+        } else if (agent_missing_secret(agent, ask->sweep) != NULL) {
+            lacking = agent;
+        }
+    }
+    if (lacking != NULL) {
+        const char *name = agent_missing_secret(lacking, ask->sweep);
+        because(ask, EXPLAIN_SECRETS,
+                mem_printf("agent '%s' does not have the secret %s", lacking->id, name),
+                mem_printf("export %s and restart the agent", name));
+    }
+    if (private_agents > 0) {
+        because(
+            ask, EXPLAIN_OTHER_USER,
+            mem_printf("%zu agent%s only the sweeps of other users", private_agents,
+                       private_agents == 1 ? " runs" : "s run"),
+            mem_strdup("start an agent of your own or a shared one: winnow invite"));
     }
 }
 
@@ -630,6 +663,7 @@ bool why_agents_full(const struct asking *ask)
     }
     tell_aside(ask, need);
     tell_outdated(ask);
+    tell_ineligible(ask, need);
     tell_drained(ask, need);
     tell_kept(ask, need);
     tell_unprepared(ask);

@@ -254,7 +254,8 @@ static int64_t sweep_ends_ms(const struct sweep *sweep)
 static bool is_odd(const struct engine *engine, const struct sweep *sweep)
 {
     return sweep->keeper != NULL || sweep->unprepared.len > 0
-           || engine_has_on_demand(engine, sweep);
+           || engine_has_on_demand(engine, sweep) || sweep->spec->secrets_len > 0
+           || engine_has_own_agent(engine, sweep->user);
 }
 
 static const struct user *counted_user(const struct engine *engine,

@@ -8,14 +8,15 @@
  * covers one attempt of a sweep that has none, so the sweep makes progress without
  * displacing others.
  *
- * No step visits all agents. An ordinary agent's capacity depends only on what an
+ * Steps do not visit all agents. An ordinary agent's capacity depends only on what an
  * attempt needs, so the index keeps one ranking of these agents for each kind of needs,
  * built on first use and updated when an agent changes. The few special agents, whose
  * capacity also depends on the sweep or the time, are in a list and are evaluated on
- * every query. */
+ * every query. Only sweeps with secrets, which any agent may lack, visit all. */
 #include "coordinator/engine/schedule/placement.h"
 
 #include <math.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/compiler.h"
@@ -231,7 +232,7 @@ static bool agent_is_special(const struct agent *agent)
 {
     return agent->only_sweep == 0
            && (agent->quarantined || agent->keeps_for != NULL || agent->unprepared > 0
-               || agent->predates_suggest);
+               || agent->predates_suggest || agent->owner != NULL);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */
@@ -446,6 +447,17 @@ const struct agent *engine_agent_without_suggest(const struct engine *engine)
     return NULL;
 }
 
+bool engine_has_own_agent(const struct engine *engine, const struct user *user)
+{
+    LIST_FOREACH (node, &engine->index->special) {
+        const char *owner = container_of(node, struct agent, entry.special_node)->owner;
+        if (owner != NULL && strcmp(owner, user->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The best agent seen so far. */
 struct choice {
     struct agent *agent; /* NULL: none */
@@ -489,6 +501,14 @@ static void survey_ranking(struct survey *survey, struct rank_query query)
 static struct survey survey_all(const struct engine *engine, const struct sweep *sweep)
 {
     struct survey survey = { .engine = engine, .sweep = sweep };
+    if (sweep->spec->secrets_len > 0) {
+        size_t pos = 0;
+        void *agent = NULL;
+        while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
+            survey.room += survey_agent(&survey, agent);
+        }
+        return survey;
+    }
     if (engine_has_on_demand(engine, sweep)) {
         survey_ranking(&survey,
                        (struct rank_query){ .by = RANK_WANTED, .sweep = sweep->key });
@@ -524,20 +544,36 @@ static bool needs_less(const struct resources *a, const struct resources *b)
            || a->nodes < b->nodes;
 }
 
+static void offer_keeper(struct choice *best,
+                         const struct engine *engine,
+                         struct agent *agent,
+                         const struct sweep *sweep)
+{
+    if (agent_could(agent, sweep_next_needs(sweep)) && agent->keeps_for == NULL
+        && !agent->quarantined && !agent_rests(engine, agent, sweep)) {
+        choice_offer(best, agent, agent->used_slots);
+    }
+}
+
 /* Of the agents that could run it if they had fewer attempts, the one with the fewest;
  * NULL: none. */
 static struct agent *find_keeper(const struct engine *engine, const struct sweep *sweep)
 {
-    struct rank_query query = { .by = RANK_LOAD, .need = *sweep_next_needs(sweep) };
-    struct agent *first = priority_set_first(ranking_for(engine, query));
-    struct choice best = { .agent = first,
-                           .key = first != NULL ? first->used_slots : 0 };
-    LIST_FOREACH (node, &engine->index->special) {
-        struct agent *agent = container_of(node, struct agent, entry.special_node);
-        if (agent_could(agent, &query.need) && agent->keeps_for == NULL
-            && !agent->quarantined && !agent_rests(engine, agent, sweep)) {
-            choice_offer(&best, agent, agent->used_slots);
+    struct choice best = { .agent = NULL };
+    if (sweep->spec->secrets_len > 0) {
+        size_t pos = 0;
+        void *agent = NULL;
+        while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
+            offer_keeper(&best, engine, agent, sweep);
         }
+        return best.agent;
+    }
+    struct rank_query query = { .by = RANK_LOAD, .need = *sweep_next_needs(sweep) };
+    best.agent = priority_set_first(ranking_for(engine, query));
+    best.key = best.agent != NULL ? best.agent->used_slots : 0;
+    LIST_FOREACH (node, &engine->index->special) {
+        offer_keeper(&best, engine,
+                     container_of(node, struct agent, entry.special_node), sweep);
     }
     return best.agent;
 }

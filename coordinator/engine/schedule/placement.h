@@ -62,4 +62,7 @@ void room_release(struct sweep *sweep);
 void agent_take_room(struct agent *agent, const struct attempt *attempt);
 void agent_give_room(struct agent *agent, const struct attempt *attempt);
 
+/* Whether a connected agent runs only this user's sweeps. */
+bool engine_has_own_agent(const struct engine *engine, const struct user *user);
+
 #endif

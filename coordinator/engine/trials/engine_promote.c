@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "coordinator/engine/agents/assignment.h"
 #include "coordinator/engine/agents/engine_agent.h"
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/apply/apply.h"
@@ -166,6 +167,7 @@ is_gone(struct engine *engine, const struct agent *agent, const struct sweep *sw
     struct mono until = mono_add_ms(heard, engine->lease_ms);
     if (agent->peer != 0) {
         return agent->quarantined || agent_lacks(engine, agent, sweep) != NULL
+               || !agent_is_eligible(agent, sweep)
                || (!agent->leaving && !agent_could(agent, need));
     }
     if (mono_before(engine->now, until)) {
@@ -317,12 +319,16 @@ void engine_let_go(struct engine *engine, struct sweep *sweep, struct effects *e
             trial_leave_files(sweep->trials.ptr[found->never.ptr[i]]);
         }
     }
-    if (stopping->let_go.len > 0 && map_u64_next(&engine->peers, &pos, NULL, &item)) {
-        tell_agent(sweep, item, effects); /* any agent can remove shared files */
+    while (stopping->let_go.len > 0
+           && map_u64_next(&engine->peers, &pos, NULL, &item)) {
+        if (agent_serves_owner(item, sweep)) {
+            tell_agent(sweep, item, effects); /* any of these can remove shared files */
+            break;
+        }
     }
     while (item != NULL && stopping->let_go.len > 0) {
         struct agent *holder = stopping->let_go.ptr[stopping->let_go.len - 1].agent;
-        if (holder->peer != 0) {
+        if (holder != NULL && holder->peer != 0) {
             tell_agent(sweep, holder, effects);
         } else {
             stopping->let_go.len--;
@@ -341,7 +347,8 @@ void engine_on_kept(struct engine *engine,
     AUTO_VEC VEC(uint32_t) over = { 0 };
     for (size_t i = 0; agent != NULL && sweep != NULL && i < kept->len; i++) {
         const struct trial *trial = sweep_trial(sweep, kept->trials[i]);
-        if (trial != NULL && checkpoint_is_over(trial, agent)) {
+        if (trial != NULL && agent_serves_owner(agent, sweep)
+            && checkpoint_is_over(trial, agent)) {
             vec_push(&over, kept->trials[i]);
         }
     }

@@ -13,6 +13,7 @@ add_unit_test(engine_quarantine test_engine_quarantine.c ../../../lib/engine_rig
 add_unit_test(engine_backoff test_engine_backoff.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_clock test_engine_clock.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_log test_engine_log.c ../../../lib/engine_rig.c LIBS engine)
+add_unit_test(assignment test_assignment.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_posted test_engine_posted.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_keep test_engine_keep.c ../../../lib/engine_rig.c LIBS engine)
 add_unit_test(engine_model test_engine_model.c ../../../lib/engine_rig.c LIBS engine)

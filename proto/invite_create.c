@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* invite.c – creates a join token and records it in the coordinator's keys directory.
- */
-#include "agent/join/invite.h"
+/* invite_create.c – creates a join token and records it in the keys directory. */
+#include "proto/invite_create.h"
 
 #include <string.h>
 
@@ -32,8 +31,10 @@ static enum err_code make_token(const char *keys_dir,
     return code;
 }
 
-enum err_code
-invite_print(const struct invite_request *request, struct strbuf *out, struct err *err)
+enum err_code invite_create(const struct invite_request *request,
+                            struct strbuf *out,
+                            struct strbuf *note,
+                            struct err *err)
 {
     AUTO_FREE char *addresses = NULL;
     AUTO_FREE char *dir = fsx_path_join(request->home, "keys");
@@ -55,6 +56,9 @@ invite_print(const struct invite_request *request, struct strbuf *out, struct er
     if (code != ERR_OK) {
         return code;
     }
+    if (request->user != NULL) {
+        memcpy(invite.user, request->user, strlen(request->user) + 1);
+    }
     join_token_keys(&token, &keys);
     memcpy(invite.public_key, keys.public_key, sizeof invite.public_key);
     keys_wipe_agent(&keys);
@@ -63,9 +67,13 @@ invite_print(const struct invite_request *request, struct strbuf *out, struct er
         AUTO_FREE char *word = join_token_print(&token);
         num_format_duration_ms(invite.ends_ms - now_ms, span);
         strbuf_addf(out, "winnow agent --join %s\n", word);
-        request->warn("this token is valid for %s; run the command on machines that "
-                      "can reach %s (at most %llu agents)",
-                      span, addresses, (unsigned long long)invite.uses);
+        strbuf_addf(note,
+                    "this token is valid for %s; run the command on machines that "
+                    "can reach %s (at most %llu agents)",
+                    span, addresses, (unsigned long long)invite.uses);
+        if (request->user != NULL) {
+            strbuf_addf(note, "; they run only the sweeps of %s", request->user);
+        }
     }
     return code;
 }

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_gpu_claim.c – agents that share the GPUs of a machine. */
+#include "agent/machine/gpu_claim.h"
+#include "tests/lib/test.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+
+struct offer {
+    struct resources_found found;
+    struct gpu_claims claims;
+};
+
+static void offer_init(struct offer *offer, const char *root, const char *gpus)
+{
+    AUTO_FREE char *locks = fsx_path_join(root, "locks");
+    struct err err = { 0 };
+    setenv(GPU_CLAIM_ENV, locks, 1);
+    offer->found = (struct resources_found){ .cpus = 1 };
+    assert_ok(gpus_parse(gpus, "--gpus", &offer->found.gpus, &err), &err);
+    gpu_claims_init(&offer->claims, root, &offer->found);
+}
+
+/* The devices that it gets for `mask`; 0: it must wait. */
+static uint64_t take(struct offer *offer, uint64_t mask, int *fd)
+{
+    enum err_code code = gpu_claims_take(&offer->claims, &mask, fd, NULL);
+    assert_true(code == ERR_OK || code == ERR_AGAIN);
+    return code == ERR_OK ? mask : 0;
+}
+
+static void test_agents_take_turns(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    struct offer a;
+    struct offer b;
+    int fds[2];
+    int fd = -1;
+    tmpdir_init(&dir);
+    offer_init(&a, dir.path, "0,1");
+    offer_init(&b, dir.path, "0,1");
+    assert_int_equal(take(&a, 1, &fds[0]), 1);
+    assert_int_equal(take(&b, 1, &fds[1]), 2);
+    assert_int_equal(take(&b, 3, &fd), 0);
+    close(fds[0]);
+    assert_int_equal(take(&a, 1, &fd), 0); /* b is next */
+    close(fds[1]);
+    assert_int_equal(take(&b, 3, &fd), 3);
+    close(fd);
+    assert_int_equal(take(&a, 2, &fd), 2);
+    close(fd);
+}
+
+static void test_uuid_and_index_are_one_device(void **state)
+{
+    UNUSED(state);
+    static const char text[] = "GPU UUID: \t GPU-5f8c-11\nDevice Minor: \t 0\n";
+    AUTO_TMPDIR struct tmpdir dir;
+    struct offer by_index;
+    struct offer by_uuid;
+    struct err err = { 0 };
+    int fd = -1;
+    tmpdir_init(&dir);
+    AUTO_FREE char *device = fsx_path_join(dir.path, "proc/driver/nvidia/gpus/0000:01");
+    AUTO_FREE char *file = fsx_path_join(device, "information");
+    assert_ok(fsx_mkdirs(device, 0700, &err), &err);
+    assert_ok(fsx_write_atomic(file, text, strlen(text), 0600, &err), &err);
+    offer_init(&by_index, dir.path, "0");
+    offer_init(&by_uuid, dir.path, "GPU-5f8c");
+    assert_int_equal(take(&by_index, 1, &fd), 1);
+    assert_int_equal(take(&by_uuid, 1, &fd), 0);
+    gpu_claims_fini(&by_uuid.claims);
+    close(fd);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_agents_take_turns),
+        TEST(test_uuid_and_index_are_one_device),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
