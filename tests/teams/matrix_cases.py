@@ -258,6 +258,7 @@ VERBS = {
     "tree": case(LIST, limit=1),
     "search": case(LIST, max_results=1),
     "groups": case(LIST, group_by="params.x", limit=1),
+    "invite": case(Need(HAVE_RUN - {"key"}, False), address="127.0.0.1"),
     # Last, because the agent then starts the sweeps that the other cases have left.
     "drain": case(OPERATE, first_verb("drain", agent="{agent}"), agent="{agent}", undo=True),
 }
