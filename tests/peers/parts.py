@@ -64,6 +64,7 @@ PARTS = {
     "optuna": Part("optuna numpy", "optuna_runner.check"),
     "optuna-import": Part("optuna", "import_optuna.check_all"),
     "datasets": Part("mlflow", "mlflow_datasets.check"),
+    "teams": Part("mlflow openssl", "mlflow_teams.check"),
     "models": Part("mlflow xgboost lightgbm catboost scikit-learn pandas", "models.run.check_all"),
 }
 

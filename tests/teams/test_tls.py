@@ -58,7 +58,7 @@ def streams_and_files(lab):
     _, url = https_coordinator(lab, *authority.issue("server"))
     data = os.urandom(1 << 20) * 8
     file = f"{url}/api/2.0/mlflow-artifacts/artifacts/large.bin"
-    request(authority, file, data, "PUT").close()
+    request(authority, file, data, "PUT", Origin=url).close()
     assert request(authority, file).read() == data
     equal(request(authority, file, Range="bytes=5000000-5000009").read(), data[5000000:5000010])
     events = request(authority, f"{url}/api/winnow/v1/events")

@@ -57,7 +57,7 @@ function Evidence({ request }: { request: Request }): JSX.Element {
           <div class="quiet">on <bdi>{check.data}</bdi>
             {check.user_id === undefined ? "" : `, run by ${check.user_id}`}</div>
           {check.other_files === true
-            ? <div class="failure">The check evaluated other files than the pinned ones.</div> : null}
+            ? <div class="failure">The check did not use the pinned files.</div> : null}
         </>
       )}
       {digest !== undefined ? <div class="quiet" title={digest}>Files pinned as{" "}
