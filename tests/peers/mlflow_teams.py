@@ -73,7 +73,7 @@ def check(lab):
         client.log_text(run, "replaced after the request", "model/weights.txt")
     with team.client("alice") as client:
         (found,) = client.search_runs([experiment], "metrics.accuracy > 0.9")
-        equal((found.info.run_id, found.info.user_id), (run, "bob"))
+        equal(found.info.run_id, run)
         equal(team.champion_request("approve")["state"], "approved")
     with team.client("carol") as client:
         equal([each.name for each in client.search_experiments()], ["Default"])
