@@ -9,6 +9,8 @@ the like stand for the objects of World.names, and "{n}" for a number that is ne
 import collections
 import hashlib
 
+from team_clients import MISSING, OK
+
 # The roles. Levels apply to the experiment and the model that the cases use.
 ADMINS = {"owner", "admin"}
 OPERATORS = ADMINS | {"key"}  # a hand-made key, or the HTTP token
@@ -22,8 +24,9 @@ HAVE_RUN = OPERATORS | {"manager", "author", "runner", "outsider"}
 USERS = MEMBERS - {"key", "trial", "read-only-token"}
 UNKNOWN = {"stranger", "removed"}
 
-# on_object: to the outsider, the object must look like one that does not exist.
-Need = collections.namedtuple("Need", "roles on_object")
+# on_object: to the outsider, the object must look like one that does not exist, for which
+# the response is `absent`.
+Need = collections.namedtuple("Need", "roles on_object absent", defaults=[MISSING])
 NOTHING = Need(MEMBERS | UNKNOWN | {"agent"}, False)
 LOGIN = Need(MEMBERS | {"agent"}, False)
 LIST = Need(MEMBERS, False)
@@ -31,6 +34,7 @@ CREATE = Need(MEMBERS - READ_ONLY, False)
 OPERATE = Need(OPERATORS, False)
 ADMIN = Need(ADMINS, False)
 READ = Need(READERS, True)
+READ_OR_EMPTY = Need(READERS, True, OK)
 EDIT = Need(EDITORS, True)
 APPROVE = Need(EDITORS - {"trial"}, True)
 MANAGE = Need(MANAGERS, True)
@@ -138,7 +142,7 @@ ENDPOINTS = {
     "LOGGED_MODEL_MEASURE": case(EDIT, **R, metrics=[{**METRIC, **L}]),
     "LOGGED_MODEL_FILES": case(READ, **L),
 
-    "METRIC_HISTORY": case(READ, **R, metric_key="loss"),
+    "METRIC_HISTORY": case(READ_OR_EMPTY, **R, metric_key="loss"),
     "METRIC_HISTORY_BULK": case(LIST, run_id=["{public_run}"], metric_key="loss"),
     "METRIC_HISTORY_INTERVAL": case(LIST, run_ids=["{public_run}"], metric_key="loss"),
     "ARTIFACT_LIST": case(READ, **R),
@@ -187,8 +191,8 @@ ENDPOINTS = {
     "USER_UPDATE": case(ADMIN, new("user"), name="{it}", admin=True),
     "USER_DELETE": case(ADMIN, new("user"), name="{it}"),
     "USER_LIST": case(ADMIN),
-    "GROUP_ADD": case(ADMIN, name="group-{n}", users=["viewer"]),
-    "GROUP_REMOVE_USERS": case(ADMIN, new("group"), name="{it}", users=["viewer"]),
+    "GROUP_ADD": case(ADMIN, name="group-{n}", users=["requester"]),
+    "GROUP_REMOVE_USERS": case(ADMIN, new("group"), name="{it}", users=["requester"]),
     "GROUP_DELETE": case(ADMIN, new("group"), name="{it}"),
     "GROUP_LIST": case(ADMIN),
     "TOKEN_CREATE": case(VIEWERS_TOKEN, user="viewer"),
@@ -245,11 +249,12 @@ VERBS = {
              case(MANAGE, first("RUN_RESTORE", run_id="{parent}"), action="delete",
                   run_ids=["{parent}"])],
     **{verb: case(READ, **S) for verb in """explain revisions trials best logs outputs progress
-       summary search_trials order columns importance results failures findings curves
+       summary search_trials order columns importance failures findings curves
        timeline""".split()},
     **{verb: case(READ, ref="{sweep}") for verb in ("show", "resolve", "history")},
     **{verb: case(READ, run="{trial}") for verb in ("descendants", "lineage", "metrics", "log",
                                                     "artifacts")},
+    "results": case(READ, sweep="{pareto}"),
     "rows": case(READ, **S, numbers="0"),
     "effects": case(READ, **S, parameter="x"),
     **{verb: case(LIST) for verb in """ls events agents pools gauges experiments keys names
@@ -281,15 +286,18 @@ ROUTES = {
              path=f"{FILES}/{PLACE}/f"),
         # Files outside all runs belong to the experiment Default.
         case(OPERATE, method="PUT", path=FILES + "/shared/f{n}")],
-    "get-artifact": case(READ, method="GET", path="/get-artifact?run_id={run}&path=model/weights"),
+    "get-artifact": case(READ, method="GET",
+                         path="/get-artifact?run_id={run}&path=model/weights"),
     "model-versions/get-artifact": case(
-        READ, method="GET", path="/model-versions/get-artifact?name={model}&version=1&path=weights"),
+        READ, method="GET",
+        path="/model-versions/get-artifact?name={model}&version=1&path=weights"),
     **{f"{top}/2.0/mlflow/logged-models/{{run_id}}/artifacts/files": case(
         READ, method="GET",
         path=f"/{top}/2.0/mlflow/logged-models/{{logged}}/artifacts/files?artifact_file_path=f")
        for top in ("api", "ajax-api")},
     "ajax-api/2.0/mlflow/upload-artifact": case(
-        EDIT, method="POST", path="/ajax-api/2.0/mlflow/upload-artifact?run_uuid={run}&path=f{n}"),
+        EDIT, method="POST",
+        path="/ajax-api/2.0/mlflow/upload-artifact?run_uuid={run}&path=f{n}"),
     "page_has_route": case(NOTHING, method="GET", path="/"),
     'V1_PREFIX "events"': case(LIST, method="GET", path="/api/winnow/v1/events"),
     '"/openapi.json"': case(LOGIN, method="GET", path="/openapi.json"),

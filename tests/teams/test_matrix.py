@@ -61,7 +61,8 @@ class World(Team):
         self.add_users()
         self.add_objects()
         self.add_sweeps()
-        self.db = sqlite3.connect(f"file:{lab.home}/store.db?mode=ro", uri=True)
+        self.db, self.snapshot = (sqlite3.connect(f"file:{lab.home}/store.db?mode=ro", uri=True,
+                                                  isolation_level=None) for _ in range(2))
 
     def connection(self, role, transport):
         return next(c.connection for c in self.clients if c[:2] == (role, transport))
@@ -110,12 +111,16 @@ class World(Team):
                   "--work-dir", lab.path("node"), "--slots", "2")
         names.update(sweep=self.sweep(cases.sweep_file("done", 10)),
                      confirmed=self.sweep(cases.sweep_file("confirmed")),
+                     pareto=self.sweep(cases.sweep_file("pareto").replace(
+                         "  metric: value", "  [{metric: value}, {metric: size}]").replace(
+                         "echo", "echo size=1")),
                      failed=self.sweep(cases.sweep_file("failed").replace("echo", "false")))
-        report = "echo $MLFLOW_TRACKING_URI $MLFLOW_TRACKING_TOKEN >new; mv new trial; sleep 600"
+        lab.write("waits.sh", "echo $MLFLOW_TRACKING_URI $MLFLOW_TRACKING_TOKEN >new\n"
+                  "mv new trial\nexec sleep 600\n")
         self.sweep(cases.sweep_file("waits").replace("vision", "other").replace(
-            "echo value={x}", report), "manager")
+            "echo", "sh waits.sh"), "manager")
         url, token = wait_for("the trial", lambda: lab.lines("trial"))[0].split()
-        for sweep in "sweep", "confirmed", "failed":
+        for sweep in "sweep", "confirmed", "pareto", "failed":
             wait_for(sweep, lambda: self.owner.ask("show", ref=names[sweep])["state"] != "running")
         names["agent"] = self.owner.ask("agents")[0]["id"]
         self.owner.ask("drain", agent=names["agent"])
@@ -182,7 +187,7 @@ class World(Team):
 
     def group(self):
         name = self.new_name()
-        self.owner.track("GROUP_ADD", name=name, users=["viewer"])
+        self.owner.track("GROUP_ADD", name=name, users=["requester"])
         return name
 
     def token(self):
@@ -218,14 +223,16 @@ class World(Team):
             return f"98765{name}" if name.isdigit() else f"absent{len(name)}x{name[::-1]}"
         return {key: absent(str(name)) for key, name in self.names.items()}
 
-    def contents(self):
-        """The store, except for what the agent reports about the running trial."""
+    def changed_tables(self):
+        """Since the snapshot, except for what the agent reports about the running trial."""
         tables = self.db.execute("SELECT name, sql FROM sqlite_schema WHERE type = 'table'"
                                  " AND name NOT IN ('agents', 'names')").fetchall()
-        running = "SELECT r.id FROM runs r JOIN sweeps s ON s.run = r.parent WHERE s.name = 'waits'"
-        return {name: self.db.execute(f"SELECT * FROM {name}" + (
-                    f" WHERE run NOT IN ({running})" if re.search(r"^\s*run\s", sql, re.M) else "")
-                ).fetchall() for name, sql in tables}
+        others = (" WHERE run NOT IN (SELECT r.id FROM runs r JOIN sweeps s ON s.run = r.parent"
+                  " WHERE s.name = 'waits')")
+        queries = {name: f"SELECT * FROM {name}" + others * bool(re.search(r"\n *run ", sql))
+                   for name, sql in tables}
+        return [name for name, query in queries.items()
+                if self.db.execute(query).fetchall() != self.snapshot.execute(query).fetchall()]
 
     def commits(self):
         return self.db.execute("PRAGMA data_version").fetchone()
@@ -284,7 +291,8 @@ def verb_ways(world, verb, routes):
 def route_ways(name):
     def send(http, args):
         has_body = args["method"] in ("PUT", "POST")
-        return http.send(args["method"], args["path"], body=b"bytes" if has_body else None)
+        outcome = http.send(args["method"], args["path"], body=b"bytes" if has_body else None)
+        return Outcome(OK, "") if "built without its web page" in outcome.text else outcome
 
     yield Way("route", HTTP | ({"agent"} if name == "artifact_path_has_route" else set()), send)
 
@@ -327,7 +335,7 @@ def refusals(role, need):
         return {UNAUTHENTICATED}
     if need.on_object is None:
         return {DENIED, MISSING}
-    return {MISSING} if role == "outsider" and need.on_object else {DENIED}
+    return {need.absent} if role == "outsider" and need.on_object else {DENIED}
 
 
 def check_refused(world, case, way, client):
@@ -366,14 +374,15 @@ def check_operation(world, case, writes, ways):
                 if client.transport in way.transports]
     prepare = case.before or (lambda world: None)
     prepare(world)
-    before = world.contents() if writes else None
+    commits = world.commits()
+    world.snapshot.execute("BEGIN")
+    world.snapshot.execute("SELECT 1 FROM meta").fetchall()
     for way, client in attempts:
         if client.role not in case.need.roles:
             yield way.name, client, check_refused(world, case, way, client)
-    if writes:
-        after = world.contents()
-        changed = [name for name in after if after[name] != before[name]]
-        yield "any", Client("refused", "any", None), changed and f"changed {changed}"
+    changed = world.changed_tables() if world.commits() != commits else []
+    world.snapshot.execute("ROLLBACK")
+    yield "any", Client("refused", "any", None), changed and f"changed {changed}"
     for way, client in attempts:
         if client.role in case.need.roles:
             yield way.name, client, check_allowed(world, case, writes, way, client)

@@ -131,7 +131,7 @@ def check_sweep_files(home):
     sweep = alice.ask("submit", text=text, directory="/", new=True)["id"]
     equal(alice.try_track("RUN_SET_TAG", run_id=sweep, key="winnow.source.diff", value="").kind,
           DENIED)
-    other_command = text.replace("echo", "env; echo")
+    other_command = text.replace("echo", "printenv")
     for kind, client, edited in [(DENIED, bob, other_command), (OK, bob, sweep_file("hers", 2)),
                                  (DENIED, alice, text + "notify: {command: 'true'}"),
                                  (OK, alice, other_command)]:
@@ -171,7 +171,7 @@ def daily_work(lab):
     lab.write("project/untrained/MLmodel", MLMODEL)
     lab.write("project/untrained/predict.sh", "while read -r row; do echo big; done\n")
     rows = lab.write("project/rows.csv", "x,size\n1,big\n2,big\n")
-    home.as_user("alice", "run", lab.write("project/flow.yaml", WORKFLOW))
+    home.as_user("alice", "submit", "--follow", lab.write("project/flow.yaml", WORKFLOW))
     champion = home.alice.track("ALIAS_GET", name="sizes", alias="champion")["model_version"]
     equal(champion["user_id"], "alice")
     equal(home.alice.track("WHOAMI", object="model:sizes")["level"], "MANAGE")
