@@ -221,6 +221,7 @@ POOL = "{name: p, kind: {batch_system}, idle: {n}s}"
 VERBS = {
     "ping": case(LOGIN),
     "version": case(LOGIN),
+    "invite": case(Need(HAVE_RUN - {"key"}, False), address="127.0.0.1:1"),
     "gc": case(OPERATE),
     "blob": case(Need(HAVE_RUN, False), **EMPTY),
     "artifact_put": case(CREATE, **EMPTY),
