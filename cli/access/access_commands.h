@@ -18,7 +18,7 @@ int cmd_whoami(const struct opts *opts);
 #define LIFETIME_HELP { OPT_FOR, "lifetime of the token, such as 30d, or never (default 365d)" }
 
 #define ACCESS_COMMANDS \
-    { .name = "users", .fn = cmd_users, .args = "[COMMAND …]", .args_max = 2, \
+    { .name = "users", .fn = cmd_users, .args = "[SUBCOMMAND …]", .args_max = 2, \
       .options = OPTS(QUERY, OPT_GROUPS, OPT_ADMIN, OPT_NO_ADMIN, OPT_ACCOUNT, OPT_FOR), \
       .says = { LIFETIME_HELP }, \
       .summary = "List, add, change or remove users", \
@@ -30,7 +30,7 @@ int cmd_whoami(const struct opts *opts);
               "models. Submitting sweeps needs RUN. See docs/guides/teams.md.\n", \
       .example = "  winnow users add alice --groups lab\n" \
                  "  winnow users set alice --account alice\n" }, \
-    { .name = "groups", .fn = cmd_groups, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX, \
+    { .name = "groups", .fn = cmd_groups, .args = "[SUBCOMMAND …]", .args_max = OPT_ARGS_MAX, \
       .options = OPTS(QUERY), \
       .summary = "List, add, change or remove groups of users", \
       .text = "  ls                    list the groups (the default)\n" \
@@ -38,7 +38,7 @@ int cmd_whoami(const struct opts *opts);
               "  rm-user GROUP USER…   remove users from the group\n" \
               "  rm GROUP              remove the group and its grants; the name is never reused\n", \
       .example = "  winnow groups add leads alice bob\n" }, \
-    { .name = "tokens", .fn = cmd_tokens, .args = "[COMMAND …]", .args_max = 2, \
+    { .name = "tokens", .fn = cmd_tokens, .args = "[SUBCOMMAND …]", .args_max = 2, \
       .options = OPTS(QUERY, OPT_USER, OPT_READ_ONLY, OPT_FOR, OPT_MESSAGE), \
       .says = { LIFETIME_HELP, { OPT_MESSAGE, "description of the token" } }, \
       .summary = "List, create, expire or revoke HTTP tokens", \

@@ -28,7 +28,7 @@ static const struct {
 };
 /* clang-format on */
 
-/* Tables have no lists: replaces those of an object by text. */
+/* Tables have no lists: replaces those of an object by text, and null by nothing. */
 static void join_lists(json_t *object)
 {
     const char *key = NULL;
@@ -40,7 +40,7 @@ static void join_lists(json_t *object)
             strbuf_addf(&text, "%s%s", i > 0 ? "," : "",
                         json_string_value(json_array_get(value, i)));
         }
-        if (json_is_array(value)) {
+        if (json_is_array(value) || json_is_null(value)) {
             json_put_str(object, key, strbuf_cstr(&text));
         }
     }
@@ -111,7 +111,7 @@ static void add_change(const char *done, const json_t *response, struct strbuf *
         const json_t *grant = json_array_get(grants, i);
         strbuf_addf(out, "%s %s on ", done,
                     json_str(grant, "level") != NULL ? json_str(grant, "level")
-                                                     : "the level");
+                                                     : "the grant");
         output_clean(json_text(grant, "object"), out);
         strbuf_addf(out, " for %s\n", json_text(grant, "subject"));
     }
