@@ -2,13 +2,16 @@
 """The commands for users, groups, tokens and grants, on a home and through a coordinator."""
 
 import hashlib
+import json
 import os
 import pwd
 import re
 import shutil
 import sqlite3
+import urllib.error
+import urllib.request
 
-from lab import equal, main, repo
+from lab import equal, grid, main, repo
 
 DAY_MS = 24 * 3600 * 1000
 
@@ -19,6 +22,18 @@ def column(rows, *names):
 
 def level(lab, user, target):
     return lab.json("whoami", "--user", user, target)["level"]
+
+
+def call(url, token, path, **body):
+    """(status, response) of an endpoint; it is a POST if there is a body."""
+    request = urllib.request.Request(
+        f"{url}/api/2.0/mlflow/{path}", json.dumps(body).encode() if body else None,
+        {"Content-Type": "application/json", "Authorization": f"Bearer {token}"})
+    try:
+        with urllib.request.urlopen(request) as response:
+            return response.status, json.load(response)
+    except urllib.error.HTTPError as error:
+        return error.code, json.load(error)
 
 
 def users_and_groups(lab):
@@ -123,6 +138,58 @@ def grants(lab):
     equal(lab.json("grants", "model:new"), [])
 
 
+def keys_on_a_running_coordinator(lab):
+    lab.winnow("keygen", "laptop")
+    _, endpoint = lab.coordinator()
+    for name in "alice", "bob":
+        lab.winnow("users", "add", name)
+        lab.winnow("keygen", name)
+    alice, bob, laptop = (("--connect", endpoint, "--key", lab.path("home", "keys", f"{name}.key"))
+                          for name in ("alice", "bob", "laptop"))
+    equal(column([lab.json("whoami", *who) for who in (alice, laptop)], "name", "kind", "admin"),
+          [("alice", "user", False), ("laptop", "key", False)])
+    for who in alice, laptop:
+        lab.fails("users", "add", "carol", *who, status=1, says="admin rights")
+        lab.fails("grant", "alice", "RUN", *who, status=1, says="admin rights")
+        lab.fails("tokens", "create", "--user", "bob", *who, status=1, says="permission denied")
+    lab.fails("tokens", "revoke", "2", *alice, says="no token 2")
+
+    # A creator manages the object. Others cannot tell a hidden one from an absent one.
+    absent = lab.fails("grant", "bob", "READ", "model:m", *bob).err
+    lab.winnow("grant", "bob", "EDIT", "model:m", "--create", *alice)
+    lab.fails("grant", "bob", "MANAGE", "model:m", *bob, status=1, says="needs MANAGE")
+    equal(column(lab.json("grants", *bob), "subject", "level"), [("bob", "EDIT")])
+    lab.winnow("grant", "bob", "NO_PERMISSIONS", "model:m", *alice)
+    equal(lab.fails("grant", "bob", "READ", "model:m", *bob).err, absent)
+    equal(lab.json("grants", *bob), [])
+
+    # So does the user whose sweep creates an experiment.
+    lab.winnow("grant", "bob", "RUN")
+    lab.winnow("submit", lab.write("s.yaml", grid("s", more="experiment: bobs")), *bob)
+    equal(level(lab, "bob", "experiment:bobs"), "MANAGE")
+    assert "sweeps (1) are not stopped" in lab.winnow("users", "rm", "bob").err
+    assert lab.winnow("whoami", *bob, status=None).status != 0
+
+
+def tokens_on_a_running_coordinator(lab):
+    _, url = lab.tracking()
+    reader = lab.winnow("tokens", "create", "--read-only").out.strip()
+    equal(call(url, reader, "access/whoami")[1]["kind"], "reader")
+    equal(call(url, reader, "experiments/get?experiment_id=0")[0], 200)
+    equal(call(url, reader, "experiments/create", name="x")[0], 403)
+    equal(call(url, reader, "access/tokens/create", read_only=True)[0], 403)
+    lab.winnow("tokens", "revoke", "1")
+    equal(call(url, reader, "experiments/get?experiment_id=0")[0], 401)
+
+    # A token cannot outlive itself through another one.
+    alice = lab.json("users", "add", "alice", "--for", "1d")
+    for path, body in ("create", {}), ("expire", {"id": 2}):
+        _, made = call(url, alice["secret"], f"access/tokens/{path}", never_expires=True, **body)
+        equal(made["token"]["expires_time"], alice["token"]["expires_time"])
+    lab.winnow("tokens", "expire", "2")
+    equal(call(url, alice["secret"], "access/whoami")[0], 401)
+
+
 def released_homes(lab):
     """tests/integration/t3900_fixtures.py resumes their sweeps."""
     for schema in 6, 7:
@@ -139,4 +206,5 @@ def released_homes(lab):
     equal(column(lab.json("users", "--home", "copy"), "name"), [("alice",)])
 
 
-main(users_and_groups, confusable_names, tokens, grants, released_homes)
+main(users_and_groups, confusable_names, tokens, grants, released_homes,
+     keys_on_a_running_coordinator, tokens_on_a_running_coordinator)
