@@ -681,12 +681,16 @@ static const struct verb commands[] = {
       .example = "  winnow offload s3://lab/winnow\n"
                  "  winnow offload --undo\n" },
     { .name = "keygen", .fn = cmd_keygen, .args = "NAME", .args_min = 1, .args_max = 1,
-      .options = OPTS(OPT_HOME),
+      .options = OPTS(OPT_HOME, OPT_USER),
+      .says = { { OPT_USER, "the user whose permissions the key has (default: the user called NAME)" } },
       .summary = "Create an authentication key for an agent or client",
       .text = "Prints the path of the key file to copy to the other machine or user. The first\n"
               "key also creates the coordinator's key pair. From the coordinator's next start,\n"
-              "every TCP connection requires a key.\n",
-      .example = "  winnow keygen node7 --home lab\n" },
+              "every TCP connection requires a key. A key without a user has access to\n"
+              "everything except administration. To revoke a key, delete\n"
+              "HOME/keys/agents/NAME.pub.\n",
+      .example = "  winnow keygen node7 --home lab\n"
+                 "  winnow keygen alice-laptop --user alice --home lab\n" },
     { .name = "doctor", .fn = cmd_doctor, .options = OPTS(OPT_HOME, OPT_OUTPUT),
       .summary = "Check this machine and the home for problems",
       .text = "Checks resource limits, free space and the database, and verifies the hashes of\n"

@@ -49,6 +49,7 @@ enum link_kind {
     LINK_TCP,
     LINK_LOOP,
     LINK_CONTROL, /* see coordinator/peers/control.h */
+    LINK_USERS,   /* for other accounts of this machine; see there too */
     LINK_NR
 };
 
@@ -75,6 +76,8 @@ struct link {
     enum link_kind kind;
     struct transport *transport; /* NULL: not in use */
     bool has_keys;               /* it asks for them */
+    struct mono refusals_since;  /* start of the minute in which … */
+    uint64_t refusals;           /* … so many connections were refused */
 };
 
 /* A request that the engine answers with FX_REPLY. */

@@ -177,6 +177,7 @@ static enum err_code ensure_coordinator(const char *dir, struct err *err)
 static enum err_code make_agent(const char *key_path_,
                                 const char *pub_path,
                                 const char *name,
+                                const char *user,
                                 const struct keys_coordinator *coordinator,
                                 struct err *err)
 {
@@ -191,6 +192,8 @@ static enum err_code make_agent(const char *key_path_,
                                &file, err);
     }
     if (code == ERR_OK) {
+        /* Not in the secret file, which released clients must be able to read. */
+        memcpy(file.user, user, strlen(user) + 1);
         code = write_public(pub_path,
                             "this file authorizes the key; remove it to revoke access",
                             &file, err);
@@ -205,7 +208,8 @@ static enum err_code make_agent(const char *key_path_,
     return code;
 }
 
-static enum err_code ensure_agent(const char *dir, const char *name, struct err *err)
+static enum err_code
+ensure_agent(const char *dir, const char *name, const char *user, struct err *err)
 {
     AUTO_FREE char *agents = agents_dir(dir);
     AUTO_FREE char *key = key_path(dir, name, "key");
@@ -219,13 +223,19 @@ static enum err_code ensure_agent(const char *dir, const char *name, struct err 
         code = keys_load_coordinator(dir, &coordinator, err);
     }
     if (code == ERR_OK) {
-        code = make_agent(key, pub, name, &coordinator, err);
+        code = make_agent(key, pub, name, user, &coordinator, err);
         keys_wipe_coordinator(&coordinator);
     }
     return code;
 }
 
 enum err_code keys_generate(const char *dir, const char *name, struct err *err)
+{
+    return keys_generate_for(dir, name, "", err);
+}
+
+enum err_code
+keys_generate_for(const char *dir, const char *name, const char *user, struct err *err)
 {
     AUTO_FREE char *agents = agents_dir(dir);
     enum err_code code = name == NULL ? ERR_OK : keys_name_check(name, err);
@@ -239,7 +249,7 @@ enum err_code keys_generate(const char *dir, const char *name, struct err *err)
         code = ensure_coordinator(dir, err);
     }
     if (code == ERR_OK && name != NULL) {
-        code = ensure_agent(dir, name, err);
+        code = ensure_agent(dir, name, user, err);
     }
     return code;
 }
@@ -310,6 +320,15 @@ static bool holds_key(const char *path, const char *public_key)
     struct keys_file file;
     return keys_file_read(path, false, &file, NULL) == ERR_OK
            && strcmp(file.public_key, public_key) == 0;
+}
+
+bool keys_is_revoked(const char *dir, const char *name, const char *public_key)
+{
+    struct keys_file file;
+    AUTO_FREE char *path = admitted_path(dir, name);
+    enum err_code code = keys_file_read(path, false, &file, NULL);
+    return code == ERR_OK ? strcmp(file.public_key, public_key) != 0
+                          : code == ERR_NOTFOUND || code == ERR_CORRUPT;
 }
 
 enum keys_name keys_name_free(const char *dir,

@@ -44,6 +44,12 @@ enum err_code keys_name_check(const char *name, struct err *err) MUST_USE;
 enum err_code
 keys_generate(const char *dir, const char *name, struct err *err) MUST_USE;
 
+/* The same for a key that belongs to a user; "" for none. */
+enum err_code keys_generate_for(const char *dir,
+                                const char *name,
+                                const char *user,
+                                struct err *err) MUST_USE;
+
 /* Whether dir holds a coordinator's key, so that `--listen` can use it. */
 bool keys_have_coordinator(const char *dir);
 
@@ -88,6 +94,10 @@ enum err_code keys_admit(const char *dir,
                          const char *user,
                          const char *public_key,
                          struct err *err) MUST_USE;
+
+/* Whether agents/NAME.pub was deleted or no longer holds that key. A file that cannot
+ * be read for the moment revokes nothing. */
+bool keys_is_revoked(const char *dir, const char *name, const char *public_key);
 
 /* Overwrite the secrets; NULL allowed. */
 void keys_wipe_coordinator(struct keys_coordinator *keys);

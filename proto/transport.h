@@ -29,6 +29,13 @@ struct transport;
 /* No user of the system has this number. */
 #define TRANSPORT_UID_UNKNOWN UINT32_MAX
 
+/* What a server's transport has verified about a connection. */
+struct transport_origin {
+    uint32_t uid;        /* of the other end; TRANSPORT_UID_UNKNOWN with a key */
+    char public_key[41]; /* in Z85; "" without keys */
+    int fd;              /* with a key. For diagnostics only: it may be closed */
+};
+
 /* What the owner hears; ctx is the owner's. recv, peer_up and peer_down are required.
  */
 struct transport_callbacks {
@@ -37,6 +44,11 @@ struct transport_callbacks {
     void (*recv)(
         void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *user_id);
     void (*peer_up)(void *ctx, uint64_t peer);
+    /* May be NULL. Replaces peer_up on servers that verify keys or accounts. With it,
+     * other users of this machine are peers too, and the owner must authorize them. */
+    void (*peer_identified)(void *ctx,
+                            uint64_t peer,
+                            const struct transport_origin *origin);
     /* The connection is gone; what was queued for it is dropped. */
     void (*peer_down)(void *ctx, uint64_t peer);
     /* May be NULL. The backlog of a peer that had refused a send with ERR_AGAIN is

@@ -47,6 +47,7 @@ struct unix_end {
     uv_shutdown_t goodbye;
     struct unix_transport *owner;
     uint64_t peer;
+    uint32_t uid; /* of a server's client */
     bool is_up;   /* the owner has heard of it */
     bool is_over; /* … or hears no more */
     bool refused; /* a frame, since the backlog was last empty */
@@ -118,8 +119,13 @@ static bool deliver(struct unix_end *end, const char *data, size_t len)
     const struct transport *base = &unix_socket->base;
     bool greets = !unix_socket->is_server && !end->is_up;
     if (!end->is_up) {
+        struct transport_origin origin = { .uid = end->uid, .fd = -1 };
         end->is_up = true;
-        base->cb.peer_up(base->ctx, end->peer);
+        if (base->cb.peer_identified != NULL) {
+            base->cb.peer_identified(base->ctx, end->peer, &origin);
+        } else {
+            base->cb.peer_up(base->ctx, end->peer);
+        }
     }
     if (!greets && !base->closing && !end->is_over) {
         base->cb.recv(base->ctx, end->peer, (const uint8_t *)data, len, NULL);
@@ -384,18 +390,23 @@ static struct unix_end *end_create(struct unix_transport *unix_socket)
     return end;
 }
 
-static bool is_of_this_user(int fd)
+static uint32_t peer_uid(int fd)
 {
     struct ucred other = { .uid = (uid_t)-1 };
     socklen_t len = sizeof other;
     return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &other, &len) == 0
-           && other.uid == geteuid();
+               ? other.uid
+               : TRANSPORT_UID_UNKNOWN;
 }
 
-static bool admits(const struct unix_end *end)
+static bool admits(struct unix_end *end)
 {
     uv_os_fd_t fd = -1;
-    return uv_fileno((const uv_handle_t *)&end->pipe, &fd) == 0 && is_of_this_user(fd);
+    if (uv_fileno((const uv_handle_t *)&end->pipe, &fd) != 0) {
+        return false;
+    }
+    end->uid = peer_uid(fd);
+    return end->uid == geteuid() || end->owner->base.cb.peer_identified != NULL;
 }
 
 /* A new socket has room for that. */
@@ -481,8 +492,9 @@ enum err_code transport_unix_connect(const struct transport_unix_config *config,
     if (open_socket(config->name, &fd, &address, &len, err) != ERR_OK) {
         return err->code;
     }
+    uint32_t server_uid = config->server_uid != NULL ? *config->server_uid : geteuid();
     if (connect(fd, (const struct sockaddr *)&address, len) != 0
-        || !is_of_this_user(fd)) {
+        || peer_uid(fd) != server_uid) {
         return err_set(err, ERR_CLOSED,
                        "no process is listening as '%s' on this machine", config->name);
     }

@@ -19,14 +19,17 @@ struct transport_unix_config {
     struct transport_callbacks cb;
     void *ctx;                /* for cb */
     size_t backlog_bytes_max; /* 0: TRANSPORT_BACKLOG_BYTES_MAX */
+    /* Client: the user who must run the server; NULL: this process's user. */
+    const uint32_t *server_uid;
 };
 
-/* Accepts only processes of the same user. ERR_EXISTS: the name is taken. */
+/* Accepts only processes of the same user, unless cb.peer_identified is set.
+ * ERR_EXISTS: the name is taken. */
 enum err_code transport_unix_listen(const struct transport_unix_config *config,
                                     struct transport **out,
                                     struct err *err) MUST_USE;
 
-/* ERR_CLOSED: no process of this user listens under that name. When the server exits,
+/* ERR_CLOSED: no process of that user listens under that name. When the server exits,
  * the client gets peer_down and does not reconnect. */
 enum err_code transport_unix_connect(const struct transport_unix_config *config,
                                      struct transport **out,

@@ -185,8 +185,9 @@ static void peer_place(struct zmq_router *router, struct zmq_peer *peer)
     uint64_t admitted = peer_admitted(router, peer);
     if (is_guarded(router)) {
         peer->uid = connections_user(&router->connections, peer->fd, admitted);
-        peer->stranger =
-            peer->uid == TRANSPORT_UID_UNKNOWN || !socket_owner_is_trusted(peer->uid);
+        peer->stranger = peer->uid == TRANSPORT_UID_UNKNOWN
+                         || (router->end.base.cb.peer_identified == NULL
+                             && !socket_owner_is_trusted(peer->uid));
     }
     if (peer->fd < 0) {
         return;
@@ -258,6 +259,25 @@ hear_guest(struct zmq_router *router, struct zmq_peer *peer, zmq_msg_t *frame)
     }
 }
 
+static void
+announce_peer(struct zmq_router *router, const struct zmq_peer *peer, zmq_msg_t *frame)
+{
+    const struct transport *base = &router->end.base;
+    if (base->cb.peer_identified == NULL || router->zap == NULL) {
+        base->cb.peer_up(base->ctx, peer->number);
+        return;
+    }
+    struct transport_origin origin = { .uid = peer->uid, .fd = peer->fd };
+    if (router->has_keys) {
+        const char *key = zmq_msg_gets(frame, ZMQ_ZAP_KEY_PROPERTY);
+        origin.uid = TRANSPORT_UID_UNKNOWN;
+        if (key != NULL && strlen(key) + 1 == sizeof origin.public_key) {
+            memcpy(origin.public_key, key, sizeof origin.public_key);
+        }
+    }
+    base->cb.peer_identified(base->ctx, peer->number, &origin);
+}
+
 static void deliver(struct zmq_router *router, const uint8_t *id, zmq_msg_t *frame)
 {
     const struct transport *base = &router->end.base;
@@ -266,7 +286,7 @@ static void deliver(struct zmq_router *router, const uint8_t *id, zmq_msg_t *fra
     if (peer == NULL) {
         peer = peer_create(router, id, frame);
         if (!base->closing && !peer->stranger && !peer->guest) {
-            base->cb.peer_up(base->ctx, peer->number);
+            announce_peer(router, peer, frame);
         }
     } else if (!is_from(router, peer, frame)) {
         return;

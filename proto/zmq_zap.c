@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "proto/invites.h"
 #include "proto/keys_allow.h"
@@ -208,12 +209,28 @@ static const char *decide_number(struct zmq_zap *zap, const struct zap_request *
     return zap->text;
 }
 
+/* In ZMTP's encoding: a name with a 1-byte length, a value with a 4-byte length. */
+static void add_key_property(const struct zap_request *request, struct strbuf *metadata)
+{
+    static const uint8_t key_len[] = { 0, 0, 0, KEYS_TEXT_SIZE - 1 };
+    char key[KEYS_TEXT_SIZE];
+    zmq_curve_to_text(request->data[ZAP_FRAME_KEY], key);
+    strbuf_addc(metadata, (char)strlen(ZMQ_ZAP_KEY_PROPERTY));
+    strbuf_adds(metadata, ZMQ_ZAP_KEY_PROPERTY);
+    strbuf_add(metadata, key_len, sizeof key_len);
+    strbuf_adds(metadata, key);
+}
+
 static void answer(void *socket,
                    const struct zap_request *request,
                    const char *status,
                    const char *name)
 {
     const char *user = name != NULL ? name : "";
+    AUTO_STRBUF struct strbuf metadata = STRBUF_INIT(ZAP_FRAME_BYTES);
+    if (name != NULL && is_asked(request, "CURVE")) {
+        add_key_property(request, &metadata);
+    }
     const struct {
         const void *data;
         size_t len;
@@ -223,7 +240,7 @@ static void answer(void *socket,
         { status, strlen(status) },
         { "", 0 },
         { user, strlen(user) },
-        { "", 0 },
+        { strbuf_cstr(&metadata), metadata.len },
     };
     for (size_t i = 0; i < ARRAY_LEN(frames); i++) {
         int more = i + 1 < ARRAY_LEN(frames) ? ZMQ_SNDMORE : 0;

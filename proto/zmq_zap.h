@@ -25,6 +25,9 @@ struct zmq_zap;
 /* No name of a key begins so. */
 #define ZMQ_ZAP_GUEST '+'
 
+/* The property of messages that holds their connection's public key, in Z85. */
+#define ZMQ_ZAP_KEY_PROPERTY "Winnow-Key"
+
 struct zmq_zap_config {
     struct zmq_hub *hub;
     /* Its `trouble` callback is told of refusals; outlives the handler. */

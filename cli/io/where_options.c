@@ -3,8 +3,13 @@
  */
 #include "cli/io/where_options.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/limits.h"
 #include "base/mem.h"
 #include "base/shell_word.h"
 #include "base/sys/environ.h"
@@ -12,6 +17,7 @@
 #include "cli/io/output.h"
 #include "coordinator/client/access.h"
 #include "coordinator/client/default_home.h"
+#include "coordinator/peers/control.h"
 
 /* The option, else the variable unless it is empty, else NULL. */
 static const char *choose(const struct opts *opts, enum opt_id id, const char *variable)
@@ -41,6 +47,22 @@ static void resolve_shared(struct where *out)
     }
 }
 
+/* Another account's home is reached through its coordinator. */
+static void resolve_foreign(struct where *out)
+{
+    static char endpoint[PATH_BYTES_MAX]; /* borrowed like the command line */
+    struct stat home;
+    AUTO_FREE char *db = fsx_path_join(out->home, "store.db");
+    if (access(db, R_OK) == 0 || errno != EACCES || stat(out->home, &home) != 0
+        || home.st_uid == geteuid()) {
+        return;
+    }
+    int len = snprintf(endpoint, sizeof endpoint, CONTROL_USERS_SCHEME "%s", out->home);
+    if (len > 0 && (size_t)len < sizeof endpoint) {
+        out->connect = endpoint;
+    }
+}
+
 void where_resolve(const struct opts *opts, struct where *out)
 {
     where_resolve_home(opts, out);
@@ -48,6 +70,9 @@ void where_resolve(const struct opts *opts, struct where *out)
     out->key = choose(opts, OPT_KEY, "WINNOW_KEY");
     if (out->connect == NULL && choose(opts, OPT_HOME, "WINNOW_HOME") == NULL) {
         resolve_shared(out);
+    }
+    if (out->connect == NULL) {
+        resolve_foreign(out);
     }
 }
 
@@ -65,7 +90,8 @@ void where_add_options(const struct where *where, struct strbuf *out)
     static const struct opts none = { .args_len = 0 };
     struct where usual;
     where_resolve(&none, &usual);
-    if (where->connect != NULL) {
+    if (where->connect != NULL
+        && !str_starts(str_from(where->connect), STR_LIT(CONTROL_USERS_SCHEME))) {
         add_option(OPT_CONNECT, where->connect, usual.connect, out);
         add_option(OPT_KEY, where->key, usual.key, out);
     } else {

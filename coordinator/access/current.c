@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/links.h"
 #include "store/access/snapshot.h"
 
 void coordinator_policy_open(struct coordinator *c, struct store *store)
@@ -30,10 +31,12 @@ void coordinator_policy_replace(struct coordinator *c)
     if (policy->written == policy->main) {
         return;
     }
+    bool had_users = policy_has_users(policy->main);
     policy_unref(policy->main);
     policy->main = policy_ref(policy->written);
     engine_set_has_users(c->engine, policy_has_users(policy->main));
     policy_unref(atomic_exchange(&policy->for_http, policy_ref(policy->main)));
+    links_apply_policy(c, had_users);
     if (c->http != NULL) {
         c->http_ops->policy_changed(c->http);
     }

@@ -15,10 +15,12 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/sys/user.h"
 #include "coordinator/peers/control.h"
 #include "proto/codec.h"
 #include "proto/keys.h"
 #include "proto/transport.h"
+#include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
 
 #define TIMEOUT_MS_DEFAULT 10000
@@ -295,10 +297,40 @@ void client_close(struct client *client)
     mem_free(client);
 }
 
+/* Anybody can take an abstract socket's name, so the server must be the home's owner.
+ */
+static enum err_code
+connect_as_account(struct client *client, const char *home, struct err *err)
+{
+    uint32_t owner = 0;
+    AUTO_FREE char *name = control_users_socket(home, &owner);
+    if (name == NULL) {
+        return err_set(err, ERR_NOTFOUND, "no winnow home at '%s'", home);
+    }
+    struct transport_unix_config config = { .loop = &client->loop,
+                                            .name = name,
+                                            .cb = CALLBACKS,
+                                            .ctx = client,
+                                            .server_uid = &owner };
+    if (transport_unix_connect(&config, &client->transport, &client->err) == ERR_OK) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *owner_name = user_name(owner);
+    return err_set(
+        err, ERR_DENIED,
+        "the home '%s' belongs to user %s, and no coordinator with users runs "
+        "there: ask for a key (winnow keygen NAME), then use --connect and --key",
+        home, owner_name);
+}
+
 static enum err_code client_connect(struct client *client,
                                     const struct client_config *config,
                                     struct err *err)
 {
+    if (str_starts(str_from(client->endpoint), STR_LIT(CONTROL_USERS_SCHEME))) {
+        return connect_as_account(client,
+                                  client->endpoint + strlen(CONTROL_USERS_SCHEME), err);
+    }
     struct keys_agent keys;
     struct transport_zmq_config zmq = { .endpoint = client->endpoint,
                                         .cb = CALLBACKS,

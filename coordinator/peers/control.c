@@ -3,6 +3,7 @@
 #include "coordinator/peers/control.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/mem.h"
 #include "base/strbuf.h"
@@ -77,4 +78,16 @@ void control_address_fini(struct control_address *address)
 {
     mem_free(address->endpoint);
     mem_free(address->key_file);
+}
+
+/* By inode, so that every path to the home gives the same name. */
+char *control_users_socket(const char *home, uint32_t *owner_out)
+{
+    struct stat status;
+    if (stat(home, &status) != 0) {
+        return NULL;
+    }
+    *owner_out = status.st_uid;
+    return mem_printf("winnow-home-%llx-%llx", (unsigned long long)status.st_dev,
+                      (unsigned long long)status.st_ino);
 }

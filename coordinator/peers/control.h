@@ -9,6 +9,7 @@
 #define COORDINATOR_PEERS_CONTROL_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/compiler.h"
 #include "base/err.h"
@@ -22,6 +23,15 @@ enum err_code control_make_keys(const char *holder_dir,
 /* Publishes the address at which the port was bound. */
 enum err_code
 control_publish(const char *holder_dir, const char *endpoint, struct err *err) MUST_USE;
+
+/* Other accounts cannot enter the home, so once it has users its coordinator also
+ * listens on an abstract socket. This is the endpoint's prefix; the home's path
+ * follows.
+ */
+#define CONTROL_USERS_SCHEME "local://"
+/* The name of that socket (owned), and the home's owner. NULL: there is no such home.
+ */
+char *control_users_socket(const char *home, uint32_t *owner_out) MUST_USE;
 
 struct control_address {
     char *endpoint; /* owned */

@@ -10,18 +10,23 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/peers/agent_rights.h"
 #include "coordinator/peers/control.h"
 #include "coordinator/peers/join_requests.h"
+#include "coordinator/peers/peer_auth.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/peers/unauthenticated.h"
 #include "proto/keys.h"
 #include "proto/transport.h"
 #include "proto/transport_loop.h"
+#include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
 #include "store/store.h"
+
+#define REFUSALS_PERIOD_MS  60000
+#define REFUSALS_LOGGED_MAX 20
 
 /* ---- callbacks of the transports ---- */
 
@@ -31,14 +36,31 @@ static struct session *link_session(struct link *link, uint64_t transport_peer)
                          sessions_peer((unsigned)link->kind, transport_peer));
 }
 
+static struct session *add_session(struct link *link, uint64_t transport_peer)
+{
+    return sessions_add(&link->owner->sessions,
+                        sessions_peer((unsigned)link->kind, transport_peer),
+                        link->transport, transport_peer);
+}
+
+/* Only the home's owner reaches winnow.sock and the transport inside the process. */
 static void on_peer_up(void *ctx, uint64_t transport_peer)
 {
     struct link *link = ctx;
     if (link->owner->phase == PHASE_RUN) {
-        struct session *session = sessions_add(
-            &link->owner->sessions, sessions_peer((unsigned)link->kind, transport_peer),
-            link->transport, transport_peer);
-        session->who = link->owner->owner;
+        add_session(link, transport_peer)->who = link->owner->owner;
+    }
+}
+
+static void on_peer_identified(void *ctx,
+                               uint64_t transport_peer,
+                               const struct transport_origin *origin)
+{
+    struct link *link = ctx;
+    if (link->kind == LINK_CONTROL) { /* only the owner can read its key */
+        on_peer_up(ctx, transport_peer);
+    } else if (link->owner->phase == PHASE_RUN) {
+        add_session(link, transport_peer)->origin = *origin;
     }
 }
 
@@ -51,15 +73,18 @@ static void on_recv(void *ctx,
     struct link *link = ctx;
     struct coordinator *c = link->owner;
     struct session *session = link_session(link, transport_peer);
-    if (c->phase != PHASE_RUN || session == NULL) {
+    if (c->phase != PHASE_RUN) {
         return;
     }
-    /* The key of the control port stands for the home's owner, like the Unix socket. */
+    if (session == NULL) { /* the connection has outlived its session */
+        unauthenticated_revoke(c, link->transport, transport_peer);
+        return;
+    }
     if (session->user == NULL && user_id != NULL && link->kind != LINK_CONTROL) {
         session->user = mem_strdup(user_id);
-        session->who = key_is_agents_only(c, user_id)
-                           ? principal_make(PRINCIPAL_AGENT, user_id)
-                           : policy_key(coordinator_policy(c), user_id);
+    }
+    if (!peer_auth_check(c, session)) {
+        return;
     }
     inbox_add_frame(&c->inbox, session->peer, data, len);
     if (c->inbox.bytes.len > COORDINATOR_INBOX_BYTES_MAX) {
@@ -90,9 +115,19 @@ static void on_trouble(void *ctx, enum err_code code, const char *text)
 {
     struct link *link = ctx;
     char quoted[ERR_MSG_SIZE * 2];
-    COORDINATOR_LOG(link->owner, LOG_LEVEL_WARN, "connection_refused",
-                    "code=%s reason=%s", err_name(code),
-                    log_quote(str_from(text), quoted, sizeof quoted));
+    struct mono now = clock_mono();
+    if (mono_diff_ms(now, link->refusals_since) >= REFUSALS_PERIOD_MS) {
+        link->refusals_since = now;
+        link->refusals = 0;
+    }
+    if (++link->refusals <= REFUSALS_LOGGED_MAX) {
+        COORDINATOR_LOG(link->owner, LOG_LEVEL_WARN, "connection_refused",
+                        "code=%s reason=%s%s", err_name(code),
+                        log_quote(str_from(text), quoted, sizeof quoted),
+                        link->refusals == REFUSALS_LOGGED_MAX
+                            ? " note=\"no more are logged in this minute\""
+                            : "");
+    }
 }
 
 static void on_stranger(void *ctx, uint64_t transport_peer, uint32_t uid)
@@ -118,6 +153,8 @@ static void on_guest(void *ctx,
 
 static const struct transport_callbacks CALLBACKS = { .recv = on_recv,
                                                       .peer_up = on_peer_up,
+                                                      .peer_identified =
+                                                          on_peer_identified,
                                                       .peer_down = on_peer_down,
                                                       .drained = on_drained,
                                                       .trouble = on_trouble,
@@ -208,6 +245,36 @@ listen_control(struct coordinator *c, const char *holder_dir, const char *host_o
     }
 }
 
+/* Without it, other accounts can still connect over TCP. */
+static void listen_for_users(struct coordinator *c)
+{
+    uint32_t owner = 0;
+    struct err err = { 0 };
+    AUTO_FREE char *name = control_users_socket(c->home, &owner);
+    struct link *link = link_init(c, LINK_USERS);
+    struct transport_unix_config config = {
+        .loop = c->loop, .name = name, .cb = CALLBACKS, .ctx = link
+    };
+    if (name != NULL
+        && transport_unix_listen(&config, &link->transport, &err) != ERR_OK) {
+        char quoted[ERR_MSG_SIZE * 2];
+        COORDINATOR_LOG(c, LOG_LEVEL_WARN, "no_local_socket", "reason=%s",
+                        log_quote(str_from(err.msg), quoted, sizeof quoted));
+    }
+}
+
+void links_apply_policy(struct coordinator *c, bool had_users)
+{
+    bool is_first_user = !had_users && policy_has_users(coordinator_policy(c));
+    if (c->phase != PHASE_RUN) {
+        return;
+    }
+    if (is_first_user) {
+        listen_for_users(c);
+    }
+    peer_auth_recheck(c, is_first_user); /* which limits the pools' key */
+}
+
 enum err_code links_open(struct coordinator *c,
                          const struct coordinator_config *config,
                          const struct store *store,
@@ -229,6 +296,9 @@ enum err_code links_open(struct coordinator *c,
         if (code == ERR_IO && config->listen_else != NULL) {
             code = listen_tcp(c, config->listen_else, c->keys_dir, err);
         }
+    }
+    if (code == ERR_OK && policy_has_users(coordinator_policy(c))) {
+        listen_for_users(c);
     }
     if (code == ERR_OK && store_holder_dir(store) != NULL) {
         listen_control(c, store_holder_dir(store),
@@ -263,6 +333,7 @@ static void on_link_closed(void *ctx)
 
 static void links_end(struct coordinator *c, void (*closed)(void *))
 {
+    peer_auth_close(c);
     for (int i = 0; i < LINK_NR; i++) {
         struct transport *transport = c->links[i].transport;
         if (transport != NULL) {

@@ -3,6 +3,8 @@
 #ifndef COORDINATOR_PEERS_LINKS_H
 #define COORDINATOR_PEERS_LINKS_H
 
+#include <stdbool.h>
+
 #include "base/compiler.h"
 #include "base/err.h"
 
@@ -16,6 +18,10 @@ enum err_code links_open(struct coordinator *c,
                          const struct coordinator_config *config,
                          const struct store *store,
                          struct err *err) MUST_USE;
+
+/* Applies a new policy: ends revoked sessions, and listens for other accounts once the
+ * home has users. */
+void links_apply_policy(struct coordinator *c, bool had_users);
 
 /* Closes all; coordinator.links_open counts those that are not gone yet. */
 void links_close(struct coordinator *c);

@@ -58,6 +58,7 @@ void sessions_remove(struct sessions *sessions, struct session *session)
     map_u64_del(&sessions->by_peer, session->peer);
     replies_drop(session);
     mem_free(session->user);
+    mem_free(session->key_user);
     mem_free(session->agent_id);
     mem_free(session->program);
     mem_free(session);

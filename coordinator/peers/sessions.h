@@ -12,8 +12,9 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "core/access/principal.h"
+#include "proto/transport.h"
 
-struct transport;
+struct key_watch;
 
 /* Frames nobody should send; a peer that has sent so many is not listened to any more.
  */
@@ -29,15 +30,20 @@ struct session {
     uint64_t peer;               /* over all transports: what the engine knows */
     struct transport *transport; /* borrowed */
     uint64_t transport_peer;
-    struct principal who;
-    char *user;           /* name of its key, NULL without keys; owned */
-    char *agent_id;       /* of its last hello, NULL: none; owned */
-    char *program;        /* of the agent, with the task of a job that it is; owned */
-    int64_t ahead_ms;     /* of our wall clock is the agent's; 0: about the same */
-    bool ready;           /* its hello was accepted: an agent */
-    bool hello_wanted;    /* asked for a hello that has not come */
-    bool refused;         /* told once why it is not listened to */
-    bool sets_experiment; /* see struct msg_hello */
+    struct principal who; /* see peer_auth.h */
+    struct transport_origin origin;
+    char *key_user;        /* the user that its key belongs to, or NULL; owned */
+    bool is_revoked;       /* it is about to be removed */
+    bool is_agent_checked; /* for privileges that its trials would inherit */
+    unsigned rejections;   /* sent while its account was not a user's */
+    char *user;            /* name of its key, NULL without keys; owned */
+    char *agent_id;        /* of its last hello, NULL: none; owned */
+    char *program;         /* of the agent, with the task of a job that it is; owned */
+    int64_t ahead_ms;      /* of our wall clock is the agent's; 0: about the same */
+    bool ready;            /* its hello was accepted: an agent */
+    bool hello_wanted;     /* asked for a hello that has not come */
+    bool refused;          /* told once why it is not listened to */
+    bool sets_experiment;  /* see struct msg_hello */
     unsigned garbage;
     size_t requests_open;
     struct list replies;      /* answers that are not sent whole, see replies.h */
@@ -47,6 +53,7 @@ struct session {
 
 struct sessions {
     struct map_u64 by_peer;
+    struct key_watch *key_watch; /* NULL until a key connects; see peer_auth.c */
 };
 
 /* The number that names peer `transport_peer` of link `link` (0 to 253) in the engine.

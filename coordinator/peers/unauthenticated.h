@@ -15,4 +15,9 @@ void unauthenticated_reject(struct coordinator *c,
                             uint64_t peer,
                             uint32_t uid);
 
+/* Notifies a peer that its key, user or account was removed. */
+void unauthenticated_revoke(struct coordinator *c,
+                            struct transport *transport,
+                            uint64_t peer);
+
 #endif

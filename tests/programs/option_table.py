@@ -259,6 +259,7 @@ CLUSTERS = [
     TestedIn("serve [--http-cert] [--http-key]", "teams/test_tls.py:model_server"),
     *[TestedIn(f"coordinator [--http-{option}]", "teams/test_identity.py:proxy")
       for option in ["user-header", "groups-header", "proxy-secret-file"]],
+    TestedIn("keygen k [--user]", "teams/test_identity.py:keys"),
     TestedIn("coordinator [--lease]", "integration/t3700_away.py:agent_frozen"),
     TestedIn("coordinator [--artifacts]", "answers/test_bucket.py:over_http"),
     TestedIn("coordinator [--artifact-quota]", "integration/t7300_artifacts.py:quota"),
