@@ -161,10 +161,10 @@ static const struct verb commands[] = {
       .summary = "Start a coordinator, which schedules trials and stores results",
       .text = "Prints one line to stdout when it is ready. It also serves the web page and is\n"
               "an MLflow tracking server (MLFLOW_TRACKING_URI=http://127.0.0.1:5000).\n\n"
-              "Authentication: without keys it listens on loopback only, and accepts only you\n"
-              "and root. With keys it accepts their holders; see `winnow keygen`. --invite\n"
-              "creates the coordinator's key if needed, listens on all addresses, and prints\n"
-              "the command to run on other machines; see `winnow invite`.\n\n"
+              "Authentication: without keys it listens on loopback only, and accepts only you,\n"
+              "root and the accounts of `winnow users`. With keys it accepts their holders; see\n"
+              "`winnow keygen`. --invite creates its key if needed, listens on all addresses,\n"
+              "and prints the command to run on other machines; see `winnow invite`.\n\n"
               "It exits on SIGTERM or SIGINT. Agents keep running their trials and reconnect\n"
               "when it restarts.\n",
       .example = "  winnow coordinator --home lab --listen tcp://127.0.0.1:5570\n" },
