@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/notices.h"
+#include "coordinator/peers/peer_auth.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
 #include "coordinator/requests/model_registration.h"
@@ -39,6 +40,7 @@ static void welcomed(const struct coordinator *c,
     COORDINATOR_LOG(c, LOG_LEVEL_INFO, "agent_connected", "agent=%s program=%s",
                     log_quote(str_from(session->agent_id), id, sizeof id),
                     log_quote(str_from(text), program, sizeof program));
+    peer_auth_warn_of_agent(c, session);
 }
 
 static void warn_of_old_agent(const struct coordinator *c,

@@ -14,6 +14,7 @@
 #include "base/times.h"
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/agent_rights.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/peers/unauthenticated.h"
 #include "proto/key_role.h"
@@ -59,7 +60,7 @@ static void identify_key(const struct coordinator *c, struct session *session)
     }
     mem_free(session->key_user);
     session->key_user = role.user[0] != '\0' ? mem_strdup(role.user) : NULL;
-    if (role.joined) {
+    if (key_is_agents_only(c, session->user)) {
         session->who = principal_make(PRINCIPAL_AGENT, session->user);
     } else if (session->key_user != NULL) {
         session->who = policy_user(policy, session->key_user, NULL);
@@ -97,6 +98,8 @@ void peer_auth_recheck(struct coordinator *c, bool read_keys)
         if (has_lost_user(coordinator_policy(c), session)
             || (read_keys && has_lost_key(c, session))) {
             end_session(c, session);
+        } else if (session->ready) {
+            peer_auth_warn_of_agent(c, session);
         }
     }
 }
@@ -146,11 +149,14 @@ void peer_auth_close(struct coordinator *c)
 /* ---- frames ---- */
 
 /* Trials can read whatever their agent's account can: its key, or the home itself. */
-static void warn_of_privileged_agent(struct coordinator *c, struct session *session)
+void peer_auth_warn_of_agent(const struct coordinator *c, struct session *session)
 {
     char quoted[NAME_BYTES_MAX * 2];
     uid_t uid = 0;
     const char *reason = NULL;
+    if (session->is_agent_checked || !policy_has_users(coordinator_policy(c))) {
+        return;
+    }
     session->is_agent_checked = true;
     if (session->who.kind == PRINCIPAL_OWNER
         || (has_key(session) && socket_owner_of_fd(session->origin.fd, &uid) == ERR_OK
@@ -202,10 +208,6 @@ bool peer_auth_check(struct coordinator *c, struct session *session)
             || has_lost_key(c, session))) {
         end_session(c, session);
         return false;
-    }
-    if (session->ready && !session->is_agent_checked
-        && policy_has_users(coordinator_policy(c))) {
-        warn_of_privileged_agent(c, session);
     }
     return true;
 }

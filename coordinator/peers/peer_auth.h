@@ -17,6 +17,9 @@ bool peer_auth_check(struct coordinator *c, struct session *session);
  * files of their keys again. */
 void peer_auth_recheck(struct coordinator *c, bool read_keys);
 
+/* In a home with users, logs once if the agent's trials can bypass permissions. */
+void peer_auth_warn_of_agent(const struct coordinator *c, struct session *session);
+
 /* Stops watching for deleted keys. */
 void peer_auth_close(struct coordinator *c);
 

@@ -210,7 +210,8 @@ def accounts(lab):
     add_user(lab, "ada", "--account", str(ADA))
     equal((names(ADA), names(EVE)), (["ada"] * 3, [None] * 3))
     assert "winnow users add" in run(EVE, program, "ls").stderr
-    assert "403" in run(ADA, "curl", "-si", "-H", "Origin: http://evil.example", url + WHOAMI).stdout
+    cross_site = run(ADA, "curl", "-s", "-H", "Origin: http://evil.example", url + WHOAMI)
+    assert "cross-origin" in cross_site.stdout, cross_site
     lab.winnow("grant", "ada", "RUN")
     lab.winnow("grant", "ada", "EDIT", "experiment:Default")
     submitted = run(ADA, program, "submit", "s.yaml")
