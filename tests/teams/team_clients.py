@@ -24,22 +24,12 @@ def wire_kind(code):
 
 
 class Http:
-    def __init__(self, url, token=None, uid=None):
-        """uid: the Unix account that opens the connection; this takes root."""
+    def __init__(self, url, token=None):
         self.connection = http.client.HTTPConnection(urllib.parse.urlsplit(url).netloc,
                                                      timeout=DEADLINE_S)
         self.headers = {"Content-Type": "application/json"}
-        self.uid = uid
         if token is not None:
             self.headers["Authorization"] = f"Bearer {token}"
-
-    def connect(self):
-        if self.uid is not None and self.connection.sock is None:
-            os.seteuid(self.uid)
-            try:
-                self.connection.connect()
-            finally:
-                os.seteuid(0)
 
     def send(self, method, path, args=None, body=None):
         if args and method == "GET":
@@ -47,7 +37,6 @@ class Http:
             path += "?" + urllib.parse.urlencode(args, doseq=True)
         elif args is not None and method != "GET":
             body = json.dumps(args).encode()
-        self.connect()
         self.connection.request(method, path, body, self.headers)
         response = self.connection.getresponse()
         kind = HTTP_KINDS.get(response.status, f"status {response.status}")

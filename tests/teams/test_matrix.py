@@ -19,7 +19,6 @@ from lab import equal, main, repo, wait_for
 from team_clients import (DENIED, MISSING, OK, UNAUTHENTICATED, Http, Outcome, Team, Zmq,
                           wire_kind)
 
-FIRST_UID = 61300  # of accounts that need not exist
 SETTINGS = {
     "admin": {"admin": True},
     "manager": {"groups": ["managers", "runners"]},
@@ -35,7 +34,7 @@ LEVELS = {"@managers": "MANAGE", "@editors": "EDIT", "outsider": "NO_PERMISSIONS
 Client = collections.namedtuple("Client", "role transport connection")
 # send(connection, args) returns an Outcome.
 Way = collections.namedtuple("Way", "name transports send")
-HTTP = {"token", "account"}
+HTTP = {"token"}
 ZEROMQ = {"key", "socket"}
 
 
@@ -68,12 +67,9 @@ class World(Team):
         return next(c.connection for c in self.clients if c[:2] == (role, transport))
 
     def add_users(self):
-        for uid, (name, settings) in enumerate(SETTINGS.items(), FIRST_UID):
-            self.clients.append(Client(name, "key", self.add_user(name, account=str(uid),
-                                                                  **settings)))
+        for name, settings in SETTINGS.items():
+            self.clients.append(Client(name, "key", self.add_user(name, **settings)))
             self.clients.append(Client(name, "token", Http(self.url, self.tokens[name])))
-            if os.getuid() == 0 and name in ("author", "viewer", "outsider"):
-                self.clients.append(Client(name, "account", Http(self.url, uid=uid)))
         self.requester = self.add_user("requester", groups=["editors"])
         self.grant("@runners", "RUN")
         tokens = {
@@ -112,7 +108,8 @@ class World(Team):
         names.update(sweep=self.sweep(cases.sweep_file("done", 10)),
                      confirmed=self.sweep(cases.sweep_file("confirmed")),
                      pareto=self.sweep(cases.sweep_file("pareto").replace(
-                         "  metric: value", "  [{metric: value}, {metric: size}]").replace(
+                         "objective:\n  metric: value",
+                         "objectives: [{metric: value}, {metric: size}]").replace(
                          "echo", "echo size=1")),
                      failed=self.sweep(cases.sweep_file("failed").replace("echo", "false")))
         lab.write("waits.sh", "echo $MLFLOW_TRACKING_URI $MLFLOW_TRACKING_TOKEN >new\n"
