@@ -280,11 +280,13 @@ ROUTES = {
     "artifact_path_has_route": [
         case(READ, method="GET", path=f"{FILES}/{PLACE}/model/weights"),
         case(READ, method="GET", path=f"{FILES}?path={PLACE}"),
+        # Before the uploads: after one, an agent spools its trial's deletions in that run, and
+        # the store's refusal then shows only as the tag winnow.refused.
+        case(MANAGE, first("ARTIFACT_KEEP", **R, path="f", **EMPTY), method="DELETE",
+             path=f"{FILES}/{PLACE}/f"),
         case(EDIT, method="PUT", path=f"{FILES}/{PLACE}/f{{n}}"),
         case(EDIT, method="PUT",
              path=FILES + "/{experiment}/models/{logged}/artifacts/f{n}"),
-        case(MANAGE, first("ARTIFACT_KEEP", **R, path="f", **EMPTY), method="DELETE",
-             path=f"{FILES}/{PLACE}/f"),
         # Files outside all runs belong to the experiment Default.
         case(OPERATE, method="PUT", path=FILES + "/shared/f{n}")],
     "get-artifact": case(READ, method="GET",

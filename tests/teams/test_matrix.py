@@ -285,13 +285,15 @@ def verb_ways(world, verb, routes):
                   lambda http, args, route=(method, path): by_route(*route, http, args))
 
 
-def route_ways(name):
+def route_ways(case):
     def send(http, args):
         has_body = args["method"] in ("PUT", "POST")
         outcome = http.send(args["method"], args["path"], body=b"bytes" if has_body else None)
         return Outcome(OK, "") if "built without its web page" in outcome.text else outcome
 
-    yield Way("route", HTTP | ({"agent"} if name == "artifact_path_has_route" else set()), send)
+    path = case.args["path"]
+    agents_serve = path.startswith(cases.FILES) and "{experiment}" in path
+    yield Way("route", HTTP | ({"agent"} if agents_serve else set()), send)
 
 
 def operations(world):
@@ -319,7 +321,7 @@ def operations(world):
             yield row[0], case, row[3] != "READS", list(endpoint_ways(*row))
     for name, listed in cases.ROUTES.items():
         for case in each(listed):
-            yield name, case, case.args["method"] != "GET", list(route_ways(name))
+            yield name, case, case.args["method"] != "GET", list(route_ways(case))
     for verb, listed in cases.VERBS.items():
         for case in each(listed):
             yield verb, case, verb in cases.WRITING_VERBS, list(verb_ways(world, verb, v1))
