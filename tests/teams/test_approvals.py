@@ -268,4 +268,31 @@ def checks(lab):
     equal((check("ann", 2, status=0)["moved"], team.aliases()), (True, {"champion": 2}))
 
 
-main(rules, pinned_files, checks)
+TRIAL = """import os
+from mlflow_http import Client
+client = Client(os.environ["MLFLOW_TRACKING_URI"], os.environ.get("MLFLOW_TRACKING_TOKEN"))
+for path, version in [("registered-models/alias", 2), ("transition-requests/approve", 3)]:
+    client.refused("POST", path, "PERMISSION_DENIED", name="m", alias="champion", version=version)
+client.post("transition-requests/create", name="m", alias="champion", version=2)
+print("value=1")
+"""
+
+
+def trials(lab):
+    """A trial of an approver can only file a request, of which its owner is the author."""
+    team = Team(lab)
+    team.protect("champion")
+    send(team.bob, "create", 3)
+    lab.winnow("grant", "ann", "RUN")
+    lab.agent(team.endpoint, "a", "--key", lab.winnow("keygen", "node").out.split()[0])
+    lab.write("project/trial.py", TRIAL)
+    lab.write("project/s.yaml", "sweep: 1\nname: s\nexperiment: own\ncommand: python3 trial.py\n"
+                                "objective: {metric: value, goal: max}\n"
+                                "space: {x: {choice: [1]}}\nsearch: {sampler: grid}\n")
+    team.winnow("ann", "submit", "project/s.yaml", "--follow")
+    equal([(r["version"], r["user_id"], r["approvals"]) for r in team.requests()],
+          [("3", "bob", []), ("2", "ann", [])])
+    send(team.ann, "approve", 2, DENIED)
+
+
+main(rules, pinned_files, checks, trials)
