@@ -76,7 +76,8 @@ static bool is_transferring(const struct http_server *server)
  * is ready or a response is queued. */
 static void run_again(struct http_server *server)
 {
-    if (server->tls == NULL || ++server->reruns < RERUNS_MAX) {
+    if (server->tls == NULL || server->new_connections == 0
+        || ++server->reruns < RERUNS_MAX) {
         uv_idle_start(&server->kick, on_kick);
         return;
     }
@@ -152,6 +153,14 @@ static enum MHD_Result request_finish(struct http_request *request)
     return MHD_YES;
 }
 
+static void leave_handshake(struct http_server *server, struct http_peer *peer)
+{
+    if (!peer->has_requested) {
+        peer->has_requested = true;
+        server->new_connections--;
+    }
+}
+
 /* Called for the head, for each piece of the body, at its end, and when a connection
  * that waited goes on. */
 static enum MHD_Result on_access(void *ctx,
@@ -166,6 +175,9 @@ static enum MHD_Result on_access(void *ctx,
     struct http_request *request = *state;
     UNUSED(version);
     if (request == NULL) {
+        leave_handshake(
+            ctx, MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
+                     ->socket_context);
         request = http_request_create(ctx, connection, method, path);
         *state = request;
         return request_begin(request);
@@ -197,11 +209,13 @@ static void on_connection(void *ctx,
                           void **context,
                           enum MHD_ConnectionNotificationCode what)
 {
-    UNUSED(ctx);
+    struct http_server *server = ctx;
     UNUSED(connection);
     if (what == MHD_CONNECTION_NOTIFY_STARTED) {
         *context = mem_alloc(sizeof(struct http_peer));
+        server->new_connections++;
     } else {
+        leave_handshake(server, *context);
         mem_free(mem_take(context));
     }
 }

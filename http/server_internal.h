@@ -25,8 +25,9 @@ struct http_server {
     uv_poll_t poll;   /* on the daemon's epoll descriptor */
     uv_timer_t timer; /* the daemon's own time limits */
     uv_idle_t kick;   /* active: the daemon has to run without being told by a socket */
-    VEC(uint64_t) wanting; /* streams whose source is to be asked for more */
-    unsigned reruns;       /* consecutive runs that only the daemon itself asked for */
+    VEC(uint64_t) wanting;  /* streams whose source is to be asked for more */
+    unsigned reruns;        /* consecutive runs that only the daemon itself asked for */
+    size_t new_connections; /* without a request so far, so possibly in a handshake */
     bool closing;
     unsigned handles_open;
     void (*closed)(void *);
@@ -35,6 +36,7 @@ struct http_server {
 
 /* Who holds the other end of a connection: the library's context of its socket. */
 struct http_peer {
+    bool has_requested;
     bool is_asked;
     enum err_code code; /* of the question */
     uid_t uid;

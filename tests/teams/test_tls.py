@@ -37,7 +37,9 @@ def request(authority, url, data=None, method=None, **headers):
 
 def protocols(lab):
     authority = Authority(lab)
-    process, url = https_coordinator(lab, *authority.issue("rsa", RSA))
+    authority.issue("rsa", RSA)
+    process = lab.start(*COORDINATOR, "--http-cert", "rsa.pem", "--http-key", "rsa.key")
+    url = process.wait_out(r"https://\S+").group(0)
     context = authority.context()
     equal(handshake(url, context), ("TLSv1.3", "rsa"))
     context.maximum_version = ssl.TLSVersion.TLSv1_2
@@ -106,9 +108,11 @@ def bad_files(lab):
                    cwd=lab.folder, check=True)
     os.chmod(lab.write("open.key", lab.read("a.key")), 0o640)
     os.chmod(lab.write("empty", ""), 0o600)
-    for cert, key, says in [("a.pem", "b.key", "does not match"), ("a.pem", "open.key", "chmod 600"),
+    for cert, key, says in [("a.pem", "b.key", "does not match"),
+                            ("a.pem", "open.key", "chmod 600"),
                             ("a.pem", "locked.key", "passphrase"), ("a.pem", "absent", "absent"),
-                            ("a.key", "a.key", "no certificate"), ("empty", "a.key", "no certificate"),
+                            ("a.key", "a.key", "no certificate"),
+                            ("empty", "a.key", "no certificate"),
                             ("a.pem", "empty", "no complete private key")]:
         lab.fails(*COORDINATOR, "--http-cert", cert, "--http-key", key, status=None, says=says)
     lab.fails(*COORDINATOR, "--http-cert", "a.pem", says="--http-key")
@@ -131,8 +135,9 @@ def model_server(lab):
     authority = Authority(lab)
     lab.write("m/MLmodel", MLMODEL)
     lab.write("m/model.sh", "read -r header; while read -r x; do echo $((2 * x)); done\n")
+    authority.issue("server")
     process = lab.start("serve", "./m", "--http", "127.0.0.1:0", "--web", "none",
-                        *authority.issue("server"))
+                        "--http-cert", "server.pem", "--http-key", "server.key")
     url = process.wait_out(r"at (https://\S+) with.*\n  curl \1/invocations").group(1)
     response = request(authority, f"{url}/invocations", b'{"inputs": {"x": [21]}}')
     equal(json.load(response), {"predictions": [42]})
