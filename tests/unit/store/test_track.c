@@ -468,7 +468,7 @@ static void stages_are_asked_for_and_approved(void **state)
     assert_has(ask(&home, EP_REQUEST_CREATE, to_production), "\"open\"");
     assert_has(ask(&home, EP_REQUEST_CREATE, to_production), "already open");
     assert_has(ask(&home, EP_REQUEST_LIST, "{\"name\": \"m\", \"version\": 1}"),
-               "\"to_stage\": \"Production\"");
+               "\"to_stage\":\"Production\"");
     assert_has(ask(&home, EP_REQUEST_REJECT, to_production),
                "\"current_stage\": \"None\"");
     assert_has(ask(&home, EP_REQUEST_APPROVE, to_production), "no request");
