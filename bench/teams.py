@@ -25,6 +25,8 @@ GRANTS_PER_USER = 10
 EXPERIMENTS = 20
 CONNECTIONS = 16
 TARGET = 0.9
+# MLflow is measured longer, because requests that are open at the end are not counted.
+MLFLOW_SECONDS = 30
 # The callers take turns, and @ in the body is the request's number.
 SCRIPT = """
 local callers, parts, n = {%s}, {%s}, 0
@@ -196,7 +198,7 @@ def compare(ours: Server, released: Server, mlflow: Server | None, name: str,
                "nothing hidden": rate(ours, ours.callers[0::2], name, args.seconds),
                "some experiments hidden": rate(ours, ours.callers[1::2], name, args.seconds),
                "all, during wrong tokens": rate_during_wrong_tokens(ours, name, args.seconds),
-               "MLflow": rate(mlflow, mlflow.callers, name, args.seconds) if mlflow else 0}
+               "MLflow": rate(mlflow, mlflow.callers, name, MLFLOW_SECONDS) if mlflow else 0}
               for _ in range(args.rounds)]
     rates = {key: statistics.median(turn[key] for turn in rounds) for key in rounds[0]}
     before, theirs = rates.pop("released"), rates.pop("MLflow")
