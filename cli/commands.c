@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/access/access_commands.h"
+#include "cli/access/audit_commands.h"
 #include "cli/cmd_optuna.h"
 #include "cli/io/cmd.h"
 #include "cli/io/table_options.h"
@@ -570,6 +571,7 @@ static const struct verb commands[] = {
                  "  winnow export last --points --format jsonl >curves.jsonl\n"
                  "  winnow export --mlflow mlruns\n" },
     ACCESS_COMMANDS,
+    AUDIT_COMMANDS,
     MODELS_COMMAND,
     SERVE_COMMAND,
     SCORE_COMMAND,

@@ -44,7 +44,8 @@ static const struct {
       "top pause resume stop edit enqueue import retry confirm reproduce" },
     { "Run on a cluster", "coordinator invite agent submit pool agents drain keygen" },
     { "Register and serve models", "models serve score" },
-    { "Share with a team", "users groups tokens grant revoke grants whoami" },
+    { "Share with a team",
+      "users groups tokens grant revoke grants whoami audit webhooks" },
     { "Call from your own program", "ask-tell log suggest should-stop" },
     { "Maintain a home", "rm gc backup move-home offload doctor chaos version" },
 };

@@ -30,7 +30,9 @@
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
 #include "coordinator/requests/calls.h"
+#include "coordinator/requests/control_audit.h"
 #include "coordinator/suggest.h"
+#include "coordinator/webhooks/registry_webhooks.h"
 #include "coordinator/wiring.h"
 #include "proto/wire/files.h"
 #include "store/offloaded.h"
@@ -64,7 +66,14 @@ coordinator_event(const struct coordinator *c, enum event_kind kind, uint64_t pe
 
 void coordinator_step(struct coordinator *c, const struct event *event)
 {
-    engine_step(c->engine, event, &c->effects);
+    const struct pending *pending =
+        event->token != 0 ? map_u64_get(&c->pending, event->token) : NULL;
+    bool by_client = pending != NULL && pending->peer != 0;
+    json_t *entry = control_audit_step(
+        c->engine, event, by_client ? &pending->who : &c->owner, &c->effects);
+    if (entry != NULL) {
+        tracking_write_own(c, EP_AUDIT_APPEND, entry);
+    }
 }
 
 static void step_disk(struct coordinator *c, bool full)
@@ -283,6 +292,7 @@ static void on_committed(void *ctx)
         offloader_kick(c->offloader);
     }
     notices_send_models(c);
+    registry_webhooks_committed(c->webhooks);
     tracking_committed(&c->tracking);
     removals_committed(c);
     if (c->http != NULL) {
@@ -528,7 +538,8 @@ static void close_step(struct coordinator *c)
     if (c->phase == PHASE_FLUSH && c->http != NULL) {
         c->http_ops->stop(c->http); /* what it has asked for is still written */
     }
-    if (c->phase == PHASE_FLUSH && collector_finish(c->collector) && is_flushed(c)) {
+    if (c->phase == PHASE_FLUSH && collector_finish(c->collector) && is_flushed(c)
+        && registry_webhooks_finish(c->webhooks)) {
         c->phase = PHASE_WORKERS;
         effects_drop_pending(c);
         queries_cancel(&c->queries);
@@ -547,7 +558,8 @@ static void close_step(struct coordinator *c)
         c->uploaded_bytes = uploads_received_bytes(c->uploads);
         uploads_destroy(c->uploads);
         c->uploads = NULL;
-        c->handles_open = 6;
+        c->handles_open = 7;
+        registry_webhooks_close(c->webhooks, on_part_closed, c);
         batch_system_close(c->batch_system, on_part_closed, c);
         notifier_close(c->notifier, on_part_closed, c);
         if (c->collector != NULL) {
@@ -736,6 +748,7 @@ enum err_code coordinator_create(const struct coordinator_config *config,
     c->uploads = make_uploads(c, config->artifact_quota_bytes);
     queries_init(&c->packages, c->loop, c->home, on_query_done, current_policy, c);
     notices_open(c);
+    c->webhooks = registry_webhooks_open(c);
     pool_jobs_open(c, config);
     inbox_add(&c->inbox, (struct item){ .kind = ITEM_START });
     c->collector = collector_open(c, config->pools.access);

@@ -40,6 +40,7 @@ struct collector;
 struct s3_reads;
 struct offloader;
 struct notifier;
+struct registry_webhooks;
 struct batch_system;
 struct zmq_hub;
 
@@ -118,6 +119,7 @@ struct coordinator {
     struct sweep_experiments experiments;     /* of committed sweeps */
     struct sweep_experiments new_experiments; /* lent to the writer with each batch */
     struct notifier *notifier;
+    struct registry_webhooks *webhooks;
     struct batch_system *batch_system;
     const struct http_ops *http_ops;
     struct http_thread *http; /* NULL: no HTTP */

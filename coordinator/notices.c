@@ -2,8 +2,8 @@
 /* notices.c – builds the JSON body and the text of each notification.
  *
  * All fields are scalars, because commands receive them as environment variables.
- * `text` and `content` hold the same sentence: Slack, Mattermost and Teams display the
- * first, and Discord the second. */
+ * `text` and `content` hold the same sentence: Slack and Mattermost display the first,
+ * and Discord the second. core/notify/chat.h adapts them for a URL. */
 #include "coordinator/notices.h"
 
 #include "base/json_reader.h"

@@ -17,7 +17,7 @@ embed_files(
 add_module(store_verify verify)
 target_link_libraries(store_verify PUBLIC store packages)
 
-add_module(store . access access/endpoints journal query query/browse query/lineage query/logged track)
+add_module(store . access access/endpoints journal query query/browse query/lineage query/logged track track/audit)
 target_sources(store PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
 target_link_libraries(store PUBLIC checks findings analysis samplers core base base_sys PRIVATE PkgConfig::sqlite PkgConfig::zlib PkgConfig::sodium)
 

@@ -764,6 +764,9 @@ bool events_next(struct stmt *row,
     in.ptr = col_blob(row, COL_DATA, &in.len);
     int64_t kind = col_i64(row, COL_KIND);
     memset(record_out, 0, sizeof *record_out);
+    if (kind == EVENT_REGISTRY) { /* only the query `events` selects these */
+        return true;
+    }
     bool known = kind >= REC_SESSION && kind < RECORD_KIND_NR;
     if (known) {
         record_out->kind = (enum record_kind)kind;

@@ -167,6 +167,7 @@ static void remove_rows(struct store *store)
 
 static void remove_experiment(struct store *store, struct removal *removal)
 {
+    AUTO_FREE char *object = audit_experiment_object(&store->db, removal->experiment);
     stmt_do(stmt_of(&store->db, SQL_GONE_EXPERIMENT, (uint64_t)removal->experiment));
     if (db_changes(&store->db) == 0) {
         IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
@@ -174,6 +175,7 @@ static void remove_experiment(struct store *store, struct removal *removal)
                    "it is the outcome");
         return;
     }
+    audit_removal(&store->db, removal, object);
     stmt_do(
         stmt_of(&store->db, SQL_GONE_EXPERIMENT_TAGS, (uint64_t)removal->experiment));
     stmt_do(stmt_of(&store->db, SQL_GONE_DATASETS, (uint64_t)removal->experiment));
@@ -191,6 +193,7 @@ void removal_write(struct store *store, struct removal *removal)
         return;
     }
     if (find(store, removal) != 0) {
+        audit_removal(&store->db, removal, NULL);
         stmt_do(stmt_use(&store->db, SQL_GONE_MODELS));
         note_logs(store, removal);
         artifacts_release_gone(store);

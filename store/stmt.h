@@ -31,6 +31,9 @@ struct sqlite3_stmt;
 
 /* Events of coordinators, sweeps and agents: all but those of trials. */
 #define SQL_EVENTS_RARE "kind IN (1, 2, 3, 4, 17, 18, 28)"
+/* The kind of an event that is no record, but refers to a change of the registry. */
+#define EVENT_REGISTRY     0
+#define SQL_EVENT_REGISTRY "0"
 
 #define SQL_HAS_USERS                                                                  \
     "EXISTS (SELECT 1 FROM subjects WHERE id > 0 AND name NOT GLOB '@*')"

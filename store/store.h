@@ -118,6 +118,7 @@ track_op_parse(json_t *args, struct track_op **out, struct err *err) MUST_USE;
 struct removal {
     struct run_id run_id; /* empty: an experiment … */
     int64_t experiment;   /* … this one */
+    struct principal who; /* for the audit log */
     /* the outcome: */
     enum err_code code;
     struct err err;

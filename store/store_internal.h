@@ -363,6 +363,17 @@ struct removal; /* store.h */
 void removal_open(struct db *db);
 /* In the batch's transaction, and behind it; NULL: nothing. */
 void removal_write(struct store *store, struct removal *removal);
+
+/* track/audit/append.c */
+/* "experiment:NAME", owned; NULL if there is none. */
+char *audit_experiment_object(struct db *db, int64_t id) MUST_USE;
+
+/* Logs the removal of a run before its rows are deleted, or that of an experiment, with
+ * the result of audit_experiment_object from before. */
+void audit_removal(struct db *db,
+                   const struct removal *removal,
+                   const char *experiment);
+
 void removal_committed(struct store *store, struct removal *removal);
 /* Notes the bytes of the files of all runs in the table `gone`. */
 void artifacts_release_gone(struct store *store);

@@ -236,6 +236,10 @@
     X(USER, "user", 0, "NAME", "the user that it belongs to")                          \
     X(READ_ONLY, "read-only", 0, NULL, "allow no changes with the token")              \
     X(CREATE, "create", 0, NULL, "create the experiment or model if it is missing")    \
+    X(ACTION, "action", 0, "PATTERN", "only this action, such as 'sweeps/*'")          \
+    X(SINCE, "since", 0, "TIME", "start at this time, such as 7d or 2026-01-31 (UTC)") \
+    X(UNTIL, "until", 0, "TIME", "end before this time")                               \
+    X(OF_MODEL, "model", 0, "PATTERN", "deliver only changes of these models")         \
     X(HELP, "help", 'h', NULL, "show this help")
 
 #define OPT_ENUM(id, name, letter, value, help) OPT_##id,

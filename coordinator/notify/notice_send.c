@@ -17,6 +17,8 @@
 #include "base/vec.h"
 #include "coordinator/notify/notice_queue.h"
 #include "coordinator/notify/webhook.h"
+#include "core/notify/chat.h"
+#include "core/notify/url_mask.h"
 
 /* Only an error line is needed from a command's output. */
 #define OUTPUT_BYTES_MAX ((size_t)16 * 1024)
@@ -86,8 +88,7 @@ static enum err_code send_to_command(const struct notice *notice,
 
 /* ---- to a URL ---- */
 
-/* Expands $NAME and ${NAME} from the environment of this process. */
-static enum err_code expand(const char *text, struct strbuf *out, struct err *err)
+enum err_code notice_expand_url(const char *text, struct strbuf *out, struct err *err)
 {
     while (*text != '\0') {
         if (*text != '$') {
@@ -119,9 +120,16 @@ static enum err_code
 send_to_url(const struct notice *notice, int64_t limit_ms, struct err *err)
 {
     AUTO_STRBUF struct strbuf url = STRBUF_INIT(PATH_BYTES_MAX);
-    enum err_code code = expand(notice->url, &url, err);
-    return code == ERR_OK ? webhook_post(strbuf_cstr(&url), notice->body, limit_ms, err)
-                          : code;
+    AUTO_JSON json_t *body = NULL;
+    enum err_code code = notice_expand_url(notice->url, &url, err);
+    if (code == ERR_OK) {
+        code = json_parse(notice->body, strlen(notice->body), &body, err);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    AUTO_FREE char *payload = chat_payload(strbuf_cstr(&url), body);
+    return webhook_post(strbuf_cstr(&url), payload, NULL, limit_ms, err);
 }
 
 enum err_code notice_send(const struct notice *notice,
@@ -135,18 +143,11 @@ enum err_code notice_send(const struct notice *notice,
 
 char *notice_target(const char *command, const char *url)
 {
-    if (command != NULL) {
-        return mem_printf("command '%.*s%s'", COMMAND_SHOWN, command,
-                          strlen(command) > COMMAND_SHOWN ? "…" : "");
+    if (command == NULL) {
+        return url_origin(url);
     }
-    const char *host = strstr(url, "://");
-    if (host == NULL) { /* the name of a variable */
-        return mem_strdup(url);
-    }
-    host += 3;
-    size_t len = strcspn(host, "/?#");
-    const char *user = memchr(host, '@', len);
-    size_t skipped = user != NULL ? (size_t)(user + 1 - host) : 0;
-    return mem_printf("%.*s%.*s", (int)(host - url), url, (int)(len - skipped),
-                      host + skipped);
+    /* Readers see this, so it ends before any URL. */
+    size_t len = str_find(str_head(str_from(command), COMMAND_SHOWN), STR_LIT("://"));
+    return mem_printf("command '%.*s%s'", (int)len, command,
+                      strlen(command) > len ? "…" : "");
 }

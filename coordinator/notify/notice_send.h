@@ -7,6 +7,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/strbuf.h"
 
 struct notice;
 
@@ -17,6 +18,10 @@ enum err_code notice_send(const struct notice *notice,
                           const char *home,
                           int64_t limit_ms,
                           struct err *err) MUST_USE;
+
+/* Expands $NAME and ${NAME} from the environment of this process. */
+enum err_code
+notice_expand_url(const char *text, struct strbuf *out, struct err *err) MUST_USE;
 
 /* Where it goes, for people: of a URL only scheme and host, because the rest of a
  * webhook's is a secret; mem_free. */

@@ -40,8 +40,11 @@ static enum err_code judge(const struct libcurl *lib,
                    "the server responded with status %ld", status);
 }
 
-enum err_code
-webhook_post(const char *url, const char *json, int64_t limit_ms, struct err *err)
+enum err_code webhook_post(const char *url,
+                           const char *json,
+                           const char *const *extra_headers,
+                           int64_t limit_ms,
+                           struct err *err)
 {
     struct libcurl lib = { .init = NULL };
     char words[CURL_ERROR_SIZE] = "";
@@ -56,6 +59,9 @@ webhook_post(const char *url, const char *json, int64_t limit_ms, struct err *er
         return err_set(err, ERR_INVALID, "cannot initialize libcurl");
     }
     struct curl_slist *headers = lib.append(NULL, "Content-Type: application/json");
+    for (size_t i = 0; extra_headers != NULL && extra_headers[i] != NULL; i++) {
+        headers = lib.append(headers, extra_headers[i]);
+    }
     lib.set(curl, CURLOPT_URL, url);
     lib.set(curl, CURLOPT_HTTPHEADER, headers);
     lib.set(curl, CURLOPT_POSTFIELDS, json);

@@ -427,10 +427,12 @@ enum err_code on_remove(const struct request *request, struct err *err)
 {
     struct json_reader r = json_reader(request->args, err);
     struct removal *removal = removal_read(&r);
-    enum err_code code = removal == NULL
-                             ? r.code
-                             : removals_add(request->c, removal, request->session->peer,
-                                            request->id, err);
+    if (removal == NULL) {
+        return r.code;
+    }
+    removal->who = *request->who;
+    enum err_code code =
+        removals_add(request->c, removal, request->session->peer, request->id, err);
     request->session->requests_open += code == ERR_OK ? 1 : 0;
     return code;
 }

@@ -15,6 +15,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/engine/explain/explain.h"
 #include "coordinator/engine/outbox.h"
+#include "coordinator/requests/control_audit.h"
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/removals.h"
 #include "coordinator/wiring.h"
@@ -23,13 +24,17 @@
 
 #define REPLY_TOKEN 1
 
-static enum err_code
-commit_all(struct store *store, struct outbox *outbox, struct err *err)
+/* `audit` goes into the first transaction, if it has a request. */
+static enum err_code commit_all(struct store *store,
+                                struct outbox *outbox,
+                                struct track_op *audit,
+                                struct err *err)
 {
-    struct record *const *records = NULL;
-    size_t len = 0;
-    while (outbox_seal(outbox, SIZE_MAX, &records, &len)) {
-        enum err_code code = store_apply(store, records, len, err);
+    struct store_batch batch = { .ops = &audit,
+                                 .ops_len = audit->request != NULL ? 1 : 0 };
+    while (outbox_seal(outbox, SIZE_MAX, &batch.records, &batch.records_len)) {
+        enum err_code code = store_write(store, &batch, err);
+        batch.ops_len = 0;
         if (code != ERR_OK) {
             return code;
         }
@@ -74,9 +79,14 @@ static enum err_code steer_store(struct store *store,
     event.kind = EV_STEER;
     event.token = REPLY_TOKEN;
     event.as.steer = *steer;
-    engine_step(engine, &event, &effects);
+    struct track_op *audit = mem_alloc(sizeof *audit);
+    *audit = (struct track_op){ .endpoint = EP_AUDIT_APPEND,
+                                .who = store_owner(),
+                                .time_ms = event.wall.ms };
+    audit->request = control_audit_step(engine, &event, &audit->who, &effects);
     outbox_add(outbox, &effects);
-    enum err_code code = commit_all(store, outbox, err);
+    enum err_code code = commit_all(store, outbox, audit, err);
+    track_op_destroy(audit);
     if (code == ERR_OK) {
         code = reply_find(outbox, json_out, err);
     }
@@ -170,6 +180,7 @@ enum err_code coordinator_offline_remove(const char *home,
     enum err_code code = open_existing(home, &store, err);
     if (code == ERR_OK) {
         struct store_batch batch = { .removal = removal };
+        removal->who = store_owner();
         code = store_write(store, &batch, err);
         store_close(store);
     }

@@ -30,6 +30,20 @@ void tracking_write(struct coordinator *c, struct tracked tracked)
     coordinator_wake(c);
 }
 
+static void on_own_written(void *ctx, uint64_t id, struct track_op *op)
+{
+    UNUSED(ctx);
+    UNUSED(id);
+    track_op_destroy(op);
+}
+
+void tracking_write_own(struct coordinator *c, enum endpoint_id id, json_t *request)
+{
+    struct track_op *op = mem_alloc(sizeof *op);
+    *op = (struct track_op){ .endpoint = id, .request = request, .who = c->owner };
+    tracking_write(c, (struct tracked){ .op = op, .done = on_own_written });
+}
+
 void tracking_add(struct coordinator *c,
                   struct track_op *op,
                   tracking_done_fn done,

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/vec.h"
+#include "core/tracking/endpoint.h"
 
 struct coordinator;
 struct track_op;
@@ -41,6 +42,9 @@ void tracking_add(struct coordinator *c,
                   uint64_t id);
 /* The same without a look at which run it is about: the store alone carries it out. */
 void tracking_write(struct coordinator *c, struct tracked tracked);
+
+/* A write of the coordinator itself, which nobody waits for. Takes the request. */
+void tracking_write_own(struct coordinator *c, enum endpoint_id id, json_t *request);
 
 /* Closes the open batch and lends its requests until tracking_committed; 0: none. */
 size_t tracking_seal(struct tracking *tracking, struct track_op *const **ops_out);

@@ -115,3 +115,26 @@ CREATE TABLE model_checks (
     report  TEXT NOT NULL, -- JSON, with the verified name of who ran it
     PRIMARY KEY (model, version)
 ) STRICT, WITHOUT ROWID;
+
+-- ---- the audit log and webhooks (store/track/audit/) ----
+
+-- The registry's log becomes the audit log. Entries about other objects have an empty
+-- `model`. `user` is what the client claimed. Each change of the registry also gets a row
+-- of `events` with kind 0, whose `number` is the entry and `number2` the model's id.
+ALTER TABLE registry_events ADD COLUMN verified_user TEXT;
+ALTER TABLE registry_events ADD COLUMN user_kind TEXT;     -- owner, user, key or trial
+ALTER TABLE registry_events ADD COLUMN object TEXT;        -- such as sweep:digits
+ALTER TABLE registry_events ADD COLUMN experiment INTEGER; -- whose readers see the entry
+UPDATE registry_events SET object = 'model:' || model;
+
+CREATE TABLE webhooks (
+    id         INTEGER PRIMARY KEY,
+    name       TEXT NOT NULL UNIQUE,
+    url        TEXT NOT NULL,
+    secret     TEXT NOT NULL,
+    actions    TEXT NOT NULL,    -- JSON: patterns; []: all
+    model      TEXT,             -- a pattern; NULL: all
+    created_ms INTEGER NOT NULL,
+    delivered  INTEGER NOT NULL, -- the log up to this entry
+    error      TEXT              -- of the last attempt
+) STRICT;

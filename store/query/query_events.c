@@ -3,6 +3,9 @@
  * id. Ids ascend and are committed in order, so a client can continue without gaps. */
 #include "store/query/reader.h"
 
+#include "store/events_internal.h"
+#include "store/track/audit/audit.h"
+
 #define EVENTS_LIMIT_DEFAULT 1000
 
 static void put_place(json_t *event, struct stmt *row, const struct record *record)
@@ -18,15 +21,30 @@ static void put_place(json_t *event, struct stmt *row, const struct record *reco
     }
 }
 
+/* The entry of the audit log, whose own id becomes `entry`. */
+static json_t *registry_event(struct stmt *row)
+{
+    json_t *event = audit_get(row->db, col_i64(row, COL_NUMBER));
+    event = event != NULL ? event : json_object();
+    json_put_i64(event, "entry", col_i64(row, COL_NUMBER));
+    json_put_i64(event, "id", col_i64(row, COL_ID));
+    json_put_str(event, "kind", "registry");
+    return event;
+}
+
 /* Gives the last one's number, or what it was. */
 static int64_t push_events(struct stmt *row, json_t *events, int64_t last)
 {
     struct event_scratch scratch = { 0 };
     struct record record;
     while (events_next(row, &scratch, &record)) {
-        json_t *event = history_event(row, &record);
-        put_place(event, row, &record);
-        json_push(events, event);
+        if (col_i64(row, COL_KIND) == EVENT_REGISTRY) {
+            json_push(events, registry_event(row));
+        } else {
+            json_t *event = history_event(row, &record);
+            put_place(event, row, &record);
+            json_push(events, event);
+        }
         last = col_i64(row, 0);
     }
     event_scratch_fini(&scratch);

@@ -5,6 +5,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "store/track/audit/audit.h"
 #include "store/track/track.h"
 
 /* Tag of a model: the registered versions made of it, as a JSON list. */
@@ -284,6 +285,7 @@ static void drop_data(struct track *t, uint64_t key, const char *tag)
 static void delete_model(struct track *t)
 {
     uint64_t key = model_of(t);
+    audit_logged_model_deletion(t);
     artifacts_drop(t->store, key, NULL);
     drop_data(t, key, NULL);
     stmt_do(stmt_of(t->db, SQL_LOGGED_METRICS_DROP, key));

@@ -164,27 +164,6 @@ static void note_run(struct track *t, const char *name, int64_t version)
     }
 }
 
-void registry_log(struct track *t,
-                  const char *name,
-                  int64_t version,
-                  const char *action,
-                  const json_t *details)
-{
-    AUTO_FREE char *request = json_dump_line(details);
-    struct stmt *stmt = stmt_use(t->db, SQL_REGISTRY_EVENT_INSERT);
-    bind_i64(stmt, t->op->time_ms);
-    bind_text(stmt, t->op->user);
-    bind_text(stmt, name);
-    if (version > 0) {
-        bind_i64(stmt, version);
-    } else {
-        bind_null(stmt);
-    }
-    bind_text(stmt, action);
-    bind_text(stmt, request);
-    stmt_do(stmt);
-}
-
 void registry_note_of(struct track *t, const char *name, int64_t version)
 {
     if (version > 0) {

@@ -161,6 +161,7 @@ static void render_event(struct strbuf *out, struct stmt *row)
     render_number(out, "id", col_i64(row, 0));
     render_number(out, "timestamp", col_i64(row, 1));
     render_if(out, "user_id", row, 2);
+    render_if(out, "verified_user", row, 7);
     render_member(out, "name", col_text(row, 3));
     render_if(out, "version", row, 4);
     render_member(out, "action", col_text(row, 5));

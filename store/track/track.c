@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "core/tracking/metric_batch.h"
 #include "store/track/approvals.h"
+#include "store/track/audit/audit.h"
 
 /* One answer: a run may have many tags of 8,000 characters. */
 #define ANSWER_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -30,6 +31,7 @@ static track_fn fn_of(enum endpoint_id id)
     fn = fn != NULL ? fn : registry_models_fn(id);
     fn = fn != NULL ? fn : registry_versions_fn(id);
     fn = fn != NULL ? fn : registry_best_fn(id);
+    fn = fn != NULL ? fn : audit_fn(id);
     fn = fn != NULL ? fn : registry_requests_fn(id);
     fn = fn != NULL ? fn : registry_protections_fn(id);
     fn = fn != NULL ? fn : track_import_fn(id);
@@ -77,6 +79,9 @@ static void write_op(struct store *store, struct track_op *op)
     track_authorize(&t);
     if (db_ok(db)) {
         run_fn(&t);
+    }
+    if (db_ok(db)) {
+        audit_request(&t);
     }
     op->code = db_end(db, &own);
     if (op->code != ERR_OK) {

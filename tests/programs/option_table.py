@@ -48,7 +48,8 @@ CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 
            "import one results.csv", "retry g", "confirm g", "reproduce g/0", "submit g.yaml",
            "pool", "agents", "invite", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
            "lineage g", "score m/1 rows.csv", "rm g", "gc", "init --from g", "users",
-           "groups", "tokens", "grant everybody RUN", "revoke everybody RUN", "grants", "whoami"]
+           "groups", "tokens", "grant everybody RUN", "revoke everybody RUN", "grants", "whoami",
+           "audit", "webhooks"]
 HOME_ONLY = ["run g.yaml", "replay", "coordinator", "keygen k", "ask-tell g.yaml",
              "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
 # The parent of this home is a file, so it can be neither opened nor created.
@@ -63,7 +64,7 @@ FORMATS = [Effect(f"{line} [--output json]", JSON) for line in [
     "plot history g", "explain g", "failures g", "show g", "metrics g/0", "artifacts g/0",
     "lineage g", "project g", "replay g", "pause one", "stop one", "edit one --set budget.trials=9",
     "users add ada", "groups add lab", "tokens create --read-only", "grant everybody RUN",
-    "grants", "whoami",
+    "grants", "whoami", "audit", "webhooks add ci http://127.0.0.1:1",
     "enqueue g x=1 y=1", "import one results.csv", "retry g", "models", "gc", "doctor", "version",
     f"reproduce g/0 {NO_WEB}", f"confirm g -k 1 --repeats 2 {NO_WEB}"]]
 FORMATS += [Effect(f"{line} [--output json]", JSON, cluster="")
@@ -378,6 +379,14 @@ TEAMS = [
     TestedIn("grant [--create]", "teams/test_users.py:grants"),
     Error("revoke everybody RUN [--output xml]", "xml"),
     Error("whoami [--user ada]", "no user 'ada'"),
+    Effect("audit [--user ada]", "no entries match"),
+    Effect("audit [--action none]", "no entries match"),
+    Effect("audit [--since 2999-01-01]", "no entries match"),
+    Effect("audit [--until 2001-01-01]", "no entries match"),
+    Effect("audit [--limit 1]", "more rows are available"),
+    Error("audit [--page next]", "Invalid page token"),
+    TestedIn("webhooks [--action]", "teams/test_audit.py:webhooks"),
+    TestedIn("webhooks [--model]", "teams/test_audit.py:webhooks"),
 ]
 
 # ---- the home ----

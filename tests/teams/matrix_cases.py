@@ -9,6 +9,8 @@ the like stand for the objects of World.names, and "{n}" for a number that is ne
 import collections
 import hashlib
 
+from lab import wait_for
+
 from team_clients import MISSING, OK
 
 # The roles. Levels apply to the experiment and the model that the cases use.
@@ -55,6 +57,18 @@ def case(need, before=None, **args):
 def first(endpoint, /, **request):
     """A `before` that sends this request, which fails if the state is already right."""
     return lambda world: world.owner.try_track(endpoint, **world.fill(request))
+
+
+# The variable is not set, so nothing is ever posted.
+IDLE_WEBHOOK = {"name": "idle", "url": "$NO_SUCH_URL", "model": "no-such-model"}
+
+
+def stuck_webhook(world):
+    """A `before` that leaves a delivery pending, with its error stored."""
+    world.owner.try_track("WEBHOOK_CREATE", name="stuck", url="$NO_SUCH_URL", model="stuck-*")
+    world.owner.track("MODEL_CREATE", name=f"stuck-{world.new_name()}")
+    wait_for("the delivery to fail", lambda: "error" in world.owner.track(
+        "WEBHOOK_LIST", name="stuck")["webhooks"][0])
 
 
 def first_verb(verb, /, **args):
@@ -185,6 +199,14 @@ ENDPOINTS = {
     "PROTECTION_DELETE": case(MANAGE, new("protected_model"), name="{it}", targets=["champion"]),
     "VERSION_CHECK": case(EDIT, **V, **R, result="passed {n}", data="d", files="f"),
     "REGISTRY_EVENTS": case(LIST, max_results=1),
+
+    "AUDIT_LIST": case(LIST, max_results=1),
+    "AUDIT_APPEND": case(Need(set(), False), action="sweeps/stop", user="viewer"),
+    "WEBHOOK_CREATE": case(ADMIN, first("WEBHOOK_DELETE", name="idle"), **IDLE_WEBHOOK),
+    "WEBHOOK_DELETE": case(ADMIN, first("WEBHOOK_CREATE", **IDLE_WEBHOOK), name="idle"),
+    "WEBHOOK_SKIP": case(ADMIN, stuck_webhook, name="stuck"),
+    "WEBHOOK_LIST": case(ADMIN),
+    "WEBHOOK_PROGRESS": case(ADMIN, id=0, delivered=0),
 
     "WHOAMI": case(LIST),
     "USER_CREATE": case(ADMIN, name="user-{n}"),
