@@ -14,6 +14,7 @@
 #include "analysis/forecast.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "core/notify/url_mask.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/sweep_spec.h"
 #include "core/states.h"
@@ -311,13 +312,15 @@ json_t *query_ls(struct store_reader *reader, struct json_reader *args)
     return sweeps;
 }
 
-/* The sweep's file. Stores of earlier versions may have the password of its project. */
-static void put_file(json_t *object, struct stmt *row, int column)
+/* The sweep's file. Stores of earlier versions may have the password of its project.
+ * Only those who can edit the file need the URLs of its webhooks. */
+static void put_file(json_t *object, struct stmt *row, int column, bool may_edit)
 {
     const char *stored = col_text(row, column);
     if (stored != NULL) {
         AUTO_FREE char *text = spec_text_without_secret(stored, strlen(stored));
-        json_put_str(object, "text", text);
+        AUTO_FREE char *masked = may_edit ? NULL : url_mask_sweep_text(text);
+        json_put_str(object, "text", may_edit ? text : masked);
     }
 }
 
@@ -328,7 +331,7 @@ static void put_details(struct store_reader *reader, json_t *sweep, struct stmt 
                              .run = col_u64(row, COL_RUN),
                              .metric = col_text(row, COL_METRIC) };
     put_col_text(sweep, "directory", row, COL_DIRECTORY);
-    put_file(sweep, row, COL_TEXT);
+    put_file(sweep, row, COL_TEXT, reader_may_control(reader, of.run));
     put_col_i64(sweep, "revision", row, COL_REVISION);
     put_col_text(sweep, "project", row, COL_PROJECT);
     put_tags(reader, sweep, of.run);
@@ -405,6 +408,7 @@ json_t *query_revisions(struct store_reader *reader, struct json_reader *args)
     const char *text = json_read_str(args, "sweep");
     AUTO_REF struct ref ref = ref_find_sweep(reader, text);
     json_t *revisions = json_array();
+    bool may_edit = reader_may_control(reader, ref.run);
     struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_REVISIONS, ref.run);
     while (stmt_next(row)) {
         json_t *revision = json_object();
@@ -412,7 +416,7 @@ json_t *query_revisions(struct store_reader *reader, struct json_reader *args)
         put_col_i64(revision, "revision", row, 0);
         put_col_i64(revision, "time", row, 1);
         put_col_text(revision, "changed", row, 2);
-        put_file(revision, row, 3);
+        put_file(revision, row, 3, may_edit);
         put_col_text(revision, "project", row, 4);
         put_col_i64(revision, "rules", row, 5);
     }

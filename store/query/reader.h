@@ -32,6 +32,8 @@ struct store_reader {
 /* See visibility.h. */
 void reader_caller_destroy(struct reader_caller *caller);
 void visible_views_create(struct db *db);
+/* Whether the caller may control the sweep with this run key. */
+bool reader_may_control(struct store_reader *reader, uint64_t run);
 
 /* Between these two the reader sees one state of the store. The end gives the first
  * failure since the beginning. */

@@ -166,6 +166,22 @@ void store_reader_set_caller(struct store_reader *reader,
     reader->db.user = principal_sweep_owner(&caller->who);
 }
 
+bool reader_may_control(struct store_reader *reader, uint64_t run)
+{
+    const struct reader_caller *caller = reader->caller;
+    if (caller == NULL) {
+        return true;
+    }
+    struct stmt *row = stmt_of(&reader->db, SQL_AUDIT_SWEEP_OWNER, run);
+    bool allowed = caller->policy != NULL && stmt_next(row)
+                   && policy_may(caller->policy, &caller->who, MAY_CONTROL,
+                                 (struct policy_target){ .scope = SCOPE_EXPERIMENT,
+                                                         .id = col_i64(row, 0),
+                                                         .owner = col_text(row, 1) });
+    stmt_end(row);
+    return allowed;
+}
+
 void reader_caller_destroy(struct reader_caller *caller)
 {
     if (caller != NULL) {
