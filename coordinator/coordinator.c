@@ -30,7 +30,6 @@
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
 #include "coordinator/requests/calls.h"
-#include "coordinator/requests/control_audit.h"
 #include "coordinator/suggest.h"
 #include "coordinator/webhooks/registry_webhooks.h"
 #include "coordinator/wiring.h"
@@ -66,14 +65,7 @@ coordinator_event(const struct coordinator *c, enum event_kind kind, uint64_t pe
 
 void coordinator_step(struct coordinator *c, const struct event *event)
 {
-    const struct pending *pending =
-        event->token != 0 ? map_u64_get(&c->pending, event->token) : NULL;
-    bool by_client = pending != NULL && pending->peer != 0;
-    json_t *entry = control_audit_step(
-        c->engine, event, by_client ? &pending->who : &c->owner, &c->effects);
-    if (entry != NULL) {
-        tracking_write_own(c, EP_AUDIT_APPEND, entry);
-    }
+    engine_step(c->engine, event, &c->effects);
 }
 
 static void step_disk(struct coordinator *c, bool full)

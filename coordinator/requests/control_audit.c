@@ -90,9 +90,7 @@ json_t *control_audit_step(struct engine *engine,
     struct sweep_summary sweep = { .name = NULL };
     uint32_t key = 0;
     bool steers = event->kind == EV_STEER;
-    bool controls = steers ? !event->as.steer.retry.dry_run
-                           : event->kind == EV_SUBMIT || event->kind == EV_DRAIN
-                                 || event->kind == EV_POOL;
+    bool dry_run = steers && event->as.steer.retry.dry_run;
     /* Before the step, which may change what a name or `last` means. */
     if (steers
         && engine_find_sweep(engine, event->as.steer.sweep, &key, NULL) == ERR_OK) {
@@ -101,7 +99,7 @@ json_t *control_audit_step(struct engine *engine,
     size_t from = effects->list.len;
     engine_step(engine, event, effects);
     AUTO_JSON json_t *response =
-        controls ? response_of(effects, from, event->token) : NULL;
+        dry_run ? NULL : response_of(effects, from, event->token);
     if (response == NULL) {
         return NULL;
     }

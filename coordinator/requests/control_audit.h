@@ -8,7 +8,7 @@
 #include "coordinator/engine/engine.h"
 #include "core/access/principal.h"
 
-/* Performs engine_step. If the event is a control request that changed something,
+/* Performs engine_step for a submit, steer, drain or pool. If it changed something,
  * returns a request for EP_AUDIT_APPEND, to be written together with the step's
  * records. Otherwise NULL. */
 json_t *control_audit_step(struct engine *engine,

@@ -11,6 +11,7 @@
 #include "coordinator/notices.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/requests/authorize.h"
+#include "coordinator/requests/control_audit.h"
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/origin.h"
 #include "coordinator/requests/request.h"
@@ -22,6 +23,17 @@ uint64_t requests_token(struct coordinator *c, const struct pending *pending)
     uint64_t token = ++c->last_token;
     map_u64_set(&c->pending, token, mem_dup(pending, sizeof *pending));
     return token;
+}
+
+/* As coordinator_step. The entry joins the batch that has the step's records. */
+static void step_audited(struct coordinator *c, const struct event *event)
+{
+    const struct pending *pending = map_u64_get(&c->pending, event->token);
+    const struct principal *who = pending->peer != 0 ? &pending->who : &c->owner;
+    json_t *entry = control_audit_step(c->engine, event, who, &c->effects);
+    if (entry != NULL) {
+        tracking_write_own(c, EP_AUDIT_APPEND, entry);
+    }
 }
 
 void requests_submit(struct coordinator *c,
@@ -36,7 +48,7 @@ void requests_submit(struct coordinator *c,
     event.token = requests_token(c, &noted);
     event.as.submit = *submit;
     event.as.submit.run_id = run_id_from_bytes(random);
-    coordinator_step(c, &event);
+    step_audited(c, &event);
 }
 
 void requests_steer(struct coordinator *c,
@@ -46,7 +58,7 @@ void requests_steer(struct coordinator *c,
     struct event event = coordinator_event(c, EV_STEER, pending->peer);
     event.token = requests_token(c, pending);
     event.as.steer = *steer;
-    coordinator_step(c, &event);
+    step_audited(c, &event);
 }
 
 static enum err_code
@@ -161,7 +173,7 @@ enum err_code on_drain(const struct request *request, struct err *err)
         struct event event = coordinator_event(c, EV_DRAIN, pending.peer);
         event.token = requests_token(c, &pending);
         event.as.drain = drain;
-        coordinator_step(c, &event);
+        step_audited(c, &event);
     }
     return r.code;
 }
@@ -369,7 +381,7 @@ enum err_code on_pool(const struct request *request, struct err *err)
         struct event event = coordinator_event(c, EV_POOL, pending.peer);
         event.token = requests_token(c, &pending);
         event.as.pool = pool;
-        coordinator_step(c, &event);
+        step_audited(c, &event);
     }
     return r.code;
 }
