@@ -12,7 +12,7 @@ size_t url_scheme_len(struct str text);
 /* Only the scheme and host, or the variable that the URL begins with; mem_free. */
 char *url_origin(const char *url) MUST_USE;
 
-/* A sweep file with "https://***" for each URL in `notify`, and in comments that
+/* A sweep file with three stars for each URL in `notify`, and in comments that
  * mention a URL or hook. It is still a valid file; mem_free. */
 char *url_mask_sweep_text(const char *text) MUST_USE;
 
