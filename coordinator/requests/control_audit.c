@@ -87,7 +87,7 @@ json_t *control_audit_step(struct engine *engine,
                            const struct principal *who,
                            struct effects *effects)
 {
-    struct sweep_summary sweep = { .name = NULL };
+    struct sweep_summary sweep = { .sweep = 0 };
     uint32_t key = 0;
     bool steers = event->kind == EV_STEER;
     bool dry_run = steers && event->as.steer.retry.dry_run;

@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"

@@ -11,10 +11,10 @@
 static void put_place(json_t *event, struct stmt *row, const struct record *record)
 {
     enum {
-        COL_SWEEP = 19
+        COL_SWEEP_NAME = 19
     };
     json_put_i64(event, "id", col_i64(row, 0));
-    put_col_text(event, "sweep", row, COL_SWEEP);
+    put_col_text(event, "sweep", row, COL_SWEEP_NAME);
     if (record->run_key != 0 && record->kind != REC_SWEEP_CREATED
         && record->kind != REC_SWEEP_STATE && record->kind != REC_SWEEP_EDITED) {
         json_put_i64(event, "trial", record->key.trial);
