@@ -131,7 +131,10 @@ def names_and_readers(lab):
     urllib.request.urlopen(urllib.request.Request(
         f"{url}/api/2.0/mlflow/registered-models/create", b'{"name": "other"}',
         {"Content-Type": "application/json", "Authorization": f"Basic {basic}"})).close()
-    lab.winnow("models", "rm", "salaries")
+    urllib.request.urlopen(urllib.request.Request(
+        f"{url}/api/2.0/mlflow/registered-models/delete", b'{"name": "salaries"}',
+        {"Content-Type": "application/json", "Authorization": f"Bearer {alice}"},
+        method="DELETE")).close()
     lab.winnow("tokens", "create", "--read-only")
 
     seen = [("model:digits", "registered-models/create", "alice"),
