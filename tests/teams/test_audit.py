@@ -63,7 +63,7 @@ def open_url(url, token, path, body=None):
                                   timeout=60)
 
 
-def call(url, token, path, **body):
+def call(url, token, path, /, **body):
     prefix = "" if path.startswith("winnow/") else "2.0/mlflow/"
     with open_url(url, token, prefix + path, body) as response:
         return json.load(response)
