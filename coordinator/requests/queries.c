@@ -243,9 +243,10 @@ static struct idle_readers *idle_readers_for(const struct query *query)
 
 static void queries_start(struct queries *queries)
 {
-    while (queries->running < REQUESTS_READERS && !list_is_empty(&queries->waiting)) {
-        struct query *query =
-            container_of(list_pop_head(&queries->waiting), struct query, node);
+    struct list_node *node = NULL;
+    while (queries->running < REQUESTS_READERS
+           && (node = list_pop_head(&queries->waiting)) != NULL) {
+        struct query *query = container_of(node, struct query, node);
         query->policy = policy_ref(queries->policy(queries->ctx));
         query->restricted = !policy_reads_all(query->policy, &query->who);
         struct idle_readers *idle = idle_readers_for(query);
