@@ -492,16 +492,18 @@ static void drop(struct tracking *tracking,
                  const char *path)
 {
     AUTO_JSON json_t *fields = fields_of(run, path);
-    if ((path[0] != '\0' && capture_name_fault(path) != NULL)
-        || !mirror_takes_files(tracking_mirror(trial), str_from(run))) {
+    bool is_valid = path[0] == '\0' || capture_name_fault(path) == NULL;
+    if (is_valid && trial->files != NULL) { /* after a refusal, GET asks the store */
+        run_files_drop(trial->files, run, path);
+    }
+    if (!is_valid
+        || !mirror_drops_files(tracking_mirror(trial), str_from(run),
+                               trial->agent->peer == 0)) {
         tracking_forward(tracking, trial, EP_ARTIFACT_DROP, fields, on_dropped,
                          asker_create(tracking, trial, ticket));
         return;
     }
     AUTO_FREE char *request = mirror_note(fields, clock_wall().ms, NULL);
-    if (trial->files != NULL) {
-        run_files_drop(trial->files, run, path);
-    }
     tracking_record(trial, EP_ARTIFACT_DROP, request);
     tracking_answer(tracking, ticket, mem_strdup("{}"));
 }

@@ -567,6 +567,13 @@ bool mirror_takes_files(const struct mirror *mirror, struct str id)
            || map_str_has(&mirror->there, id);
 }
 
+bool mirror_drops_files(const struct mirror *mirror, struct str id, bool is_offline)
+{
+    bool is_created =
+        map_str_has(&mirror->runs, id) || map_str_has(&mirror->models, id);
+    return str_eq_c(id, mirror->own.hex) || (is_offline && is_created);
+}
+
 void mirror_confirm(struct mirror *mirror, struct str id)
 {
     if (map_str_len(&mirror->there) < REMEMBERED_MAX) {

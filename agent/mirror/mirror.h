@@ -95,6 +95,9 @@ void mirror_learn(struct mirror *mirror, enum endpoint_id endpoint, const char *
 
 /* Whether it is a run or logged model that is there and can be given files. */
 bool mirror_takes_files(const struct mirror *mirror, struct str id);
+/* Whether a deletion of its files can be recorded without asking the coordinator, which
+ * may refuse it outside the trial's own run. */
+bool mirror_drops_files(const struct mirror *mirror, struct str id, bool is_offline);
 /* The coordinator has such a run or model. */
 void mirror_confirm(struct mirror *mirror, struct str id);
 
