@@ -12,6 +12,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "store/access/snapshot.h"
 #include "store/store_internal.h"
 
 #define NOW_MS "CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER)"
@@ -55,14 +56,49 @@ static struct err *refuse(struct removal *removal, enum err_code code)
     return &removal->err;
 }
 
+/* A refusal may name only what the caller can read. `sql` finds the experiment or model
+ * that `name` belongs to. */
+static bool is_readable(struct store *store,
+                        const struct removal *removal,
+                        enum policy_scope scope,
+                        const char *sql,
+                        const char *name)
+{
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    DB_TRY(&store->db, stmt_open(&row, &store->db, sql, &store->db.failure));
+    if (!db_ok(&store->db)) {
+        return false;
+    }
+    bind_text(&row, name);
+    const struct policy_target target = { .scope = scope, .id = stmt_i64(&row, 0) };
+    return policy_may(store_policy(store), &removal->who, MAY_READ, target);
+}
+
+/* Replaces the refusal that was just written, unless the caller can read its object. */
+static void hide_unless(bool readable, struct removal *removal)
+{
+    if (!readable) {
+        IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
+                           "something that you cannot read depends on it: ask an admin "
+                           "to remove it"),
+                   "it is the outcome");
+    }
+}
+
 static void check_below(struct store *store, uint64_t root, struct removal *removal)
 {
+    static const char model[] = "SELECT id FROM models WHERE name = ?";
+    static const char nested[] = "SELECT experiment FROM runs WHERE id IN gone"
+                                 " AND kind = 1 AND name = ? AND parent IN gone";
     struct stmt *row = stmt_of(&store->db, SQL_GONE_SWEEPS, root);
     if (stmt_next(row)) {
         IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
                            "sweep '%s' is nested under it: remove that sweep first",
                            col_text(row, 0)),
                    "it is the outcome");
+        hide_unless(
+            is_readable(store, removal, SCOPE_EXPERIMENT, nested, col_text(row, 0)),
+            removal);
         stmt_end(row);
     }
     row = stmt_use(&store->db, SQL_GONE_VERSION);
@@ -72,6 +108,8 @@ static void check_below(struct store *store, uint64_t root, struct removal *remo
                            "these runs: delete that version first",
                            (long long)col_i64(row, 1), col_text(row, 0)),
                    "it is the outcome");
+        hide_unless(is_readable(store, removal, SCOPE_MODEL, model, col_text(row, 0)),
+                    removal);
         stmt_end(row);
     }
 }
@@ -81,7 +119,7 @@ static void check_below(struct store *store, uint64_t root, struct removal *remo
 static void check_reused(struct store *store, uint64_t sweep, struct removal *removal)
 {
     static const char sql[] =
-        "SELECT lower(hex(c.uuid)), count(*) OVER () FROM runs c"
+        "SELECT lower(hex(c.uuid)), count(*) OVER (), c.experiment FROM runs c"
         " CROSS JOIN tags t ON t.run = c.id JOIN names n ON n.id = t.key"
         " WHERE c.kind = 0 AND c.lifecycle = 0"
         " AND c.id IS NOT (SELECT parent FROM runs WHERE id = ?1)"
@@ -104,6 +142,10 @@ static void check_reused(struct store *store, uint64_t sweep, struct removal *re
                            col_i64(&row, 1) == 1 ? "it" : "them, the newest",
                            col_text(&row, 0)),
                    "it is the outcome");
+        const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
+                                              .id = col_i64(&row, 2) };
+        hide_unless(policy_may(store_policy(store), &removal->who, MAY_READ, target),
+                    removal);
     }
 }
 
