@@ -84,7 +84,8 @@ char *chat_payload(const char *url, const json_t *notification)
     }
     if (str_contains(address, "/triggers/manual/paths/invoke")) {
         put_card(body, text);
-    } else if (str_contains(address, "/api/webhooks/")) { /* Discord */
+    } else if (str_contains(address, "/api/") && str_contains(address, "/webhooks/")) {
+        /* Discord, where the API's version may come between the two. */
         json_put(body, "allowed_mentions", json_pack("{s:[]}", "parse"));
     }
     return json_dump_line(body);

@@ -215,7 +215,7 @@ def webhooks(lab):
 
 def chats(lab):
     receiver = Receiver()
-    paths = ["/services/T/B/x", "/api/webhooks/1/x", "/v1/spaces/A/messages?key=x",
+    paths = ["/services/T/B/x", "/api/v10/webhooks/1/x", "/v1/spaces/A/messages?key=x",
              "/workflows/1/triggers/manual/paths/invoke?sig=x"]
     line = "Error <!channel> <users/all> @everyone &#64;here [a](b) https://x www.evil.org"
     lab.write("train.sh", f"echo '{line}'; sleep 60\n")
