@@ -256,6 +256,11 @@ enum err_code request_authorize_op(const struct request *request,
     if (!endpoint->writes) {
         return check_home(request, endpoint->action, err);
     }
+    if (op->endpoint == EP_WEBHOOK_PROGRESS) { /* it has no audit entry */
+        return err_set(
+            err, ERR_DENIED,
+            "only the coordinator records deliveries: use winnow webhooks skip");
+    }
     /* An agent has hashed the file of its trial itself. */
     if (op->endpoint == EP_ARTIFACT_KEEP && op->who.kind == PRINCIPAL_USER
         && !may_name_hash(&caller, json_text(op->request, "hash"))) {
