@@ -86,6 +86,10 @@ static void event_shorten(json_t *row)
         output_cell(value, &text);
     }
     json_put_str(row, "request", strbuf_cstr(&text));
+    if (json_flag(row, "unverified")) {
+        AUTO_FREE char *user = mem_printf("%s (unverified)", json_text(row, "user"));
+        json_put_str(row, "user", user);
+    }
     if (slash != NULL) {
         AUTO_FREE char *action = mem_strdup(slash + 1);
         json_put_str(row, "action", action);

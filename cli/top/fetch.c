@@ -307,6 +307,18 @@ find_change(struct top_fetch *fetch, bool *changed, struct err *err)
     return code;
 }
 
+/* The user's own newest sweep, or else anybody's. */
+static const json_t *default_sweep(struct top_fetch *fetch, const json_t *sweeps)
+{
+    AUTO_JSON json_t *last = NULL;
+    struct err err = { 0 };
+    const json_t *own =
+        look_ask(fetch->look, "resolve", "ref", "last", &last, &err) == ERR_OK
+            ? find_sweep(sweeps, json_text(last, "run_id"))
+            : NULL;
+    return own != NULL ? own : find_sweep(sweeps, NULL);
+}
+
 /* Lists all sweeps and selects the requested one. */
 static enum err_code fetch_sweeps(struct top_fetch *fetch,
                                   const struct top_request *request,
@@ -322,7 +334,9 @@ static enum err_code fetch_sweeps(struct top_fetch *fetch,
         fetch->sweep = NULL;
     }
     const json_t *sweep = find_sweep(out->sweeps, request->sweep);
-    sweep = sweep != NULL ? sweep : find_sweep(out->sweeps, NULL);
+    if (sweep == NULL || request->sweep == NULL) {
+        sweep = default_sweep(fetch, out->sweeps);
+    }
     if (sweep != NULL) {
         choose(fetch, sweep);
     }

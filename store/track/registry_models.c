@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "base/num.h"
+#include "store/access/snapshot.h"
 #include "store/track/approvals.h"
 
 static void answer_model(struct track *t, int64_t model)
@@ -155,13 +156,17 @@ static void get_alias(struct track *t)
 
 #define EVENTS_PAGE_MAX INT64_C(1000)
 
-static void render_event(struct strbuf *out, struct stmt *row)
+static void render_event(struct strbuf *out, struct stmt *row, bool has_users)
 {
     strbuf_addc(out, '{');
     render_number(out, "id", col_i64(row, 0));
     render_number(out, "timestamp", col_i64(row, 1));
     render_if(out, "user_id", row, 2);
     render_if(out, "verified_user", row, 7);
+    if (has_users && !col_is_null(row, 2)
+        && (col_is_null(row, 7) || strcmp(col_text(row, 2), col_text(row, 7)) != 0)) {
+        strbuf_adds(out, ", \"unverified\": true");
+    }
     render_member(out, "name", col_text(row, 3));
     render_if(out, "version", row, 4);
     render_member(out, "action", col_text(row, 5));
@@ -178,6 +183,9 @@ static void events(struct track *t)
         db_fail(t->db, ERR_INVALID, "Invalid page token '%.60s'", token);
     }
     max = max > 0 && max < EVENTS_PAGE_MAX ? max : EVENTS_PAGE_MAX;
+    struct policy *policy = track_policy(t);
+    bool has_users = policy_has_users(policy);
+    policy_unref(policy);
     struct stmt *row = stmt_use(t->db, SQL_REGISTRY_EVENTS);
     bind_text(row, track_text(t, "name"));
     bind_i64(row, last);
@@ -185,7 +193,7 @@ static void events(struct track *t)
     for (; stmt_next(row); count++) {
         strbuf_adds(t->out, count > 0 ? ", " : "{\"events\": [");
         last = col_i64(row, 0);
-        render_event(t->out, row);
+        render_event(t->out, row, has_users);
     }
     if (count == max) {
         strbuf_addf(t->out, "], \"next_page_token\": \"%lld\"}", (long long)last);

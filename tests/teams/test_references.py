@@ -139,11 +139,41 @@ def check_sweep_files(home):
         equal(outcome.kind, kind, outcome.text)
 
 
+def check_removal(home):
+    alice = home.alice
+    alice.track("EXPERIMENT_CREATE", name="hers")
+    hers = alice.track("EXPERIMENT_GET_BY_NAME", experiment_name="hers")["experiment"]
+    for model in "salaries", "mine":
+        run = new_run(alice, hers["experiment_id"])
+        home.owner.track("VERSION_CREATE", name=model, source="s3://b/m", run_id=run)
+        refusal = alice.send("remove", {"run": run}).text
+        assert ("model 'mine'" if model == "mine" else "cannot read") in refusal, refusal
+        assert "salaries" not in refusal
+        assert model in home.owner.send("remove", {"run": run}).text
+    run = new_run(alice, hers["experiment_id"])
+    equal(submit(home.owner, sweep_file("raises").replace("vision", "salaries"),
+                 tags={"winnow.step.key": "k", PARENT: run}).kind, OK)
+    assert "cannot read" in alice.send("remove", {"run": run}).text
+    assert "raises" in home.owner.send("remove", {"run": run}).text
+
+
+def check_names(home):
+    equal(submit(home.bob, sweep_file("newer", 7)).kind, OK)
+    for user, trials in ("alice", 1), ("bob", 7):
+        assert f"0 of {trials} done" in home.as_user(user, "top").out, user
+    home.owner.ask("track", endpoint="MODEL_CREATE", user="carol", request={"name": "stated"})
+    assert "carol (unverified)" in home.as_user("alice", "models", "log", "stated").out
+    home.alice.ask("track", endpoint="MODEL_CREATE", user="carol", request={"name": "known"})
+    assert "unverified" not in home.as_user("alice", "models", "log", "known").out
+
+
 def references_need_rights(lab):
     home = Home(lab)
     check_tracking(home)
     check_hashes(home)
     check_sweep_files(home)
+    check_removal(home)
+    check_names(home)
     lab.spoiled = True  # no trial has run, so there is nothing to replay
 
 
