@@ -71,6 +71,14 @@ def stuck_webhook(world):
         "WEBHOOK_LIST", name="stuck")["webhooks"][0])
 
 
+def nothing_to_run(world):
+    """A `before` after which neither a pool nor the drained agent would start anything."""
+    world.owner.send("drain", {"agent": world.names["agent"]})
+    for sweep in world.owner.ask("ls"):
+        if sweep["state"] in ("running", "paused") and sweep["name"] != "waits":
+            world.owner.ask("stop", sweep=sweep["id"])
+
+
 def first_verb(verb, /, **args):
     return lambda world: world.owner.send(verb, world.fill(args))
 
@@ -206,7 +214,7 @@ ENDPOINTS = {
     "WEBHOOK_DELETE": case(ADMIN, first("WEBHOOK_CREATE", **IDLE_WEBHOOK), name="idle"),
     "WEBHOOK_SKIP": case(ADMIN, stuck_webhook, name="stuck"),
     "WEBHOOK_LIST": case(ADMIN),
-    "WEBHOOK_PROGRESS": case(ADMIN, id=0, delivered=0),
+    "WEBHOOK_PROGRESS": case(Need(set(), False), id=0, delivered=0),
 
     "WHOAMI": case(LIST),
     "USER_CREATE": case(ADMIN, name="user-{n}"),
@@ -243,7 +251,6 @@ POOL = "{name: p, kind: {batch_system}, idle: {n}s}"
 VERBS = {
     "ping": case(LOGIN),
     "version": case(LOGIN),
-    "invite": case(Need(HAVE_RUN - {"key"}, False), address="127.0.0.1:1"),
     "gc": case(OPERATE),
     "blob": case(Need(HAVE_RUN, False), **EMPTY),
     "artifact_put": case(CREATE, **EMPTY),
@@ -264,7 +271,6 @@ VERBS = {
     "remove": [case(STEER, new("stopped_sweep"), run="{it}"),
                case(MANAGE, new("run"), run="{it}"),
                case(OPERATE, new("deleted_experiment"), experiment="#{it}")],
-    "pool": case(ADMIN, do="add", text=POOL),
     "track": case(EDIT, endpoint="RUN_SET_TAG", request={**R, **TAG}),
     "track_many": case(CREATE, requests=[{"endpoint": "MODEL_CREATE",
                                           "request": {"name": "new-{n}"}}]),
@@ -287,8 +293,9 @@ VERBS = {
     "search": case(LIST, max_results=1),
     "groups": case(LIST, group_by="params.x", limit=1),
     "invite": case(Need(HAVE_RUN - {"key"}, False), address="127.0.0.1"),
-    # Last, because the agent then starts the sweeps that the other cases have left.
-    "drain": case(OPERATE, first_verb("drain", agent="{agent}"), agent="{agent}", undo=True),
+    # Last, because these stop the sweeps that the other cases use.
+    "pool": case(ADMIN, nothing_to_run, do="add", text=POOL),
+    "drain": case(OPERATE, nothing_to_run, agent="{agent}", undo=True),
 }
 
 # The verbs above that change the store when they are allowed.
@@ -302,13 +309,11 @@ ROUTES = {
     "artifact_path_has_route": [
         case(READ, method="GET", path=f"{FILES}/{PLACE}/model/weights"),
         case(READ, method="GET", path=f"{FILES}?path={PLACE}"),
-        # Before the uploads: after one, an agent spools its trial's deletions in that run, and
-        # the store's refusal then shows only as the tag winnow.refused.
-        case(MANAGE, first("ARTIFACT_KEEP", **R, path="f", **EMPTY), method="DELETE",
-             path=f"{FILES}/{PLACE}/f"),
         case(EDIT, method="PUT", path=f"{FILES}/{PLACE}/f{{n}}"),
         case(EDIT, method="PUT",
              path=FILES + "/{experiment}/models/{logged}/artifacts/f{n}"),
+        case(MANAGE, first("ARTIFACT_KEEP", **R, path="f", **EMPTY), method="DELETE",
+             path=f"{FILES}/{PLACE}/f"),
         # Files outside all runs belong to the experiment Default.
         case(OPERATE, method="PUT", path=FILES + "/shared/f{n}")],
     "get-artifact": case(READ, method="GET",

@@ -24,12 +24,22 @@ def wire_kind(code):
 
 
 class Http:
-    def __init__(self, url, token=None):
+    def __init__(self, url, token=None, uid=None):
+        """uid: the Unix account that opens the connection; this takes root."""
+        self.uid = uid
         self.connection = http.client.HTTPConnection(urllib.parse.urlsplit(url).netloc,
                                                      timeout=DEADLINE_S)
         self.headers = {"Content-Type": "application/json"}
         if token is not None:
             self.headers["Authorization"] = f"Bearer {token}"
+
+    def connect(self):
+        if self.uid is not None and self.connection.sock is None:
+            os.seteuid(self.uid)
+            try:
+                self.connection.connect()
+            finally:
+                os.seteuid(0)
 
     def send(self, method, path, args=None, body=None):
         if args and method == "GET":
@@ -37,6 +47,7 @@ class Http:
             path += "?" + urllib.parse.urlencode(args, doseq=True)
         elif args is not None and method != "GET":
             body = json.dumps(args).encode()
+        self.connect()
         self.connection.request(method, path, body, self.headers)
         response = self.connection.getresponse()
         kind = HTTP_KINDS.get(response.status, f"status {response.status}")
@@ -136,12 +147,14 @@ class Team:
 
     HTTP_TOKEN = "the-token-of-the-released-version"
 
-    def __init__(self, lab):
+    def __init__(self, lab, accounts=False):
+        """accounts: without the HTTP token, because it turns off logins by Unix account."""
         self.lab = lab
         self.hand_made_key = self.keygen("laptop")
         token_file = lab.write("token", self.HTTP_TOKEN)
         os.chmod(token_file, 0o600)
-        self.process, self.url = lab.tracking("--http-token-file", token_file)
+        self.process, self.url = lab.tracking(
+            *([] if accounts else ["--http-token-file", token_file]))
         self.endpoint = self.process.wait_out(r"(tcp://[0-9.:]+)").group(1)
         self.owner = Zmq(f"ipc://{lab.home}/winnow.sock")
         self.tokens, self.keys = {}, {}

@@ -19,6 +19,7 @@ from lab import equal, main, repo, wait_for
 from team_clients import (DENIED, MISSING, OK, UNAUTHENTICATED, Http, Outcome, Team, Zmq,
                           wire_kind)
 
+FIRST_UID = 61300  # of accounts that need not exist
 SETTINGS = {
     "admin": {"admin": True},
     "manager": {"groups": ["managers", "runners"]},
@@ -34,7 +35,7 @@ LEVELS = {"@managers": "MANAGE", "@editors": "EDIT", "outsider": "NO_PERMISSIONS
 Client = collections.namedtuple("Client", "role transport connection")
 # send(connection, args) returns an Outcome.
 Way = collections.namedtuple("Way", "name transports send")
-HTTP = {"token"}
+HTTP = {"token", "account"}
 ZEROMQ = {"key", "socket"}
 
 
@@ -48,18 +49,21 @@ def table(path, pattern):
 class World(Team):
     """The objects of the cases, and a client for each role and transport."""
 
-    def __init__(self, lab):
-        super().__init__(lab)
+    def __init__(self, lab, accounts):
+        super().__init__(lab, accounts)
         self.numbers = itertools.count(1000)
         self.repeats = itertools.count(1).__next__
         self.names = {"experiment_name": "vision"}
         self.clients = [Client("owner", "socket", self.owner),
                         Client("key", "key", Zmq(self.endpoint, self.hand_made_key)),
                         Client("key", "token", Http(self.url, self.HTTP_TOKEN)),
-                        Client("stranger", "token", Http(self.url, "wnw_" + "0" * 64))]
+                        Client("stranger", "token", Http(self.url))]
         self.add_users()
         self.add_objects()
         self.add_sweeps()
+        self.accounts = [Client(name, "account", Http(self.url, uid=uid))
+                         for uid, name in enumerate(SETTINGS, FIRST_UID)]
+        self.accounts.append(Client("owner", "account", Http(self.url)))
         self.db, self.snapshot = (sqlite3.connect(f"file:{lab.home}/store.db?mode=ro", uri=True,
                                                   isolation_level=None) for _ in range(2))
 
@@ -67,8 +71,9 @@ class World(Team):
         return next(c.connection for c in self.clients if c[:2] == (role, transport))
 
     def add_users(self):
-        for name, settings in SETTINGS.items():
-            self.clients.append(Client(name, "key", self.add_user(name, **settings)))
+        for uid, (name, settings) in enumerate(SETTINGS.items(), FIRST_UID):
+            self.clients.append(Client(name, "key", self.add_user(name, account=str(uid),
+                                                                  **settings)))
             self.clients.append(Client(name, "token", Http(self.url, self.tokens[name])))
         self.requester = self.add_user("requester", groups=["editors"])
         self.grant("@runners", "RUN")
@@ -367,10 +372,12 @@ def check_allowed(world, case, writes, way, client):
     return None
 
 
-def check_operation(world, case, writes, ways):
+def check_operation(world, clients, case, writes, ways):
     """Yields (way, client, fault or None)."""
-    attempts = [(way, client) for way in ways for client in world.clients
+    attempts = [(way, client) for way in ways for client in clients
                 if client.transport in way.transports]
+    if not attempts:
+        return
     prepare = case.before or (lambda world: None)
     prepare(world)
     commits = world.commits()
@@ -389,13 +396,14 @@ def check_operation(world, case, writes, ways):
                 prepare(world)
 
 
-def every_role_against_every_operation(lab):
-    world = World(lab)
-    lab.spoiled = True  # replaying each of its many sweeps would take longer than the test
-    equal({client.role for client in world.clients}, cases.NOTHING.roles)
+def check_all(world, clients):
+    world.lab.spoiled = True  # replaying each of its many sweeps would take longer than the test
     faults, checks = [], 0
     for name, *operation in operations(world):
-        for way, client, fault in check_operation(world, *operation):
+        # After 20 wrong tokens, each takes a second. The stranger, who has none, tries everything.
+        tries_token = name in cases.ROUTES or name in ("RUN_GET", "stop")
+        present = [client for client in clients if client.role != "removed" or tries_token]
+        for way, client, fault in check_operation(world, present, *operation):
             checks += 1
             if fault:
                 faults.append(f"{name} ({way}) as {client.role} by {client.transport}: {fault}")
@@ -403,4 +411,16 @@ def every_role_against_every_operation(lab):
     print(f"{checks} checks")
 
 
-main(every_role_against_every_operation)
+def by_token_key_socket_and_agent(lab):
+    world = World(lab, accounts=False)
+    equal({client.role for client in world.clients}, cases.NOTHING.roles)
+    check_all(world, world.clients)
+
+
+def by_unix_account(lab):
+    world = World(lab, accounts=True)
+    check_all(world, world.accounts)
+
+
+# Only root can connect as other accounts.
+main(by_token_key_socket_and_agent, *[by_unix_account] * (os.getuid() == 0))
