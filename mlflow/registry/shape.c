@@ -156,6 +156,9 @@ json_t *event_shape(const json_t *event)
     json_t *request = asked != NULL ? json_deep_copy(asked) : json_object();
     models_take(row, "time", event, "timestamp");
     models_take(row, "user", event, "user_id");
+    if (json_flag(event, "unverified")) {
+        json_put_bool(row, "unverified", true);
+    }
     models_take(row, "name", event, "name");
     take_version(row, "version", event);
     models_take(row, "action", event, "action");
