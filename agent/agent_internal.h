@@ -115,8 +115,8 @@ struct trial {
     bool input_was_shared;
     bool has_objective; /* it has reported that metric */
     bool gone;          /* nothing of its program runs any more */
+    int gpu_claim;      /* see gpu_claims_take; -1: none */
     uint64_t gpu_mask;
-    int gpu_claim; /* see gpu_claims_take; -1: none */
     struct mono started_at;
     struct mono looked_at; /* its usage, last … */
     uint64_t cpu_ms;       /* … and what it had used then */
