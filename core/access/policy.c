@@ -253,11 +253,23 @@ enum permission policy_level(const struct policy *policy,
     return level_of(&caller, target);
 }
 
+/* The default is READ, so only a grant that applies to the caller can hide anything. */
+static bool has_hiding_grant(const struct caller *caller)
+{
+    bool found =
+        everybody(caller)->hides || (caller->user != NULL && caller->user->hides);
+    size_t pos = 0;
+    for (const struct policy_subject *group; (group = next_group(caller, &pos));) {
+        found = found || group->hides;
+    }
+    return found;
+}
+
 bool policy_reads_all(const struct policy *policy, const struct principal *who)
 {
     struct caller caller = caller_of(policy, who);
     return caller.valid && who->kind != PRINCIPAL_AGENT && !is_orphan(&caller)
-           && (caller.unlimited || !policy->hides);
+           && (caller.unlimited || !has_hiding_grant(&caller));
 }
 
 bool policy_includes(const struct policy *policy,

@@ -45,7 +45,7 @@ void policy_add_grant(struct policy *policy, struct grant_row row)
     } else if (subject != NULL) {
         mem_free(map_u64_set(&subject->levels[row.scope], (uint64_t)row.object,
                              mem_dup(&row.level, sizeof row.level)));
-        policy->hides |= row.level == PERMISSION_NONE;
+        subject->hides |= row.level == PERMISSION_NONE;
     }
 }
 

@@ -16,13 +16,13 @@ struct policy_subject {
     VEC(uint32_t) groups;                   /* of a user */
     struct map_u64 levels[POLICY_SCOPE_NR]; /* object → enum permission, owned */
     struct map_u64 runs;                    /* experiments with RUN; values unused */
+    bool hides;                             /* one of its grants is NO_PERMISSIONS */
 };
 
 struct policy {
     atomic_uint refs;
     bool has_users;
     bool has_tokens;
-    bool hides;               /* some grant is NO_PERMISSIONS */
     struct map_u64 subjects;  /* id → struct policy_subject, owned */
     struct map_str names;     /* the same by name */
     struct map_u64 accounts;  /* users by uid */

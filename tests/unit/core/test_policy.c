@@ -230,6 +230,9 @@ static void precedence_of_grants(void **state)
         struct principal bob = policy_user(policy, "bob", NULL);
         assert_int_equal(policy_level(policy, &bob, experiment(PLAIN)), rows[i][8]);
         assert_int_equal(policy_reads_all(policy, &bob), !hides);
+        struct principal dan = policy_user(policy, "dan", NULL);
+        assert_int_equal(policy_reads_all(policy, &dan),
+                         rows[i][6] != NO && rows[i][7] != NO);
     }
 }
 
