@@ -3,7 +3,8 @@
  *
  * Every condition is a look-up by primary key, so it costs the same wherever the runs
  * come from and SQLite has nothing to plan. Users' words are bound, never part of the
- * text.
+ * text. Whoever sees `r` sees its params, metrics and tags, so these are read from
+ * `main`, which skips the views of store/visibility.h.
  *
  * **Tags nobody stored.** Sweeps and trials are runs with MLflow's tags, but a million
  * trials must not store a million copies of what stands in their row. So some tags are
@@ -306,7 +307,7 @@ bool search_tag_is_computed(const char *name)
 
 static void add_tag(struct sql *sql, const char *name, int64_t key)
 {
-    static const char own[] = "(SELECT t.value FROM tags t WHERE t.run = r.id"
+    static const char own[] = "(SELECT t.value FROM main.tags t WHERE t.run = r.id"
                               " AND t.key = ";
     for (size_t i = 0; i < ARRAY_LEN(computed_tags); i++) {
         if (strcmp(computed_tags[i].name, name) == 0) {
@@ -346,9 +347,10 @@ void search_add_value(struct db *db, struct sql *sql, const struct filter_key *k
         return;
     }
     sql_add(sql, key->entity == FILTER_METRIC
-                     ? "(SELECT coalesce(l.value, 'n') FROM latest l WHERE l.run = r.id"
-                       " AND l.key = "
-                     : "(SELECT x.value FROM params x WHERE x.run = r.id AND x.key = ");
+                     ? "(SELECT coalesce(l.value, 'n') FROM main.latest l"
+                       " WHERE l.run = r.id AND l.key = "
+                     : "(SELECT x.value FROM main.params x"
+                       " WHERE x.run = r.id AND x.key = ");
     sql_add_i64(sql, name);
     sql_add(sql, ")");
 }
@@ -404,7 +406,7 @@ add_metric(struct sql *sql, const struct filter_clause *clause, int64_t name)
         sql_add(sql, clause->op == FILTER_NE ? "l.is_nan OR l.value" : "l.value");
         search_add_comparison(sql, clause);
     }
-    sql_add(sql, " FROM latest l WHERE l.run = r.id AND l.key = ");
+    sql_add(sql, " FROM main.latest l WHERE l.run = r.id AND l.key = ");
     sql_add_i64(sql, name);
     sql_add(sql, ")");
 }
