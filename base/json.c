@@ -210,7 +210,7 @@ void json_emit_str(struct str text, struct strbuf *buf)
     size_t plain = 0; /* start of the run that needs no escape */
     strbuf_addc(buf, '"');
     for (size_t i = 0; i < text.len;) {
-        size_t len = str_utf8_len(str_sub(text, i, text.len));
+        size_t len = bytes[i] < 0x80 ? 1 : str_utf8_len(str_sub(text, i, text.len));
         const char *escape = escape_of(bytes[i]);
         if (len > 0 && escape == NULL && bytes[i] >= 0x20) {
             i += len;
