@@ -30,6 +30,11 @@ enum err_code store_hash_is_visible(struct store_reader *reader,
                                     bool *visible_out,
                                     struct err *err) MUST_USE;
 
+/* The policy as it is stored now; for policy_unref. */
+enum err_code store_reader_policy(struct store_reader *reader,
+                                  struct policy **out,
+                                  struct err *err) MUST_USE;
+
 /* The id of the newest event, including hidden ones. It lets a stream skip them. */
 enum err_code store_newest_event(struct store_reader *reader,
                                  int64_t *id_out,

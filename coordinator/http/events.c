@@ -36,8 +36,7 @@ struct look {
     bool restricted;
     int64_t after;
     char *sweep;
-    int64_t newest; /* the home's newest event before the query */
-    json_t *found;  /* NULL: it failed */
+    json_t *found; /* NULL: it failed */
 };
 
 struct events {
@@ -49,6 +48,7 @@ struct events {
     uv_work_t work;
     struct store_reader *reader, *restricted_reader;
     struct policy *policy; /* of the current round */
+    int64_t newest;        /* the last event of the current round */
     VEC(struct look) looks;
     bool looking, again;
 };
@@ -76,21 +76,44 @@ static void drop_revoked(struct events *events)
 
 /* ---- looking ---- */
 
+static enum err_code
+open_reader(const struct events *events, bool restricted, struct store_reader **reader)
+{
+    return *reader != NULL
+               ? ERR_OK
+               : store_reader_open_as(events->http->home, restricted, reader, NULL);
+}
+
+/* The coordinator's policy can be one commit behind the store, and a hidden event is
+ * skipped for good. So new events are filtered by a policy that is read after them. */
+static enum err_code round_prepare(struct events *events)
+{
+    enum err_code code = open_reader(events, false, &events->reader);
+    code = code == ERR_OK ? store_newest_event(events->reader, &events->newest, NULL)
+                          : code;
+    bool filters = false;
+    for (size_t i = 0; i < events->looks.len; i++) {
+        const struct look *look = &events->looks.ptr[i];
+        filters = filters || (look->restricted && look->after < events->newest);
+    }
+    if (code != ERR_OK || !filters) {
+        return code;
+    }
+    policy_unref(mem_take(&events->policy));
+    return store_reader_policy(events->reader, &events->policy, NULL);
+}
+
 static enum err_code look_run(struct events *events, struct look *look)
 {
     struct store_reader **reader =
         look->restricted ? &events->restricted_reader : &events->reader;
-    enum err_code code =
-        *reader != NULL
-            ? ERR_OK
-            : store_reader_open_as(events->http->home, look->restricted, reader, NULL);
-    code = code == ERR_OK ? store_newest_event(*reader, &look->newest, NULL) : code;
+    enum err_code code = open_reader(events, look->restricted, reader);
     if (code != ERR_OK) {
         return code;
     }
     AUTO_JSON json_t *args = json_object();
     json_put_i64(args, "after",
-                 look->after < look->newest ? look->after : look->newest);
+                 look->after < events->newest ? look->after : events->newest);
     json_put_optional(args, "name", look->sweep);
     store_reader_set_caller(*reader, events->policy, &look->who);
     return store_query(*reader, "events", args, &look->found, NULL);
@@ -99,7 +122,8 @@ static enum err_code look_run(struct events *events, struct look *look)
 static void round_run(uv_work_t *work)
 {
     struct events *events = container_of(work, struct events, work);
-    for (size_t i = 0; i < events->looks.len; i++) {
+    bool ready = round_prepare(events) == ERR_OK;
+    for (size_t i = 0; ready && i < events->looks.len; i++) {
         IGNORE_ERR(look_run(events, &events->looks.ptr[i]),
                    "the next commit tries again");
     }
@@ -134,16 +158,18 @@ tell_look(struct events *events, struct listener *listener, const struct look *l
     const json_t *list = json_object_get(look->found, "events");
     bool there = true;
     if (listener->after < 0) {
-        listener->after = look->newest;
+        listener->after = events->newest;
         greet(events, listener->id);
     }
     for (size_t i = 0; i < json_array_size(list) && there; i++) {
-        there = tell(events, listener, json_array_get(list, i));
+        const json_t *event = json_array_get(list, i);
+        /* Later events wait for the next round and its policy. */
+        there = json_int(event, "id") > events->newest || tell(events, listener, event);
     }
     if (json_array_size(list) > 0) {
         events->again = true;
-    } else if (listener->after < look->newest) {
-        listener->after = look->newest; /* the rest is not for this listener */
+    } else if (listener->after < events->newest) {
+        listener->after = events->newest; /* the rest is not for this listener */
     }
     return there;
 }

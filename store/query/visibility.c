@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "store/access/snapshot.h"
 #include "store/query/browse/browse_cache.h"
 #include "store/query/logged/members.h"
 #include "store/query/reader.h"
@@ -214,6 +215,23 @@ enum err_code store_hash_is_visible(struct store_reader *reader,
     }
     *visible_out = code == ERR_OK && search.found;
     return code;
+}
+
+enum err_code
+store_reader_policy(struct store_reader *reader, struct policy **out, struct err *err)
+{
+    enum err_code code = reader_begin(reader, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct policy *policy = policy_load(&reader->db);
+    code = reader_end(reader, err);
+    if (code != ERR_OK) {
+        policy_unref(policy);
+        return code;
+    }
+    *out = policy;
+    return ERR_OK;
 }
 
 enum err_code

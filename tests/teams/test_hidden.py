@@ -315,6 +315,20 @@ def test_running_work_is_hidden(lab):
         stream.read()  # times out unless the coordinator ends or closes it
 
 
+def test_stream_has_the_first_events_of_a_new_experiment(lab):
+    """Only the creator's grant shows them, and it is made in the same commit."""
+    server = Server(lab, lab.home, add_users(lab))
+    lab.winnow("grant", "everybody", "NO_PERMISSIONS", "experiment:*")
+    stream = server.stream("bob")
+    for i in range(5):
+        server.submit("alice", grid(f"hidden{i}", more=f"experiment: hidden{i}\n"))
+        server.submit("bob", grid(f"mine{i}", more=f"experiment: mine{i}\n"))
+    live, stored = (events_until(each, lambda event: event.get("sweep") == "mine4")
+                    for each in (stream, server.stream("bob")))
+    assert [event["id"] for event in live] == [event["id"] for event in stored]
+    assert {event["sweep"] for event in live if "sweep" in event} == {f"mine{i}" for i in range(5)}
+
+
 def test_names_and_last_are_per_user(lab):
     server = Server(lab, lab.home, add_users(lab))
     bobs_stream = server.stream("bob", "sweep=digits&after=0")
@@ -361,4 +375,4 @@ def test_names_and_last_are_per_user(lab):
 
 if __name__ == "__main__":
     main(test_two_homes_that_differ_in_hidden_objects_look_alike, test_running_work_is_hidden,
-         test_names_and_last_are_per_user)
+         test_stream_has_the_first_events_of_a_new_experiment, test_names_and_last_are_per_user)
