@@ -247,7 +247,7 @@ static int setup(void **state)
         exec(home, home->runs[i].dataset == MISSING ? "SELECT 1" : sql);
     }
     exec(home, "INSERT INTO sweeps SELECT id, id, 's', 'loss', 0, 0, 0, NULL, '', NULL,"
-               " '', 0, 0 FROM runs WHERE kind = 1");
+               " '', 0, 0, NULL FROM runs WHERE kind = 1");
     exec(home, "COMMIT");
     assert_ok(store_reader_open(tmpdir_path(&home->dir, "home"), &home->reader, &err),
               &err);
