@@ -60,6 +60,10 @@ check_sweep(const struct request *request, const struct verb *verb, struct err *
     struct found_sweep sweep;
     struct json_reader r = json_reader(request->args, err);
     const char *ref = json_read_str(&r, "sweep");
+    if (r.code != ERR_OK && request_is_operator(request)) {
+        err_clear(err);
+        return ERR_OK; /* the handler knows the other arguments, and can name a typo */
+    }
     enum err_code code =
         r.code == ERR_OK ? sweep_scope_find(request->c, request->who, ref, &sweep, err)
                          : r.code;

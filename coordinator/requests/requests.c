@@ -21,8 +21,8 @@
 #include "coordinator/requests/authorize.h"
 #include "coordinator/requests/look.h"
 #include "coordinator/requests/request.h"
-#include "coordinator/requests/track_many.h"
 #include "coordinator/requests/sweep_scope.h"
+#include "coordinator/requests/track_many.h"
 #include "store/store.h"
 
 #ifndef WINNOW_VERSION

@@ -17,7 +17,7 @@ allowed='abs|acos|asin|atan|atan2|bsearch|calloc|cbrt|ceil|cos|copysign|cosh|erf
 |__asan.*|__odr_asan.*|longjmp|_setjmp
 |json_(array|object|stringn?|integer|real|number|boolean|true|false|null)(_[a-z_]+)?
 |(tensorboard|wandb)__[a-z_]+
-|json_(equal|delete|copy|deep_copy|vsprintf|sprintf)'
+|json_(equal|delete|copy|deep_copy|pack|vsprintf|sprintf)'
 allowed=$(printf '%s' "$allowed" | tr -d '\n')
 
 folder=$(mktemp -d)

@@ -148,8 +148,10 @@ static void says_what_to_do(void **state)
     for (int i = ACCESS_GIVEN + 1; i < ACCESS_NR; i++) {
         const char *reason = access_reason((enum access_verdict)i);
         assert_true(strlen(reason) < ERR_MSG_SIZE);
-        assert_non_null(strstr(reason, i == ACCESS_NOT_JSON ? "application/json"
-                                                            : "--http-token-file"));
+        const char *remedy = i == ACCESS_NOT_JSON         ? "application/json"
+                             : i == ACCESS_FOREIGN_ORIGIN ? "Host header"
+                                                          : "--http-token-file";
+        assert_non_null(strstr(reason, remedy));
     }
 }
 

@@ -171,7 +171,8 @@ static void test_one_version_of_the_data(void **state)
            "input 'raw' has changed since sweep 'e' began (aaaaaaaa, now bbbbbbbb)");
     edit(&rig, TRIALS(1) INPUT("a", "bbbbbbbb"), "input 'raw' has changed");
     edit(&rig, TRIALS(1), "input 'raw' cannot be removed");
-    edit(&rig, TRIALS(1) INPUT("moved", "aaaaaaaa"), "edited");
+    edit(&rig, TRIALS(1) INPUT("b", "aaaaaaaa"), "must keep the file name 'a'");
+    edit(&rig, TRIALS(1) INPUT("moved/a", "aaaaaaaa"), "edited");
     finish(&rig, 1, 0);
     submit(&rig, (struct call){ .text = TRIALS(2) INPUT("moved", "bbbbbbbb") },
            "created");
