@@ -61,7 +61,6 @@ check_sweep(const struct request *request, const struct verb *verb, struct err *
     struct json_reader r = json_reader(request->args, err);
     const char *ref = json_read_str(&r, "sweep");
     if (r.code != ERR_OK && request_is_operator(request)) {
-        err_clear(err);
         return ERR_OK; /* the handler knows the other arguments, and can name a typo */
     }
     enum err_code code =
