@@ -39,6 +39,19 @@ remove_one(const struct where *where, const json_t *what, struct err *err)
     return code == ERR_OK ? code : err_set(err, code, "%s", held.msg);
 }
 
+/* Other errors mean that no coordinator with users runs, so nothing is denied. */
+static enum err_code
+check_permission(const struct where *where, const json_t *what, struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with("run", json_text(what, "run"));
+    AUTO_JSON json_t *answer = NULL;
+    struct err why = { 0 };
+    json_put_bool(args, "dry_run", true);
+    return where_request(where, "remove", args, &answer, &why) == ERR_DENIED
+               ? err_set(err, ERR_DENIED, "%s", why.msg)
+               : ERR_OK;
+}
+
 /* The run's id, kind and name; a trial is none that can go alone. */
 static enum err_code
 find_run(const struct where *where, const char *ref, json_t **out, struct err *err)
@@ -64,7 +77,13 @@ find_run(const struct where *where, const char *ref, json_t **out, struct err *e
                        "remove, such as %s",
                        ref, json_text(found, "run_id"));
     }
-    json_put_str(found, "run", json_text(found, "run_id"));
+    const char *id = json_text(found, "run_id");
+    if (json_flag(found, "is_foreign") && strncmp(id, ref, strlen(ref)) != 0) {
+        return err_set(err, ERR_USAGE,
+                       "'%s' is another user's sweep; to remove it, specify its id %s",
+                       ref, id);
+    }
+    json_put_str(found, "run", id);
     *out = json_incref(found);
     return ERR_OK;
 }
@@ -87,8 +106,9 @@ int cmd_rm(const struct opts *opts)
     for (size_t i = 0; i < opts->args_len; i++) {
         AUTO_JSON json_t *found = NULL;
         enum err_code code = find_run(&where, opts->args[i], &found, &err);
-        if (code == ERR_OK && !dry_run) {
-            code = remove_one(&where, found, &err);
+        if (code == ERR_OK) {
+            code = dry_run ? check_permission(&where, found, &err)
+                           : remove_one(&where, found, &err);
         }
         if (code != ERR_OK) {
             IGNORE_ERR(output_flush(&out) != 0, "the error matters more");

@@ -678,7 +678,7 @@ static int print_result(const struct where *where,
     } else {
         output_chatter(strbuf_cstr(&out));
     }
-    final_report_warn(&ending);
+    status = final_report_warn(&ending) ? 1 : status;
     if (!quiet) {
         final_report_next(&ending, &next);
         output_chatter(strbuf_cstr(&next));

@@ -14,6 +14,7 @@
 #include "base/sys/fsx.h"
 #include "store/access/snapshot.h"
 #include "store/store_internal.h"
+#include "store/track/require.h"
 
 #define NOW_MS "CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER)"
 
@@ -150,7 +151,8 @@ static void check_reused(struct store *store, uint64_t sweep, struct removal *re
 }
 
 /* Key of the run, whose parts are then in `gone`; 0: it stays. */
-static uint64_t find(struct store *store, struct removal *removal)
+static uint64_t
+find(struct store *store, struct removal *removal, struct spared_runs *spared)
 {
     uint8_t uuid[16];
     uuid_from_hex(removal->run_id.hex, uuid);
@@ -172,6 +174,9 @@ static uint64_t find(struct store *store, struct removal *removal)
                    "it is the outcome");
         return 0;
     }
+    const struct db_caller by = { &store->db, store_policy(store), &removal->who,
+                                  false };
+    spare_runs(&by, run, false, spared);
     stmt_do(stmt_of(&store->db, SQL_GONE_RUNS, run));
     removal->runs = (uint64_t)db_changes(&store->db);
     check_below(store, run, removal);
@@ -180,6 +185,31 @@ static uint64_t find(struct store *store, struct removal *removal)
 }
 
 /* ---- removing ---- */
+
+/* A logged model can be in another experiment than its source run. */
+static void spare_models(struct store *store, const struct removal *removal)
+{
+    static const char sql[] =
+        "SELECT DISTINCT experiment FROM logged_models WHERE id IN gone"
+        " EXCEPT SELECT experiment FROM runs WHERE id IN gone";
+    struct db *db = &store->db;
+    AUTO_STRBUF struct strbuf ids = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    DB_TRY(db, stmt_open(&row, db, sql, &db->failure));
+    while (db_ok(db) && policy_has_users(store_policy(store)) && stmt_next(&row)) {
+        const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
+                                              .id = col_i64(&row, 0) };
+        if (!policy_may(store_policy(store), &removal->who, MAY_DELETE, target)) {
+            strbuf_addf(&ids, "%s%lld", ids.len > 0 ? "," : "", (long long)target.id);
+        }
+    }
+    if (ids.len > 0) {
+        AUTO_FREE char *keep = mem_printf("DELETE FROM gone WHERE id IN (SELECT id FROM"
+                                          " logged_models WHERE experiment IN (%s))",
+                                          strbuf_cstr(&ids));
+        DB_TRY(db, db_exec(db, keep, &db->failure));
+    }
+}
 
 static void note_logs(struct store *store, struct removal *removal)
 {
@@ -234,9 +264,11 @@ void removal_write(struct store *store, struct removal *removal)
         remove_experiment(store, removal);
         return;
     }
-    if (find(store, removal) != 0) {
+    AUTO_SPARED_RUNS struct spared_runs spared = { .db = NULL };
+    if (find(store, removal, &spared) != 0) {
         audit_removal(&store->db, removal, NULL);
         stmt_do(stmt_use(&store->db, SQL_GONE_MODELS));
+        spare_models(store, removal);
         note_logs(store, removal);
         artifacts_release_gone(store);
         remove_rows(store);

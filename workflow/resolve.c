@@ -315,6 +315,19 @@ static enum err_code make_key(struct resolver *self,
     return ERR_OK;
 }
 
+/* The key omits the experiment, which decides who can read a reused result. */
+static void note_experiment(struct resolved_step *step, const json_t *match)
+{
+    const char *actual = json_text(match, "experiment");
+    if (step->action != STEP_RUN && step->reason == NULL && match != NULL
+        && step->spec->experiment != NULL
+        && strcmp(actual, step->spec->experiment) != 0) {
+        step->reason =
+            mem_printf("it stays in experiment '%s'; --again runs it in '%s'", actual,
+                       step->spec->experiment);
+    }
+}
+
 enum err_code resolver_step(struct resolver *self,
                             size_t step,
                             struct resolved_step *out,
@@ -344,6 +357,7 @@ enum err_code resolver_step(struct resolver *self,
     } else if (decide_without_result(self, step, match, out, err) != ERR_OK) {
         return err->code;
     }
+    note_experiment(out, match);
     return out->action == STEP_REUSE ? load_result(self, step, out, err) : ERR_OK;
 }
 

@@ -290,7 +290,7 @@ static bool cause_has(const json_t *item, const char *words)
     return cause != NULL && strstr(cause, words) != NULL;
 }
 
-void final_report_warn(const struct final_report *report)
+bool final_report_warn(const struct final_report *report)
 {
     const char *id = json_text(report->sweep, "id");
     AUTO_JSON json_t *found = NULL;
@@ -308,7 +308,7 @@ void final_report_warn(const struct final_report *report)
         }
     }
     if (look_ask(report->look, "history", "ref", id, &history, NULL) != ERR_OK) {
-        return;
+        return false;
     }
     const json_t *events = json_object_get(history, "events");
     for (size_t i = json_array_size(events); i-- > 0;) {
@@ -317,9 +317,11 @@ void final_report_warn(const struct final_report *report)
             if (cause_has(event, "got no version")) {
                 output_say("model %s", json_text(event, "cause"));
             }
-            return;
+            return cause_has(event, "permission denied")
+                   || cause_has(event, "you have no access");
         }
     }
+    return false;
 }
 
 /* ---- suggested commands ---- */

@@ -30,8 +30,8 @@ enum err_code final_report_best(const struct final_report *report,
 /* Appends the notes of a response to `findings`, wrapped to that width (0: none). */
 void final_report_notes(const json_t *findings, size_t width, struct strbuf *out);
 /* Warns on stderr if files of the best trial are missing, or if the sweep's `model` was
- * not registered. */
-void final_report_warn(const struct final_report *report);
+ * not registered. Returns whether its registration was denied. */
+bool final_report_warn(const struct final_report *report);
 /* Appends the three commands that fit how the sweep ended. */
 void final_report_next(const struct final_report *report, struct strbuf *out);
 

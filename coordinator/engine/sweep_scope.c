@@ -5,11 +5,14 @@
 
 #include <string.h>
 
+#include "base/strbuf.h"
 #include "base/text.h"
 #include "coordinator/engine/engine_state.h"
 #include "core/internal_sweep.h"
 
-#define REF_PREFIX_MIN 6
+#define REF_PREFIX_MIN   6
+#define CANDIDATES_SHOWN 4
+#define CANDIDATES_BYTES 1024
 
 void sweep_scope_fini(struct sweep_scope *scope)
 {
@@ -179,6 +182,38 @@ struct sweep *engine_sweep_by_run(const struct engine *engine, const char *run_i
     return found ? sweep : NULL;
 }
 
+/* Fails if the sweeps with the name of `found` belong to several users. */
+static enum err_code check_one_owner(const struct engine *engine,
+                                     const struct sweep_scope *scope,
+                                     const struct sweep *found,
+                                     struct err *err)
+{
+    AUTO_VEC VEC(const struct sweep *) named = { 0 };
+    AUTO_STRBUF struct strbuf list = STRBUF_INIT(CANDIDATES_BYTES);
+    bool is_ambiguous = false;
+    size_t pos = 0;
+    for (const struct sweep *sweep = NULL;
+         (sweep = next_sweep(engine, scope, &pos)) != NULL;) {
+        if (strcmp(sweep->spec->name, found->spec->name) == 0) {
+            vec_push(&named, sweep);
+            is_ambiguous =
+                is_ambiguous || strcmp(sweep->user->name, found->user->name) != 0;
+        }
+    }
+    for (size_t i = 0; i < named.len && i < CANDIDATES_SHOWN; i++) {
+        const struct sweep *sweep = named.ptr[named.len - 1 - i];
+        strbuf_addf(&list, "%s%.8s (%.30s)", i > 0 ? ", " : "", sweep->run_id.hex,
+                    sweep->user->name[0] != '\0' ? sweep->user->name
+                                                 : "the home's owner");
+    }
+    return is_ambiguous
+               ? err_set(err, ERR_USAGE,
+                         "several users have a sweep '%.60s'; specify an id: %s%s",
+                         found->spec->name, strbuf_cstr(&list),
+                         named.len > CANDIDATES_SHOWN ? ", …" : "")
+               : ERR_OK;
+}
+
 enum err_code engine_find_sweep_in(const struct engine *engine,
                                    const struct sweep_scope *scope,
                                    const char *ref,
@@ -189,6 +224,11 @@ enum err_code engine_find_sweep_in(const struct engine *engine,
     const struct sweep *sweep = engine_sweep_by_ref(engine, scope, ref, err);
     if (sweep == NULL) {
         return ERR_NOTFOUND;
+    }
+    if (strcmp(ref, sweep->spec->name) == 0
+        && !sweep_is_own(engine, sweep, scope != NULL ? scope->user : NULL)
+        && check_one_owner(engine, scope, sweep, err) != ERR_OK) {
+        return ERR_USAGE;
     }
     *sweep_out = sweep->key;
     *owner_out = sweep->user->name[0] != '\0' ? sweep->user->name : NULL;

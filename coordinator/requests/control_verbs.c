@@ -438,9 +438,16 @@ enum err_code on_explain(const struct request *request, struct err *err)
 enum err_code on_remove(const struct request *request, struct err *err)
 {
     struct json_reader r = json_reader(request->args, err);
+    bool dry_run = false;
+    json_read_opt_bool(&r, "dry_run", &dry_run);
     struct removal *removal = removal_read(&r);
     if (removal == NULL) {
         return r.code;
+    }
+    if (dry_run) { /* it asks only for the permission, which was checked before */
+        removal_destroy(removal);
+        replies_add_text(request->session, request->id, ERR_OK, "{}");
+        return ERR_OK;
     }
     removal->who = *request->who;
     enum err_code code =

@@ -438,6 +438,20 @@ static const char *kind_name(enum run_kind kind)
     return "run";
 }
 
+/* Whether the sweep belongs to another user than the caller. */
+static bool is_foreign(struct db *db, uint64_t run)
+{
+    static const char sql[] =
+        "SELECT NOT (" SQL_IS_OWN("owner") ") FROM sweeps WHERE run = ?";
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    DB_TRY(db, stmt_open(&row, db, sql, &db->failure));
+    if (!db_ok(db)) {
+        return false;
+    }
+    bind_u64(&row, run);
+    return stmt_i64(&row, 0) != 0;
+}
+
 json_t *query_resolve(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "ref");
@@ -457,6 +471,9 @@ json_t *query_resolve(struct store_reader *reader, struct json_reader *args)
     }
     if (ref.kind == RUN_REPEAT) {
         json_put_i64(found, "repeat", ref.repeat);
+    }
+    if (ref.kind == RUN_SWEEP && is_foreign(&reader->db, ref.run)) {
+        json_put_bool(found, "is_foreign", true);
     }
     if (ref.shares_name) {
         json_put_bool(found, "shares_name", true);

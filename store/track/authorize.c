@@ -100,7 +100,21 @@ static void check_version_origin(const struct db_caller *by, const json_t *reque
     }
 }
 
-static void check_references(const struct db_caller *by, const struct track *t)
+/* MLflow's set_experiment takes "already exists" for a lost race, and then continues
+ * silently in the previous experiment. */
+static void check_experiment_name(const struct db_caller *by, const char *name)
+{
+    const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
+                                          .id = track_experiment_named(by->db, name) };
+    if (target.id >= 0 && !policy_may(by->policy, by->who, MAY_READ, target)) {
+        db_fail(by->db, ERR_DENIED,
+                "you have no access to experiment '%.100s': use another name, or ask "
+                "for a grant",
+                name);
+    }
+}
+
+static void check_references(const struct db_caller *by, struct track *t)
 {
     enum endpoint_id id = t->op->endpoint;
     const json_t *tags = json_object_get(t->request, "tags");
@@ -120,7 +134,12 @@ static void check_references(const struct db_caller *by, const struct track *t)
         /* `model: register` takes the newest logged model of the best trial. */
         require_referenced_run(by, MAY_EDIT, track_text(t, "source_run_id"));
     } else if (id == EP_EXPERIMENT_CREATE) {
+        check_experiment_name(by, json_text(t->request, "name"));
         check_location(by, MAY_EDIT, json_text(t->request, "artifact_location"));
+    } else if (id == EP_EXPERIMENT_UPDATE
+               && track_experiment(t).id == EXPERIMENT_DEFAULT) {
+        /* Whoever then creates "Default" would get the grants that are meant for it. */
+        require_experiment(by, MAY_GRANT, NULL);
     } else if (id == EP_VERSION_CREATE || id == EP_VERSION_BEST) {
         check_version_origin(by, t->request);
     }

@@ -127,6 +127,69 @@ bool caller_controls_run(const struct db_caller *by, const struct track_run *run
            || is_own_run(by, run->run);
 }
 
+/* ---- runs below a deleted one ---- */
+
+static void set_parent(struct db *db, uint64_t run, uint64_t parent)
+{
+    struct stmt *stmt = stmt_of(db, SQL_RUN_PARENT, run);
+    bind_u64(stmt, parent);
+    stmt_do(stmt);
+}
+
+void spare_runs(const struct db_caller *by,
+                uint64_t root,
+                bool sweeps,
+                struct spared_runs *out)
+{
+    /* Trials and repeats always go with their sweep. */
+    static const char sql[] =
+        "WITH RECURSIVE t (id) AS (VALUES (?1) UNION SELECT c.id FROM runs c JOIN t"
+        " ON c.parent = t.id) SELECT r.id, r.parent, r.experiment,"
+        " coalesce(s.owner, r.owner, '') FROM t CROSS JOIN runs r ON r.id = t.id"
+        " LEFT JOIN sweeps s ON s.run = r.id WHERE r.id <> ?1 AND r.kind IN (0, ?2)";
+    const struct policy_target home = { .scope = SCOPE_HOME };
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    out->db = by->db;
+    if (!policy_has_users(by->policy)
+        || policy_may(by->policy, by->who, MAY_OPERATE, home)) {
+        return;
+    }
+    DB_TRY(by->db, stmt_open(&row, by->db, sql, &by->db->failure));
+    if (!db_ok(by->db)) {
+        return;
+    }
+    bind_u64(&row, root);
+    bind_i64(&row, sweeps ? RUN_SWEEP : RUN_CLIENT);
+    while (stmt_next(&row)) {
+        const char *owner = col_text(&row, 3);
+        const struct policy_target target = {
+            .scope = SCOPE_EXPERIMENT,
+            .id = col_i64(&row, 2),
+            .owner = owner,
+            .own = by->who->kind == PRINCIPAL_TRIAL
+                   && strcmp(owner, text_or(principal_sweep_owner(by->who), "")) == 0,
+        };
+        if (!policy_may(by->policy, by->who, MAY_DELETE, target)) {
+            vec_push(&out->links, col_u64(&row, 0));
+            vec_push(&out->links, col_u64(&row, 1));
+        }
+    }
+    for (size_t i = 0; i < out->links.len; i += 2) {
+        set_parent(by->db, out->links.ptr[i], 0);
+    }
+}
+
+void spared_runs_fini(struct spared_runs *spared)
+{
+    for (size_t i = 0; i < spared->links.len; i += 2) {
+        uint64_t parent = spared->links.ptr[i + 1];
+        if (stmt_i64(stmt_of(spared->db, SQL_RUN_PARENT_OF, parent), -1) >= 0) {
+            set_parent(spared->db, spared->links.ptr[i], parent);
+        }
+    }
+    vec_fini(&spared->links);
+}
+
 /* ---- logged models and files ---- */
 
 void require_logged_model(const struct db_caller *by,

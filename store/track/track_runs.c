@@ -13,7 +13,9 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/tracking/run_name.h"
+#include "store/access/snapshot.h"
 #include "store/track/nesting.h"
+#include "store/track/require.h"
 #include "store/track/search.h"
 
 /* The tag that is a run's name. */
@@ -102,11 +104,19 @@ static void update(struct track *t)
     strbuf_addc(t->out, '}');
 }
 
+static void change_tree(struct track *t, enum sql_id sql, uint64_t root)
+{
+    const struct db_caller by = { t->db, store_policy(t->store), &t->op->who, false };
+    AUTO_SPARED_RUNS struct spared_runs spared = { .db = NULL };
+    spare_runs(&by, root, true, &spared);
+    stmt_do(stmt_of(t->db, sql, root));
+}
+
 static void delete_run(struct track *t)
 {
     struct track_run run = track_run(t);
     if (!run.deleted) {
-        stmt_do(stmt_of(t->db, SQL_RUN_DELETE, run.run));
+        change_tree(t, SQL_RUN_DELETE, run.run);
     }
 }
 
@@ -114,7 +124,7 @@ static void restore(struct track *t)
 {
     struct track_run run = track_run(t);
     if (run.deleted) {
-        stmt_do(stmt_of(t->db, SQL_RUN_RESTORE, run.run));
+        change_tree(t, SQL_RUN_RESTORE, run.run);
     }
 }
 

@@ -157,6 +157,47 @@ def check_removal(home):
     assert "raises" in home.owner.send("remove", {"run": run}).text
 
 
+def check_nested_runs(home):
+    alice, bob = home.alice, home.bob
+    parent = new_run(bob, home.vision)
+    below = {"tags": [{"key": PARENT, "value": parent}]}
+    child = new_run(alice, home.vision, **below)
+    hidden, readable = (new_run(home.owner, e, **below) for e in (home.hidden, "0"))
+    model = home.owner.track("LOGGED_MODEL_CREATE", experiment_id=home.hidden,
+                             source_run_id=parent)["model"]["info"]["model_id"]
+
+    def stages(*runs):
+        return [home.owner.track("RUN_GET", run_id=run)["run"]["info"]["lifecycle_stage"]
+                for run in runs]
+
+    bob.track("RUN_DELETE", run_id=parent)
+    equal(stages(child, hidden, readable), ["deleted", "active", "active"])
+    bob.track("RUN_RESTORE", run_id=parent)
+    home.owner.track("RUN_DELETE", run_id=parent)
+    bob.track("RUN_RESTORE", run_id=parent)
+    equal(stages(child, hidden, readable), ["active", "deleted", "deleted"])
+    assert "denied" in home.as_user("alice", "rm", parent, "--dry-run", status=1).err
+    home.as_user("bob", "rm", parent, "--dry-run")
+    equal(bob.ask("remove", run=parent), {"runs": 2})
+    equal(stages(hidden, readable), ["deleted", "deleted"])
+    home.owner.track("LOGGED_MODEL_GET", model_id=model)
+
+
+def check_shared_names(home):
+    alice, bob = home.alice, home.bob
+    equal(alice.try_track("EXPERIMENT_CREATE", name="salaries").kind, DENIED)
+    home.grant("alice", "EDIT", "experiment:Default")
+    equal(alice.try_track("EXPERIMENT_UPDATE", experiment_id="0", new_name="x").kind, DENIED)
+    ids = [user.ask("submit", text=sweep_file("same"), directory="/")["id"]
+           for user in (alice, bob)]
+    home.lab.fails("stop", "same", says=[f"{ids[0][:8]} (alice)", f"{ids[1][:8]} (bob)"])
+    for user in "alice", "bob":
+        home.as_user(user, "stop", "same")
+    home.as_user("bob", "rm", "same")
+    assert ids[0] in home.as_user("bob", "rm", "same", status=2).err
+    home.as_user("bob", "rm", ids[0])
+
+
 def check_names(home):
     equal(submit(home.bob, sweep_file("newer", 7)).kind, OK)
     for user, trials in ("alice", 1), ("bob", 7):
@@ -174,6 +215,8 @@ def references_need_rights(lab):
     check_sweep_files(home)
     check_removal(home)
     check_names(home)
+    check_nested_runs(home)
+    check_shared_names(home)
     lab.spoiled = True  # no trial has run, so there is nothing to replay
 
 

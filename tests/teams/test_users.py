@@ -55,6 +55,7 @@ def users_and_groups(lab):
           [("lab", ["alice"]), ("leads", ["bob@example.org"])])
     lab.fails("users", "set", "alice", "--account", str(os.getuid()), says="always an admin")
     lab.fails("users", "set", "alice", "--account", "no such account", says="no Unix account")
+    lab.fails("users", "set", "alice", "--groups", "lba", says="no group '@lba'")
     lab.fails("users", "set", "alice", says="nothing to change")
     lab.fails("users", "rm", "alice", "--admin", says="does not accept --admin")
 
@@ -186,6 +187,10 @@ def tokens_on_a_running_coordinator(lab):
     for path, body in ("create", {}), ("expire", {"id": 2}):
         _, made = call(url, alice["secret"], f"access/tokens/{path}", never_expires=True, **body)
         equal(made["token"]["expires_time"], alice["token"]["expires_time"])
+    longer = lab.json("tokens", "create", "--user", "alice")["token"]["id"]
+    equal(call(url, alice["secret"], "access/tokens/expire", id=longer, never_expires=True)[0], 403)
+    _, made = call(url, alice["secret"], "access/tokens/create", read_only=True)
+    equal(made["token"]["user"], "alice")
     lab.winnow("tokens", "expire", "2")
     equal(call(url, alice["secret"], "access/whoami")[0], 401)
 

@@ -39,7 +39,8 @@ static struct policy_target find_object(struct access_request *r, const char *te
     if (target.id < (is_model ? 1 : 0)
         || !policy_may(r->policy, r->who, MAY_READ, target)) {
         db_fail(r->db, ERR_NOTFOUND,
-                "no %s '%.100s'; `winnow grant --create` creates one",
+                "no %s '%.100s' that you can read; for a new one, use `winnow grant "
+                "--create`",
                 scope_names[target.scope], name);
     }
     return target;

@@ -81,7 +81,7 @@ void access_token_create(struct access_request *r)
 {
     const char *own = managed_user(r);
     const char *user = json_str(r->args, "user");
-    if (user == NULL && !json_flag(r->args, "read_only")) {
+    if (user == NULL && (own != NULL || !json_flag(r->args, "read_only"))) {
         user = r->who->kind == PRINCIPAL_USER ? r->who->name : NULL;
         if (user == NULL) {
             db_fail(r->db, ERR_INVALID,
@@ -124,7 +124,17 @@ static void set_time(struct access_request *r, enum sql_id sql, int64_t id, int6
 void access_token_expire(struct access_request *r)
 {
     int64_t id = requested_token(r, true);
-    set_time(r, SQL_TOKEN_EXPIRE, id, requested_expiry(r, 0));
+    int64_t end = requested_expiry(r, 0);
+    int64_t before = stmt_i64(stmt_of(r->db, SQL_TOKEN_EXPIRY, (uint64_t)id), 0);
+    bool is_capped = json_flag(r->args, "never_expires")
+                         ? end != 0
+                         : end - r->now_ms < json_int(r->args, "lifetime_ms");
+    if (is_capped && !access_is_admin(r) && (before == 0 || before > end)) {
+        db_fail(r->db, ERR_DENIED,
+                "permission denied: the token that you are using expires before the "
+                "requested time; use your key or a longer-lived token");
+    }
+    set_time(r, SQL_TOKEN_EXPIRE, id, end);
 }
 
 void access_token_revoke(struct access_request *r)

@@ -38,6 +38,9 @@ int64_t access_subject(struct access_request *r, const char *name)
     } else if (id < 0 && policy_has_subject(r->policy, group)) {
         db_fail(r->db, ERR_NOTFOUND, "no user '%.100s'; the group is '%.101s'", name,
                 group);
+    } else if (id < 0 && !access_is_admin(r)) {
+        db_fail(r->db, ERR_NOTFOUND, "no %s '%.100s'; ask an admin for the name", kind,
+                name);
     } else if (id < 0) {
         db_fail(r->db, ERR_NOTFOUND, "no %s '%.100s'; `winnow %ss` lists them", kind,
                 name, kind);
@@ -233,6 +236,15 @@ void access_user_create(struct access_request *r)
 
 void access_user_update(struct access_request *r)
 {
+    /* The list replaces the user's groups, so a typo would take away rights. */
+    const json_t *groups = json_object_get(r->args, "groups");
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        AUTO_FREE char *name = group_name(json_string_value(json_array_get(groups, i)));
+        if (find_subject(r->db, name) == SUBJECT_UNKNOWN) {
+            db_fail(r->db, ERR_NOTFOUND,
+                    "no group '%.100s'; `winnow groups add` creates one", name);
+        }
+    }
     update_user(r, access_user(r, json_text(r->args, "name")));
 }
 
