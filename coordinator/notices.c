@@ -123,7 +123,11 @@ void notices_send(struct coordinator *c, const struct fx_notify *fx)
 /* What became of the version; NULL: nothing that people wait for. */
 static char *print_change(const struct track_op *op)
 {
-    switch ((int)op->endpoint) {
+    enum endpoint_id id = op->endpoint;
+    if (id == EP_REQUEST_APPROVE && json_flag(op->request, "assigned")) {
+        id = json_str(op->request, "alias") != NULL ? EP_ALIAS_SET : EP_VERSION_STAGE;
+    }
+    switch ((int)id) {
     case EP_VERSION_CREATE:
         return mem_strdup("registered");
     case EP_VERSION_DELETE:

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/access/access_print.h"
 #include "cli/io/output.h"
+#include "cli/io/pages.h"
 #include "cli/io/where_options.h"
 #include "store/store.h"
 
@@ -203,6 +204,51 @@ static enum err_code send_request(const struct subcommand *sub,
     return code == ERR_OK ? where_track(&where, id, request, response_out, err) : code;
 }
 
+static void warn_of_approver(const json_t *model, const char *subject)
+{
+    const json_t *protections = json_object_get(model, "protections");
+    for (size_t i = 0; i < json_array_size(protections); i++) {
+        const json_t *protection = json_array_get(protections, i);
+        const json_t *approvers = json_object_get(protection, "approvers");
+        for (size_t k = 0; k < json_array_size(approvers); k++) {
+            if (str_eq_nocase_c(
+                    str_from(json_string_value(json_array_get(approvers, k))),
+                    subject)) {
+                output_say(
+                    "%s was %s approver for '%s' of model '%s': name others with "
+                    "`winnow models protect`",
+                    subject, json_array_size(approvers) == 1 ? "the only" : "an",
+                    json_text(protection, "target"), json_text(model, "name"));
+            }
+        }
+    }
+}
+
+/* Requests may wait for ever for a removed user or group. */
+static void
+warn_of_protections(const struct opts *opts, const char *name, bool is_group)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *models = NULL;
+    AUTO_FREE char *subject =
+        mem_printf("%s%s", is_group && name[0] != '@' ? "@" : "", name);
+    struct where where;
+    struct err err = { 0 };
+    where_resolve(opts, &where);
+    if (look_open(&where, &look, &err) != ERR_OK) {
+        return; /* the caller may have removed themselves */
+    }
+    AUTO_PAGES struct pages pages = { .endpoint = EP_MODEL_SEARCH,
+                                      .member = "registered_models",
+                                      .look = look };
+    if (pages_init(&pages, opts, NULL, &err) == ERR_OK
+        && pages_all(&pages, &models, &err) == ERR_OK) {
+        for (size_t i = 0; i < json_array_size(models); i++) {
+            warn_of_approver(json_array_get(models, i), subject);
+        }
+    }
+}
+
 static int run_command(const char *command, const struct opts *opts)
 {
     const struct subcommand *sub = find_subcommand(command, opts);
@@ -221,6 +267,10 @@ static int run_command(const char *command, const struct opts *opts)
         || output_format_get(opts, &format, &err) != ERR_OK
         || send_request(sub, opts, request, &response, &err) != ERR_OK) {
         return output_fail(&err);
+    }
+    if (sub->endpoint == EP_USER_DELETE || sub->endpoint == EP_GROUP_DELETE) {
+        warn_of_protections(opts, json_text(request, "name"),
+                            sub->endpoint == EP_GROUP_DELETE);
     }
     return access_print(sub->endpoint, sub->done, response, format);
 }

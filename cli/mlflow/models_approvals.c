@@ -210,9 +210,9 @@ enum err_code models_requests(struct models *models, struct err *err)
     return code;
 }
 
-/* A word without "@" is an alias only if the model uses or protects it, so that a
- * misspelled stage remains an error. NULL: it is a stage. */
-static const char *alias_of(const struct model_ref *ref, const char *word)
+/* In a new request, a word without "@" is an alias only if the model uses or protects
+ * it, so that a misspelled stage remains an error. NULL: it is a stage. */
+static const char *alias_of(const struct model_ref *ref, const char *word, bool is_new)
 {
     static const char *const stages[] = { "None", "Development", "Staging",
                                           "Production", "Archived" };
@@ -224,7 +224,9 @@ static const char *alias_of(const struct model_ref *ref, const char *word)
     if (word[0] == '@') {
         return word + 1;
     }
-    return alias_holder(ref, word) != 0 ? word : model_protected_name(ref, word);
+    return alias_holder(ref, word) != 0
+               ? word
+               : text_or(model_protected_name(ref, word), is_new ? NULL : word);
 }
 
 static void print_details(struct models *models, const json_t *request)
@@ -274,7 +276,8 @@ enum err_code models_move(struct models *models, enum endpoint_id id, struct err
     if (model_find_version(models->look, models->args[0], &ref, err) != ERR_OK) {
         return err->code;
     }
-    const char *alias = id != EP_VERSION_STAGE ? alias_of(&ref, word) : NULL;
+    const char *alias =
+        id != EP_VERSION_STAGE ? alias_of(&ref, word, id == EP_REQUEST_CREATE) : NULL;
     AUTO_JSON json_t *request = model_ref_args(&ref);
     json_put_str(request, alias != NULL ? "alias" : "stage", text_or(alias, word));
     json_put_optional(request, "comment", models->opts->values[OPT_MESSAGE]);

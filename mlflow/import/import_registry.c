@@ -5,6 +5,7 @@
 #include "mlflow/import/import_internal.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
@@ -253,9 +254,11 @@ take_version(struct import *import, const json_t *version, struct err *err)
     check_files(import, version, what);
     AUTO_JSON json_t *tags = import_pairs_new(json_object_get(version, "tags"),
                                               json_object_get(here, "tags"));
-    if (here != NULL && json_array_size(tags) == 0
-        && is_same_text(version, here, "current_stage")
-        && is_same_text(version, here, "description")
+    bool is_current = import_number(here, "last_updated_timestamp")
+                          > import_number(version, "last_updated_timestamp")
+                      || (is_same_text(version, here, "current_stage")
+                          && is_same_text(version, here, "description"));
+    if (here != NULL && json_array_size(tags) == 0 && is_current
         && import_number(version, "creation_timestamp")
                == import_number(here, "creation_timestamp")) {
         return ERR_OK;
@@ -295,6 +298,17 @@ static const char *version_of_alias(const json_t *model, const char *alias)
     return NULL;
 }
 
+static bool is_protected(const json_t *model, const char *alias)
+{
+    const json_t *protections = json_object_get(model, "protections");
+    bool found = false;
+    for (size_t i = 0; i < json_array_size(protections); i++) {
+        const char *target = json_text(json_array_get(protections, i), "target");
+        found = found || strcasecmp(target, alias) == 0;
+    }
+    return found;
+}
+
 static enum err_code
 set_aliases(struct import *import, const json_t *model, struct err *err)
 {
@@ -317,6 +331,17 @@ set_aliases(struct import *import, const json_t *model, struct err *err)
             continue;
         }
         AUTO_FREE char *what = mem_printf("alias '%s' of model '%s'", alias, name);
+        /* Aliases have no times, so the source's may be older than this home's. */
+        if (is_protected(here, alias)) {
+            import_left_out(import, what,
+                            "it is protected in this home; move it with `winnow models "
+                            "alias` or `request`");
+            continue;
+        }
+        if (now != NULL) {
+            import->config->warn("%s changes from version %s to %s, as in the source",
+                                 what, now, version);
+        }
         json_t *request = json_object_with("name", name);
         json_put_str(request, "alias", alias);
         json_put_str(request, "version", version);

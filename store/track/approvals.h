@@ -30,6 +30,13 @@ enum err_code protection_check(const struct track *t,
 void protection_guard(struct track *t, int64_t model, const char *target);
 /* The same for all that a version has; 0: for all protections of the model. */
 void protections_guard(struct track *t, int64_t model, int64_t version);
+/* The same if the request's `key` or `tags` decide what clients load as a prompt. */
+void protections_guard_tags(struct track *t, int64_t model);
+/* The renamed or deleted model that last had this unused name; 0: none. */
+int64_t protections_predecessor(struct track *t, const char *name);
+/* Copies its protections to the model that takes the name, because servers and clients
+ * that follow NAME@ALIAS switch to that model. */
+void protections_inherit(struct track *t, int64_t model, int64_t predecessor);
 /* Appends the member `protections` if the model has any. */
 void protections_render(struct db *db, int64_t model, struct strbuf *out);
 /* Parses the first column of the current row; owned. */
@@ -44,6 +51,7 @@ struct assignment {
     enum model_stage stage;
     char *target;       /* owned */
     json_t *protection; /* owned; NULL: none */
+    bool may_leave;     /* an approver of the stage that the version leaves agrees */
 };
 void assignment_fini(struct assignment *self);
 #define AUTO_ASSIGNMENT CLEANUP(assignment_fini)
@@ -52,6 +60,8 @@ void assignment_fini(struct assignment *self);
 struct assignment assignment_read(struct track *t) MUST_USE;
 /* Whether the version already has the target. */
 bool assignment_is_current(struct track *t, const struct assignment *self);
+/* The protection of the stage that the version leaves; owned. NULL: none. */
+json_t *assignment_leaves(struct track *t, const struct assignment *self) MUST_USE;
 /* Fails if the request's `replaces` is outdated, or the files cannot be pinned. */
 void assignment_check_version(struct track *t, const struct assignment *self);
 /* The same, and also if the caller may not make the assignment. */
@@ -67,6 +77,9 @@ void requests_supersede(struct track *t,
                         int64_t model,
                         const char *target,
                         bool any_spelling);
+
+/* Whether the newest request for the assignment was rejected. */
+bool request_is_rejected(struct track *t, const struct assignment *wanted);
 
 /* ---- registry_pins.c ---- */
 

@@ -8,6 +8,9 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/text.h"
+#include "core/internal_sweep.h"
+#include "core/step_tags.h"
 #include "core/tracking/artifact_path.h"
 #include "store/access/snapshot.h"
 #include "store/rights.h"
@@ -15,6 +18,41 @@
 #include "store/track/require.h"
 
 static const struct policy_target HOME = { .scope = SCOPE_HOME };
+
+/* ---- results that checks rely on ---- */
+
+/* Not even managers pass, because they need not be approvers. */
+static void
+require_sweep_owner(const struct db_caller *by, uint64_t sweep, const char *what)
+{
+    const char *caller = principal_sweep_owner(by->who);
+    struct stmt *row = stmt_of(by->db, SQL_REQUIRE_SWEEP_OWNER, sweep);
+    bool is_owner = stmt_next(row)
+                    && strcmp(text_or(col_text(row, 0), ""), text_or(caller, "")) == 0;
+    stmt_end(row);
+    if (!is_owner) {
+        db_fail(by->db, ERR_DENIED,
+                "only the sweep's owner may change %s: create a run of your own", what);
+    }
+}
+
+/* A check moves aliases, with its caller's rights, on the word of these files. */
+static void check_upload(const struct db_caller *by, const char *holder)
+{
+    struct track_run run = run_id_is_valid(holder) ? track_find_run(by->db, holder)
+                                                   : (struct track_run){ 0 };
+    if (run.run == 0 || run.kind != RUN_TRIAL) {
+        return;
+    }
+    uint64_t sweep = stmt_u64(stmt_of(by->db, SQL_RUN_PARENT_OF, run.run));
+    struct stmt *row = stmt_of(by->db, SQL_SWEEP_NAME_AND_TEXT, sweep);
+    bool is_internal =
+        stmt_next(row) && internal_sweep_matches(col_text(row, 0), col_text(row, 1));
+    stmt_end(row);
+    if (is_internal) {
+        require_sweep_owner(by, sweep, "the files of a model's evaluation or worker");
+    }
+}
 
 /* ---- tags ---- */
 
@@ -38,6 +76,9 @@ check_tag(const struct db_caller *by, const struct track_run *run, const json_t 
                 "only the run's creator or a manager of its experiment may change the "
                 "tag '%.100s'",
                 key);
+    }
+    if (run->kind == RUN_SWEEP && strcmp(key, TAG_STEP_KEY) == 0) {
+        require_sweep_owner(by, run->run, "the key by which workflows reuse it");
     }
     if (run->kind == RUN_SWEEP && strcmp(key, TAG_SOURCE_DIFF) == 0) {
         db_fail(by->db, ERR_DENIED, "the tag '%s' is set when a sweep is submitted",
@@ -130,6 +171,8 @@ static void check_references(const struct db_caller *by, struct track *t)
         for (size_t i = 0; i < json_array_size(tags); i++) {
             check_tag(by, &t->run, json_array_get(tags, i));
         }
+    } else if (id == EP_ARTIFACT_KEEP) {
+        check_upload(by, json_text(t->request, "run_id"));
     } else if (id == EP_LOGGED_MODEL_CREATE) {
         /* `model: register` takes the newest logged model of the best trial. */
         require_referenced_run(by, MAY_EDIT, track_text(t, "source_run_id"));

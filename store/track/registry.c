@@ -86,6 +86,7 @@ registry_stmt(struct db *db, enum sql_id id, int64_t model, int64_t version)
 
 struct registry_model registry_insert(struct track *t)
 {
+    int64_t predecessor = protections_predecessor(t, track_text(t, "name"));
     struct stmt *stmt = stmt_use(t->db, SQL_MODEL_INSERT);
     bind_text(stmt, track_text(t, "name"));
     bind_text(stmt, track_text(t, "description"));
@@ -94,6 +95,7 @@ struct registry_model registry_insert(struct track *t)
     struct registry_model model = registry_model(t);
     store_grant_creator(t->store, principal_sweep_owner(&t->op->who), SCOPE_MODEL,
                         model.id);
+    protections_inherit(t, model.id, predecessor);
     return model;
 }
 
@@ -115,12 +117,14 @@ void registry_put_tags(struct track *t, int64_t model, int64_t version)
 
 void registry_set_tag(struct track *t, int64_t model, int64_t version)
 {
+    protections_guard_tags(t, model);
     put_tag(t, model, version, t->request);
     registry_note(t, version);
 }
 
 void registry_delete_tag(struct track *t, int64_t model, int64_t version)
 {
+    protections_guard_tags(t, model);
     struct stmt *stmt = registry_stmt(t->db, SQL_MODEL_TAG_DELETE, model, version);
     bind_text(stmt, track_text(t, "key"));
     stmt_do(stmt);
@@ -133,12 +137,7 @@ void registry_drop(struct track *t, int64_t model, int64_t version)
     stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_ALIASES, model, version));
     stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_REQUESTS, model, version));
     stmt_do(registry_stmt(t->db, SQL_MODEL_DELETE_CHECKS, model, version));
-    pins_drop(t, model, version);
-    if (version == 0) {
-        struct stmt *stmt = stmt_of(t->db, SQL_PROTECTIONS_DELETE, (uint64_t)model);
-        bind_null(stmt);
-        stmt_do(stmt);
-    }
+    pins_drop(t, model, version); /* protections remain for protections_inherit */
 }
 
 void registry_touch(struct track *t, int64_t model)

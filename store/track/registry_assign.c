@@ -55,6 +55,13 @@ bool assignment_is_current(struct track *t, const struct assignment *self)
                : current_stage(t, self) == self->stage;
 }
 
+json_t *assignment_leaves(struct track *t, const struct assignment *self)
+{
+    return self->alias == NULL
+               ? protection_find(t->db, self->model, stage_name(current_stage(t, self)))
+               : NULL;
+}
+
 void assignment_check_version(struct track *t, const struct assignment *self)
 {
     if (self->alias != NULL && json_object_get(t->request, "replaces") != NULL) {
@@ -76,7 +83,13 @@ static bool archives_others(const struct track *t, const struct assignment *self
 void assignment_check(struct track *t, const struct assignment *self)
 {
     protection_guard(t, self->model, self->target);
-    if (self->alias == NULL) {
+    /* Only checks send `files`. An automatic gate must not overrule a person. */
+    if (self->protection != NULL && track_text(t, "files") != NULL
+        && request_is_rejected(t, self)) {
+        db_fail(t->db, ERR_DENIED, "the request for '%.100s' was rejected",
+                self->target);
+    }
+    if (self->alias == NULL && !self->may_leave) {
         protection_guard(t, self->model, stage_name(current_stage(t, self)));
     }
     if (archives_others(t, self)) {

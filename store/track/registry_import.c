@@ -32,6 +32,7 @@ static void import_model(struct track *t)
     int64_t highest = track_i64(t, "highest_version");
     check_number_fits(t, highest);
     struct registry_model model = registry_find(t->db, track_text(t, "name"));
+    protections_guard_tags(t, model.id);
     model = model.id != 0 ? model : insert_model(t);
     registry_put_tags(t, model.id, 0);
     stmt_do(registry_stmt(t->db, SQL_VERSION_SEEN, model.id, highest));
@@ -75,6 +76,7 @@ static void import_version(struct track *t)
     AUTO_JSON json_t *protection = protection_find(t->db, model.id, stage_name(stage));
     protection_guard(t, model.id, stage_name(stage));
     protections_guard(t, model.id, version);
+    protections_guard_tags(t, model.id);
     pin_check(t, model.id, version, protection);
     struct stmt *stmt = registry_stmt(t->db, SQL_VERSION_IMPORT, model.id, version);
     bind_i64(stmt, (int64_t)stage);

@@ -67,7 +67,19 @@ static void rename_model(struct track *t)
     struct registry_model model = registry_model(t);
     protections_guard(t, model.id, 0);
     if (strcmp(name, track_text(t, "name")) != 0) {
+        int64_t predecessor = protections_predecessor(t, name);
         check_free(t, name);
+        /* The model's aliases would stand in for protected ones. */
+        if (predecessor != model.id && db_ok(t->db)) {
+            protections_guard(t, predecessor, 0);
+            if (t->db->failure.code == ERR_DENIED) {
+                err_set(&t->db->failure, ERR_DENIED,
+                        "'%.100s' was the name of a protected model: only its "
+                        "approvers may rename another model to it",
+                        name);
+            }
+            protections_inherit(t, model.id, predecessor);
+        }
     }
     change(t, SQL_MODEL_RENAME, model.id, name);
     done(t, model.id, name);

@@ -73,12 +73,15 @@ enum err_code protection_check(const struct track *t,
         strbuf_addf(&names, "%s%s", i > 0 ? ", " : "",
                     json_string_value(json_array_get(approvers, i)));
     }
-    return err_set(err, ERR_DENIED,
-                   "'%.40s' of model '%.50s' is protected: only %.60s may change it%s; "
-                   "see `winnow models request`",
-                   json_text(protection, "target"), json_text(t->request, "name"),
-                   strbuf_cstr(&names),
-                   who->kind == PRINCIPAL_TRIAL ? ", and not from a trial" : "");
+    bool can_request =
+        t->op->endpoint == EP_ALIAS_SET || t->op->endpoint == EP_VERSION_STAGE;
+    return err_set(
+        err, ERR_DENIED,
+        "'%.40s' of model '%.50s' is protected: only %.60s may change it%s; %s",
+        json_text(protection, "target"), json_text(t->request, "name"),
+        strbuf_cstr(&names),
+        who->kind == PRINCIPAL_TRIAL ? ", and not from a trial" : "",
+        can_request ? "see `winnow models request`" : "ask one of them");
 }
 
 static void guard(struct track *t, const json_t *protection, int64_t model)
@@ -101,6 +104,27 @@ void protections_guard(struct track *t, int64_t model, int64_t version)
     while (stmt_next(row)) {
         AUTO_JSON json_t *protection = approvals_row_json(row);
         guard(t, protection, model);
+    }
+}
+
+/* MLflow hides a model that is tagged as a prompt, and keeps a prompt in tags. */
+static bool is_prompt_tag(const json_t *tag)
+{
+    struct str key = str_from(json_text(tag, "key"));
+    return str_eq_c(key, "mlflow.prompt.is_prompt")
+           || str_eq_c(key, "mlflow.prompt.text")
+           || str_starts(key, STR_LIT("_mlflow_prompt_"));
+}
+
+void protections_guard_tags(struct track *t, int64_t model)
+{
+    const json_t *tags = json_object_get(t->request, "tags");
+    bool found = is_prompt_tag(t->request);
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        found = found || is_prompt_tag(json_array_get(tags, i));
+    }
+    if (found) {
+        protections_guard(t, model, 0);
     }
 }
 
@@ -176,17 +200,20 @@ static void check_target(struct track *t, int64_t model, const char *name)
     }
 }
 
-static void
-write_target(struct track *t, int64_t model, const char *name, int64_t approvals)
+/* `settings` has `approvers` and `allow_unpinned`. */
+static void write_target(struct track *t,
+                         int64_t model,
+                         const char *name,
+                         const json_t *settings,
+                         int64_t approvals)
 {
     AUTO_JSON json_t *earlier = protection_find(t->db, model, name);
-    AUTO_FREE char *approvers =
-        json_dump_line(json_object_get(t->request, "approvers"));
+    AUTO_FREE char *approvers = json_dump_line(json_object_get(settings, "approvers"));
     struct stmt *stmt = stmt_of(t->db, SQL_PROTECTION_PUT, (uint64_t)model);
     bind_text(stmt, name);
     bind_text(stmt, approvers);
     bind_i64(stmt, approvals);
-    bind_i64(stmt, json_flag(t->request, "allow_unpinned"));
+    bind_i64(stmt, json_flag(settings, "allow_unpinned"));
     stmt_do(stmt);
     for (struct stmt *row = holders_of(t, model, name); stmt_next(row);) {
         pin_write(t, model, col_i64(row, 0));
@@ -194,6 +221,27 @@ write_target(struct track *t, int64_t model, const char *name, int64_t approvals
     /* Earlier requests have pinned nothing, and their authors may be unverified. */
     if (earlier == NULL) {
         requests_supersede(t, model, name, true);
+    }
+}
+
+int64_t protections_predecessor(struct track *t, const char *name)
+{
+    struct stmt *row = stmt_use(t->db, SQL_AUDIT_MODEL_ID);
+    bind_text(row, name);
+    return stmt_i64(row, 0);
+}
+
+void protections_inherit(struct track *t, int64_t model, int64_t predecessor)
+{
+    AUTO_JSON json_t *all = json_array();
+    struct stmt *row = registry_stmt(t->db, SQL_PROTECTIONS_HELD, predecessor, 0);
+    while (stmt_next(row)) {
+        json_push(all, approvals_row_json(row));
+    }
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *one = json_array_get(all, i);
+        write_target(t, model, json_text(one, "target"), one,
+                     json_int(one, "required_approvals"));
     }
 }
 
@@ -219,7 +267,7 @@ static void protect(struct track *t)
         check_target(t, model, target_at(t, i));
     }
     for (size_t i = 0; target_at(t, i) != NULL; i++) {
-        write_target(t, model, target_at(t, i), approvals);
+        write_target(t, model, target_at(t, i), t->request, approvals);
     }
     log_and_respond(t, model);
 }

@@ -64,6 +64,12 @@ static bool has_state(const struct request *self, const char *state)
     return strcmp(json_text(self->json, "state"), state) == 0;
 }
 
+bool request_is_rejected(struct track *t, const struct assignment *wanted)
+{
+    AUTO_REQUEST struct request last = request_newest(t, wanted);
+    return has_state(&last, "rejected");
+}
+
 /* ---- who may decide ---- */
 
 /* NULL: unknown. Only the owner's keys and token can claim a name. */
@@ -85,13 +91,13 @@ static int64_t required_approvals(const struct request *self)
                                     : 1;
 }
 
-/* The approvals of people who could still give them; owned. Groups from a proxy are
- * known only during a request, so they are kept with the approval. */
-static json_t *valid_approvals(const struct request *self)
+/* The approvals of people whom the protection still names; owned. Groups from a proxy
+ * are known only during a request, so they are kept with the approval. */
+static json_t *approvals_for(const struct request *self, const json_t *protection)
 {
     const json_t *all = json_object_get(self->json, "approvals");
     json_t *valid = json_array();
-    for (size_t i = 0; i < json_array_size(all) && self->protection != NULL; i++) {
+    for (size_t i = 0; i < json_array_size(all) && protection != NULL; i++) {
         json_t *approval = json_array_get(all, i);
         const json_t *groups = json_object_get(approval, "proxy_groups");
         struct principal who =
@@ -99,11 +105,16 @@ static json_t *valid_approvals(const struct request *self)
         for (size_t k = 0; k < PRINCIPAL_GROUPS_MAX; k++) {
             who.groups[k] = (uint32_t)json_integer_value(json_array_get(groups, k));
         }
-        if (protection_names(self->policy, self->protection, self->model, &who)) {
+        if (protection_names(self->policy, protection, self->model, &who)) {
             json_push(valid, json_incref(approval));
         }
     }
     return valid;
+}
+
+static json_t *valid_approvals(const struct request *self)
+{
+    return approvals_for(self, self->protection);
 }
 
 static bool has_approved(const struct track *t, const json_t *approvals)
@@ -353,6 +364,9 @@ static void approve(struct track *t)
     int64_t count = (int64_t)json_array_size(approvals);
     bool is_final = count >= required_approvals(&self);
     if (is_final) {
+        AUTO_JSON json_t *left = assignment_leaves(t, &wanted);
+        AUTO_JSON json_t *consents = approvals_for(&self, left);
+        wanted.may_leave = json_array_size(consents) > 0;
         assignment_check(t, &wanted);
     }
     AUTO_FREE char *text = json_dump_line(approvals);
@@ -368,6 +382,7 @@ static void approve(struct track *t)
         close_request(t, self.id, "approved");
         assignment_apply(t, &wanted);
     }
+    json_put_bool(t->request, "assigned", is_final); /* for the sweep's `notify` */
     respond(t, &wanted);
 }
 

@@ -106,6 +106,11 @@ def protected_changes(team):
             ("DELETE", "model-versions/delete", {"version": 2}),
             ("POST", "registered-models/rename", {"new_name": "n"}),
             ("DELETE", "registered-models/delete", {}),
+            ("POST", "registered-models/set-tag",
+             {"key": "mlflow.prompt.is_prompt", "value": "true"}),
+            ("POST", "model-versions/set-tag",
+             {"version": 1, "key": "mlflow.prompt.text", "value": "changed"}),
+            ("DELETE", "model-versions/delete-tag", {"version": 1, "key": "mlflow.prompt.text"}),
             ("POST", "registered-models/unprotect", {"targets": ["champion"]}),
             ("POST", "registered-models/protect", {"targets": ["Champion"], "approvers": ["bob"]})]:
         assert "only @leads" in bob.refused(method, path, DENIED, name="m", **fields), path
@@ -174,11 +179,49 @@ def sources(team):
     assert "NOT PINNED" in team.lab.winnow("models", "requests", "m").out
 
 
+def leaving_a_stage(team):
+    """m/3 is in Staging, and its approver need not be the last."""
+    team.lab.winnow("models", "protect", "m", "Staging", "--by", "cy")
+    team.protect("Production", "--approvals", "2")
+    send(team.bob, "create", 3, stage="Production")
+    send(team.cy, "approve", 3, stage="Production")
+    equal(send(team.dee, "approve", 3, stage="Production")["state"], "approved")
+    send(team.bob, "create", 1, alias="new")
+    team.winnow("ann", "models", "approve", "m/1", "new")
+
+
+def imports(team):
+    team.lab.winnow("export", "--mlflow", "mlruns", status=None)
+    team.lab.winnow("models", "alias", "m/1", "champion")
+    log = team.lab.json("models", "log")
+    said = team.lab.winnow("import", "--mlflow", "mlruns", status=None).err
+    assert "alias 'champion' of model 'm' was skipped: it is protected" in said, said
+    equal(team.lab.json("models", "log"), log)
+
+
+def former_names(team):
+    bob = team.bob
+    bob.post("registered-models/create", name="other")
+    for retire in (["rename", "m", "old"], ["rm", "m"]):
+        team.lab.winnow("models", *retire)
+        assert "was the name" in bob.refused("POST", "registered-models/rename", DENIED,
+                                             name="other", new_name="m")
+        bob.post("registered-models/create", name="m")
+        team.add(f"runs:/{team.run}/v1")
+        bob.refused("POST", "registered-models/alias", DENIED, name="m", alias="champion",
+                    version=1)
+    said = team.lab.winnow("groups", "rm", "leads").err
+    assert "@leads was the only approver for 'champion' of model 'old'" in said, said
+
+
 def rules(lab):
     team = Team(lab)
     protected_changes(team)
     requests(team)
+    leaving_a_stage(team)
+    imports(team)
     sources(team)
+    former_names(team)
 
 
 def pinned_files(lab):
@@ -258,7 +301,16 @@ def checks(lab):
           ("bob", True, 0.9, request["pinned_digest"]))
     send(team.cy, "reject", 4)
     assert "cy has rejected" in workflow(99)["reason"]
+    equal(check("ann", 4, status=1)["request"]["state"], "rejected")
     equal(team.requests(), [])
+    # Not even a manager of the experiment can change what another user's check relies on.
+    lab.winnow("grant", "dee", "MANAGE", "experiment:Default")
+    path = f"{FILES}0/{shown['run_id']}/artifacts/"
+    equal(team.dee.raw("PUT", path + "predictions.jsonl", "")[0], 403)
+    equal(team.bob.raw("PUT", path + "notes.txt", "")[0], 200)
+    tags = team.dee.get("runs/get", run_id=shown["run_id"])["run"]["data"]["tags"]
+    [sweep] = [tag["value"] for tag in tags if tag["key"] == "mlflow.parentRunId"]
+    team.dee.refused("POST", "runs/set-tag", DENIED, run_id=sweep, key="winnow.step.key", value="x")
     send(team.bob, "create", 4)
     send(team.cy, "approve", 4)
     equal(workflow(0)["state"], "finished")

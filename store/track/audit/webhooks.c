@@ -46,6 +46,7 @@ static bool matches_an_action(struct db *db, const char *pattern)
         const struct endpoint *endpoint = endpoint_get(id);
         found = found
                 || (endpoint->writes && is_registry_action(endpoint->path)
+                    && id != EP_VERSION_BEST /* logged as a creation */
                     && matches(db, pattern, endpoint->path));
     }
     return found;
@@ -81,6 +82,13 @@ static void check_request(struct track *t)
                     "registered-models/alias; see docs/guides/audit.md",
                     action);
         }
+    }
+    const char *model = json_text(t->request, "model");
+    if (strchr(model, ',') != NULL && registry_find(t->db, model).id == 0) {
+        db_fail(t->db, ERR_INVALID,
+                "no model '%.60s': a webhook takes one name or pattern, so add one "
+                "webhook for each model",
+                model);
     }
     size_t count = 0;
     for (struct stmt *row = stmt_use(t->db, SQL_WEBHOOK_IDS); stmt_next(row);) {
