@@ -179,6 +179,8 @@ def webhooks(lab):
     lab.winnow("webhooks", "add", "picky", f"{receiver.url}/picky", "--action",
                "*/alias,model-versions/create*", "--model", "fr*")
     lab.fails("webhooks", "add", "typo", receiver.url, "--action", "alias", says=["no action"])
+    lab.fails("webhooks", "add", "x", receiver.url, "--action", "*-best", says=["no action"])
+    lab.fails("webhooks", "add", "x", receiver.url, "--model", "a,b", says=["one name"])
     register(url, None, "fraud")
     expected = ["registered-models/create", "model-versions/create", "registered-models/alias"]
     wait_for("deliveries", lambda: receiver.types("/up") == expected)
@@ -211,6 +213,21 @@ def webhooks(lab):
     equal([len(receiver.posts(path)) for path in ("/up", "/down", "/picky")], [5, 4, 2])
     with sqlite3.connect(os.path.join(lab.home, "store.db")) as db:
         equal(db.execute("SELECT count(*) FROM events WHERE kind = 0").fetchone(), (5,))
+
+
+def approved_aliases(lab):
+    receiver = Receiver()
+    lab.write("train.sh", "echo w >model; echo x=1\n")
+    lab.write("sweep.yaml", "sweep: 1\nname: s\ncommand: sh train.sh\n"
+              "objective: {metric: x, goal: max}\nspace: {a: {float: [1, 9]}}\n"
+              "budget: {trials: 1}\nmodel: {path: model, register: m}\n"
+              f"notify: {{url: '{receiver.url}/n', on: [model]}}\n")
+    lab.winnow("run", "sweep.yaml", "-q")
+    lab.tracking()
+    for action in ("request", "approve"):
+        lab.winnow("models", action, "m/1", "@champion")
+    wait_for("the notice", lambda: any(json.loads(body)["change"] == "is now 'champion'"
+                                       for _, body in receiver.posts("/n")))
 
 
 def chats(lab):
@@ -257,4 +274,4 @@ def masked_urls(lab):
     coordinator.end()
 
 
-main(sweeps_and_deletions, names_and_readers, webhooks, chats, masked_urls)
+main(sweeps_and_deletions, names_and_readers, webhooks, approved_aliases, chats, masked_urls)
