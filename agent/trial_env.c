@@ -59,7 +59,7 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "WINNOW_NODES",   "WINNOW_NODELIST",
                                          "WINNOW_SEED",    "WINNOW_REPEAT",
                                          "WINNOW_ACCESS",  "WINNOW_CONFIG",
-                                         OUTPUTS_NAME };
+                                         "WINNOW_JOIN",    OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (text_has_head(entry, names[i], '=')) {
             return true;

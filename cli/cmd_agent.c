@@ -446,6 +446,16 @@ static const char *token_given(const struct opts *opts)
     return text != NULL && text[0] != '\0' && !other ? text : NULL;
 }
 
+/* Trials and environment builds must not inherit the token, nor find it in this
+ * process's environment in /proc. Call before any thread starts. */
+static void erase_token_variable(void)
+{
+    char *text = getenv("WINNOW_JOIN"); /* NOLINT(concurrency-mt-unsafe) */
+    if (text != NULL) {
+        memset(text, 0, strlen(text));
+    }
+}
+
 static enum err_code
 join(struct work *work, const struct opts *opts, const char *token, struct err *err)
 {
@@ -575,7 +585,8 @@ int cmd_agent(const struct opts *opts)
     struct err err = { 0 };
     struct access access = { .endpoint = NULL };
     const char *folder = opts->values[OPT_WORK_DIR];
-    const char *token = token_given(opts);
+    AUTO_FREE char *token = mem_strdup(token_given(opts));
+    erase_token_variable();
     work.work_dir =
         folder != NULL ? mem_strdup(folder) : task_work_dir(network_fs_of(".") != NULL);
     enum err_code code = token != NULL ? join(&work, opts, token, &err)

@@ -426,7 +426,7 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
 {
     struct err err = { 0 };
     enum err_code code =
-        coordinator_find_sweep(local->cluster.coordinator, id, &local->sweep, &err);
+        local_cluster_find_sweep(&local->cluster, id, &local->sweep, &err);
     if (code != ERR_OK) {
         local_fail(local, code, err.msg);
         return;

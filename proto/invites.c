@@ -13,6 +13,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
+#include "proto/key_role.h"
 #include "proto/zmq_curve.h"
 
 #include <sodium.h>
@@ -202,6 +203,29 @@ static enum err_code check(const struct invite *invite,
     return ERR_OK;
 }
 
+/* A key never changes hands: earlier trials could have copied it, or left programs in
+ * its work directory. */
+static enum err_code check_same_user(const char *keys_dir,
+                                     const char *key_name,
+                                     const char *path,
+                                     struct err *err)
+{
+    struct key_role role;
+    struct invite invite;
+    if (!key_role_read(keys_dir, key_name, &role) || !invite_read(path, &invite)) {
+        return err_set(err, ERR_DENIED, "this token was revoked");
+    }
+    if (strcmp(role.user, invite.user) == 0) {
+        return ERR_OK;
+    }
+    return err_set(
+        err, ERR_DENIED,
+        "this work directory belongs to an agent that runs the sweeps of %s, "
+        "but the token is for those of %s: pass a new --work-dir",
+        role.user[0] != '\0' ? role.user : "everybody",
+        invite.user[0] != '\0' ? invite.user : "everybody");
+}
+
 enum err_code invites_admit(const char *keys_dir,
                             const char *id,
                             const struct invite_applicant *applicant,
@@ -219,7 +243,7 @@ enum err_code invites_admit(const char *keys_dir,
     if (keys_name_free(keys_dir, applicant->name, digits, applicant->public_key,
                        name_out)
         == KEYS_NAME_OURS) {
-        return ERR_OK;
+        return check_same_user(keys_dir, name_out, path, err);
     }
     if (!invite_read(path, &invite)) {
         return err_set(err, ERR_DENIED, "this token was revoked");

@@ -337,6 +337,13 @@ enum keys_name keys_name_free(const char *dir,
                               const char *public_key,
                               char name_out[NAME_BYTES_MAX + 1])
 {
+    /* A name that was given earlier may be longer than name_clean allows. */
+    AUTO_FREE char *given =
+        keys_name_check(wanted, NULL) == ERR_OK ? admitted_path(dir, wanted) : NULL;
+    if (given != NULL && fsx_exists(given) && holds_key(given, public_key)) {
+        memcpy(name_out, wanted, strlen(wanted) + 1);
+        return KEYS_NAME_OURS;
+    }
     name_clean(wanted, name_out);
     AUTO_FREE char *longer = mem_printf("%s.%s", name_out, digits);
     AUTO_FREE char *first = admitted_path(dir, name_out);

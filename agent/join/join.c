@@ -24,6 +24,8 @@
 /* Between two rounds through the addresses. */
 #define RETRY_S          3
 #define ERRORS_BYTES_MAX ((size_t)64 * 1024)
+/* In the work-dir: the public key of the token that was last accepted. */
+#define TOKEN_FILE "joined-with"
 
 static char *access_path(const char *work_dir)
 {
@@ -46,7 +48,8 @@ request_join(struct client *client, struct keys_agent *keys, struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
-    AUTO_FREE char *name = task_agent_name();
+    AUTO_FREE char *name =
+        keys->name[0] != '\0' ? mem_strdup(keys->name) : task_agent_name();
     json_put_str(args, "public", keys->public_key);
     json_put_str(args, "name", name);
     json_put_i64(args, "time_ms", clock_wall().ms);
@@ -210,6 +213,35 @@ static bool load_saved_key(const struct attempt *attempt)
     return out->endpoint != NULL;
 }
 
+/* A token says whose sweeps its agents run, and only the coordinator knows whether a
+ * new one agrees with the saved key. */
+static enum err_code
+check_token(struct attempt *attempt, const char *token_path, struct err *err)
+{
+    AUTO_STRBUF struct strbuf last = STRBUF_INIT(KEYS_TEXT_SIZE * 2);
+    bool is_recorded = fsx_read_file(token_path, &last, NULL) == ERR_OK;
+    if (is_recorded
+        && strcmp(strbuf_cstr(&last), attempt->token_keys.public_key) == 0) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *endpoint = mem_take(&attempt->out->endpoint);
+    struct join_config config = *attempt->config;
+    struct attempt there = *attempt;
+    config.connect = endpoint;
+    there.config = &config;
+    enum err_code code = join_with_retries(&there, err);
+    keys_wipe_agent(&there.token_keys);
+    if (code != ERR_DENIED || there.final || is_recorded) {
+        return code;
+    }
+    /* Older versions kept no record, so this may be the token that it joined with. */
+    config.warn("ignoring the token: this agent keeps its saved key, and runs the same "
+                "users' sweeps as before");
+    attempt->out->endpoint = mem_take(&endpoint);
+    *err = (struct err){ 0 };
+    return ERR_OK;
+}
+
 static enum err_code save_key(const struct joined *joined, struct err *err)
 {
     AUTO_FREE char *path = access_path(joined->work_dir);
@@ -239,16 +271,23 @@ join_run(const struct join_config *config, struct joined *out, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
-    if (load_saved_key(&attempt)) {
-        return save_key(out, err);
-    }
+    AUTO_FREE char *token_path = fsx_path_join(out->work_dir, TOKEN_FILE);
     join_token_keys(&attempt.token, &attempt.token_keys);
-    if (out->keys.public_key[0] == '\0') {
-        code = keys_make_agent(attempt.token.coordinator_key, &out->keys, err);
+    if (load_saved_key(&attempt)) {
+        code = check_token(&attempt, token_path, err);
+    } else {
+        if (out->keys.public_key[0] == '\0') {
+            code = keys_make_agent(attempt.token.coordinator_key, &out->keys, err);
+        }
+        code = code == ERR_OK ? join_with_retries(&attempt, err) : code;
     }
-    code = code == ERR_OK ? join_with_retries(&attempt, err) : code;
+    code = code == ERR_OK ? save_key(out, err) : code;
+    if (code == ERR_OK) {
+        const char *id = attempt.token_keys.public_key;
+        code = fsx_write_atomic(token_path, id, strlen(id), 0600, err);
+    }
     keys_wipe_agent(&attempt.token_keys);
-    return code == ERR_OK ? save_key(out, err) : code;
+    return code;
 }
 
 void joined_fini(struct joined *joined)

@@ -11,6 +11,8 @@
 
 /* Far above any chunk, and any value that an environment can hold. */
 #define BUFFER_BYTES_MAX ((size_t)1 << 30)
+/* A double with all its digits. */
+#define NUMBER_BYTES_MAX 24
 
 static void add_pattern(struct secret_mask *mask, struct str text)
 {
@@ -26,21 +28,80 @@ static void add_pattern(struct secret_mask *mask, struct str text)
     mask->starts[(unsigned char)text.ptr[0]] = true;
 }
 
-static void add_escaped(struct secret_mask *mask, struct str value)
+/* URL encoders differ in the characters that they keep, and in how they write a space.
+ */
+static void add_url_form(struct secret_mask *mask,
+                         struct str value,
+                         const char *kept,
+                         const char *space)
 {
-    AUTO_STRBUF struct strbuf json = STRBUF_INIT(BUFFER_BYTES_MAX);
     AUTO_STRBUF struct strbuf url = STRBUF_INIT(BUFFER_BYTES_MAX);
-    json_emit_str(value, &json);
-    add_pattern(mask, str_sub(strbuf_str(&json), 1, json.len - 2));
     for (size_t i = 0; i < value.len; i++) {
         char c = value.ptr[i];
-        if (ascii_is_alnum(c) || strchr("-._~", c) != NULL) {
+        if (ascii_is_alnum(c) || strchr(kept, c) != NULL) {
             strbuf_addc(&url, c);
+        } else if (c == ' ') {
+            strbuf_adds(&url, space);
         } else {
             strbuf_addf(&url, "%%%02X", (unsigned char)c);
         }
     }
     add_pattern(mask, strbuf_str(&url));
+}
+
+/* Writes other characters than ASCII as \uXXXX, like Python's json.dumps. */
+static void escape_unicode(struct str text, struct strbuf *out)
+{
+    for (size_t i = 0; i < text.len;) {
+        unsigned point = (unsigned char)text.ptr[i++];
+        if (point < 0xC0) {
+            strbuf_addc(out, (char)point);
+            continue;
+        }
+        unsigned more = 1U + (point >= 0xE0) + (point >= 0xF0);
+        for (point &= 0x3FU >> more; more > 0 && i < text.len; more--) {
+            point = point << 6 | ((unsigned char)text.ptr[i++] & 0x3FU);
+        }
+        if (point > 0xFFFF) {
+            strbuf_addf(out, "\\u%04x", 0xD7C0 + (point >> 10));
+            point = 0xDC00 + (point & 0x3FF);
+        }
+        strbuf_addf(out, "\\u%04x", point);
+    }
+}
+
+/* The contents of a JSON string with this text; `json` holds them. */
+static struct str json_form(struct str text, struct strbuf *json)
+{
+    strbuf_reset(json);
+    json_emit_str(text, json);
+    return str_sub(strbuf_str(json), 1, json->len - 2);
+}
+
+static void add_escaped(struct secret_mask *mask, struct str value)
+{
+    static const char *const kept[] = { "-._~", "-._~/", "-._~!*'()" };
+    AUTO_STRBUF struct strbuf json = STRBUF_INIT(BUFFER_BYTES_MAX);
+    AUTO_STRBUF struct strbuf ascii = STRBUF_INIT(BUFFER_BYTES_MAX);
+    AUTO_STRBUF struct strbuf nested = STRBUF_INIT(BUFFER_BYTES_MAX);
+    struct str plain = json_form(value, &json);
+    escape_unicode(plain, &ascii);
+    const struct str forms[] = { plain, strbuf_str(&ascii) };
+    for (size_t i = 0; i < ARRAY_LEN(forms); i++) {
+        add_pattern(mask, forms[i]);
+        /* A tag that holds JSON is escaped again in its request. */
+        add_pattern(mask, json_form(forms[i], &nested));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(kept); i++) {
+        add_url_form(mask, value, kept[i], "%20");
+        add_url_form(mask, value, kept[i], "+");
+    }
+}
+
+static bool fits_in_number(struct str value)
+{
+    return value.len <= NUMBER_BYTES_MAX
+           && strspn(value.ptr, "0123456789.+-") >= value.len;
 }
 
 enum err_code secret_mask_add(struct secret_mask *mask,
@@ -60,6 +121,12 @@ enum err_code secret_mask_add(struct secret_mask *mask,
                        "corrupt other output; use a longer value, or remove it from "
                        "'secrets'",
                        name, SECRET_BYTES_MIN);
+    }
+    if (fits_in_number(rest)) {
+        return err_set(err, ERR_INVALID,
+                       "secret '%s' is a number, so masking it could corrupt metrics; "
+                       "use a value with letters, or remove it from 'secrets'",
+                       name);
     }
     add_pattern(mask, rest);
     add_escaped(mask, rest);

@@ -22,7 +22,7 @@ struct secret_mask {
 };
 
 /* Adds the value, each of its lines, and its escaped forms in JSON and in URLs. Fails
- * if it is NULL or too short; `name` is for that message. */
+ * if it is NULL, too short or a number; `name` is for that message. */
 enum err_code secret_mask_add(struct secret_mask *mask,
                               const char *name,
                               const char *value,

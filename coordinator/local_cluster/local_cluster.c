@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "coordinator/http/http_thread.h"
+#include "coordinator/peers/agent_rights.h"
 #include "proto/transport_loop.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -88,6 +89,28 @@ enum err_code local_cluster_start_agent(struct local_cluster *cluster,
                                            cluster->agent));
     }
     return code;
+}
+
+enum err_code local_cluster_find_sweep(const struct local_cluster *cluster,
+                                       const char *id,
+                                       uint32_t *sweep_out,
+                                       struct err *err)
+{
+    struct sweep_summary summary;
+    enum err_code code =
+        coordinator_find_sweep(cluster->coordinator, id, sweep_out, err);
+    if (code != ERR_OK || cluster->agent == NULL) {
+        return code;
+    }
+    const char *user = local_agent_excluded_user(cluster->coordinator, id);
+    coordinator_summary(cluster->coordinator, *sweep_out, &summary);
+    if (user == NULL || sweep_state_is_final(summary.state)) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_DENIED,
+                   "the sweep belongs to '%s', whose code must not run as the home's "
+                   "owner: start `winnow coordinator` and an agent to continue it",
+                   user);
 }
 
 void local_cluster_shutdown(struct local_cluster *cluster)

@@ -65,4 +65,10 @@ void local_cluster_shutdown(struct local_cluster *cluster);
 /* Closes the agent without waiting for the coordinator. May be called repeatedly. */
 void local_cluster_close_agent(struct local_cluster *cluster);
 
+/* Finds a sweep to run. ERR_DENIED: it has not ended, and the agent may not run it. */
+enum err_code local_cluster_find_sweep(const struct local_cluster *cluster,
+                                       const char *id,
+                                       uint32_t *sweep_out,
+                                       struct err *err) MUST_USE;
+
 #endif

@@ -8,6 +8,7 @@
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/agents/assignment.h"
+#include "coordinator/requests/sweep_scope.h"
 #include "core/access/policy.h"
 
 bool key_is_agents_only(const struct coordinator *c, const char *key_name)
@@ -23,6 +24,20 @@ static bool is_confined(const struct session *session)
     return session->who.kind != PRINCIPAL_OWNER && session->who.kind != PRINCIPAL_KEY;
 }
 
+bool agent_is_owners_only(const struct coordinator *c, const struct session *session)
+{
+    return session->transport == c->links[LINK_LOOP].transport
+           && policy_has_users(coordinator_policy(c));
+}
+
+const char *local_agent_excluded_user(const struct coordinator *c, const char *sweep_id)
+{
+    struct found_sweep sweep;
+    bool found = policy_has_users(coordinator_policy(c))
+                 && sweep_scope_find(c, &c->owner, sweep_id, &sweep, NULL) == ERR_OK;
+    return found && sweep.owner != NULL && sweep.owner[0] != '\0' ? sweep.owner : NULL;
+}
+
 enum err_code agent_rights_admit(const struct coordinator *c,
                                  const struct session *session,
                                  struct msg_hello *hello,
@@ -33,6 +48,9 @@ enum err_code agent_rights_admit(const struct coordinator *c,
     struct principal who = session->who;
     hello->confined = is_confined(session);
     hello->owner = who.kind == PRINCIPAL_USER ? session->who.name : NULL;
+    if (agent_is_owners_only(c, session)) {
+        hello->owner = "";
+    }
     if (who.kind == PRINCIPAL_AGENT && !key_role_read(c->keys_dir, who.name, role)) {
         return err_set(err, ERR_DENIED, "key '%s' was revoked", who.name);
     }

@@ -18,6 +18,14 @@ struct session;
  * in a home with users. Without users, commands rely on that key too. */
 bool key_is_agents_only(const struct coordinator *c, const char *key_name);
 
+/* The agent inside the coordinator's process, in a home with users. Its trials can
+ * change the home, so it runs only the sweeps of the home's owner. */
+bool agent_is_owners_only(const struct coordinator *c, const struct session *session);
+
+/* The user whose sweep this is, if that agent may therefore not run it; else NULL. */
+const char *local_agent_excluded_user(const struct coordinator *c,
+                                      const char *sweep_id);
+
 /* Checks that the session may work as an agent, and sets the hello's `confined` and
  * `owner`. The latter points into `role` or the session. */
 enum err_code agent_rights_admit(const struct coordinator *c,

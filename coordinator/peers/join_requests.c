@@ -31,6 +31,7 @@ struct join {
     char public_key[KEYS_TEXT_SIZE];
     int64_t time_ms;
     char given[NAME_BYTES_MAX + 1];
+    bool has_joined; /* before, and only presents a new token */
     enum err_code code;
     struct err err;
 };
@@ -70,8 +71,10 @@ static void tell(struct coordinator *c, const struct join *join)
         answer(c, join, join->code, join->err.msg);
         return;
     }
-    COORDINATOR_LOG(c, LOG_LEVEL_INFO, "agent_joined", "key=%s invite=%s", join->given,
-                    join->invite);
+    if (!join->has_joined) {
+        COORDINATOR_LOG(c, LOG_LEVEL_INFO, "agent_joined", "key=%s invite=%s",
+                        join->given, join->invite);
+    }
     AUTO_JSON json_t *result = json_object_with("name", join->given);
     AUTO_FREE char *text = json_dump_line(result);
     answer(c, join, ERR_OK, text);
@@ -85,6 +88,9 @@ static void on_work(uv_work_t *work)
         struct invite_applicant applicant = { .name = join->name,
                                               .public_key = join->public_key,
                                               .time_ms = join->time_ms };
+        join->has_joined =
+            keys_name_check(join->name, NULL) == ERR_OK
+            && !keys_is_revoked(join->keys_dir, join->name, join->public_key);
         join->code = invites_admit(join->keys_dir, join->invite, &applicant,
                                    clock_wall().ms, join->given, &join->err);
     }

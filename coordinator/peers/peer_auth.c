@@ -19,6 +19,7 @@
 #include "coordinator/peers/unauthenticated.h"
 #include "proto/key_role.h"
 #include "proto/keys.h"
+#include "proto/wire/session.h"
 
 /* Frames of an unauthenticated peer that get a response. */
 #define REJECTIONS_MAX 1000
@@ -83,6 +84,17 @@ static void end_session(struct coordinator *c, struct session *session)
     coordinator_wake(c);
 }
 
+/* An agent gets its owner with its hello, which came before the first user. */
+static void restrict_local_agent(const struct coordinator *c, struct session *session)
+{
+    uint8_t *data = NULL;
+    size_t len = 0;
+    if (!session->is_agent_checked && agent_is_owners_only(c, session)
+        && wire_pack_hello_wanted(&data, &len, NULL) == ERR_OK) {
+        IGNORE_ERR(session_send(session, data, len), "it is in this process");
+    }
+}
+
 void peer_auth_recheck(struct coordinator *c, bool read_keys)
 {
     size_t at = 0;
@@ -99,6 +111,7 @@ void peer_auth_recheck(struct coordinator *c, bool read_keys)
             || (read_keys && has_lost_key(c, session))) {
             end_session(c, session);
         } else if (session->ready) {
+            restrict_local_agent(c, session);
             peer_auth_warn_of_agent(c, session);
         }
     }
@@ -158,6 +171,9 @@ void peer_auth_warn_of_agent(const struct coordinator *c, struct session *sessio
         return;
     }
     session->is_agent_checked = true;
+    if (agent_is_owners_only(c, session)) {
+        return;
+    }
     if (session->who.kind == PRINCIPAL_OWNER
         || (has_key(session) && socket_owner_of_fd(session->origin.fd, &uid) == ERR_OK
             && socket_owner_is_trusted(uid))) {

@@ -188,6 +188,26 @@ tag_of(const struct sweep_spec *spec, const struct origin *origin, const char *k
     return value;
 }
 
+/* Trials do not get the groups that a proxy reports, and would lose what they log. */
+static enum err_code check_trial_rights(struct home_caller caller,
+                                        const struct sweep_references *references,
+                                        struct err *err)
+{
+    if (caller.who->groups[0] == 0) {
+        return ERR_OK;
+    }
+    const struct principal trial = principal_make(PRINCIPAL_TRIAL, caller.who->name);
+    struct err cause = { 0 };
+    caller.who = &trial;
+    if (rights_check_sweep(&caller, references, &cause) == ERR_OK) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_DENIED,
+                   "groups from single sign-on do not apply to trials; ask an admin to "
+                   "add '%s' to the group in winnow. Without them: %s",
+                   trial.name, cause.msg);
+}
+
 enum err_code request_authorize_submit(const struct request *request,
                                        const struct ev_submit *submit,
                                        struct err *err)
@@ -218,6 +238,7 @@ enum err_code request_authorize_submit(const struct request *request,
         .reproduces = tag_of(spec, &submit->origin, TAG_REPRODUCES),
     };
     code = rights_check_sweep(&caller, &references, err);
+    code = code == ERR_OK ? check_trial_rights(caller, &references, err) : code;
     return code == ERR_OK ? check_hashes(&caller, submit->text, &submit->origin, err)
                           : code;
 }

@@ -234,8 +234,10 @@ enum err_code policy_check(const struct policy *policy,
         return err_set(err, ERR_NOTFOUND, "%s not found", text_or(name, "object"));
     }
     const char *cause =
-        is_read_only(who)              ? "the token is read-only"
-        : who->kind == PRINCIPAL_AGENT ? "a key from a join token only serves an agent"
+        is_read_only(who) ? "the token is read-only"
+        : who->kind == PRINCIPAL_AGENT
+            ? "the key of a join token, pool or --share directory only serves an "
+              "agent: use your own key, or --home as the coordinator's account"
         : who->kind == PRINCIPAL_TRIAL
             ? "a trial has only its owner's rights, and cannot approve, grant, or "
               "delete outside its run"

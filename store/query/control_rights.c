@@ -32,17 +32,21 @@ enum err_code rights_check_run(const struct home_caller *caller,
 }
 
 /* Names are unique, so a hidden experiment cannot be treated as absent and created. */
-static void require_run_in(const struct db_caller *by, int64_t id, const char *name)
+static void require_run_in(const struct db_caller *by,
+                           enum policy_action action,
+                           int64_t id,
+                           const char *name)
 {
     const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
                                           .id = id >= 0 ? id : POLICY_ANY };
-    if (id < 0 && !policy_may(by->policy, by->who, MAY_RUN, target)) {
+    if (id < 0 && action == MAY_RUN
+        && !policy_may(by->policy, by->who, MAY_RUN, target)) {
         db_fail(
             by->db, ERR_DENIED,
             "experiment '%.60s' does not exist, and a sweep can create it only with "
             "RUN on all experiments: name one in which you have RUN",
             name);
-    } else if (id >= 0 && !require_target(by, MAY_RUN, target)) {
+    } else if (id >= 0 && !require_target(by, action, target)) {
         db_fail(by->db, ERR_DENIED,
                 "you have no access to experiment '%.60s': set `experiment` in the "
                 "sweep file to another name",
@@ -62,13 +66,16 @@ enum err_code rights_check_sweep(const struct home_caller *caller,
     const struct sweep_spec *spec = sweep->spec;
     const struct db_caller by = { &reader->db, caller->policy, caller->who,
                                   policy_reads_all(caller->policy, caller->who) };
-    require_run_in(&by,
+    /* A trial only logs: RUN is for whoever submits it. */
+    enum policy_action action =
+        caller->who->kind == PRINCIPAL_TRIAL ? MAY_EDIT : MAY_RUN;
+    require_run_in(&by, action,
                    spec->experiment != NULL
                        ? track_experiment_named(by.db, spec->experiment)
                        : EXPERIMENT_DEFAULT,
                    text_or(spec->experiment, "Default"));
     /* A reproduction goes to its original's experiment, even if that was renamed. */
-    require_referenced_run(&by, MAY_RUN, sweep->reproduces);
+    require_referenced_run(&by, action, sweep->reproduces);
     require_referenced_run(&by, MAY_EDIT, sweep->parent);
     for (size_t i = 0; i < spec->inputs.len; i++) {
         require_referenced_run(&by, MAY_READ, spec->inputs.ptr[i].run);

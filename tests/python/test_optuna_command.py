@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """`winnow optuna` as far as it works without Optuna; tests/peers/optuna_runner.py has the rest."""
+import base64
 import functools
 import json
 import os
+import pickle
 import subprocess
 import sys
+import zlib
 
 from lab import equal, main, repo
 
@@ -46,6 +49,11 @@ def script_without_a_study(lab):
 def results_are_signed(lab):
     text = codec.encode_result({"value": (1, 2)}, "secret")
     equal(codec.decode_result(text, "secret"), {"value": (1, 2)})
+    plain = zlib.compress(pickle.dumps({"value": (1, 2)}, codec.PROTOCOL), 1)
+    signed = base64.b64decode(text)
+    assert signed[32:] != plain
+    older = base64.b64encode(signed[:32] + plain).decode()
+    equal(codec.decode_result(older, "secret"), {"value": (1, 2)})
     for other, secret in (text, "other"), (text[:-4], "secret"), ("", "secret"), ("é", "secret"):
         equal(codec.decode_result(other, secret), None)
 

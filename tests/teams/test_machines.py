@@ -8,6 +8,7 @@ import re
 import sys
 
 from lab import equal, main, wait_for
+from mlflow_http import Client
 
 SECRET = "hf_0123456789abcdef"
 # Calls the agent's MLflow server as a trial does, and prints the status.
@@ -89,6 +90,51 @@ print("x=1")
     wait_for("Bob's sweep", lambda: lab.state("b") == "finished")
 
 
+def test_agents_do_not_change_users(lab):
+    lab.winnow("users", "add", "alice")
+    lab.winnow("keygen", "alice")
+    lab.winnow("grant", "alice", "RUN")
+    lab.winnow("grant", "alice", "EDIT", "experiment:Default")
+    coordinator, endpoint = lab.coordinator()
+    alice = ("--connect", endpoint, "--key", lab.path("home", "keys", "alice.key"))
+    invite = ("invite", "--address", endpoint.removeprefix("tcp://"))
+    token = lab.winnow(*invite).out.split()[-1]
+    agent = lab.start("agent", "--work-dir", lab.path("node"), env={"WINNOW_JOIN": token})
+    path = sweep(lab, "env", ["sh", "-c", "env; echo x={a}"], folder="project")
+    lab.winnow("submit", path, "--follow", *alice)
+    assert token not in lab.winnow("logs", "env/0").out
+    agent.end()
+    lab.fails("agent", "--join", lab.winnow(*invite, *alice).out.split()[-1], "--work-dir",
+              lab.path("node"), status=1, says="pass a new --work-dir")
+    join(lab, endpoint, "node").end()
+    command = ["sh", "-c", "echo x={a}"]
+    lab.winnow("submit", sweep(lab, "hers", command, folder="project"), *alice)
+    coordinator.end()
+    lab.winnow("run", sweep(lab, "mine", command, trials=3, folder="project"), "--http", "none")
+    equal((lab.counts("mine")["finished"], lab.counts("hers")["finished"]), (3, 0))
+    lab.fails("resume", "hers", "--http", "none", status=1, says="belongs to 'alice'")
+
+
+def test_trials_lack_the_groups_of_a_proxy(lab):
+    lab.winnow("users", "add", "eve")
+    lab.winnow("users", "add", "bob", "--groups", "leads")
+    lab.winnow("grant", "@leads", "RUN")
+    lab.winnow("grant", "@leads", "EDIT", "experiment:Default")
+    secret = lab.write("secret", SECRET)
+    os.chmod(secret, 0o600)
+    _, url = lab.tracking("--http-user-header", "X-User", "--http-groups-header", "X-Groups",
+                          "--http-proxy-secret-file", secret)
+    headers = {"X-Winnow-Proxy-Secret": SECRET, "X-User": "eve", "X-Groups": "leads",
+               "Content-Type": "application/json"}
+    sweep(lab, "s", ["echo", "{a}"])
+    body = json.dumps({"text": lab.read("s.yaml"), "directory": lab.folder})
+    status, text, _ = Client(url).raw("POST", "/api/winnow/v1/sweeps", body, headers)
+    assert status == 403 and "do not apply to trials" in str(text), (status, text)
+    lab.winnow("grant", "eve", "EDIT", "experiment:Default")
+    status, text, _ = Client(url).raw("POST", "/api/winnow/v1/sweeps", body, headers)
+    assert status < 300, (status, text)
+
+
 def test_agents_share_gpus(lab):
     _, endpoint = lab.coordinator()
     script = "echo $CUDA_VISIBLE_DEVICES >>used; exec sleep 600 # {a}"
@@ -136,4 +182,5 @@ raise ValueError("bad token " + secret)
 
 if __name__ == "__main__":
     main(test_a_joined_key_only_works_as_an_agent, test_own_agents_and_rights_of_trials,
+         test_agents_do_not_change_users, test_trials_lack_the_groups_of_a_proxy,
          test_agents_share_gpus, test_secrets_stay_on_the_agent)

@@ -535,6 +535,32 @@ static void tell_outdated(const struct asking *ask)
     }
 }
 
+/* Only other users' agents are large enough: says what one of the rest lacks. */
+static void tell_too_small(const struct asking *ask, const struct resources *need)
+{
+    const struct agent *small = NULL;
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&ask->engine->peers, &pos, NULL, &item)) {
+        if (agent_is_usable(item) && agent_serves_owner(item, ask->sweep)) {
+            if (agent_could(item, need)) {
+                return;
+            }
+            small = item;
+        }
+    }
+    for (enum resource i = 0; small != NULL && i < RESOURCE_NR; i++) {
+        if (offered(small, i) < needed(need, i)) {
+            struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+            print_amount(i, needed(need, i), &text);
+            strbuf_addf(&text, " requested, but agent '%s' has ", small->id);
+            print_amount(i, offered(small, i), &text);
+            because(ask, EXPLAIN_RESOURCES, strbuf_take(&text),
+                    mem_strdup("start an agent on a larger machine"));
+        }
+    }
+}
+
 static void tell_ineligible(const struct asking *ask, const struct resources *need)
 {
     const struct agent *lacking = NULL;
@@ -559,6 +585,7 @@ static void tell_ineligible(const struct asking *ask, const struct resources *ne
                 mem_printf("export %s and restart the agent", name));
     }
     if (private_agents > 0) {
+        tell_too_small(ask, need);
         because(
             ask, EXPLAIN_OTHER_USER,
             mem_printf("%zu agent%s only the sweeps of other users", private_agents,

@@ -166,10 +166,19 @@ def _signature(secret: str, data: bytes) -> bytes:
     return hmac.digest(secret.encode(), data, hashlib.sha256)
 
 
+def _apply_key_stream(secret: str, signature: bytes, data: bytes) -> bytes:
+    """Encrypts or decrypts. The signature of the plain data is the nonce, as in SIV mode."""
+    stream = hashlib.shake_256(secret.encode() + signature).digest(len(data))
+    mixed = int.from_bytes(data, "little") ^ int.from_bytes(stream, "little")
+    return mixed.to_bytes(len(data), "little")
+
+
 def encode_result(result: dict[str, Any], secret: str) -> str:
-    """Signs it, because any client of the coordinator can set tags, and unpickling runs code."""
+    """Signs it, because any client of the coordinator can set tags, and unpickling runs code.
+    Encrypts it, because the agent cannot mask `secrets` in it."""
     data = zlib.compress(pickle.dumps(result, PROTOCOL), 1)
-    return base64.b64encode(_signature(secret, data) + data).decode()
+    signature = _signature(secret, data)
+    return base64.b64encode(signature + _apply_key_stream(secret, signature, data)).decode()
 
 
 def decode_result(text: str, secret: str) -> dict[str, Any] | None:
@@ -179,6 +188,8 @@ def decode_result(text: str, secret: str) -> dict[str, Any] | None:
     except ValueError:
         return None
     signature, data = signed[:32], signed[32:]
+    if not hmac.compare_digest(signature, _signature(secret, data)):  # Older results are plain.
+        data = _apply_key_stream(secret, signature, data)
     if not hmac.compare_digest(signature, _signature(secret, data)):
         return None
     result: dict[str, Any] = pickle.loads(zlib.decompress(data))

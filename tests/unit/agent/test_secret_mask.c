@@ -36,8 +36,8 @@ static void test_any_split(void **state)
     const char *const one[] = { "hf_abcdef", NULL };
     expect_masked(one, "a hf_hf_abcdef b\nhf_abcdefhf_abcdef", "a hf_*** b\n******");
     expect_masked(one, "ends like one: hf_abc", "ends like one: hf_abc");
-    const char *const overlap[] = { "12345678", "5678abcd", "12345678-long", NULL };
-    expect_masked(overlap, "<12345678abcd> 12345678-long 12345678-lo",
+    const char *const overlap[] = { "k2345678", "5678abcd", "k2345678-long", NULL };
+    expect_masked(overlap, "<k2345678abcd> k2345678-long k2345678-lo",
                   "<***> *** ***-lo");
 }
 
@@ -47,6 +47,9 @@ static void test_other_forms(void **state)
     const char *const quoted[] = { "pass/\"word\"\n", NULL };
     expect_masked(quoted, "pass/\"word\" pass/\\\"word\\\" pass%2F%22word%22",
                   "*** *** ***");
+    expect_masked(quoted, "pass/%22word%22 pass/\\\\\\\"word\\\\\\\"", "*** ***");
+    const char *const wide[] = { "p\xc3\xa4ss \xf0\x9f\x94\x91", NULL };
+    expect_masked(wide, "p\\u00e4ss \\ud83d\\udd11|p%C3%A4ss+%F0%9F%94%91", "***|***");
     const char *const lines[] = { "first line\nsecond line", NULL };
     expect_masked(lines, "first line\nsecond line|first line\r\nsecond line",
                   "***|***\r\n***");
@@ -57,6 +60,7 @@ static void test_unusable_values(void **state)
     UNUSED(state);
     struct secret_mask mask = { .starts = { false } };
     assert_code(secret_mask_add(&mask, "PIN", "1234", NULL), ERR_INVALID);
+    assert_code(secret_mask_add(&mask, "PIN", "12345678", NULL), ERR_INVALID);
     assert_code(secret_mask_add(&mask, "PIN", NULL, NULL), ERR_NOTFOUND);
 }
 
