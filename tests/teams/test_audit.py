@@ -197,7 +197,8 @@ def webhooks(lab):
     expected.append("registered-models/alias")
     wait_for("redelivery", lambda: receiver.types("/down") == receiver.types("/up") == expected
              and receiver.types("/picky") == expected[2:])
-    (failed, failed_body), (again, body) = receiver.posts("/down", 503)[0], receiver.posts("/down")[0]
+    failed, failed_body = receiver.posts("/down", 503)[0]
+    again, body = receiver.posts("/down")[0]
     equal((again["webhook-id"], body), (failed["webhook-id"], failed_body))
     for name, secret in secrets.items():
         posts = receiver.posts(f"/{name}")
@@ -262,7 +263,8 @@ def masked_urls(lab):
     for name, notify in (
             ("plain", f"\n  - url: {host}/SECRET?a=b\n  # - url: {host}/SECRET-old\n"
                       f"  - command: curl {host}/SECRET -d x"),
-            ("escaped", f'{{url: "{escaped}\\/SECRET"}}'), ("comma", f"{{url: '{host}/a,SECRET'}}")):
+            ("escaped", f'{{url: "{escaped}\\/SECRET"}}'),
+            ("comma", f"{{url: '{host}/a,SECRET'}}")):
         lab.write("sweep.yaml", grid(name, 1, 2, more=f"notify: {notify}\n"))
         lab.winnow("submit", "sweep.yaml")
         assert "SECRET" in lab.json("show", name)["text"]
