@@ -33,6 +33,7 @@ struct job {
     uint64_t counts[TARGET_CHANGED + 1]; /* of runs */
     uint64_t left_out;
     uint64_t external; /* see count_external */
+    bool has_default;  /* the experiment was added */
     bool has_sweeps, has_models;
     struct mono say_next; /* progress */
 };
@@ -361,6 +362,8 @@ add_experiment(struct job *job, json_t *experiment, struct err *err)
                               .member = "models",
                               .fn = write_logged_model };
     bool whole = is_whole(job);
+    job->has_default =
+        job->has_default || strcmp(json_text(experiment, "experiment_id"), "0") == 0;
     enum err_code code = mlruns_add_experiment(job->mlruns, experiment, whole, err);
     if (code != ERR_OK || !whole) {
         return code;
@@ -433,7 +436,15 @@ write_pinned(struct job *job, json_t *version, const char *place, struct err *er
     json_copy_member(version, "creation_timestamp", info, "last_updated_timestamp_ms");
     json_put_str(version, "source", uri);
     json_put_str(version, "artifact_uri", uri);
-    return write_logged_model(job, model, err);
+    /* The caller may read the model without reading the default experiment. */
+    AUTO_JSON json_t *experiment = json_pack(
+        "{s:s, s:s, s:s, s:s}", "experiment_id", "0", "name", "Default",
+        "artifact_location", "mlflow-artifacts:/0", "lifecycle_stage", "active");
+    enum err_code code =
+        job->has_default ? ERR_OK
+                         : mlruns_add_experiment(job->mlruns, experiment, true, err);
+    job->has_default = true;
+    return code == ERR_OK ? write_logged_model(job, model, err) : code;
 }
 
 /* Where its files are: a source may be the address of another model. */

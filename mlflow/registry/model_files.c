@@ -18,6 +18,7 @@
 #include "coordinator/client/upload.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/packages.h"
+#include "mlflow/registry/model_access.h"
 #include "project/package/scan.h"
 #include "serving/model/mlmodel.h"
 #include "serving/model/native_file.h"
@@ -278,7 +279,11 @@ make_model(const struct where *where, const char *name, char **id_out, struct er
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *response = NULL;
     AUTO_FREE char *logged = logged_name(name);
-    json_put_str(request, "experiment_id", DEFAULT_EXPERIMENT);
+    AUTO_PRIVATE_EXPERIMENT struct private_experiment experiment = { .name = NULL };
+    if (private_experiment_open(where, &experiment, err) != ERR_OK) {
+        return err->code;
+    }
+    json_put_str(request, "experiment_id", text_or(experiment.id, DEFAULT_EXPERIMENT));
     json_put_str(request, "name", logged);
     enum err_code code =
         where_track(where, EP_LOGGED_MODEL_CREATE, request, &response, err);

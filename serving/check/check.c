@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/text.h"
 #include "mlflow/registry/check_tags.h"
+#include "mlflow/registry/model_access.h"
 #include "serving/check/alias.h"
 #include "serving/check/check_json.h"
 #include "serving/check/held_out.h"
@@ -206,6 +207,13 @@ static enum err_code find_versions(struct check *check, struct err *err)
         || find_side(look, check->config.version, &check->own, err) != ERR_OK
         || find_other(check, look, err) != ERR_OK) {
         return err->code;
+    }
+    if (model_is_read_only(look, check->own.ref.name)) {
+        return err_set(err, ERR_DENIED,
+                       "permission denied: a check stores its result in the version, "
+                       "which needs EDIT on model '%.60s'; ask for a grant, or use "
+                       "`winnow score`",
+                       check->own.ref.name);
     }
     if (check->alias != NULL) {
         check->holder = replaces_baseline(check)
@@ -643,9 +651,10 @@ static enum err_code move_alias(struct check *check, struct err *err)
 
 enum err_code check_record(struct check *check, struct err *err)
 {
+    /* The baseline may belong to a model that the caller can only read. */
     if (keep(check, &check->own, err) != ERR_OK
         || (check->other.trial.sweep != NULL
-            && keep(check, &check->other, err) != ERR_OK)
+            && keep(check, &check->other, err) != ERR_OK && err->code != ERR_DENIED)
         || judge(check, err) != ERR_OK || report_result(check, err) != ERR_OK) {
         return err->code;
     }

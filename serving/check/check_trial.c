@@ -18,6 +18,7 @@
 #include "core/internal_sweep.h"
 #include "core/spec/data/input_spec.h"
 #include "core/step_tags.h"
+#include "mlflow/registry/model_access.h"
 #include "project/project_send.h"
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
@@ -106,11 +107,6 @@ static void add_step(const struct check_trial_step *step, struct strbuf *out)
     if (input.run == NULL && input.path[0] != '/' && input.path[0] != '~') {
         input.path = path;
     }
-    if (step->experiment != NULL) {
-        strbuf_adds(out, "experiment: ");
-        json_emit_str(str_from(step->experiment), out);
-        strbuf_addc(out, '\n');
-    }
     strbuf_addf(out, "inputs:\n  '%s': ", name);
     input_spec_print(&input, out);
     strbuf_addc(out, '\n');
@@ -141,7 +137,11 @@ static void add_command(const struct check_trial_config *config, struct strbuf *
     strbuf_adds(out, config->data->label != NULL ? ", '{label}']\n" : "]\n");
 }
 
-static void write_file(const struct check_trial_config *config, struct strbuf *out)
+/* A command has an `experiment` in a home with users, whose agents may be other Unix
+ * accounts that cannot read the project's directory. */
+static void write_file(const struct check_trial_config *config,
+                       const char *experiment,
+                       struct strbuf *out)
 {
     const struct model_folder *folder = config->folder;
     AUTO_FREE char *model =
@@ -153,8 +153,13 @@ static void write_file(const struct check_trial_config *config, struct strbuf *o
     strbuf_addf(out,
                 "project: {package: %s, copy: false, env: %s}\n"
                 "objective: {metric: rows, goal: max}\n",
-                config->is_remote ? "true" : "false",
+                config->is_remote || experiment != NULL ? "true" : "false",
                 config->env != NULL ? config->env : "auto");
+    if (experiment != NULL) {
+        strbuf_adds(out, "experiment: ");
+        json_emit_str(str_from(experiment), out);
+        strbuf_addc(out, '\n');
+    }
     if (config->step != NULL) {
         add_step(config->step, out);
     }
@@ -240,7 +245,14 @@ enum err_code check_trial_begin(const struct where *where,
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_FREE char *project = NULL;
     AUTO_JSON json_t *response = NULL;
-    write_file(config, &text);
+    AUTO_PRIVATE_EXPERIMENT struct private_experiment experiment = { .name = NULL };
+    if (config->step == NULL
+        && private_experiment_open(where, &experiment, err) != ERR_OK) {
+        return err->code;
+    }
+    write_file(config,
+               config->step != NULL ? config->step->experiment : experiment.name,
+               &text);
     if (text.toobig) {
         return err_set(err, ERR_TOOBIG, "the options of the check exceed 1 MiB");
     }

@@ -19,6 +19,7 @@
 #include "base/sys/process.h"
 #include "base/text.h"
 #include "core/internal_sweep.h"
+#include "mlflow/registry/model_access.h"
 #include "project/project_send.h"
 #include "project/project_source.h"
 #include "serving/admission.h"
@@ -139,8 +140,11 @@ static char *model_label(const struct model_folder *folder)
 }
 
 /* A stored token is a parameter, because other users can read command lines but not the
- * environment. The `on_log` rule keeps an old agent from being quarantined. */
-static void write_file(const struct workers *workers, struct strbuf *out)
+ * environment. The `on_log` rule keeps an old agent from being quarantined.
+ * `experiment` is set in a home with users, whose agents may be other Unix accounts
+ * that cannot read the model's directory. */
+static void
+write_file(const struct workers *workers, const char *experiment, struct strbuf *out)
 {
     const struct workers_config *config = &workers->config;
     AUTO_FREE char *name = sweep_name(config->folder);
@@ -155,8 +159,13 @@ static void write_file(const struct workers *workers, struct strbuf *out)
                 ", \"%" PRIu32 "\"]\n"
                 "project: {package: %s, copy: false, env: %s}\n"
                 "objective: {metric: answered, goal: max}\n",
-                config->model, config->is_remote ? "true" : "false",
+                config->model,
+                config->is_remote || experiment != NULL ? "true" : "false",
                 config->env != NULL ? config->env : "auto");
+    if (experiment != NULL) {
+        add_text(out, "experiment: ", experiment);
+        strbuf_addc(out, '\n');
+    }
     strbuf_addf(out, "space:\n  replica: {int: [1, %" PRIu32 "]}\n", config->replicas);
     if (workers->stores_token) {
         add_text(out, "  token: {choice: [", config->token);
@@ -302,12 +311,16 @@ enum err_code workers_begin(struct workers *workers, struct err *err)
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_JSON json_t *sweeps = NULL;
     AUTO_JSON json_t *response = NULL;
+    AUTO_PRIVATE_EXPERIMENT struct private_experiment experiment = { .name = NULL };
     const char *id = NULL;
+    if (private_experiment_open(config->where, &experiment, err) != ERR_OK) {
+        return err->code;
+    }
     if (where_request(config->where, "ls", NULL, &sweeps, NULL) == ERR_OK) {
         end_orphans(config->where, sweeps);
         remove_oldest(config, sweeps);
     }
-    write_file(workers, &text);
+    write_file(workers, experiment.name, &text);
     if (spec_file_from_text(strbuf_cstr(&text), "workers of the model",
                             config->folder->path, &file, err)
             != ERR_OK

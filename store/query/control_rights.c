@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/access/private_name.h"
 #include "store/query/reader.h"
 #include "store/track/require.h"
 
@@ -39,8 +40,14 @@ static void require_run_in(const struct db_caller *by,
 {
     const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
                                           .id = id >= 0 ? id : POLICY_ANY };
-    if (id < 0 && action == MAY_RUN
-        && !policy_may(by->policy, by->who, MAY_RUN, target)) {
+    if (id < 0 && policy_has_users(by->policy)
+        && str_starts(str_from(name), STR_LIT(PRIVATE_EXPERIMENT_PREFIX))) {
+        db_fail(
+            by->db, ERR_DENIED,
+            "a sweep cannot create the private experiment '%.60s': choose another name",
+            name);
+    } else if (id < 0 && action == MAY_RUN
+               && !policy_may(by->policy, by->who, MAY_RUN, target)) {
         db_fail(
             by->db, ERR_DENIED,
             "experiment '%.60s' does not exist, and a sweep can create it only with "

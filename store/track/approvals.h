@@ -91,7 +91,7 @@ void pin_check(struct track *t,
                const json_t *protection);
 /* Does nothing if the files are pinned already, or cannot be. */
 void pin_write(struct track *t, int64_t model, int64_t version);
-/* Pins a new version that was made of pinned files, so that it outlives them. */
+/* Pins a new version if the home has users, or if it was made of pinned files. */
 void pin_inherit(struct track *t, int64_t model, int64_t version);
 /* Releases the files of a version; 0: of the whole model. */
 void pins_drop(struct track *t, int64_t model, int64_t version);

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "core/tracking/artifact_path.h"
+#include "store/access/snapshot.h"
 #include "store/track/approvals.h"
 
 #define DIGEST_SIZE   (2 * crypto_hash_sha256_BYTES + 1)
@@ -196,10 +197,14 @@ void pin_write(struct track *t, int64_t model, int64_t version)
     }
 }
 
+/* With users, every new version is pinned, so that its files follow the permissions of
+ * the model and not those of the experiment that they came from. */
 void pin_inherit(struct track *t, int64_t model, int64_t version)
 {
     AUTO_FREE char *uri = registry_location_of(t->db, track_text(t, "name"), version);
-    if (uri != NULL && str_starts(str_from(uri), STR_LIT(ARTIFACT_PINNED_ROOT))) {
+    if (uri != NULL
+        && (policy_has_users(store_policy(t->store))
+            || str_starts(str_from(uri), STR_LIT(ARTIFACT_PINNED_ROOT)))) {
         pin_write(t, model, version);
     }
 }

@@ -4,8 +4,11 @@
  * runs. */
 #include "store/track/track.h"
 
+#include <string.h>
+
 #include "base/json_reader.h"
 #include "base/num.h"
+#include "core/access/private_name.h"
 #include "store/access/snapshot.h"
 
 /* ---- looking up ---- */
@@ -101,14 +104,46 @@ void track_experiment_insert(struct track *t, int64_t id)
                         id);
 }
 
+/* Whether it is a private experiment's name. Fails unless it is that of `user`, because
+ * whoever took it would receive another user's models. */
+static bool check_private_name(struct track *t, const char *name, const char *user)
+{
+    bool is_private = str_starts(str_from(name), STR_LIT(PRIVATE_EXPERIMENT_PREFIX))
+                      && policy_has_users(store_policy(t->store));
+    if (is_private
+        && (user == NULL
+            || strcmp(name + strlen(PRIVATE_EXPERIMENT_PREFIX), user) != 0)) {
+        db_fail(t->db, ERR_DENIED,
+                "names that start with '" PRIVATE_EXPERIMENT_PREFIX
+                "' are reserved: choose another name");
+    }
+    return is_private;
+}
+
+static void hide_from_everybody(struct db *db, int64_t id)
+{
+    struct stmt *stmt = stmt_use(db, SQL_SUBJECT_FIND);
+    bind_text(stmt, POLICY_EVERYBODY);
+    stmt = stmt_of(db, SQL_GRANT_PUT, stmt_u64(stmt));
+    bind_i64(stmt, SCOPE_EXPERIMENT);
+    bind_i64(stmt, id);
+    bind_i64(stmt, 0);
+    bind_i64(stmt, PERMISSION_NONE);
+    stmt_do(stmt);
+}
+
 static void create(struct track *t)
 {
     const char *name = track_text(t, "name");
+    bool is_private = check_private_name(t, name, t->op->who.name);
     if (track_experiment_named(t->db, name) >= 0) {
         db_fail(t->db, ERR_EXISTS, "Experiment(name=%.150s) already exists.", name);
     }
     int64_t id = track_experiment_next(t->db);
     track_experiment_insert(t, id);
+    if (is_private) {
+        hide_from_everybody(t->db, id);
+    }
     track_put_experiment_tags(t, id);
     strbuf_addf(t->out, "{\"experiment_id\": \"%lld\"}", (long long)id);
 }
@@ -118,6 +153,7 @@ static void rename_to(struct track *t)
     const char *name = track_text(t, "new_name");
     struct track_experiment experiment = track_active_experiment(t);
     int64_t taken = track_experiment_named(t->db, name);
+    check_private_name(t, name, NULL);
     if (taken >= 0 && taken != experiment.id) {
         db_fail(t->db, ERR_USAGE, "Experiment(name=%.150s) already exists.", name);
     }
