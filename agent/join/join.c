@@ -218,7 +218,7 @@ static bool load_saved_key(const struct attempt *attempt)
 static enum err_code
 check_token(struct attempt *attempt, const char *token_path, struct err *err)
 {
-    AUTO_STRBUF struct strbuf last = STRBUF_INIT(KEYS_TEXT_SIZE * 2);
+    AUTO_STRBUF struct strbuf last = STRBUF_INIT((size_t)KEYS_TEXT_SIZE * 2);
     bool is_recorded = fsx_read_file(token_path, &last, NULL) == ERR_OK;
     if (is_recorded
         && strcmp(strbuf_cstr(&last), attempt->token_keys.public_key) == 0) {
