@@ -304,8 +304,9 @@ def checks(lab):
     equal(check("ann", 4, status=1)["request"]["state"], "rejected")
     equal(team.requests(), [])
     # Not even a manager of the experiment can change what another user's check relies on.
-    lab.winnow("grant", "dee", "MANAGE", "experiment:Default")
-    path = f"{FILES}0/{shown['run_id']}/artifacts/"
+    lab.winnow("grant", "dee", "MANAGE", "experiment:winnow-private/bob")
+    info = team.dee.get("runs/get", run_id=shown["run_id"])["run"]["info"]
+    path = f"{FILES}{info['experiment_id']}/{shown['run_id']}/artifacts/"
     equal(team.dee.raw("PUT", path + "predictions.jsonl", "")[0], 403)
     equal(team.bob.raw("PUT", path + "notes.txt", "")[0], 200)
     tags = team.dee.get("runs/get", run_id=shown["run_id"])["run"]["data"]["tags"]
