@@ -176,7 +176,7 @@ find(struct store *store, struct removal *removal, struct spared_runs *spared)
     }
     const struct db_caller by = { &store->db, store_policy(store), &removal->who,
                                   false };
-    spare_runs(&by, run, false, spared);
+    spare_runs(&by, run, true, spared);
     stmt_do(stmt_of(&store->db, SQL_GONE_RUNS, run));
     removal->runs = (uint64_t)db_changes(&store->db);
     check_below(store, run, removal);

@@ -138,20 +138,22 @@ static void set_parent(struct db *db, uint64_t run, uint64_t parent)
 
 void spare_runs(const struct db_caller *by,
                 uint64_t root,
-                bool sweeps,
+                bool removes,
                 struct spared_runs *out)
 {
     /* Trials and repeats always go with their sweep. */
     static const char sql[] =
         "WITH RECURSIVE t (id) AS (VALUES (?1) UNION SELECT c.id FROM runs c JOIN t"
         " ON c.parent = t.id) SELECT r.id, r.parent, r.experiment,"
-        " coalesce(s.owner, r.owner, '') FROM t CROSS JOIN runs r ON r.id = t.id"
+        " coalesce(s.owner, r.owner, ''),"
+        " r.lifecycle < (SELECT lifecycle FROM runs WHERE id = ?1)"
+        " FROM t CROSS JOIN runs r ON r.id = t.id"
         " LEFT JOIN sweeps s ON s.run = r.id WHERE r.id <> ?1 AND r.kind IN (0, ?2)";
     const struct policy_target home = { .scope = SCOPE_HOME };
     AUTO_STMT struct stmt row = { .raw = NULL };
     out->db = by->db;
     if (!policy_has_users(by->policy)
-        || policy_may(by->policy, by->who, MAY_OPERATE, home)) {
+        || (!removes && policy_may(by->policy, by->who, MAY_OPERATE, home))) {
         return;
     }
     DB_TRY(by->db, stmt_open(&row, by->db, sql, &by->db->failure));
@@ -159,7 +161,7 @@ void spare_runs(const struct db_caller *by,
         return;
     }
     bind_u64(&row, root);
-    bind_i64(&row, sweeps ? RUN_SWEEP : RUN_CLIENT);
+    bind_i64(&row, removes ? RUN_CLIENT : RUN_SWEEP);
     while (stmt_next(&row)) {
         const char *owner = col_text(&row, 3);
         const struct policy_target target = {
@@ -169,7 +171,8 @@ void spare_runs(const struct db_caller *by,
             .own = by->who->kind == PRINCIPAL_TRIAL
                    && strcmp(owner, text_or(principal_sweep_owner(by->who), "")) == 0,
         };
-        if (!policy_may(by->policy, by->who, MAY_DELETE, target)) {
+        bool outlives_root = removes && col_i64(&row, 4) != 0;
+        if (outlives_root || !policy_may(by->policy, by->who, MAY_DELETE, target)) {
             vec_push(&out->links, col_u64(&row, 0));
             vec_push(&out->links, col_u64(&row, 1));
         }

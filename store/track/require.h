@@ -64,10 +64,12 @@ struct spared_runs {
 
 /* Detaches the runs below `root` that the caller may not delete, so that a statement on
  * the whole tree leaves them and their descendants alone. A refusal instead would
- * reveal hidden runs. Nested sweeps are detached only if `sweeps` is set. */
+ * reveal hidden runs. If it `removes` the tree, nested sweeps stay attached because
+ * they prevent that, and active runs below a deleted root are detached for any caller.
+ */
 void spare_runs(const struct db_caller *by,
                 uint64_t root,
-                bool sweeps,
+                bool removes,
                 struct spared_runs *out);
 /* Attaches them again to the parents that still exist, and frees the list. */
 void spared_runs_fini(struct spared_runs *spared);

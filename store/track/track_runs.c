@@ -108,7 +108,7 @@ static void change_tree(struct track *t, enum sql_id sql, uint64_t root)
 {
     const struct db_caller by = { t->db, store_policy(t->store), &t->op->who, false };
     AUTO_SPARED_RUNS struct spared_runs spared = { .db = NULL };
-    spare_runs(&by, root, true, &spared);
+    spare_runs(&by, root, false, &spared);
     stmt_do(stmt_of(t->db, sql, root));
 }
 

@@ -182,6 +182,12 @@ def check_nested_runs(home):
     equal(stages(hidden, readable), ["deleted", "deleted"])
     home.owner.track("LOGGED_MODEL_GET", model_id=model)
 
+    parent = new_run(bob, home.vision)
+    hidden = new_run(home.owner, home.hidden, tags=[{"key": PARENT, "value": parent}])
+    bob.track("RUN_DELETE", run_id=parent)
+    equal(home.owner.ask("remove", run=parent), {"runs": 1})  # as gc does
+    equal(stages(hidden), ["active"])
+
 
 def check_shared_names(home):
     alice, bob = home.alice, home.bob
@@ -248,6 +254,9 @@ def daily_work(lab):
     champion = home.alice.track("ALIAS_GET", name="sizes", alias="champion")["model_version"]
     equal(champion["user_id"], "alice")
     equal(home.alice.track("WHOAMI", object="model:sizes")["level"], "MANAGE")
+    moved = home.as_user("alice", "submit", "--follow", lab.path("project/flow.yaml"),
+                         "--set", "experiment=elsewhere")
+    assert "--again runs it in 'elsewhere'" in moved.err, moved
 
     lab.write("project/untrained/notes", "bytes that the home does not have")
     home.as_user("alice", "models", "add", "sizes", lab.path("project/untrained"))
