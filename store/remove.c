@@ -13,8 +13,8 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/access/snapshot.h"
+#include "store/spared_runs.h"
 #include "store/store_internal.h"
-#include "store/track/require.h"
 
 #define NOW_MS "CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER)"
 
@@ -174,9 +174,7 @@ find(struct store *store, struct removal *removal, struct spared_runs *spared)
                    "it is the outcome");
         return 0;
     }
-    const struct db_caller by = { &store->db, store_policy(store), &removal->who,
-                                  false };
-    spare_runs(&by, run, true, spared);
+    spare_runs(store, &removal->who, run, true, spared);
     stmt_do(stmt_of(&store->db, SQL_GONE_RUNS, run));
     removal->runs = (uint64_t)db_changes(&store->db);
     check_below(store, run, removal);

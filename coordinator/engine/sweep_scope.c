@@ -188,7 +188,7 @@ static enum err_code check_one_owner(const struct engine *engine,
                                      const struct sweep *found,
                                      struct err *err)
 {
-    AUTO_VEC VEC(const struct sweep *) named = { 0 };
+    AUTO_VEC VEC(const void *) named = { 0 };
     AUTO_STRBUF struct strbuf list = STRBUF_INIT(CANDIDATES_BYTES);
     bool is_ambiguous = false;
     size_t pos = 0;

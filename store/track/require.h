@@ -8,7 +8,6 @@
 
 #include <stdbool.h>
 
-#include "base/vec.h"
 #include "core/access/policy.h"
 #include "store/track/track.h"
 
@@ -55,24 +54,5 @@ void require_model_or_create(const struct db_caller *by,
 /* Whether the caller created the run or its sweep, manages its experiment, or is the
  * trial to which it belongs. */
 bool caller_controls_run(const struct db_caller *by, const struct track_run *run);
-
-/* Runs that were taken out of their tree. Zeroed, it is empty. */
-struct spared_runs {
-    struct db *db;
-    VEC(uint64_t) links; /* pairs of a run and its parent */
-};
-
-/* Detaches the runs below `root` that the caller may not delete, so that a statement on
- * the whole tree leaves them and their descendants alone. A refusal instead would
- * reveal hidden runs. If it `removes` the tree, nested sweeps stay attached because
- * they prevent that, and active runs below a deleted root are detached for any caller.
- */
-void spare_runs(const struct db_caller *by,
-                uint64_t root,
-                bool removes,
-                struct spared_runs *out);
-/* Attaches them again to the parents that still exist, and frees the list. */
-void spared_runs_fini(struct spared_runs *spared);
-#define AUTO_SPARED_RUNS CLEANUP(spared_runs_fini)
 
 #endif

@@ -13,9 +13,8 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/tracking/run_name.h"
-#include "store/access/snapshot.h"
+#include "store/spared_runs.h"
 #include "store/track/nesting.h"
-#include "store/track/require.h"
 #include "store/track/search.h"
 
 /* The tag that is a run's name. */
@@ -106,9 +105,8 @@ static void update(struct track *t)
 
 static void change_tree(struct track *t, enum sql_id sql, uint64_t root)
 {
-    const struct db_caller by = { t->db, store_policy(t->store), &t->op->who, false };
     AUTO_SPARED_RUNS struct spared_runs spared = { .db = NULL };
-    spare_runs(&by, root, false, &spared);
+    spare_runs(t->store, &t->op->who, root, false, &spared);
     stmt_do(stmt_of(t->db, sql, root));
 }
 
