@@ -159,7 +159,6 @@ gpu_claims_take(struct gpu_claims *claims, uint64_t *mask, int *fd_out, struct e
                        "waiting for GPUs that another agent on this machine is using");
     }
     *mask = taken;
-    *fd_out = fd;
-    fd = -1;
+    *fd_out = fsx_fd_take(&fd);
     return ERR_OK;
 }

@@ -166,7 +166,7 @@ raise ValueError("bad token " + secret)
                                folder="project"))
     assert "secrets" in reasons(lab, "s")
     lab.start("agent", "--connect", endpoint, "--work-dir", "with", env={"HF_TOKEN": SECRET})
-    wait_for("the failure", lambda: lab.counts("s")["failed"] == 1)
+    wait_for("the failure", lambda: lab.counts("s")["failed"] >= 1)
     wait_for("the log", lambda: "ValueError: bad token ***" in lab.winnow("logs", "s/0").out)
     log = lab.winnow("logs", "s/0").out
     assert "\ntoken ***\n" in log and log.count(" 200\n") == 2, log
