@@ -60,14 +60,13 @@ check_sweep(const struct request *request, const struct verb *verb, struct err *
     struct found_sweep sweep;
     struct json_reader r = json_reader(request->args, err);
     const char *ref = json_read_str(&r, "sweep");
-    if (r.code != ERR_OK && request_is_operator(request)) {
-        return ERR_OK; /* the handler knows the other arguments, and can name a typo */
-    }
     enum err_code code =
         r.code == ERR_OK ? sweep_scope_find(request->c, request->who, ref, &sweep, err)
                          : r.code;
     if (code != ERR_OK) {
-        return code;
+        /* The handler fails too, but first names a mistyped argument. */
+        bool is_absent = r.code != ERR_OK || code == ERR_NOTFOUND;
+        return is_absent && request_is_operator(request) ? ERR_OK : code;
     }
     AUTO_FREE char *name =
         mem_printf("sweep '%s'", engine_spec(request->c->engine, sweep.key)->name);
