@@ -152,7 +152,8 @@ def password(lab):
         assert PASSWORD not in refused.err, refused
     for word in ("qu#ux", "qu/ux"):
         refused = run(lab, "other", f"http://ada:{word}@{at}/closed.git", status=None)
-        assert refused.status != 0 and "%23" in refused.err and "qu" not in refused.err, refused
+        message = refused.err.replace(lab.folder, "")  # its random name may contain anything
+    assert refused.status != 0 and "%23" in message and "qu" not in message, refused
     # An edit that leaves the project alone needs no password, another revision does.
     lab.winnow("edit", "closed", "--set", "budget.trials=2")
     wants = lab.winnow("edit", "closed", "--set", "project.rev=main", status=None)
