@@ -266,7 +266,8 @@ CLUSTERS = [
     TestedIn("coordinator [--artifact-quota]", "integration/t7300_artifacts.py:quota"),
     *[Error(f"{NEW_COORDINATOR} [{option} 0]", f"{option} is '0'")
       for option in ["--user-slots", "--log-age", "--log-limit"]],
-    Effect("invite --address 127.0.0.1 [--for 3d] [--uses 17]", "3 ?d", "17 ", cluster="--share ."),
+    Effect("invite --address 127.0.0.1 [--for 3d] [--uses 17]", "for 3 ?d", "17 agents",
+           cluster="--share ."),
     TestedIn("invite [--user]", "teams/test_machines.py:test_own_agents_and_rights_of_trials"),
     Effect("invite [--address 127.0.0.1]", "winnow agent --join", cluster="--share ."),
     Effect(f"{AGENT} [--slots 7] [--cpus 13] [--memory 3GiB] [--gpus 5,6] [--cache own-cache] "
