@@ -151,7 +151,8 @@ static void on_tracked(void *ctx, uint64_t id, struct track_op *op)
 static void on_verb(void *ctx, uint64_t id, enum err_code code, char *text, size_t len)
 {
     struct errand *errand = mem_alloc(sizeof *errand);
-    *errand = (struct errand){ .id = id, .code = code, .text = text, .len = len };
+    *errand = (struct errand){ .id = id, .code = code, .len = len };
+    errand->text = text;
     errand_return(ctx, errand);
 }
 

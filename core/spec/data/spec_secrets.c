@@ -31,7 +31,7 @@ void spec_read_secrets(struct spec_item list, struct sweep_spec *spec)
         spec_fail(list, "%s", expected);
         return;
     }
-    if (!spec_list(list, SECRETS_MAX)) {
+    if (!spec_list(list, SECRETS_MAX) || list.node == NULL) {
         return;
     }
     spec->secrets = mem_alloc_array(list.node->len + 1, sizeof *spec->secrets);
