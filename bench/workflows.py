@@ -15,7 +15,7 @@ import tempfile
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Dict, List, NamedTuple, Optional
+from typing import Any, Dict, List, NamedTuple, Optional
 
 # winnow reads files again that changed within two seconds of being hashed.
 SETTLE_S = 2.1
@@ -77,7 +77,7 @@ class Project:
 
 def make_winnow(root: Path, program: str, steps: List[Step], package: bool) -> Project:
     project = Project(root, [program, "run", "workflow.yaml", "--http", "none", "--slots", "2"])
-    workflow: dict = {"sweep": 1, "name": "bench", "steps": {}}
+    workflow: Dict[str, Any] = {"sweep": 1, "name": "bench", "steps": {}}
     for step in steps:
         source = "{data}" if step.source == "data" else f"{{{step.source}/{step.source}.txt}}"
         workflow["steps"][step.name] = {"command": ["sh", "-c", project.script(step, source)],

@@ -14,7 +14,7 @@ from mlflow.utils.rest_utils import http_request_safe
 from lab import equal, repo
 
 sys.path.append(repo("tests", "teams"))
-from certificates import Authority, https_coordinator
+from certificates import Authority, https_coordinator  # noqa: E402
 
 
 class Team:

@@ -19,6 +19,7 @@ static void offer_init(struct offer *offer, const char *root, const char *gpus)
 {
     AUTO_FREE char *locks = fsx_path_join(root, "locks");
     struct err err = { 0 };
+    /* The test has one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
     setenv(GPU_CLAIM_ENV, locks, 1);
     offer->found = (struct resources_found){ .cpus = 1 };
     assert_ok(gpus_parse(gpus, "--gpus", &offer->found.gpus, &err), &err);

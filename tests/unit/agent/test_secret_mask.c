@@ -7,12 +7,17 @@
 
 #include "base/mem.h"
 
+static void add_secret(struct secret_mask *mask, const char *value)
+{
+    struct err err = { 0 };
+    assert_ok(secret_mask_add(mask, "NAME", value, &err), &err);
+}
+
 static void expect_masked(const char *const *values, const char *text, const char *want)
 {
     struct secret_mask mask = { .starts = { false } };
-    struct err err = { 0 };
     for (size_t i = 0; values[i] != NULL; i++) {
-        assert_ok(secret_mask_add(&mask, "NAME", values[i], &err), &err);
+        add_secret(&mask, values[i]);
     }
     AUTO_FREE char *whole = secret_mask_text(&mask, text);
     assert_string_equal(whole, want);

@@ -119,7 +119,7 @@ static void expect_round_trip(const char *entries, const char *odd_name)
     assert_ok(data_store(f.data, f.cache, &stored, &f.err), &f.err);
     assert_ok(blob_size(f.cache, &stored.blob, &size, &f.err), &f.err);
     for (int pass = 0; pass < 2; pass++) {
-        assert_ok(data_hash(f.data, &options, &hashed, &f.err), &f.err);
+        assert_int_equal(data_hash(f.data, &options, &hashed, &f.err), ERR_OK);
         assert_string_equal(hashed.blob.hex, stored.blob.hex);
         assert_int_equal(hashed.blob_bytes, size);
     }

@@ -67,9 +67,10 @@ static void waived(void **state)
         struct requirement *requirement = NULL;
         struct err err = { 0 };
         bool found = false;
-        assert_ok(requirement_parse(table[i].text, "champion", &requirement, &err),
-                  &err);
-        assert_ok(requirement_holds(requirement, &own, NULL, &found, &err), &err);
+        assert_int_equal(
+            requirement_parse(table[i].text, "champion", &requirement, &err), ERR_OK);
+        assert_int_equal(requirement_holds(requirement, &own, NULL, &found, &err),
+                         ERR_OK);
         if (found != table[i].holds || !requirement_compares(requirement)) {
             fail_msg("%s", table[i].text);
         }
