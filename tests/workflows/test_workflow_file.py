@@ -126,7 +126,9 @@ def test_reasons(lab):
     equal(plan("cache=false"), "runs, cache: false")
     equal(plan("steps.search.budget.trials=3"), "continues, budget raised")
     assert plan("steps.search.budget.trials=1").startswith("reused, it ran with a larger budget")
-    equal(plan("run.parallel=1", "experiment=other", "tags.a=b"), "reused")
+    equal(plan("run.parallel=1", "tags.a=b"), "reused")
+    equal(plan("experiment=other"),
+          "reused, it stays in experiment 'Default'; --again runs it in 'other'")
     equal(lab.winnow("plan", "p/w.yaml", "--again", "search").out, "search: runs, --again\n")
     equal(lab.winnow("plan", "p/w.yaml", "--reuse", "search", "--set", "search.seed=1").out,
           "search: reused, accepted by --reuse although search.seed changed\n")
