@@ -120,10 +120,10 @@ int claim_file_open(const char *path)
     return fd;
 }
 
-bool claim_file_lock(int fd, off_t byte)
+bool claim_file_lock(int fd, off_t start, off_t len)
 {
     struct flock lock = {
-        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = start, .l_len = len
     };
     int rc = fcntl(fd, F_OFD_SETLK, &lock);
     if (rc != 0 && errno == EINVAL) {
@@ -168,7 +168,7 @@ enum err_code cpu_claim_take(const struct resources_found *found,
     size_t len = cpu_places_find(&here, &found->allowed, all);
     out->fd = claim_file_open(environ_or(CPU_CLAIM_ENV, CPU_CLAIM_FILE));
     for (size_t i = 0; i < len && out->len < found->cpus; i++) {
-        if (out->fd < 0 || claim_file_lock(out->fd, all[i].cpu)) {
+        if (out->fd < 0 || claim_file_lock(out->fd, all[i].cpu, 1)) {
             out->places[out->len++] = all[i];
         }
     }

@@ -36,7 +36,7 @@ void cpu_claim_release(struct cpu_claim *claim);
 
 /* Opens a lock file, or creates it for all Unix accounts; -1 on failure. */
 int claim_file_open(const char *path);
-/* Locks one byte until the descriptor is closed. False: another descriptor has it. */
-bool claim_file_lock(int fd, off_t byte);
+/* Locks bytes until the descriptor is closed. False: another descriptor has some. */
+bool claim_file_lock(int fd, off_t start, off_t len);
 
 #endif

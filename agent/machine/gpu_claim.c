@@ -2,10 +2,10 @@
 /* gpu_claim.c – GPU claims as byte locks in a file that all agents of a machine share.
  * The kernel releases the locks of a killed agent.
  *
- * Each device has two bytes. A trial holds the first while it runs. An agent needs the
+ * Each device has two locks. A trial holds the first while it runs. An agent needs the
  * second to take the first, and keeps it while it waits: otherwise an agent with short
  * trials would take the device again before the waiting one has noticed. It keeps the
- * second bytes of all its devices or of none, so waiting agents cannot deadlock. */
+ * second locks of all its devices or of none, so waiting agents cannot deadlock. */
 #include "agent/machine/gpu_claim.h"
 
 #include <string.h>
@@ -25,6 +25,10 @@
 #define NVIDIA_DIR     "/proc/driver/nvidia/gpus"
 #define TEXT_BYTES_MAX ((size_t)64 * 1024)
 #define QUEUE_MS       1000
+/* The file has a part for hashed names and one for UUIDs, and both again for the queue.
+ */
+#define UUID_DIGITS 8
+#define PART_BYTES  ((int64_t)1 << (4 * UUID_DIGITS))
 
 /* ---- which device a name means ---- */
 
@@ -74,6 +78,24 @@ static char *device_name(const char *root,
                       found->job_id != NULL ? found->job_id : "");
 }
 
+/* An NVIDIA UUID that the driver does not list is placed by its first digits, so that
+ * the range of an abbreviation contains those of all UUIDs that it could stand for. */
+static struct gpu_bytes device_bytes(const char *name)
+{
+    if (str_starts(str_from(name), STR_LIT("GPU-"))) {
+        struct gpu_bytes bytes = { PART_BYTES, PART_BYTES };
+        const char *at = name + strlen("GPU-");
+        for (; bytes.len > 1 && ascii_hex_value(*at) >= 0; at++) {
+            bytes.len /= 16;
+            bytes.start += bytes.len * ascii_hex_value(*at);
+        }
+        if (*at == '\0' || *at == '-') {
+            return bytes;
+        }
+    }
+    return (struct gpu_bytes){ (uint32_t)str_hash64(str_from(name)), 1 };
+}
+
 void gpu_claims_init(struct gpu_claims *claims,
                      const char *root,
                      const struct resources_found *found)
@@ -89,7 +111,7 @@ void gpu_claims_init(struct gpu_claims *claims,
     }
     for (size_t i = 0; i < found->gpus.len; i++) {
         AUTO_FREE char *name = device_name(root, &nodes, found, i);
-        claims->ids[i] = (uint32_t)(str_hash64(str_from(name)) & 0x3fffffff);
+        claims->bytes[i] = device_bytes(name);
     }
 }
 
@@ -110,16 +132,17 @@ void gpu_claims_upkeep(struct gpu_claims *claims)
     }
 }
 
-/* Locks up to `most` of the devices in `among`, and returns those. `byte` is 0 for
+/* Locks up to `most` of the devices in `among`, and returns those. `lock` is 0 for
  * using them and 1 for the queue. */
 static uint64_t lock_devices(
-    const struct gpu_claims *claims, int fd, uint64_t among, int byte, size_t *most)
+    const struct gpu_claims *claims, int fd, uint64_t among, int lock, size_t *most)
 {
     uint64_t locked = 0;
     for (size_t i = 0; i<claims->gpus->len && * most> 0; i++) {
         uint64_t bit = (uint64_t)1 << claims->gpus->numbers[i];
         if ((among & bit) != 0
-            && claim_file_lock(fd, (off_t)claims->ids[i] * 2 + byte)) {
+            && claim_file_lock(fd, claims->bytes[i].start + 2 * PART_BYTES * lock,
+                               claims->bytes[i].len)) {
             locked |= bit;
             (*most)--;
         }

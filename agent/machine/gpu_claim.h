@@ -15,12 +15,17 @@
 /* Overrides the path of the lock file. */
 #define GPU_CLAIM_ENV "WINNOW_GPU_LOCKS"
 
+/* A device's range in the lock file; the same for all agents. */
+struct gpu_bytes {
+    int64_t start, len;
+};
+
 /* One for each agent. Zeroed, it can only be passed to gpu_claims_fini. */
 struct gpu_claims {
     const struct gpus *gpus;
-    uint32_t ids[GPUS_PER_AGENT_MAX]; /* of gpus->names[i]; the same for all agents */
-    bool is_next;                     /* it waits, and no other agent may pass it … */
-    int queue_fd;                     /* … while this is open */
+    struct gpu_bytes bytes[GPUS_PER_AGENT_MAX]; /* of gpus->names[i] */
+    bool is_next; /* it waits, and no other agent may pass it … */
+    int queue_fd; /* … while this is open */
     struct mono tried_at;
 };
 

@@ -79,11 +79,35 @@ static void test_uuid_and_index_are_one_device(void **state)
     close(fd);
 }
 
+static void test_abbreviations_without_a_driver(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *name;
+        uint64_t taken;
+    } cases[] = { { "GPU-8a1b2c3d", 0 }, { "GPU-8A1", 0 }, { "GPU-8a1b2c3d-11", 0 },
+                  { "GPU-8a1b2c3e", 1 }, { "GPU-8a2", 1 }, { "0", 1 } };
+    AUTO_TMPDIR struct tmpdir dir;
+    struct offer full;
+    struct offer other;
+    AUTO_FD int held = -1;
+    tmpdir_init(&dir);
+    offer_init(&full, dir.path, "GPU-8a1b2c3d-1111-2222-3333-444455556666");
+    assert_int_equal(take(&full, 1, &held), 1);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AUTO_FD int fd = -1;
+        offer_init(&other, dir.path, cases[i].name);
+        assert_int_equal(take(&other, 1, &fd), cases[i].taken);
+        gpu_claims_fini(&other.claims);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_agents_take_turns),
         TEST(test_uuid_and_index_are_one_device),
+        TEST(test_abbreviations_without_a_driver),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
