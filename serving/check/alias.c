@@ -44,47 +44,74 @@ alias_check_spelling(const struct model_ref *ref, const char *alias, struct err 
     return ERR_OK;
 }
 
-static char *describe_rollback(const json_t *version, const json_t *event)
+static char *
+describe_rollback(const json_t *version, const json_t *former, const json_t *event)
 {
     const char *alias = json_text(json_object_get(event, "request"), "alias");
     long long holder = integer_of(event, "version");
     AUTO_FREE char *change =
         holder != 0 ? mem_printf("moved it to version %lld", holder) : NULL;
+    long long number = integer_of(former, "version");
     return mem_printf(
-        "%s/%lld had the alias '%s' before %s %s", json_text(version, "name"),
-        (long long)integer_of(version, "version"), alias,
-        text_or(json_str(event, "user_id"), "a client"), text_or(change, "removed it"));
+        "%s/%lld%s had the alias '%s' before %s %s", json_text(version, "name"), number,
+        number != integer_of(version, "version") ? ", which has the same files," : "",
+        alias, text_or(json_str(event, "user_id"), "a client"),
+        text_or(change, "removed it"));
 }
 
-/* Reads a page of the log, newest first, and keeps the oldest move so far that no check
- * made in *manual. True: older pages do not matter. */
-static bool scan_events(const json_t *events,
-                        const json_t *version,
-                        const char *alias,
-                        json_t **manual,
-                        char **out)
+/* A search of the registry's log, newest first. */
+struct scan {
+    struct look *look;
+    const json_t *version;
+    const char *alias;
+    json_t *manual; /* the oldest move so far that no check made; owned */
+    json_t *holder; /* the version, or one with its files, that had the alias; owned */
+    bool is_done;
+};
+
+/* Sets `holder` if the event gave the alias to the version or to the same files. */
+static enum err_code
+find_holder(struct scan *scan, const json_t *event, struct err *err)
 {
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        json_t *event = json_array_get(events, i);
-        const json_t *request = json_object_get(event, "request");
-        if (integer_of(event, "timestamp")
-            < integer_of(version, "creation_timestamp")) {
-            return true;
-        }
-        if (strcmp(json_text(request, "alias"), alias) != 0
-            || text_has_head(json_text(event, "action"), "transition-requests", '/')) {
-            continue;
-        }
-        if (integer_of(event, "version") == integer_of(version, "version")) {
-            *out = *manual != NULL ? describe_rollback(version, *manual) : NULL;
-            return true;
-        }
-        if (json_object_get(request, "replaces") == NULL) {
-            json_decref(*manual);
-            *manual = json_incref(event);
-        }
+    const char *digest = json_str(scan->version, "pinned_digest");
+    int64_t number = integer_of(event, "version");
+    bool is_own = number == integer_of(scan->version, "version");
+    if (!is_own && (digest == NULL || number == 0)) {
+        return ERR_OK;
     }
-    return false;
+    AUTO_JSON json_t *request =
+        json_object_with("name", json_text(scan->version, "name"));
+    AUTO_JSON json_t *response = NULL;
+    json_put_i64(request, "version", number);
+    enum err_code code =
+        look_track(scan->look, EP_VERSION_GET, request, &response, err);
+    json_t *other = json_object_get(response, "model_version");
+    /* Older events are those of a deleted model of the same name. */
+    if (code == ERR_OK
+        && (is_own || strcmp(json_text(other, "pinned_digest"), digest) == 0)
+        && integer_of(event, "timestamp") >= integer_of(other, "creation_timestamp")) {
+        scan->holder = json_incref(other);
+        scan->is_done = true;
+    }
+    return code == ERR_NOTFOUND ? ERR_OK : code;
+}
+
+static enum err_code scan_event(struct scan *scan, json_t *event, struct err *err)
+{
+    const json_t *request = json_object_get(event, "request");
+    scan->is_done = json_str(scan->version, "pinned_digest") == NULL
+                    && integer_of(event, "timestamp")
+                           < integer_of(scan->version, "creation_timestamp");
+    if (scan->is_done || strcmp(json_text(request, "alias"), scan->alias) != 0
+        || text_has_head(json_text(event, "action"), "transition-requests", '/')) {
+        return ERR_OK;
+    }
+    enum err_code code = find_holder(scan, event, err);
+    if (!scan->is_done && json_object_get(request, "replaces") == NULL) {
+        json_decref(scan->manual);
+        scan->manual = json_incref(event);
+    }
+    return code;
 }
 
 enum err_code alias_find_rollback(const struct where *where,
@@ -94,18 +121,25 @@ enum err_code alias_find_rollback(const struct where *where,
                                   struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *manual = NULL;
     AUTO_JSON json_t *request = json_object_with("name", json_text(version, "name"));
     enum err_code code = look_open(where, &look, err);
-    while (code == ERR_OK) {
+    struct scan scan = { .look = look, .version = version, .alias = alias };
+    while (code == ERR_OK && !scan.is_done) {
         AUTO_JSON json_t *page = NULL;
         code = look_track(look, EP_REGISTRY_EVENTS, request, &page, err);
-        if (scan_events(json_object_get(page, "events"), version, alias, &manual, out)
-            || json_str(page, "next_page_token") == NULL) {
-            break;
+        const json_t *events = json_object_get(page, "events");
+        for (size_t i = 0;
+             i < json_array_size(events) && code == ERR_OK && !scan.is_done; i++) {
+            code = scan_event(&scan, json_array_get(events, i), err);
         }
+        scan.is_done = scan.is_done || json_str(page, "next_page_token") == NULL;
         json_copy_member(page, "next_page_token", request, "page_token");
     }
+    if (scan.holder != NULL && scan.manual != NULL) {
+        *out = describe_rollback(version, scan.holder, scan.manual);
+    }
+    json_decref(scan.holder);
+    json_decref(scan.manual);
     return code;
 }
 

@@ -33,10 +33,12 @@ char *check_alias_text(const struct check *check)
     }
     const char *rejected_by = json_str(check->request, "closed_by");
     if (rejected_by != NULL) {
-        return mem_printf("%s has rejected %s for %s; to ask again, run `winnow models "
-                          "request %s @%s`",
-                          rejected_by, own->name, check->alias, own->name,
-                          check->alias);
+        bool is_own = json_int(check->request, "version") == own->ref.version;
+        return mem_printf(
+            "%s has rejected %s%s for %s; to ask again, run `winnow models "
+            "request %s @%s`",
+            rejected_by, is_own ? "" : "a version with the same files as ", own->name,
+            check->alias, own->name, check->alias);
     }
     if (check->request != NULL) {
         return mem_printf("%s awaits approval for %s: see `winnow models requests`",

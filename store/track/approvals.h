@@ -78,7 +78,7 @@ void requests_supersede(struct track *t,
                         const char *target,
                         bool any_spelling);
 
-/* Whether the newest request for the assignment was rejected. */
+/* Whether the assignment, or the same for a version with these files, was rejected. */
 bool request_is_rejected(struct track *t, const struct assignment *wanted);
 
 /* ---- registry_pins.c ---- */

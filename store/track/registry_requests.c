@@ -64,9 +64,25 @@ static bool has_state(const struct request *self, const char *state)
     return strcmp(json_text(self->json, "state"), state) == 0;
 }
 
+/* The newest request. If there is none, a check (which sends `files`) is bound by the
+ * rejection of the last earlier version that was requested with the same files. */
+static struct request request_in_force(struct track *t, const struct assignment *wanted)
+{
+    const char *files = track_text(t, "files");
+    struct request own = request_newest(t, wanted);
+    struct assignment earlier = *wanted;
+    while (own.json == NULL && files != NULL && db_ok(t->db) && --earlier.version > 0) {
+        AUTO_REQUEST struct request last = request_newest(t, &earlier);
+        if (strcmp(json_text(last.json, "pinned_digest"), files) == 0) {
+            return has_state(&last, "rejected") ? request_newest(t, &earlier) : own;
+        }
+    }
+    return own;
+}
+
 bool request_is_rejected(struct track *t, const struct assignment *wanted)
 {
-    AUTO_REQUEST struct request last = request_newest(t, wanted);
+    AUTO_REQUEST struct request last = request_in_force(t, wanted);
     return has_state(&last, "rejected");
 }
 
@@ -236,7 +252,7 @@ static void search(struct track *t)
 
 static void respond(struct track *t, const struct assignment *wanted)
 {
-    AUTO_REQUEST struct request self = request_newest(t, wanted);
+    AUTO_REQUEST struct request self = request_in_force(t, wanted);
     strbuf_adds(t->out, "{\"model_version\": ");
     render_version(t->db, wanted->model, wanted->version, t->out);
     strbuf_adds(t->out, ", \"request\": ");
@@ -289,7 +305,7 @@ void requests_supersede(struct track *t,
 static void create(struct track *t)
 {
     AUTO_ASSIGNMENT struct assignment wanted = assignment_read(t);
-    AUTO_REQUEST struct request last = request_newest(t, &wanted);
+    AUTO_REQUEST struct request last = request_in_force(t, &wanted);
     AUTO_FREE char *target = describe_target(&wanted);
     assignment_check_version(t, &wanted);
     if (json_flag(t->request, "if_new")

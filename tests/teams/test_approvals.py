@@ -285,8 +285,8 @@ def checks(lab):
                                       "--against", "champion", "--require", "accuracy > champion",
                                       "-o", "json", status=status).out)
 
-    def workflow(status):
-        out = team.winnow("bob", "submit", "project/flow.yaml", "-o", "json", status=status).out
+    def workflow(status, name="bob"):
+        out = team.winnow(name, "submit", "project/flow.yaml", "-o", "json", status=status).out
         return json.loads(out)["steps"]["promote"]
 
     assert "m/4 awaits approval for champion" in workflow(99)["reason"]
@@ -302,6 +302,8 @@ def checks(lab):
     send(team.cy, "reject", 4)
     assert "cy has rejected" in workflow(99)["reason"]
     equal(check("ann", 4, status=1)["request"]["state"], "rejected")
+    # An approver's call registers the same files again.
+    assert "rejected a version with the same files as m/5" in workflow(99, "ann")["reason"]
     equal(team.requests(), [])
     # Not even a manager of the experiment can change what another user's check relies on.
     lab.winnow("grant", "dee", "MANAGE", "experiment:winnow-private/bob")
@@ -319,6 +321,8 @@ def checks(lab):
     team.ann.refused("POST", "registered-models/alias", "INVALID_STATE", name="m",
                      alias="champion", version=2, files=shown["files"])
     equal((check("ann", 2, status=0)["moved"], team.aliases()), (True, {"champion": 2}))
+    team.ann.post("registered-models/alias", name="m", alias="champion", version=1)
+    assert "m/4, which has the same files, had the alias" in workflow(99, "ann")["reason"]
 
 
 TRIAL = """import os
