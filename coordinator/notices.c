@@ -52,7 +52,7 @@ static void print_text(const struct fx_notify *fx,
     strbuf_adds(out, summary->name);
     if (fx->event == NOTIFY_BEST) {
         strbuf_adds(out, ": new best ");
-        print_best(spec, fx->value, fx->trial, out);
+        print_best(spec, summary->best_value, summary->best_trial, out);
         return;
     }
     if (fx->event == NOTIFY_ASIDE) {
@@ -107,14 +107,17 @@ void notices_send(struct coordinator *c, const struct fx_notify *fx)
     const struct sweep_spec *spec = engine_spec(c->engine, fx->sweep);
     struct sweep_summary summary;
     engine_summary(c->engine, fx->sweep, &summary);
+    /* A better trial may have finished during the commit. Each trial of a Pareto front
+     * is announced by itself. */
+    if (fx->event == NOTIFY_BEST && (spec->more_len > 0 || !summary.has_best)) {
+        summary.has_best = true;
+        summary.best_value = fx->value;
+        summary.best_trial = fx->trial;
+    }
     print_text(fx, &summary, spec, &text);
     AUTO_JSON json_t *body = body_of(fx->event, &summary, spec, strbuf_cstr(&text));
     json_put_optional(body, "cause", fx->cause);
     json_put_optional(body, "agent", fx->agent);
-    if (fx->event == NOTIFY_BEST) { /* a later one may be known by now */
-        json_put_f64(body, "best", fx->value);
-        json_put_i64(body, "best_trial", fx->trial);
-    }
     tell(c, &summary, fx->event, body);
 }
 

@@ -51,9 +51,24 @@ static enum notify_event event_of(enum sweep_state state)
     UNREACHABLE();
 }
 
+/* Whether a rule wants `best`, but not the event that would include the best trial. */
+static bool misses_best(const struct sweep_spec *spec, enum notify_event event)
+{
+    unsigned best = 1u << NOTIFY_BEST;
+    for (size_t i = 0; i < spec->notify_len; i++) {
+        if ((spec->notify[i].on & (best | 1u << event)) == best) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void engine_notify_rest(struct sweep *sweep, struct effects *effects)
 {
     enum notify_event event = event_of(sweep->state);
+    if (misses_best(sweep->spec, event)) {
+        engine_notify_best(sweep, effects);
+    }
     if (wants(sweep, event)) {
         engine_notify_nothing_old(
             sweep); /* this notification includes the best trial */

@@ -46,6 +46,21 @@ static void test_better_ones_and_the_end(void **state)
     rig_fini(&rig);
 }
 
+static void test_the_last_trial_is_the_best(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig,
+          SWEEP("notify: [{on: best, command: x}, {on: finished, command: y}]\n"));
+    for (uint32_t trial = 0; trial < 4; trial++) {
+        finish(&rig, trial, trial == 3 ? 0.7 : 0.5);
+    }
+    assert_int_equal(rig.notices.len, 3);
+    assert_int_equal(rig.notices.ptr[1].event, NOTIFY_BEST);
+    assert_int_equal(rig.notices.ptr[1].trial, 3);
+    rig_fini(&rig);
+}
+
 static void test_a_restart_tells_nothing_again(void **state)
 {
     UNUSED(state);
@@ -78,6 +93,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_better_ones_and_the_end),
+        cmocka_unit_test(test_the_last_trial_is_the_best),
         cmocka_unit_test(test_a_restart_tells_nothing_again),
         cmocka_unit_test(test_agents_do_not_hear_of_it),
     };
