@@ -10,7 +10,8 @@
 #include "coordinator/http_ops.h"
 
 /* It is typed or made by a tool; nobody needs more. */
-#define TOKEN_BYTES_MAX 4096
+#define PROXY_SECRET_BYTES_MIN 16
+#define TOKEN_BYTES_MAX        4096
 
 /* The first line that is neither empty nor a comment; empty: there is none. */
 static struct str first_line(struct str text)
@@ -79,6 +80,14 @@ enum err_code http_proxy_read(const struct opts *opts,
             "since any client can send a header");
     }
     enum err_code code = read_secret(path, secret_out, err);
+    if (code == ERR_OK && path != NULL
+        && strlen(*secret_out) < PROXY_SECRET_BYTES_MIN) {
+        return err_set(
+            err, ERR_INVALID,
+            "the proxy secret in '%s' has fewer than %d characters, so it can be "
+            "guessed; make one with `openssl rand -hex 32`",
+            path, PROXY_SECRET_BYTES_MIN);
+    }
     if (code == ERR_OK) {
         *out = (struct http_proxy){ user, groups, *secret_out };
     }

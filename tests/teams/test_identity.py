@@ -88,16 +88,19 @@ def tokens(lab):
 def proxy(lab):
     lab.fails("coordinator", "--listen", "tcp://127.0.0.1:*", "--http", "127.0.0.1:0",
               "--http-user-header", "X-User", says="--http-proxy-secret-file")
+    lab.fails("coordinator", "--listen", "tcp://127.0.0.1:*", "--http", "127.0.0.1:0",
+              "--http-user-header", "X-User", "--http-proxy-secret-file",
+              secret_file(lab, "short"), says="fewer than 16 characters")
     coordinator, url = lab.tracking("--http-user-header", "X-User", "--http-groups-header",
                                     "X-Groups", "--http-proxy-secret-file",
-                                    secret_file(lab, "secret"))
+                                    secret_file(lab, "secret-of-the-proxy"))
     add_user(lab, "alice")
     bob = add_user(lab, "bob", "--groups", "leads")
-    secret = {"X-Winnow-Proxy-Secret": "the-secret", "Host": "lab.example"}
+    secret = {"X-Winnow-Proxy-Secret": "the-secret-of-the-proxy", "Host": "lab.example"}
     alice = {**secret, "X-User": "alice"}
     for headers, expected in [
             (alice, "alice"), ({}, 401), (secret, 401), ({"X-User": "alice"}, 401),
-            ({**alice, "X-Winnow-Proxy-Secret": "the-secre"}, 401),
+            ({**alice, "X-Winnow-Proxy-Secret": "the-secret-of-the-prox"}, 401),
             ({**alice, "x-user": "bob"}, 401), ({**alice, "X-User": "root"}, 403),
             ({**alice, "Origin": "https://lab.example"}, "alice"),
             ({**alice, "Origin": "https://evil.example"}, 403),
