@@ -13,8 +13,7 @@ sweep_option_read(const struct opts *opts, struct spec_file *out, struct err *er
     struct spec_overrides overrides = { .items = items, .warn = output_say };
     for (size_t i = 0; i < opts->repeats_len; i++) {
         const char *item = opts->repeats[i].value;
-        if (opts->repeats[i].id == OPT_SET
-            && !(opt_given(opts, OPT_POOL) && pool_has_key(item))) {
+        if (opts->repeats[i].id == OPT_SET && !pool_has_key(opts, item)) {
             items[overrides.len++] = item;
         }
     }

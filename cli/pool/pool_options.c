@@ -31,11 +31,14 @@ static void put(json_t *pool, const char *key, const char *value)
     }
 }
 
-bool pool_has_key(const char *item)
+bool pool_has_key(const struct opts *opts, const char *item)
 {
     struct str key = str_from_n(item, strcspn(item, "="));
     const char *nearest = pool_spec_nearest_key(key);
-    return nearest != NULL && str_eq_c(key, nearest);
+    const char *kind = opts->values[OPT_POOL];
+    /* Sweep files have `secrets` too. */
+    return kind != NULL && nearest != NULL && str_eq_c(key, nearest)
+           && (!str_eq_c(key, "secrets") || strcmp(kind, "kubernetes") == 0);
 }
 
 static void warn_of_overlap(const struct opts *opts, const char *key)
@@ -51,6 +54,10 @@ static void warn_of_overlap(const struct opts *opts, const char *key)
     }
     if (strcmp(key, "name") == 0 && opt_given(opts, OPT_POOL)) {
         output_say("--set name names the pool; to name the sweep, use --set .name");
+    }
+    if (strcmp(key, "secrets") == 0 && opt_given(opts, OPT_POOL)) {
+        output_say("--set secrets names Kubernetes Secrets; for the sweep's secret "
+                   "variables, use --set .secrets");
     }
 }
 
@@ -85,7 +92,7 @@ enum err_code pool_text(const struct opts *opts,
     }
     for (size_t i = 0; i < opts->repeats_len && code == ERR_OK; i++) {
         const char *item = opts->repeats[i].value;
-        if (!opt_given(opts, OPT_POOL) || pool_has_key(item)) {
+        if (!opt_given(opts, OPT_POOL) || pool_has_key(opts, item)) {
             code = put_set(pool, opts, item, err);
         }
     }

@@ -12,9 +12,8 @@
         OPT_HOSTS
 #define POOL_OPTIONS POOL_KEY_OPTIONS, OPT_SET
 
-/* Whether KEY of `--set KEY=VALUE` is a key of pools. With `run --pool`, these go to
- * the pool, and all others to the sweep file. */
-bool pool_has_key(const char *item);
+/* Whether `--set KEY=VALUE` goes to the pool of `--pool`, and not to the sweep file. */
+bool pool_has_key(const struct opts *opts, const char *item);
 
 /* As core/spec/pool_spec.h reads it, and checked; owned. words: for the site's own
  * command. */

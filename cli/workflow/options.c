@@ -10,8 +10,7 @@ static size_t collect_values(const struct opts *opts, enum opt_id id, const char
     size_t len = 0;
     for (size_t i = 0; i < opts->repeats_len; i++) {
         const char *value = opts->repeats[i].value;
-        bool is_for_pool =
-            id == OPT_SET && opt_given(opts, OPT_POOL) && pool_has_key(value);
+        bool is_for_pool = id == OPT_SET && pool_has_key(opts, value);
         if (opts->repeats[i].id == id && !is_for_pool) {
             out[len++] = value;
         }

@@ -67,6 +67,9 @@ def errors_reach_the_terminal(lab):
     lab.fails("run", "s.yaml", "--coordinator", "job", says="need --detach")
     lab.fails("run", "s.yaml", "--detach", "--coordinator", "job", says="needs a pool")
     lab.fails("run", "s.yaml", "--set", "queue=short", says="needs --pool")
+    for kind, key in [("slurm", "secrets"), ("kubernetes", ".secrets")]:
+        lab.fails("run", "s.yaml", "--pool", kind, "--set", f"{key}=[a-b]",
+                  says="must list names of environment variables")
     lab.fails("run", "s.yaml", "--detach", "--pool", "pbs", says="pass --time")
     lab.fails("run", "s.yaml", "--detach", "--pool", "slurm", status=1, says="winnow move-home")
 
