@@ -187,7 +187,9 @@ def webhooks(lab):
     wait_for("the errors", lambda: rows(lab.json("webhooks"), "pending", "error") == [
         (0, None), (2, "the server responded with status 400"),
         (3, "the server responded with status 503")])
-    lab.winnow("webhooks", "skip", "picky")
+    skipped = lab.json("webhooks", "skip", "picky")["skipped"]
+    [entry] = lab.json("audit", "--action", "access/webhooks/skip")
+    equal(entry["details"]["skipped"], skipped)
     assert "/down" not in lab.winnow("webhooks").out + lab.winnow("audit").out
 
     coordinator.kill()

@@ -117,12 +117,18 @@ static char *describe_grant(struct track *t, struct policy_target *target)
     return mem_strdup(object);
 }
 
+static json_t *parse_response(const struct track *t)
+{
+    json_t *response = NULL;
+    IGNORE_ERR(json_parse(strbuf_cstr(t->out), t->out->len, &response, NULL),
+               "the handler has printed it");
+    return response;
+}
+
 /* A new token's id is only in the response, of which nothing else may be logged. */
 static char *describe_token(const struct track *t)
 {
-    AUTO_JSON json_t *response = NULL;
-    IGNORE_ERR(json_parse(strbuf_cstr(t->out), t->out->len, &response, NULL),
-               "the handler has printed it");
+    AUTO_JSON json_t *response = parse_response(t);
     return mem_printf("token:%lld",
                       (long long)json_int(json_object_get(response, "token"), "id"));
 }
@@ -177,6 +183,9 @@ void audit_request(struct track *t)
     if (t->op->endpoint == EP_WEBHOOK_CREATE) {
         AUTO_FREE char *url = url_origin(track_text(t, "url"));
         json_put_str(details, "url", url);
+    } else if (t->op->endpoint == EP_WEBHOOK_SKIP) {
+        AUTO_JSON json_t *response = parse_response(t);
+        json_copy_member(response, "skipped", details, "skipped");
     }
     entry.object = object;
     entry.details = details;
