@@ -337,6 +337,9 @@ void trial_speaks(struct trial *trial);
 void trial_over(struct trial *trial);
 /* … nothing of an abandoned trial runs on the pool any more. */
 void trial_abandoned(struct trial *trial);
+/* The trial whose work on the thread pool has ended; NULL: it was abandoned and is
+ * freed. */
+struct trial *trial_work_done(uv_work_t *work);
 
 /* ---- artifacts.c: files that an attempt leaves ---- */
 

@@ -276,13 +276,11 @@ static void preemption_check(uv_work_t *work)
 static void preemption_checked(uv_work_t *work, int status)
 {
     UNUSED(status);
-    struct trial *trial = container_of(work, struct trial, copy);
-    struct agent *agent = trial->agent;
-    trial->copying = false;
-    if (trial->abandoned) {
-        trial_abandoned(trial);
+    struct trial *trial = trial_work_done(work);
+    if (trial == NULL) {
         return;
     }
+    struct agent *agent = trial->agent;
     if (trial->preempted && !agent->preempted && !agent->leaving) {
         agent->preempted = true;
         agent_tell(agent, AGENT_NOTICE_TRIALS,
@@ -365,6 +363,17 @@ void trial_abandoned(struct trial *trial)
     if (agent->closing) {
         agent_part_closed(agent);
     }
+}
+
+struct trial *trial_work_done(uv_work_t *work)
+{
+    struct trial *trial = container_of(work, struct trial, copy);
+    trial->copying = false;
+    if (trial->abandoned) {
+        trial_abandoned(trial);
+        return NULL;
+    }
+    return trial;
 }
 
 void trial_speaks(struct trial *trial)
@@ -593,10 +602,8 @@ static void copy_run(uv_work_t *work)
 static void copy_done(uv_work_t *work, int status)
 {
     UNUSED(status);
-    struct trial *trial = container_of(work, struct trial, copy);
-    trial->copying = false;
-    if (trial->abandoned) {
-        trial_abandoned(trial);
+    struct trial *trial = trial_work_done(work);
+    if (trial == NULL) {
         return;
     }
     struct err err = trial->copy_err;

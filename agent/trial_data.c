@@ -241,10 +241,8 @@ static void report_change(struct trial *trial)
 static void check_done(uv_work_t *work, int status)
 {
     UNUSED(status);
-    struct trial *trial = container_of(work, struct trial, copy);
-    trial->copying = false;
-    if (trial->abandoned) {
-        trial_abandoned(trial);
+    struct trial *trial = trial_work_done(work);
+    if (trial == NULL) {
         return;
     }
     report_change(trial);
