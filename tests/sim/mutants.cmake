@@ -305,11 +305,11 @@ mutant(copy_takes_over coordinator/engine/agents/engine_agent.c
 
 # Failures cost no try at an agent that is quarantined, and only there.
 mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
-  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_NONE]==]
-  [==[    if (failed && attempt->agent->failure_streak.len > 2 && attempt->stop == STOP_NONE]==])
+  [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]
+  [==[    if (failed && attempt->agent->failure_streak.len > 2 && ran_undisturbed(attempt->stop)]==])
 
 mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
-  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_NONE]==]
+  [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]
   [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_CANCELLED]==])
 
 # Nor do they pause the sweep, while another agent can still tell whose fault they are.

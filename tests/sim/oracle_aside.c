@@ -86,7 +86,8 @@ void oracle_learn(struct sim *sim,
     bool failed = ended->end == END_FAILED || ended->end == END_OOM;
     /* Running: further runs of its point are to come. */
     bool well = ended->state == TRIAL_FINISHED || ended->state == TRIAL_RUNNING;
-    bool blames = !ended->unprepared && attempt->stop == STOP_NONE
+    bool blames = !ended->unprepared
+                  && (attempt->stop == STOP_NONE || attempt->stop == STOP_RECALLED)
                   && (failed || (ended->end == END_EXITED && !well));
     trial->ended_at = sim->oracle->records;
     trial->blames = blames && ended->log_actions == 0;

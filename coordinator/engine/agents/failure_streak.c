@@ -25,6 +25,11 @@ enum lesson {
     LESSON_BAD
 };
 
+bool ran_undisturbed(enum stop_reason stop)
+{
+    return stop == STOP_NONE || stop == STOP_RECALLED;
+}
+
 static enum lesson lesson_of(const struct rec_ended *ended, enum stop_reason stop)
 {
     switch (ended->end) {
@@ -36,7 +41,7 @@ static enum lesson lesson_of(const struct rec_ended *ended, enum stop_reason sto
         return LESSON_GOOD;
     case END_FAILED:
     case END_OOM:
-        return stop == STOP_NONE ? LESSON_BAD : LESSON_NONE;
+        return ran_undisturbed(stop) ? LESSON_BAD : LESSON_NONE;
     case END_CANCELLED:
     case END_LOST:
     case END_PREEMPTED:

@@ -32,4 +32,8 @@ bool agent_is_watched(const struct agent *agent);
 /* Sets probe_at from quarantine_ms; again after a restart. */
 void agent_rest(const struct engine *engine, struct agent *agent);
 
+/* Whether an attempt that started was left to run: a recall stops only unstarted ones.
+ */
+bool ran_undisturbed(enum stop_reason stop);
+
 #endif

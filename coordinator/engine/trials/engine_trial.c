@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/agents/engine_agent.h"
+#include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/agents/quarantine.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_edit.h"
@@ -343,7 +344,7 @@ static void judge_end(const struct engine *engine,
         return;
     }
     bool failed = ended->end == END_FAILED || ended->end == END_OOM;
-    if (failed && attempt->agent->quarantined && attempt->stop == STOP_NONE
+    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)
         && others_can(engine, attempt->agent, attempt->trial->sweep)) {
         ended->state = state_after_failure(engine, attempt, END_CANCELLED);
         ended->counts = false; /* as all that fails there */

@@ -74,7 +74,7 @@ static void pass(struct rig *rig, int64_t ms)
 }
 
 /* Five failures beside a success. */
-static void set_aside(struct rig *rig)
+static void fail_until_quarantined(struct rig *rig)
 {
     begin(rig);
     fail_once(rig);
@@ -84,6 +84,11 @@ static void set_aside(struct rig *rig)
         fail_once(rig);
     }
     assert_true(agent(rig, "bad")->quarantined);
+}
+
+static void set_aside(struct rig *rig)
+{
+    fail_until_quarantined(rig);
     while (!is_idle(rig, "bad")) { /* what it had taken in advance comes back */
         rig_ended(rig, BAD, running_at(rig, "bad"), 1, END_CANCELLED);
     }
@@ -121,6 +126,21 @@ static void test_it_is_set_aside_and_its_trials_run_elsewhere(void **state)
     assert_int_equal(summary.state, SWEEP_FINISHED);
     assert_int_equal(summary.counts[TRIAL_FINISHED], 40);
     assert_int_equal(summary.counts[TRIAL_FAILED], 0);
+    rig_fini(&rig);
+}
+
+/* The agent starts its prefetched attempt before the recall arrives. */
+static void test_a_late_recall_loses_no_trial(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    fail_until_quarantined(&rig);
+    assert_false(is_idle(&rig, "bad"));
+    LIST_FOREACH (node, &agent(&rig, "bad")->attempts) {
+        container_of(node, struct attempt, agent_node)->stop = STOP_RECALLED;
+    }
+    fail_once(&rig);
+    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
     rig_fini(&rig);
 }
 
@@ -360,6 +380,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_it_is_set_aside_and_its_trials_run_elsewhere),
+        cmocka_unit_test(test_a_late_recall_loses_no_trial),
         cmocka_unit_test(test_a_success_wipes_its_failures_out),
         cmocka_unit_test(test_not_without_evidence),
         cmocka_unit_test(test_new_ones_are_trusted_less),
