@@ -35,7 +35,7 @@ struct errand {
     size_t len;
 };
 
-/* Set in the id of a question whose answer is for Prometheus; ids of requests count
+/* Set in the id of a request whose response is for Prometheus; ids of requests count
  * from 1 and never come near it. */
 #define GAUGES_BIT (UINT64_C(1) << 63)
 

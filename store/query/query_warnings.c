@@ -187,7 +187,7 @@ static void check_series(struct sample *sample, json_t *run, json_t *warnings)
     compare_series(run, sample->finished, warnings);
 }
 
-/* A shell script without `set -e` goes on with an empty value. */
+/* A shell script without `set -e` continues with an empty value. */
 static void check_suggest(const json_t *run, json_t *warnings)
 {
     const char *error = json_str(json_object_get(run, "tags"), "winnow.suggest_error");

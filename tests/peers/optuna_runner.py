@@ -253,7 +253,7 @@ def kill_while_blocked(lab, storage):
     driver.wait()
 
 
-def start_anew(lab):
+def start_over(lab):
     kill_while_blocked(lab, "None")
     lab.write("tune.py", lab.read("tune.py") + "# edited\n")
     lab.write("go", "")
@@ -509,7 +509,7 @@ def samplers_and_pruners(lab):
 
 
 SCENARIOS = [basics, failures, stopping, pruning, objectives_and_constraints, several_calls,
-             instances_as_choices, start_anew, resume_in_memory, resume_in_sqlite, interrupt,
+             instances_as_choices, start_over, resume_in_memory, resume_in_sqlite, interrupt,
              on_slurm, storages_are_untouched, warnings, refusals, samplers_and_pruners,
              files_are_written_once, callbacks_in_sequence, exits_and_shared_samplers,
              resume_with_other_settings, caught_interrupt]

@@ -115,7 +115,7 @@ read_head(struct str head, size_t lead, struct label *label, struct pair_context
         out->reference |= kind == WORD_REFERENCE;
         out->outcome |= kind == WORD_OUTCOME || kind == WORD_BEST;
         out->part |= kind == WORD_PART && is_numbered(head, at);
-        /* Validation goes on during a warm-up, and "warmup=500" is a setting. */
+        /* Validation continues during a warm-up, and "warmup=500" is a setting. */
         bool is_aside = kind == WORD_WARMUP
                         && (out->phase != DATA_PHASE_NONE || is_numbered(head, at));
         if (word_kind_phase(kind) != DATA_PHASE_NONE && !is_aside) {

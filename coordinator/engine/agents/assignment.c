@@ -121,7 +121,7 @@ bool engine_peer_may_fetch(const struct engine *engine, uint64_t peer, const cha
             return true;
         }
     }
-    /* A download goes on after its attempt was recalled, and serves the next one. */
+    /* A download continues after its attempt was recalled, and serves the next one. */
     size_t pos = 0;
     uint64_t sent = 0;
     while (map_u64_next(&agent->sweeps_sent, &pos, &sent, NULL)) {

@@ -4,17 +4,14 @@
  * spoiled there. Knows strikes (failure_streak.c) and who else could do the work. Does
  * not know why programs fail.
  *
- *              QUARANTINE_FAILURES failed in a row, of QUARANTINE_TRIALS trials or
- * more, while another agent did well in the same sweep, or works on it and nothing
- * failed there in use ──────────────────────────────────────────────────────────────►
- * aside ▲                                                                      │ └────
- * an attempt ended well there (a probe, or one that ran before) ───┤ ├──── the others
- * fail too ─────────────────────────────────────────────┤ └──── its process was started
- * anew (REC_AGENT) ────────────────────────┘
+ * An agent is quarantined when its last attempts failed (agent_failure_limit, of at
+ * least QUARANTINE_TRIALS trials) while another agent did well in the same sweep, or
+ * works on it without failures. It is released when an attempt ends well there, when
+ * the others fail too, or when its process restarts (REC_AGENT).
  *
  * An agent that is aside gets nothing of a sweep that another agent can run, but for
  * one attempt at a time, the probe, when it has rested for QUARANTINE_REST_MS. Trials
- * that failed there for good are queued again, with their limits anew, and others get
+ * that failed there for good are queued again, with fresh limits, and others get
  * back the tries that it cost them (apply.c). Before it is known whose fault they are,
  * its failures do not speak against the sweep.
  */

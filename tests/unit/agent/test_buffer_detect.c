@@ -13,7 +13,8 @@ static void test_blocks_before_a_silence(void **state)
     (void)state;
     memset(text, 'x', sizeof text);
     assert_false(buffer_detect_read(&held, str_from_n(text, 4096), 9000));
-    assert_false(buffer_detect_read(&held, str_from_n(text, 4096), 9001)); /* goes on */
+    assert_false(
+        buffer_detect_read(&held, str_from_n(text, 4096), 9001)); /* continues */
     assert_true(buffer_detect_read(&held, str_from_n(text, 8192), 19000));
     assert_true(buffer_detect_read(&held, str_from_n(text, 4096), 29000));
     assert_false(buffer_detect_read(&held, str_from_n(text, 10), 29001));

@@ -20,7 +20,7 @@ static void test_end(void **state)
     assert_int_equal(judge(&lifetime, 0, 0, 0), LIFETIME_CONTINUE);
     assert_int_equal(judge(&lifetime, 49, 10, 1), LIFETIME_CONTINUE);
     assert_int_equal(judge(&lifetime, 50, 10, 1), LIFETIME_DRAIN);
-    /* Longer than any job: they go on from checkpoints. */
+    /* Longer than any job: they resume from checkpoints. */
     assert_int_equal(judge(&lifetime, 50, 80, 1), LIFETIME_CONTINUE);
     assert_int_equal(judge(&lifetime, 59, 80, 1), LIFETIME_CONTINUE);
     assert_int_equal(judge(&lifetime, 60, 80, 1), LIFETIME_EXIT);

@@ -299,7 +299,7 @@ static void test_many_concentrated(void **state)
 
 #define HALVED 60
 
-/* Successive halving: a trial goes on if its report is in the best third so far. `a`
+/* Successive halving: a trial continues if its report is in the best third so far. `a`
  * adds to the first reports only, and `c` times `lasting` to all. Each trial has its
  * own luck.
  */

@@ -228,7 +228,7 @@ static void test_left(void **state)
     }
     assert_int_equal(fake_worker_completed(old), 1); /* its example */
     assert_int_equal(fake_worker_completed(site->workers[0]),
-                     2); /* … and the question */
+                     2); /* … and the request */
     fake_worker_end(old);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_request.c – MLflow's scoring protocol: the questions of tests/fixtures/serving,
+/* test_request.c – MLflow's scoring protocol: the requests of tests/fixtures/serving,
  * content types, and answers. */
 #include "tests/lib/test.h"
 

@@ -23,7 +23,7 @@ struct run {
     const char *text_column; /* that the model wants as text; NULL: none */
     size_t rows;             /* of a piece */
     size_t chunks_max;       /* then the process is killed; 0: never */
-    struct strbuf sent;      /* all questions */
+    struct strbuf sent;      /* all requests */
     char *why;               /* something is done anew */
     uint64_t went_on;        /* behind this row */
 };

@@ -73,7 +73,7 @@ static void time_out_all(struct dispatcher *dispatcher, struct sent *slow)
     }
 }
 
-/* The number in each row and half; rows with `bad` spoil the question. */
+/* The number in each row and half; rows with `bad` spoil the request. */
 static void response(struct dispatcher *dispatcher, struct sent *sent)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
