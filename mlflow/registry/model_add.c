@@ -178,34 +178,20 @@ static enum err_code keep_files(const struct model_add *add,
 
 /* The model to add to, made if there is none of that name. */
 static enum err_code
-ensure_model(const struct model_add *add, bool *created_out, struct err *err)
+ensure_model(const struct model_add *add, const char *name, struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
-    json_put_str(request, "name", add->name);
+    json_put_str(request, "name", name);
     enum err_code code = look_track(add->look, EP_MODEL_GET, request, &answer, err);
     if (code != ERR_NOTFOUND) {
         return code;
     }
     code = where_track(add->where, EP_MODEL_CREATE, request, &answer, err);
-    *created_out = code == ERR_OK;
-    return code == ERR_EXISTS ? ERR_OK : code; /* somebody was faster */
-}
-
-/* Deletes the model unless it has a version, which another client may have added. */
-static enum err_code delete_if_empty(const struct model_add *add)
-{
-    AUTO_JSON json_t *request = json_object_with("name", add->name);
-    AUTO_JSON json_t *found = NULL;
-    AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
-    enum err_code code = where_track(add->where, EP_MODEL_GET, request, &found, &err);
-    const json_t *model = json_object_get(found, "registered_model");
-    if (code != ERR_OK
-        || json_array_size(json_object_get(model, "latest_versions")) > 0) {
-        return ERR_STATE;
+    if (code == ERR_OK) {
+        add->where->warn("created the model '%s'", name);
     }
-    return where_track(add->where, EP_MODEL_DELETE, request, &response, &err);
+    return code == ERR_EXISTS ? ERR_OK : code; /* somebody was faster */
 }
 
 enum err_code
@@ -214,13 +200,12 @@ model_add_version(const struct model_add *add, int64_t *version_out, struct err 
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
     AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
-    bool is_created = false;
     /* All that can be wrong is found before anything is made. */
     enum err_code code = put_source(add, request, &files, err);
     json_put_str(request, "name", add->name);
     json_put_optional(request, "description", add->description);
     if (code == ERR_OK) {
-        code = ensure_model(add, &is_created, err);
+        code = ensure_model(add, add->name, err);
     }
     if (code == ERR_OK) {
         code = keep_files(add, &files, request, err);
@@ -231,9 +216,6 @@ model_add_version(const struct model_add *add, int64_t *version_out, struct err 
     if (code == ERR_OK) {
         code = json_get_i64(json_object_get(answer, "model_version"), "version", "",
                             version_out, err);
-    }
-    if (is_created && (code == ERR_OK || delete_if_empty(add) != ERR_OK)) {
-        add->where->warn("created the model '%s'", add->name);
     }
     return code;
 }

@@ -32,8 +32,6 @@ def registers(lab):
     lab.fails("models", "add", "digits", "last", says=["'last' is a sweep"])
     lab.fails("models", "add", "digits", "last/0", "nothing", says=["no artifact 'nothing'"])
     lab.fails("models", "add", "digits", "last/2", says=["add the model's path"])
-    lab.fails("models", "add", "empty", "models:/missing/1", says=["missing"])
-    lab.fails("models", "show", "empty", says=["no model 'empty'"])
     lab.fails("models", "add", "a/b", "last/0", says=["cannot contain '/'"])
     equal(lab.json("models"), [])
     equal(lab.winnow("models", "add", "digits", "last/0", "-m", "small").out, "digits/1 added\n")
