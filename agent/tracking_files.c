@@ -131,8 +131,8 @@ static void ask_about_holder(struct arrival *arrival,
                      args, done, arrival);
 }
 
-/* The attempt that uploads, if the coordinator's response lets it continue. Else NULL,
- * and the arrival is dropped. */
+/* The attempt that uploads, if the coordinator's response lets it go on. Else NULL, and
+ * the arrival is dropped. */
 static struct trial *
 uploader(struct arrival *arrival, enum err_code code, struct strbuf *answer)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* searches.c – how long searches take in a home made by bench_runs.
  *
- * Each search is run ROUNDS times with other constants, as the coordinator asks:
+ * Each question is asked ROUNDS times with other constants, as the coordinator asks:
  * arguments to the text of the answer, a page of 100 runs with their params, metrics
- * and tags. Prints one row a search: p50, p99 and worst in ms, and how many runs a
+ * and tags. Prints one row a question: p50, p99 and worst in ms, and how many runs a
  * page had on average.
  *
  * usage: bench_searches HOME [ROUNDS [PART_OF_NAME]]
@@ -27,13 +27,13 @@
 
 /* In texts: %m one of ten metrics, %f a number in [0, 1), %k a kernel, %d a depth, %t a
  * model, %s the id of a sweep. */
-struct search_case {
+struct question {
     const char *name;
     const char *filter;
     const char *order_by; /* NULL: newest first */
 };
 
-static const struct search_case searches[] = {
+static const struct question questions[] = {
     { "newest first", "", NULL },
     { "by a metric", "", "metrics.%m DESC" },
     { "by a metric of any value", "", "metrics.m0" },
@@ -123,16 +123,16 @@ static void fill_in(struct bench *bench, const char *text, struct strbuf *out)
     }
 }
 
-static json_t *arguments(struct bench *bench, const struct search_case *search_case)
+static json_t *arguments(struct bench *bench, const struct question *question)
 {
     AUTO_STRBUF struct strbuf filter = STRBUF_INIT(1000);
     AUTO_STRBUF struct strbuf order = STRBUF_INIT(1000);
     json_t *args = json_object();
-    fill_in(bench, search_case->filter, &filter);
+    fill_in(bench, question->filter, &filter);
     json_put_str(args, "filter", strbuf_cstr(&filter));
     json_put_i64(args, "max_results", PAGE);
-    if (search_case->order_by != NULL) {
-        fill_in(bench, search_case->order_by, &order);
+    if (question->order_by != NULL) {
+        fill_in(bench, question->order_by, &order);
         json_put_str(args, "order_by", strbuf_cstr(&order));
     }
     return args;
@@ -159,15 +159,14 @@ static double cpu_ms(void)
     return (double)t.tv_sec * 1e3 + (double)t.tv_nsec / 1e6;
 }
 
-static void
-measure(struct bench *bench, const struct search_case *search_case, size_t rounds)
+static void measure(struct bench *bench, const struct question *question, size_t rounds)
 {
     AUTO_FREE double *times = mem_alloc_array(rounds, sizeof *times);
     AUTO_FREE double *cpu = mem_alloc_array(rounds, sizeof *cpu);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(ANSWER_BYTES_MAX);
     size_t runs = 0;
     for (size_t i = 0; i < rounds; i++) {
-        AUTO_JSON json_t *args = arguments(bench, search_case);
+        AUTO_JSON json_t *args = arguments(bench, question);
         struct mono begin = clock_mono();
         double used = cpu_ms();
         AUTO_JSON json_t *answer = ask(bench, "search", args);
@@ -179,7 +178,7 @@ measure(struct bench *bench, const struct search_case *search_case, size_t round
     }
     sort_doubles(times, rounds);
     sort_doubles(cpu, rounds);
-    printf("| %s | %.2f | %.2f | %.2f | %.2f | %.1f |\n", search_case->name,
+    printf("| %s | %.2f | %.2f | %.2f | %.2f | %.1f |\n", question->name,
            cpu[rounds / 2], cpu[rounds * 99 / 100], times[rounds / 2],
            times[rounds * 99 / 100], (double)runs / (double)rounds);
     fflush(stdout);
@@ -203,9 +202,9 @@ int main(int argc, char **argv)
     bench.sweeps = ask(&bench, "ls", NULL);
     printf("| search | CPU p50 | p99 ms | time p50 | p99 ms | runs |\n");
     printf("| --- | --- | --- | --- | --- | --- |\n");
-    for (size_t i = 0; i < ARRAY_LEN(searches); i++) {
-        if (argc < 4 || strstr(searches[i].name, argv[3]) != NULL) {
-            measure(&bench, &searches[i], rounds);
+    for (size_t i = 0; i < ARRAY_LEN(questions); i++) {
+        if (argc < 4 || strstr(questions[i].name, argv[3]) != NULL) {
+            measure(&bench, &questions[i], rounds);
         }
     }
     json_decref(bench.sweeps);

@@ -185,8 +185,8 @@ static const struct output_column revision_columns[] = {
     { "changed", "changed", OUTPUT_TEXT },
 };
 
-/* One query and its printed result. */
-struct look_request {
+/* One question and its printed answer. */
+struct question {
     const char *verb;
     const json_t *args;
     const struct output_column *columns; /* of an array */
@@ -259,7 +259,7 @@ static void print_object(json_t *object, enum output_format format, struct strbu
 }
 
 static enum err_code ask(const struct opts *opts,
-                         const struct look_request *request,
+                         const struct question *question,
                          enum output_format format,
                          struct strbuf *out,
                          struct err *err)
@@ -274,11 +274,11 @@ static enum err_code ask(const struct opts *opts,
     if (format != OUTPUT_JSON) {
         look_keep_spelling(look);
     }
-    if (look_query(look, request->verb, request->args, &answer, err) != ERR_OK) {
+    if (look_query(look, question->verb, question->args, &answer, err) != ERR_OK) {
         return err->code;
     }
     if (json_is_array(answer)) {
-        output_rows(answer, request->columns, request->columns_len, format,
+        output_rows(answer, question->columns, question->columns_len, format,
                     output_width(), out);
     } else {
         print_object(answer, format, out);
@@ -287,16 +287,16 @@ static enum err_code ask(const struct opts *opts,
 }
 
 /* Asks and prints; takes args. */
-static int look(const struct opts *opts, struct look_request request, json_t *args)
+static int look(const struct opts *opts, struct question question, json_t *args)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     AUTO_JSON json_t *owned = args;
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
-    request.args = owned;
+    question.args = owned;
     enum err_code code = output_format_get(opts, &format, &err);
     if (code == ERR_OK) {
-        code = ask(opts, &request, format, &out, &err);
+        code = ask(opts, &question, format, &out, &err);
     }
     return code == ERR_OK ? output_flush_as(&out, format) : output_fail(&err);
 }
@@ -410,15 +410,15 @@ int cmd_show(const struct opts *opts)
         return err_exit_status(ERR_USAGE);
     }
     if (opt_given(opts, OPT_REVISIONS)) {
-        struct look_request revisions = { "revisions", NULL, revision_columns,
-                                          ARRAY_LEN(revision_columns) };
+        struct question revisions = { "revisions", NULL, revision_columns,
+                                      ARRAY_LEN(revision_columns) };
         json_t *of = json_object_with("sweep", arg_or_last(opts));
         return look(opts, revisions, of);
     }
-    struct look_request request = { "show", NULL, NULL, 0 };
+    struct question question = { "show", NULL, NULL, 0 };
     return descendants_wanted(opts)
                ? show_descendants(opts)
-               : look(opts, request, json_object_with("ref", arg_or_last(opts)));
+               : look(opts, question, json_object_with("ref", arg_or_last(opts)));
 }
 
 /* ERR_USAGE with the nearest name unless text is a trial's state. */
@@ -692,8 +692,8 @@ static int look_points(const struct opts *opts, json_t *args)
 
 int cmd_metrics(const struct opts *opts)
 {
-    struct look_request request = { "metrics", NULL, metric_columns,
-                                    ARRAY_LEN(metric_columns) };
+    struct question question = { "metrics", NULL, metric_columns,
+                                 ARRAY_LEN(metric_columns) };
     AUTO_JSON json_t *args = json_object();
     struct err err = { 0 };
     json_put_str(args, "run", opts->args[0]);
@@ -704,5 +704,5 @@ int cmd_metrics(const struct opts *opts)
         return output_fail(&err);
     }
     return opts->args_len > 1 ? look_points(opts, args)
-                              : look(opts, request, json_incref(args));
+                              : look(opts, question, json_incref(args));
 }

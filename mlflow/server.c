@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* server.c – reads what MLflow's server tells over its REST interface.
  *
- * Owns the requests: lists in pages, histories and files many at a time. A server may
+ * Owns the questions: lists in pages, histories and files many at a time. A server may
  * be anybody's: an endless list ends when its pages say nothing new, and no name leads
- * out of a run's folder. Does not know how requests travel (rest.h). */
+ * out of a run's folder. Does not know how questions travel (rest.h). */
 #include "mlflow/server_internal.h"
 
 #include <string.h>
@@ -30,7 +30,7 @@ static struct mlflow_server *server_of(struct mlflow_source *source)
     return (struct mlflow_server *)(void *)source;
 }
 
-/* ---- requests ---- */
+/* ---- questions ---- */
 
 static void add_field(struct strbuf *out, const char *name, const char *value)
 {
@@ -79,13 +79,13 @@ static enum err_code ask_page(struct mlflow_server *self,
                               json_t **page_out,
                               struct err *err)
 {
-    struct rest_request call = listing->posts ? server_post(listing->path, request)
-                                              : server_get(listing->path, request);
-    enum err_code code = rest_send(self->rest, &call, 1, 0, err);
+    struct rest_request question = listing->posts ? server_post(listing->path, request)
+                                                  : server_get(listing->path, request);
+    enum err_code code = rest_send(self->rest, &question, 1, 0, err);
     if (code == ERR_OK) {
         code = rest_json(self->rest, 0, page_out, err);
     }
-    rest_request_fini(&call);
+    rest_request_fini(&question);
     return code;
 }
 
@@ -286,15 +286,15 @@ take_entries(struct gathering *all, const struct place *folder, const json_t *en
 /* Lists as many folders as one call takes. */
 static enum err_code list_folders(struct gathering *all, struct err *err)
 {
-    struct rest_request requests[REST_REQUESTS_MAX];
+    struct rest_request questions[REST_REQUESTS_MAX];
     struct place asked[REST_REQUESTS_MAX];
     size_t len = 0;
     while (len < REST_REQUESTS_MAX && all->folders.len > 0) {
         asked[len] = vec_pop(&all->folders);
-        requests[len] = ask_folder(&all->holders[asked[len].at], asked[len].path);
+        questions[len] = ask_folder(&all->holders[asked[len].at], asked[len].path);
         len++;
     }
-    enum err_code code = rest_send(all->self->rest, requests, len, 0, err);
+    enum err_code code = rest_send(all->self->rest, questions, len, 0, err);
     for (size_t i = 0; i < len; i++) {
         struct err own = { 0 };
         AUTO_JSON json_t *answer = NULL;
@@ -302,7 +302,7 @@ static enum err_code list_folders(struct gathering *all, struct err *err)
             report_place(all, &asked[i], own.msg);
         }
         take_entries(all, &asked[i], json_object_get(answer, "files"));
-        rest_request_fini(&requests[i]);
+        rest_request_fini(&questions[i]);
         mem_free(asked[i].path);
     }
     return code;
@@ -325,7 +325,7 @@ static enum err_code take_fetched(struct gathering *all,
 /* Fetches some of the files. */
 static enum err_code fetch_files(struct gathering *all, struct err *err)
 {
-    struct rest_request requests[FILES_MAX];
+    struct rest_request questions[FILES_MAX];
     struct place asked[FILES_MAX];
     int64_t bytes = 0;
     int64_t largest = 0;
@@ -335,14 +335,14 @@ static enum err_code fetch_files(struct gathering *all, struct err *err)
         int64_t size = place.size > 0 ? place.size : UNSAID_BYTES_MAX;
         largest = size > largest ? size : largest;
         bytes += place.size > 0 ? place.size : 0;
-        requests[len] = ask_file(&all->holders[place.at], place.path);
+        questions[len] = ask_file(&all->holders[place.at], place.path);
         asked[len++] = place;
     }
-    enum err_code code = rest_send(all->self->rest, requests, len,
+    enum err_code code = rest_send(all->self->rest, questions, len,
                                    (uint64_t)largest + JSON_BYTES_MAX, err);
     for (size_t i = 0; i < len; i++) {
         code = code == ERR_OK ? take_fetched(all, &asked[i], i, err) : code;
-        rest_request_fini(&requests[i]);
+        rest_request_fini(&questions[i]);
         mem_free(asked[i].path);
     }
     return code;

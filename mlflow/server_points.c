@@ -16,8 +16,8 @@
 
 #define BULK_RUNS   100
 #define BULK_POINTS 25000
-/* Requests about many runs in one call: each answer has some MB. */
-#define BULK_REQUESTS 16
+/* Questions about many runs in one call: each answer has some MB. */
+#define BULK_QUESTIONS 16
 
 struct reading {
     struct mlflow_server *self;
@@ -98,7 +98,7 @@ take_history(const struct reading *reading, size_t answer, struct history *histo
 
 static enum err_code read_single(struct reading *reading, struct err *err)
 {
-    struct rest_request requests[REST_REQUESTS_MAX];
+    struct rest_request questions[REST_REQUESTS_MAX];
     struct history open[REST_REQUESTS_MAX];
     size_t open_len = 0;
     enum err_code code = ERR_OK;
@@ -107,12 +107,12 @@ static enum err_code read_single(struct reading *reading, struct err *err)
             open[open_len++] = (struct history){ .at = vec_pop(&reading->single) };
         }
         for (size_t i = 0; i < open_len; i++) {
-            requests[i] = ask_history(&reading->metrics[open[i].at], open[i].token);
+            questions[i] = ask_history(&reading->metrics[open[i].at], open[i].token);
         }
-        code = rest_send(reading->self->rest, requests, open_len, 0, err);
+        code = rest_send(reading->self->rest, questions, open_len, 0, err);
         size_t kept = 0;
         for (size_t i = 0; i < open_len; i++) {
-            rest_request_fini(&requests[i]);
+            rest_request_fini(&questions[i]);
             code = code == ERR_OK ? take_history(reading, i, &open[i]) : code;
             if (open[i].token != NULL) {
                 open[kept++] = open[i];
@@ -138,7 +138,7 @@ struct bulk {
     size_t from, len;
 };
 
-/* The next ones from `from` on that one request can be about. */
+/* The next ones from `from` on that one question can be about. */
 static struct bulk next_bulk(const struct reading *reading, size_t from)
 {
     struct bulk bulk = { .from = from };
@@ -225,17 +225,17 @@ static enum err_code read_many(struct reading *reading, struct err *err)
     enum err_code code = ERR_OK;
     size_t next = 0;
     while (next < reading->many.len && code == ERR_OK) {
-        struct rest_request requests[BULK_REQUESTS];
-        struct bulk bulks[BULK_REQUESTS];
+        struct rest_request questions[BULK_QUESTIONS];
+        struct bulk bulks[BULK_QUESTIONS];
         size_t len = 0;
-        for (; len < BULK_REQUESTS && next < reading->many.len; len++) {
+        for (; len < BULK_QUESTIONS && next < reading->many.len; len++) {
             bulks[len] = next_bulk(reading, next);
-            requests[len] = ask_bulk(reading, bulks[len]);
+            questions[len] = ask_bulk(reading, bulks[len]);
             next += bulks[len].len;
         }
-        code = rest_send(reading->self->rest, requests, len, 0, err);
+        code = rest_send(reading->self->rest, questions, len, 0, err);
         for (size_t i = 0; i < len; i++) {
-            rest_request_fini(&requests[i]);
+            rest_request_fini(&questions[i]);
             code = code == ERR_OK ? take_bulk(reading, bulks[i], i, &again) : code;
         }
     }

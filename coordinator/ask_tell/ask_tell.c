@@ -212,7 +212,7 @@ static void answer_none(const struct ask_tell *study, struct strbuf *answers)
 /* ---- ask ---- */
 
 /* The failure breaker saves machines from useless work; whoever asks for the next trial
- * has seen the failures and wants to continue. */
+ * has seen the failures and wants to go on. */
 static void resume_if_broken(struct ask_tell *study)
 {
     struct sweep_summary summary;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import_internal.h – what the files of `winnow import --mlflow` share. Each brings one
- * kind of thing, and only what is not here yet, so that doing it again resumes where it
+ * kind of thing, and only what is not here yet, so that doing it again goes on where it
  * ended.
  */
 #ifndef MLFLOW_IMPORT_IMPORT_INTERNAL_H
