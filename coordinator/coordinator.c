@@ -11,6 +11,7 @@
  * While the inbox holds something the idle handle keeps the loop from blocking, so a
  * round follows in the same or the next iteration, whoever appended. */
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/agent_claims.h"
 #include "coordinator/requests/model_registration.h"
 #include "coordinator/requests/posted.h"
 
@@ -33,7 +34,6 @@
 #include "coordinator/suggest.h"
 #include "coordinator/webhooks/registry_webhooks.h"
 #include "coordinator/wiring.h"
-#include "proto/wire/files.h"
 #include "store/offloaded.h"
 #include "store/s3/home.h"
 #include "store/store.h"
@@ -377,27 +377,6 @@ static void on_download_answer(void *ctx, uint64_t peer, uint8_t *data, size_t l
 
 /* ---- files of agents ---- */
 
-static void
-on_upload_answer(void *ctx, uint64_t peer, const struct upload_answer *answer)
-{
-    struct coordinator *c = ctx;
-    struct session *session = sessions_find(&c->sessions, peer);
-    uint8_t *data = NULL;
-    size_t len = 0;
-    struct msg_blob_have have = { .hash = answer->hash.hex,
-                                  .have = answer->have,
-                                  .resend = answer->resend,
-                                  .refused = answer->refused,
-                                  .text = answer->text };
-    if (answer->whole && c->offloader != NULL) {
-        offloader_kick(c->offloader);
-    }
-    if (session != NULL && wire_pack_blob_have(&have, &data, &len, NULL) == ERR_OK) {
-        IGNORE_ERR(session_send(session, data, len),
-                   "the agent offers it again when it hears nothing");
-    }
-}
-
 static void on_no_room(void *ctx, const char *why)
 {
     struct coordinator *c = ctx;
@@ -445,7 +424,8 @@ static struct uploads *make_uploads(struct coordinator *c, uint64_t quota_bytes)
                                      .home = c->home,
                                      .quota_bytes = quota_bytes,
                                      .drains = c->offloader != NULL,
-                                     .answer = on_upload_answer,
+                                     .answer = agent_claims_respond,
+                                     .sender = agent_claims_sender,
                                      .no_room = on_no_room,
                                      .ended = on_upload_ended,
                                      .ctx = c };

@@ -20,6 +20,7 @@
 #include "base/sys/fsx.h"
 #include "core/discarded.h"
 #include "core/output_names.h"
+#include "store/claims.h"
 #include "store/offloaded.h"
 #include "store/shared_home.h"
 
@@ -74,8 +75,8 @@ static void release_bytes(struct store *store, struct stmt *row, int column)
     struct artifact_hash hash;
     size_t len = 0;
     const void *bytes = col_blob(row, column, &len);
-    if (bytes != NULL && len == sizeof hash.bytes) {
-        memcpy(hash.bytes, bytes, len);
+    if (bytes != NULL && len >= sizeof hash.bytes) { /* also of a claim */
+        memcpy(hash.bytes, bytes, sizeof hash.bytes);
         vec_push(&store->released, hash);
     }
 }
@@ -95,14 +96,14 @@ void artifacts_put(struct store *store,
                    const struct record *record,
                    const struct rec_note *file)
 {
-    struct artifact_hash hash = { { 0 } };
-    if (!artifact_hash_parse(file->value, &hash)) {
+    struct claim hash = { .len = 0 };
+    if (file->value == NULL || !claim_parse(file->value, &hash)) {
         db_fail(&store->db, ERR_CORRUPT, "an artifact has no hash");
     }
     release(store, record->run_key, file->name);
     struct stmt *stmt = stmt_of(&store->db, SQL_ARTIFACT_PUT, record->run_key);
     bind_text(stmt, file->name);
-    bind_blob(stmt, hash.bytes, sizeof hash.bytes);
+    bind_blob(stmt, hash.bytes, hash.len);
     bind_u64(stmt, file->size);
     bind_i64(stmt, file->time_ms);
     bind_i64(stmt, record->key.attempt);
@@ -246,7 +247,9 @@ void artifacts_committed(struct store *store)
     AUTO_FD int lock = store->released.len > 0 ? offloaded_lock(store->home) : -1;
     UNUSED(lock); /* -1: no bucket, and nobody else takes files away */
     for (size_t i = 0; i < store->released.len; i++) {
-        bool wanted = artifact_is_wanted(&store->db, &store->released.ptr[i]);
+        /* A claim may be about to be confirmed. */
+        bool wanted = artifact_is_wanted(&store->db, &store->released.ptr[i])
+                      || claims_exist(&store->db, store->released.ptr[i].bytes);
         if (db_end(&store->db, NULL) == ERR_OK && !wanted) {
             remove_bytes(store, &store->released.ptr[i]);
         }

@@ -136,11 +136,10 @@ uint64_t artifact_files_tidy(const char *home,
     return bytes;
 }
 
-void artifact_files_refuse(const char *home,
+void artifact_files_refuse(const char *dir,
                            const struct blob_hash *hash,
                            const char *why)
 {
-    AUTO_FREE char *dir = artifact_files_dir(home);
     AUTO_FREE char *file = blob_path(dir, hash);
     AUTO_FREE char *path = mem_printf("%s.refused", file);
     if (why == NULL) {

@@ -39,8 +39,8 @@ bool artifact_files_have(const char *home, const struct blob_hash *hash);
 void artifact_files_release(const char *home, const struct blob_hash *hash);
 
 /* Leaves word why the file is not here, for those who ask for it; NULL takes it back.
- * Best effort. */
-void artifact_files_refuse(const char *home,
+ * `dir` is where it arrives. Best effort. */
+void artifact_files_refuse(const char *dir,
                            const struct blob_hash *hash,
                            const char *why);
 

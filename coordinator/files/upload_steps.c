@@ -7,7 +7,9 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/owned.h"
+#include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
+#include "store/claims.h"
 #include "store/store.h"
 
 void pieces_fini(struct pieces *pieces)
@@ -24,6 +26,9 @@ static enum err_code ask_wanted(struct upload *upload, struct err *err)
     }
     if (code == ERR_OK) {
         code = store_artifact_wanted(*upload->reader, upload->hash.hex, &wanted, err);
+    }
+    if (code == ERR_OK && !wanted && upload->sender != NULL) {
+        code = store_hash_is_claimed(*upload->reader, upload->hash.hex, &wanted, err);
     }
     upload->outcome.unwanted = !wanted;
     return code;
@@ -45,13 +50,31 @@ static enum err_code check_room(const struct upload *upload, struct err *err)
     return artifact_files_fit(config->home, upload->size, err);
 }
 
+/* Moves a sender's verified file to those of everybody else. The empty part shows until
+ * the claim is confirmed that the upload was not abandoned. */
+static enum err_code publish(const struct upload *upload, struct err *err)
+{
+    if (upload->sender == NULL) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *shared = artifact_files_dir(upload->config->home);
+    AUTO_FREE char *dir = claim_upload_dir(upload->config->home, upload->sender);
+    AUTO_FREE char *path = blob_path(dir, &upload->hash);
+    AUTO_FREE char *part = mem_printf("%s.part", path);
+    IGNORE_ERR(fsx_write_atomic(part, "", 0, 0600, NULL), "only its time is used");
+    return blob_keep_file(shared, path, &upload->hash, err);
+}
+
 static enum err_code run_open(struct upload *upload, struct err *err)
 {
     struct outcome *outcome = &upload->outcome;
     struct room *room = &upload->room;
     const char *home = upload->config->home;
-    AUTO_FREE char *dir = artifact_files_dir(home);
+    AUTO_FREE char *dir = claim_upload_dir(home, upload->sender);
     enum err_code code = ask_wanted(upload, err);
+    /* No response to a sender may depend on what others have. */
+    bool trusted = upload->sender == NULL;
+    outcome->unwanted = outcome->unwanted && trusted;
     if (code == ERR_OK && room->count) {
         room->used_bytes = artifact_files_tidy(
             home, room->tidy ? *upload->reader : NULL, &room->recount.skip);
@@ -59,13 +82,13 @@ static enum err_code run_open(struct upload *upload, struct err *err)
     if (code != ERR_OK || outcome->unwanted) {
         return code;
     }
-    if (artifact_files_have(home, &upload->hash)) {
+    if (trusted && artifact_files_have(home, &upload->hash)) {
         outcome->whole = true;
         return ERR_OK;
     }
     code = check_room(upload, err);
     if (code != ERR_OK) {
-        artifact_files_refuse(home, &upload->hash, err->msg);
+        artifact_files_refuse(dir, &upload->hash, err->msg);
         return code;
     }
     code = blob_part_open(dir, &upload->hash, upload->size, &upload->part, err);
@@ -73,7 +96,7 @@ static enum err_code run_open(struct upload *upload, struct err *err)
         outcome->have = blob_part_have(upload->part);
     }
     outcome->whole = code == ERR_EXISTS;
-    return code == ERR_EXISTS ? ERR_OK : code;
+    return code == ERR_EXISTS ? publish(upload, err) : code;
 }
 
 static enum err_code run_write(struct upload *upload, struct err *err)
@@ -86,6 +109,7 @@ static enum err_code run_write(struct upload *upload, struct err *err)
     }
     if (code == ERR_OK && blob_part_have(upload->part) == upload->size) {
         code = blob_part_finish(upload->part, err);
+        code = code == ERR_OK ? publish(upload, err) : code;
         upload->outcome.whole = code == ERR_OK;
     }
     upload->outcome.have = blob_part_have(upload->part);
@@ -100,7 +124,9 @@ static enum err_code run_check(struct upload *upload, struct err *err)
     if (code == ERR_OK && upload->outcome.unwanted) {
         artifact_files_release(upload->config->home, &upload->hash);
     }
-    artifact_files_refuse(upload->config->home, &upload->hash, NULL);
+    AUTO_FREE char *dir = claim_upload_dir(upload->config->home, upload->sender);
+    artifact_files_refuse(dir, &upload->hash, NULL);
+    upload->outcome.unwanted = upload->outcome.unwanted && upload->sender == NULL;
     return code;
 }
 

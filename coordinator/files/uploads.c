@@ -19,6 +19,7 @@
 #include "base/num.h"
 #include "base/owned.h"
 #include "base/str.h"
+#include "store/claims.h"
 #include "store/store.h"
 
 /* Files written at once: more would only move the disk's head. */
@@ -34,7 +35,7 @@ struct offer {
 
 struct uploads {
     struct uploads_config config;
-    struct map_str open; /* hash → struct upload */
+    struct map_str open; /* hash and sender → struct upload */
     VEC(struct offer) waiting;
     struct list askers;  /* uploads whose step asks the store */
     struct list writers; /* … writes */
@@ -56,6 +57,7 @@ static void answer_one(struct upload *upload, uint64_t peer, struct upload_answe
 {
     const struct uploads *uploads = upload->owner;
     what.hash = upload->hash;
+    what.sender = upload->sender;
     if (peer != 0 && !uploads->cancelled) {
         uploads->config.answer(uploads->config.ctx, peer, &what);
     }
@@ -73,10 +75,26 @@ static void answer_all(struct upload *upload, struct upload_answer what)
 /* ---- life of an upload -------------------------------------------------------------
  */
 
-static struct upload *upload_find(const struct uploads *uploads,
-                                  const struct blob_hash *hash)
+static char *sender_of(const struct uploads *uploads, uint64_t peer)
 {
-    return map_str_get(&uploads->open, str_from(hash->hex));
+    const struct uploads_config *config = &uploads->config;
+    char sender[CLAIM_SENDER_LEN + 1];
+    return config->sender != NULL && config->sender(config->ctx, peer, sender)
+               ? mem_strdup(sender)
+               : NULL;
+}
+
+static char *key_of(const struct blob_hash *hash, const char *sender)
+{
+    return mem_printf("%s%s", hash->hex, sender != NULL ? sender : "");
+}
+
+static struct upload *
+upload_find(const struct uploads *uploads, uint64_t peer, const struct blob_hash *hash)
+{
+    AUTO_FREE char *sender = sender_of(uploads, peer);
+    AUTO_FREE char *key = key_of(hash, sender);
+    return map_str_get(&uploads->open, str_from(key));
 }
 
 static void upload_free(struct upload *upload)
@@ -85,6 +103,7 @@ static void upload_free(struct upload *upload)
     pieces_fini(&upload->pieces);
     pieces_fini(&upload->writing);
     vec_fini(&upload->others);
+    mem_free(upload->sender);
     mem_free(upload);
 }
 
@@ -100,7 +119,7 @@ static void upload_queue(struct upload *upload, enum step step)
 
 static void upload_open(struct uploads *uploads, const struct offer *offer)
 {
-    ASSERT(upload_find(uploads, &offer->hash) == NULL);
+    ASSERT(upload_find(uploads, offer->peer, &offer->hash) == NULL);
     struct upload *upload = mem_alloc(sizeof *upload);
     upload->owner = uploads;
     upload->config = &uploads->config;
@@ -109,7 +128,9 @@ static void upload_open(struct uploads *uploads, const struct offer *offer)
     upload->size = offer->size;
     upload->peer = offer->peer;
     upload->heard = uploads->now;
-    map_str_set(&uploads->open, str_from(upload->hash.hex), upload);
+    upload->sender = sender_of(uploads, offer->peer);
+    AUTO_FREE char *key = key_of(&upload->hash, upload->sender);
+    map_str_set(&uploads->open, str_from(key), upload);
     upload_queue(upload, STEP_OPEN);
 }
 
@@ -125,7 +146,8 @@ static void upload_close(struct upload *upload)
 {
     struct uploads *uploads = upload->owner;
     ASSERT(!upload->busy);
-    map_str_del(&uploads->open, str_from(upload->hash.hex));
+    AUTO_FREE char *key = key_of(&upload->hash, upload->sender);
+    map_str_del(&uploads->open, str_from(key));
     upload_release_quota(upload, false);
     upload_free(upload);
 }
@@ -263,7 +285,7 @@ static void offer_again(struct upload *upload, uint64_t peer)
 /* Opens the file, or joins those who have it. */
 static void offer_take(struct uploads *uploads, const struct offer *offer)
 {
-    struct upload *upload = upload_find(uploads, &offer->hash);
+    struct upload *upload = upload_find(uploads, offer->peer, &offer->hash);
     if (upload != NULL) {
         offer_again(upload, offer->peer);
     } else {
@@ -402,7 +424,7 @@ void uploads_offer(struct uploads *uploads,
     if (uploads->cancelled) {
         return;
     }
-    if (upload_find(uploads, hash) != NULL) {
+    if (upload_find(uploads, peer, hash) != NULL) {
         offer_take(uploads, &offer);
     } else {
         offer_wait(uploads, &offer);
@@ -416,7 +438,7 @@ void uploads_take_over(struct uploads *uploads,
                        const struct blob_hash *hash,
                        struct mono now)
 {
-    struct upload *upload = upload_find(uploads, hash);
+    struct upload *upload = upload_find(uploads, peer, hash);
     if (upload == NULL || upload->busy) {
         return;
     }
@@ -438,7 +460,7 @@ void uploads_piece(struct uploads *uploads,
                    struct str data,
                    struct mono now)
 {
-    struct upload *upload = upload_find(uploads, hash);
+    struct upload *upload = upload_find(uploads, peer, hash);
     uploads->now = now;
     if (uploads->cancelled || upload == NULL || upload->peer != peer
         || offset > upload->size || data.len > upload->size - offset) {

@@ -34,6 +34,7 @@ struct upload_answer {
     bool resend;           /* go on from there */
     enum err_code refused; /* as in BlobHave of winnow.proto */
     const char *text;      /* why; may be NULL */
+    const char *sender;    /* see uploads_config; NULL: none */
 };
 
 struct uploads_config {
@@ -42,6 +43,9 @@ struct uploads_config {
     uint64_t quota_bytes;   /* all artifacts together; 0: as the disk allows */
     bool drains;            /* they leave by themselves, so room will come soon */
     void (*answer)(void *ctx, uint64_t peer, const struct upload_answer *answer);
+    /* May be NULL. True for a peer that must send each file in full, apart from all
+     * other senders (store/claims.h). */
+    bool (*sender)(void *ctx, uint64_t peer, char *sender_out);
     /* A file that was refused for lack of room, once until there is some again. */
     void (*no_room)(void *ctx, const char *why);
     /* After uploads_cancel, when something on the pool has ended. */

@@ -52,6 +52,7 @@ struct upload {
                                      at a time; NULL until the first */
     struct list_node node; /* in one of the owner's queues, or nowhere while it runs */
     struct blob_hash hash;
+    char *sender; /* owned; NULL: any trusted peer may send it */
     uint64_t size;
     uint64_t peer; /* that sends it; 0: nobody */
     struct mono heard;

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "base/times.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/peers/agent_claims.h"
 #include "coordinator/peers/agent_rights.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/requests/requests.h"
@@ -184,7 +185,11 @@ static void to_engine(struct coordinator *c,
     } else if (msg->type == MSG_REPORT && session->ahead_ms != 0) {
         wire_mend_times(&c->wire, &event, session->ahead_ms);
     }
-    coordinator_step(c, &event);
+    if (msg->type == MSG_REPORT) {
+        agent_claims_report(c, &event);
+    } else {
+        coordinator_step(c, &event);
+    }
 }
 
 /* Older agents do not name the attempt, and send these verbs only for trials. */

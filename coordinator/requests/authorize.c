@@ -284,8 +284,10 @@ enum err_code request_authorize_op(const struct request *request,
             err, ERR_DENIED,
             "only the coordinator records deliveries: use winnow webhooks skip");
     }
-    /* An agent has hashed the file of its trial itself. */
-    if (op->endpoint == EP_ARTIFACT_KEEP && op->who.kind == PRINCIPAL_USER
+    /* Agents name their trials' files in reports, so they do not need this request. */
+    if (op->endpoint == EP_ARTIFACT_KEEP
+        && (op->who.kind == PRINCIPAL_USER
+            || (op->who.kind == PRINCIPAL_TRIAL && policy_has_users(caller.policy)))
         && !may_name_hash(&caller, json_text(op->request, "hash"))) {
         return err_set(err, ERR_STATE,
                        "the content of '%.100s' must be uploaded before it is added",

@@ -15,6 +15,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
+#include "store/claims.h"
 #include "store/offloaded.h"
 #include "store/store.h"
 #include "store/track/approvals.h"
@@ -37,18 +38,21 @@ enum column {
 
 /* Whether the file is here; else how far it has come, and why it does not. */
 static void put_state(const struct store_reader *reader,
-                      const struct artifact_hash *hash,
+                      const char *hex,
+                      const char *sender,
                       json_t *object)
 {
     struct stat status;
-    AUTO_FREE char *file = artifact_file(reader->home, hash);
+    AUTO_FREE char *dir = claim_upload_dir(reader->home, sender);
+    AUTO_FREE char *file = mem_printf("%s/%.2s/%s", dir, hex, hex);
     AUTO_FREE char *part = mem_printf("%s.part", file);
     AUTO_FREE char *refused = mem_printf("%s.refused", file);
     AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
-    char hex[2 * ARTIFACT_HASH_BYTES + 1];
-    artifact_hash_print(hash, hex);
     bool local = stat(file, &status) == 0;
-    if (local || offloaded_find(reader->home, hex, NULL)) {
+    if (sender != NULL) {
+        json_put_str(object, "sender", sender);
+    }
+    if (sender == NULL && (local || offloaded_find(reader->home, hex, NULL))) {
         json_put_str(object, "state", "here");
         if (!local) {
             json_put_str(object, "place", "bucket");
@@ -75,12 +79,13 @@ static json_t *file_json(const struct store_reader *reader, struct stmt *row)
     put_col_i64(object, "size", row, COL_SIZE);
     put_col_i64(object, "time", row, COL_TIME);
     put_col_i64(object, "attempt", row, COL_ATTEMPT);
-    if (bytes != NULL && len == sizeof hash.bytes) {
+    if (bytes != NULL && len >= sizeof hash.bytes) {
+        AUTO_FREE char *sender = claim_sender(row, COL_HASH);
         char hex[2 * ARTIFACT_HASH_BYTES + 1];
-        memcpy(hash.bytes, bytes, len);
+        memcpy(hash.bytes, bytes, sizeof hash.bytes);
         artifact_hash_print(&hash, hex);
         json_put_str(object, "hash", hex);
-        put_state(reader, &hash, object);
+        put_state(reader, hex, sender, object);
     }
     return object;
 }
@@ -198,5 +203,15 @@ enum err_code store_artifact_wanted(struct store_reader *reader,
         return err_set(err, ERR_INVALID, "'%.80s' is not a SHA-256 hash", hash);
     }
     *wanted_out = artifact_is_wanted(&reader->db, &key);
+    return db_end(&reader->db, err);
+}
+
+enum err_code store_hash_is_claimed(struct store_reader *reader,
+                                    const char *hash,
+                                    bool *claimed_out,
+                                    struct err *err)
+{
+    struct claim claim;
+    *claimed_out = claim_parse(hash, &claim) && claims_exist(&reader->db, claim.bytes);
     return db_end(&reader->db, err);
 }

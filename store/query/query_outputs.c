@@ -15,6 +15,7 @@
 #include "core/output_names.h"
 #include "core/record.h"
 #include "core/states.h"
+#include "store/claims.h"
 #include "store/track/trial_ranking.h"
 
 /* An output of which nothing has arrived for so long counts as lost. */
@@ -237,11 +238,11 @@ static void put_model(const struct result *result)
 static int64_t
 written_ms(const struct result *result, const json_t *file, const char *suffix)
 {
-    struct artifact_hash hash = { { 0 } };
+    const char *hex = json_text(file, "hash");
     struct stat status;
-    IGNORE_ERR(artifact_hash_parse(json_text(file, "hash"), &hash), "it was printed");
-    AUTO_FREE char *artifact = artifact_file(result->reader->home, &hash);
-    AUTO_FREE char *path = mem_printf("%s%s", artifact, suffix);
+    AUTO_FREE char *dir =
+        claim_upload_dir(result->reader->home, json_str(file, "sender"));
+    AUTO_FREE char *path = mem_printf("%s/%.2s/%s%s", dir, hex, hex, suffix);
     return stat(path, &status) == 0
                ? status.st_mtim.tv_sec * MS_PER_S + status.st_mtim.tv_nsec / NS_PER_MS
                : 0;

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "core/tracking/artifact_path.h"
+#include "store/claims.h"
 #include "store/track/approvals.h"
 
 /* Owned. "" and "." stand for the run's own folder; a slash at the end is allowed. */
@@ -143,6 +144,9 @@ static void find(struct track *t)
         memcpy(hash.bytes, bytes, len);
         artifact_hash_print(&hash, hex);
     }
+    if (len > sizeof hash.bytes) { /* a claim */
+        db_fail(t->db, ERR_NOTFOUND, "the file's content has not been uploaded yet");
+    }
     strbuf_adds(t->out, hex);
     if (json_flag(t->request, "with_size")) {
         strbuf_addf(t->out, " %lld", (long long)col_i64(row, 1));
@@ -169,6 +173,16 @@ static void find_of_version(struct track *t)
 
 static void keep(struct track *t)
 {
+    struct claim claim;
+    if (t->op->who.kind == PRINCIPAL_OWNER
+        && claim_parse(json_text(t->request, CLAIM_CONFIRM_FIELD), &claim)) {
+        claims_confirm(t->db, &claim);
+        return;
+    }
+    if (!claim_parse(json_text(t->request, "hash"), &claim)) {
+        db_fail(t->db, ERR_INVALID, "the file's hash is not a SHA-256 hash");
+        return;
+    }
     AUTO_FREE char *path = file_of(t);
     struct track_run run = holder_of(t, true);
     struct record record = { .run_key = run.run };

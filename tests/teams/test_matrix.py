@@ -380,6 +380,8 @@ def check_operation(world, clients, case, writes, ways):
         return
     prepare = case.before or (lambda world: None)
     prepare(world)
+    wait_for("the trial's uploads", lambda: not world.snapshot.execute(
+        "SELECT 1 FROM artifacts WHERE length(hash) > 32").fetchall())  # see store/claims.h
     commits = world.commits()
     world.snapshot.execute("BEGIN")
     world.snapshot.execute("SELECT 1 FROM meta").fetchall()
