@@ -68,7 +68,7 @@ static void add_warning(struct evaluation *e, struct str text)
 /* ---- responses ---- */
 
 /* Integers beyond 64 bits, which jansson refuses, are kept as strings. */
-static json_t *parse_label(struct str text)
+json_t *evaluate_parse_label(struct str text)
 {
     json_t *label = NULL;
     if (json_parse(text.ptr, text.len, &label, NULL) == ERR_OK) {
@@ -82,7 +82,9 @@ static json_t *parse_label(struct str text)
 static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
 {
     const struct reply *reply = &e->chunk->replies[at];
-    AUTO_JSON json_t *label = parse_label(reader_label(e->file.reader, at));
+    const struct evaluate_feed *feed = e->config->feed;
+    AUTO_JSON json_t *label =
+        feed == NULL ? evaluate_parse_label(reader_label(e->file.reader, at)) : NULL;
     AUTO_JSON json_t *prediction = NULL;
     struct err why = { 0 };
     struct err cause = { 0 };
@@ -97,6 +99,10 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
                                      .label = label,
                                      .prediction = prediction,
                                      .error = why.msg };
+    if (feed != NULL) {
+        feed->record(feed->ctx, &row);
+        return;
+    }
     result_files_format_row(&row, results);
     if (measure_add(e->measure, 0, &row, &cause) != ERR_OK
         && e->rejected++ < REJECTED_REPORTED_MAX) {
@@ -177,9 +183,12 @@ static enum err_code read_request(struct evaluation *e, struct err *err)
 static enum err_code next_chunk(struct evaluation *e)
 {
     size_t rows = e->config->options->batching == BATCHING_OFF ? 1 : CHUNK_ROWS_MAX;
+    const struct evaluate_feed *feed = e->config->feed;
     enum err_code code = e->chunk != NULL ? record_chunk(e) : ERR_OK;
     if (code == ERR_OK) {
-        code = reader_next(e->file.reader, rows, &e->chunk, e->err);
+        code = feed != NULL
+                   ? feed->next(feed->ctx, e->file.reader, rows, &e->chunk, e->err)
+                   : reader_next(e->file.reader, rows, &e->chunk, e->err);
     }
     if (code == ERR_OK && e->chunk != NULL) {
         struct range all = { 0, chunk_rows(e->chunk) };
@@ -313,6 +322,9 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
                     str_from(batch_verdict_text(BATCH_UNVERIFIABLE, BATCH_CHECK_ROWS)));
     }
     json_put(e->summary, "label", json_utf8(e->file.label));
+    if (config->feed != NULL) {
+        return ERR_OK;
+    }
     enum err_code code =
         measure_end(e->measure, &config->options->measure, &report, e->err);
     *out = report.versions[0].metrics;
@@ -334,7 +346,9 @@ evaluate(const struct evaluate_config *config, struct metrics *out, struct err *
                             .kind = program_kind(&config->folder->model),
                             .measure = measure_create(names, ARRAY_LEN(names)),
                             .results_fd = -1,
-                            .summary = json_object(),
+                            .summary = config->feed != NULL
+                                           ? json_incref(config->feed->summary)
+                                           : json_object(),
                             .batch_check = batch_check_create(),
                             .err = err };
     json_put(e.summary, "warnings", json_array());

@@ -19,6 +19,22 @@ struct evaluate_options {
     enum batching batching;
 };
 
+struct chunk;
+struct reader;
+
+/* Supplies other rows than the file's, and takes their predictions unmeasured. */
+struct evaluate_feed {
+    /* As reader_next. All rows of the previous chunk have been recorded. */
+    enum err_code (*next)(void *ctx,
+                          struct reader *reader,
+                          size_t rows,
+                          struct chunk **out,
+                          struct err *err);
+    void (*record)(void *ctx, const struct measure_row *row); /* without its label */
+    void *ctx;
+    json_t *summary; /* an object that gets the fields of evaluation.json */
+};
+
 /* All borrowed. */
 struct evaluate_config {
     const struct model_folder *folder;
@@ -27,6 +43,7 @@ struct evaluate_config {
     const struct evaluate_options *options;
     const char *results; /* directory for result_files.h; NULL: only the metrics */
     warn_fn *log;
+    const struct evaluate_feed *feed; /* NULL: none. With one, there are no results */
 };
 
 /* Rows without a label and rows that the model rejects are counted, and the first few
@@ -34,5 +51,8 @@ struct evaluate_config {
 enum err_code evaluate(const struct evaluate_config *config,
                        struct metrics *out,
                        struct err *err) MUST_USE;
+
+/* The value of a text from reader_label; owned. */
+json_t *evaluate_parse_label(struct str text) MUST_USE;
 
 #endif

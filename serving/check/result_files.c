@@ -169,6 +169,14 @@ download_next(struct download *download, json_t **out, struct err *err)
                              err);
 }
 
+enum err_code result_files_read_json(
+    struct look *look, const char *run, const char *name, json_t **out, struct err *err)
+{
+    CLEANUP(download_fini) struct download download = { .file = NULL };
+    enum err_code code = download_open(look, run, name, &download, err);
+    return code == ERR_OK ? download_next(&download, out, err) : code;
+}
+
 enum err_code result_files_read(struct look *look,
                                 const char *run,
                                 struct measure *measure,
@@ -176,11 +184,9 @@ enum err_code result_files_read(struct look *look,
                                 json_t **summary_out,
                                 struct err *err)
 {
-    CLEANUP(download_fini) struct download summary = { .file = NULL };
     CLEANUP(download_fini) struct download rows = { .file = NULL };
     if (download_open(look, run, PREDICTIONS, &rows, err) != ERR_OK
-        || download_open(look, run, SUMMARY, &summary, err) != ERR_OK
-        || download_next(&summary, summary_out, err) != ERR_OK) {
+        || result_files_read_json(look, run, SUMMARY, summary_out, err) != ERR_OK) {
         return err->code;
     }
     for (;;) {

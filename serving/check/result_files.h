@@ -24,7 +24,13 @@ result_files_finish(const char *dir, const json_t *summary, struct err *err) MUS
 
 /* Whether both files of the run are stored. */
 bool result_files_exist(struct look *look, const char *run);
-/* Waits for their upload, adds the run's rows to a version of the measure, and returns
+/* Waits for the upload of an artifact that is one line of JSON, and parses it. */
+enum err_code result_files_read_json(struct look *look,
+                                     const char *run,
+                                     const char *name,
+                                     json_t **out,
+                                     struct err *err) MUST_USE;
+/* Waits for both files, adds the run's rows to a version of the measure, and returns
  * evaluation.json. */
 enum err_code result_files_read(struct look *look,
                                 const char *run,
