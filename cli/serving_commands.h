@@ -17,8 +17,12 @@
 #define MODELS_COMMAND \
     { .name = "models", .fn = cmd_models, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX, \
       .options = OPTS(QUERY, SEARCH, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET, OPT_BY, \
-                      OPT_APPROVALS, OPT_ALLOW_UNPINNED, CHECK_OPTIONS), \
+                      OPT_APPROVALS, OPT_ALLOW_UNPINNED, CHECK_OPTIONS, \
+                      PERMUTATION_OPTIONS), \
       .says = { { OPT_UNSET, "remove an alias or tag (repeatable)" }, \
+                { OPT_METRIC, "metric for importance (default: rmse, log_loss or accuracy)" }, \
+                { OPT_REPEATS, "shuffles of each column (default 5)" }, \
+                { OPT_SEED, "random seed of the shuffles and the sample (default 0)" }, \
                 { OPT_FILTER, "filter, such as \"name LIKE 'digits%'\"" }, \
                 { OPT_ORDER_BY, "sort order, such as 'name desc'" } }, \
       .summary = "Manage the model registry: versions, aliases and stages", \
@@ -34,6 +38,8 @@
               "  check VERSION           evaluate a version on --data, as a trial; the exit\n" \
               "                          status is 1 if a --require condition fails, and 3 if\n" \
               "                          the alias awaits approval\n" \
+              "  importance VERSION      rank the model's input columns by the loss of a metric\n" \
+              "                          when each is shuffled in --data, as a trial\n" \
               "  protect MODEL NAME…     reserve aliases or stages for those named with --by\n" \
               "  unprotect MODEL NAME…   lift such protections\n" \
               "  protections [MODEL]     list them\n" \
@@ -60,6 +66,7 @@
                  "  winnow models alias digits/latest champion\n" \
                  "  winnow models check digits/7 --data held-out.csv --against champion \\\n" \
                  "    --require 'accuracy > champion + 0.002'\n" \
+                 "  winnow models importance digits/7 --data held-out.csv\n" \
                  "  winnow models protect digits champion Production --by @leads --approvals 2\n" \
                  "  winnow models show digits@champion\n" }
 
@@ -107,7 +114,7 @@
 
 #define EVALUATE_COMMAND \
     { .name = "evaluate", .fn = cmd_evaluate, .hidden = true, .args = "FILE [COLUMN]", .args_min = 1, \
-      .args_max = 2, .options = OPTS(OPT_TO, EVALUATE_OPTIONS), \
+      .args_max = 2, .options = OPTS(OPT_TO, EVALUATE_OPTIONS, PERMUTATION_OPTIONS), \
       .summary = "Evaluate a model inside a trial of `winnow models check`" }
 
 #define WORKER_COMMAND \

@@ -78,6 +78,8 @@ int cmd_manual(const struct opts *opts);
 int cmd_worker(const struct opts *opts);
 /* Inside a trial of `models check`. */
 int cmd_evaluate(const struct opts *opts);
+#define PERMUTATION_OPTIONS OPT_METRIC, OPT_REPEATS, OPT_SEED, OPT_GROUP, OPT_MAX_ROWS
+int cmd_feature_importance(const struct opts *opts);
 /* Runs a Python with the embedded packages; returns only on failure. */
 int cmd_with_python(const struct opts *opts);
 int cmd_version(const struct opts *opts);

@@ -214,9 +214,10 @@ enum err_code opt_parse(
         size_t id = id_of_code(code);
         ASSERT(id < OPT_NR);
         const char *value = optarg != NULL ? optarg : "";
-        bool repeats = id == OPT_SET || id == OPT_UNSET || id == OPT_EXPERIMENT
-                       || id == OPT_REQUIRE || id == OPT_COLUMN_TYPE || id == OPT_NA
-                       || id == OPT_BY || id == OPT_AGAIN || id == OPT_REUSE;
+        bool repeats = id == OPT_GROUP || id == OPT_SET || id == OPT_UNSET
+                       || id == OPT_EXPERIMENT || id == OPT_REQUIRE
+                       || id == OPT_COLUMN_TYPE || id == OPT_NA || id == OPT_BY
+                       || id == OPT_AGAIN || id == OPT_REUSE;
         if (!repeats && opts.values[id] != NULL
             && strcmp(opts.values[id], value) != 0) {
             replaced[id] = true;

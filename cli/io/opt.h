@@ -209,6 +209,8 @@
       "positive class for precision and recall (default: 1, true or yes)")             \
     X(CLASSES, "classes", 0, "A,B,C",                                                  \
       "the classes in the order of the model's probabilities (default: sorted)")       \
+    X(GROUP, "group", 0, "NAME=A,B", "shuffle these columns together (repeatable)")    \
+    X(MAX_ROWS, "max-rows", 0, "N", "use a sample of at most N rows (default 10000)")  \
     X(AGAINST, "against", 0, "VERSION",                                                \
       "alias or version to compare with on the same rows")                             \
     X(REQUIRE, "require", 0, "EXPR",                                                   \
@@ -288,7 +290,7 @@ struct verb {
         enum opt_id id;
         const char *help;  /* NULL: none */
         const char *value; /* NULL: as elsewhere */
-    } says[4];
+    } says[8];
     const char *summary; /* one line, no full stop */
     const char *text;    /* paragraphs for --help; NULL: none */
     const char *example; /* one command line or more */

@@ -238,6 +238,14 @@ static enum err_code check(struct models *models, struct err *err)
     return ERR_OK;
 }
 
+static enum err_code importance(struct models *models, struct err *err)
+{
+    UNUSED(err);
+    look_close(mem_take(&models->look));
+    models->status = cmd_feature_importance(models->opts);
+    return ERR_OK;
+}
+
 /* ---- the words ---- */
 
 #define SEARCH  OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE
@@ -263,6 +271,20 @@ static const struct word words[] = {
     { "add", models_add, "NAME FOLDER | RUN [PATH]", 2, 3, OPTS(OPT_MESSAGE),
       "register create new" },
     { "check", check, "VERSION", 1, 1, OPTS(CHECK), "evaluate test" },
+    { "importance", importance, "VERSION", 1, 1,
+      OPTS(OPT_DATA,
+           OPT_LABEL,
+           OPT_ENV,
+           OPT_HTTP,
+           OPT_QUIET,
+           OPT_TASK,
+           OPT_POS_LABEL,
+           OPT_CLASSES,
+           OPT_PARAMS,
+           OPT_BATCH,
+           TABLE_OPTIONS,
+           PERMUTATION_OPTIONS),
+      "explain" },
     { "stage", stage, "VERSION STAGE", 2, 2, OPTS(OPT_ARCHIVE),
       "transition promote move" },
     { "request", request, "VERSION STAGE|ALIAS", 2, 2, OPTS(OPT_MESSAGE), "ask" },
@@ -330,8 +352,8 @@ check_word(const struct word *word, const struct opts *opts, struct err *err)
         return err_set(err, ERR_USAGE, "expected: winnow models %s %s", word->name,
                        word->args);
     }
-    const uint8_t *all =
-        OPTS(SEARCH, CHECK, PROTECT, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET);
+    const uint8_t *all = OPTS(SEARCH, CHECK, PERMUTATION_OPTIONS, PROTECT, OPT_MESSAGE,
+                              OPT_ARCHIVE, OPT_UNSET);
     for (; *all != OPT_NR; all++) {
         enum opt_id id = (enum opt_id) * all;
         if (opt_given(opts, id) && !opts_have(word->options, id)) {

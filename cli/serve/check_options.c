@@ -3,6 +3,7 @@
 #include "cli/serve/check_options.h"
 
 #include "base/mem.h"
+#include "cli/io/cmd.h"
 #include "cli/io/table_options.h"
 
 enum err_code check_options_read(const struct opts *opts,
@@ -19,6 +20,34 @@ enum err_code check_options_read(const struct opts *opts,
     return table_options_from_args(opts, &out->table, err);
 }
 
+enum err_code check_options_permutation(const struct opts *opts,
+                                        struct evaluate_options *evaluate,
+                                        struct permutation_options *out,
+                                        struct err *err)
+{
+    static_assert(PERMUTATION_GROUPS_MAX >= OPT_REPEATS_MAX, "all groups fit");
+    struct opt_reader r = { opts, err, check_options_read(opts, evaluate, err) };
+    *out = (struct permutation_options){ .rows_max = 10000 };
+    opt_u32(&r, OPT_REPEATS, 1, &out->repeats);
+    opt_u32(&r, OPT_SEED, 0, &out->seed);
+    opt_u32(&r, OPT_MAX_ROWS, 2, &out->rows_max);
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        const char *group = opts->repeats[i].value;
+        if (opts->repeats[i].id != OPT_GROUP) {
+            continue;
+        }
+        if (group[0] == '=' || strchr(group, '=') == NULL) {
+            return err_set(err, ERR_USAGE,
+                           "--group is '%.60s': expected NAME=COLUMN,COLUMN", group);
+        }
+        out->groups[out->groups_len++] = group;
+    }
+    return r.code != ERR_OK
+               ? r.code
+               : permutation_parse_metric(opts->values[OPT_METRIC], &out->metric,
+                                          &evaluate->measure.task, err);
+}
+
 static void add_option(json_t *list, enum opt_id id, const char *value)
 {
     AUTO_FREE char *option = mem_printf("%s=%s", opt_name(id), value);
@@ -28,8 +57,9 @@ static void add_option(json_t *list, enum opt_id id, const char *value)
 json_t *check_options_forward(const struct opts *opts)
 {
     json_t *list = json_array();
-    for (const uint8_t *id = OPTS(OPT_PARAMS, OPT_BATCH, TABLE_OPTIONS); *id != OPT_NR;
-         id++) {
+    for (const uint8_t *id =
+             OPTS(OPT_PARAMS, OPT_BATCH, TABLE_OPTIONS, PERMUTATION_OPTIONS);
+         *id != OPT_NR; id++) {
         size_t before = json_array_size(list);
         for (size_t i = 0; i < opts->repeats_len; i++) {
             if (opts->repeats[i].id == *id) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_evaluate.c – `winnow evaluate`: the command of the trial of `winnow models
- * check`. It runs in the model's directory and prints the metrics. */
+ * check` and, with --repeats, of `models importance`. It runs in the model's directory
+ * and prints the metrics. */
 #include "cli/io/cmd.h"
 
 #include <math.h>
@@ -34,16 +35,19 @@ int cmd_evaluate(const struct opts *opts)
                                             .options = &options,
                                             .results = opts->values[OPT_TO],
                                             .log = output_say };
+    struct permutation_options permutation;
     struct metrics metrics;
     struct where where;
     struct err err = { 0 };
     where_resolve(opts, &where);
-    enum err_code code = check_options_read(opts, &options, &err);
+    enum err_code code = check_options_permutation(opts, &options, &permutation, &err);
     if (code == ERR_OK) {
         code = model_folder_open(&where, ".", &folder, &err);
     }
     if (code == ERR_OK) {
-        code = evaluate(&config, &metrics, &err);
+        code = permutation.repeats > 0
+                   ? permutation_compute(&config, &permutation, &metrics, &err)
+                   : evaluate(&config, &metrics, &err);
     }
     if (code == ERR_OK) {
         return print_metrics(&metrics);

@@ -65,6 +65,7 @@ PARTS = {
     "optuna-import": Part("optuna", "import_optuna.check_all"),
     "datasets": Part("mlflow", "mlflow_datasets.check"),
     "teams": Part("mlflow openssl", "mlflow_teams.check"),
+    "feature-importance": Part("mlflow xgboost scikit-learn pandas", "feature_importance.check"),
     "models": Part("mlflow xgboost lightgbm catboost scikit-learn pandas", "models.run.check_all"),
 }
 

@@ -341,6 +341,8 @@ MODELS = [
     Error(f"{CHECK} --data rows.csv [--delimiter abc]", "--delimiter"),
     Error(f"{CHECK} --data rows.csv [--column-type y]", "--column-type"),
     Effect(f"{CHECK} --data rows.csv [--na 0]", "label is missing in 1 of 2 rows"),
+    TestedIn("models [--metric] [--repeats] [--seed] [--group] [--max-rows]",
+             "monitoring/test_feature_importance.py:command"),
     *[Error(f"{line} [--env no-env]", "no-env")
       for line in [f"{CHECK} --data rows.csv", f"{SERVE} --web none", f"{SCORE} rows.csv"]],
     *[Error(f"{line} [--address 127.0.0.1:no-port]", "no-port")

@@ -9,6 +9,9 @@ target_compile_definitions(test_serving_request PRIVATE
 add_unit_test(serving_golden test_golden.c LIBS serving_model base_sys)
 target_compile_definitions(test_serving_golden PRIVATE
   "GOLDEN=\"${PROJECT_SOURCE_DIR}/tests/golden\"")
+add_unit_test(permutation test_permutation.c LIBS serving_importance)
+target_compile_definitions(test_permutation PRIVATE
+  "GOLDEN=\"${PROJECT_SOURCE_DIR}/tests/golden\"")
 add_unit_test(serving_link test_link.c LIBS serving)
 add_subdirectory(engine)
 add_unit_test(serving_dispatcher test_dispatcher.c fake_worker.c LIBS serving)

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* importance_run.c – submits the trial, and links its run from the version. */
+#include "serving/importance/importance_run.h"
+
+#include "base/json_reader.h"
+#include "mlflow/registry/check_tags.h"
+#include "serving/check/result_files.h"
+#include "serving/deploy/workers.h"
+#include "serving/importance/permutation.h"
+
+enum err_code
+importance_run(struct check *check, bool is_remote, json_t **out, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *response = NULL;
+    const struct where *where = check->config.where;
+    struct check_trial *trial = &check->own.trial;
+    const struct check_trial_config config = { .folder = &check->own.folder,
+                                               .data = &check->data,
+                                               .measure = &check->measure,
+                                               .env = check->config.env,
+                                               .is_remote = is_remote };
+    if (check_trial_begin(where, &config, trial, err) != ERR_OK
+        || check->config.wait(check->config.ctx, trial->sweep, err) != ERR_OK
+        || check_trial_end(where, trial, err) != ERR_OK
+        || look_open(where, &look, err) != ERR_OK
+        || result_files_read_json(look, trial->run, PERMUTATION_FILE, out, err)
+               != ERR_OK) {
+        if (trial->sweep != NULL && trial->run == NULL) {
+            workers_stop_sweep(where, trial->sweep, "models importance has ended");
+        }
+        return err_wrap(err, "%s cannot be evaluated", check->own.name);
+    }
+    json_put_str(*out, "name", check->own.ref.name);
+    json_put_i64(*out, "version", check->own.ref.version);
+    json_put_str(*out, "run_id", trial->run);
+    AUTO_JSON json_t *request = model_ref_args(&check->own.ref);
+    json_put_str(request, "key", IMPORTANCE_TAG_RUN);
+    json_put_str(request, "value", trial->run);
+    return where_track(where, EP_VERSION_SET_TAG, request, &response, err);
+}
+
+json_t *importance_read(struct look *look, const json_t *version)
+{
+    const char *run = version_tag(version, IMPORTANCE_TAG_RUN);
+    json_t *result = NULL;
+    if (run[0] != '\0') {
+        IGNORE_ERR(result_files_read_json(look, run, PERMUTATION_FILE, &result, NULL),
+                   "the run may have been removed");
+    }
+    return result;
+}
+
+const json_t *importance_find(const json_t *importance, const char *column)
+{
+    const json_t *entries = json_object_get(importance, "columns");
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *members = json_object_get(json_array_get(entries, i), "members");
+        for (size_t k = 0; k < json_array_size(members); k++) {
+            if (str_eq_c(str_from(json_string_value(json_array_get(members, k))),
+                         column)) {
+                return json_array_get(entries, i);
+            }
+        }
+    }
+    return NULL;
+}

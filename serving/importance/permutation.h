@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* permutation.h – computes the permutation importance of a model's inputs, inside a
+ * trial. Blocking. */
+#ifndef SERVING_IMPORTANCE_PERMUTATION_H
+#define SERVING_IMPORTANCE_PERMUTATION_H
+
+#include "serving/check/evaluate.h"
+
+#define PERMUTATION_FILE       "importance.json"
+#define PERMUTATION_GROUPS_MAX 64
+
+/* All borrowed. */
+struct permutation_options {
+    enum metric metric; /* METRIC_NR: the task's default */
+    uint32_t repeats;
+    uint32_t seed;
+    uint32_t rows_max;
+    const char *groups[PERMUTATION_GROUPS_MAX]; /* "NAME=COLUMN,COLUMN" */
+    size_t groups_len;
+    const uint32_t *orders; /* a permutation per repeat; NULL: drawn from the seed */
+};
+
+/* Parses --metric, which may be NULL, and sets the task that it implies. */
+enum err_code permutation_parse_metric(const char *name,
+                                       enum metric *out,
+                                       enum task *task,
+                                       struct err *err) MUST_USE;
+
+/* Writes PERMUTATION_FILE, which docs/guides/feature-importance.md describes, to
+ * config->results, if that is set. *out: the metrics without shuffling. */
+enum err_code permutation_compute(const struct evaluate_config *config,
+                                  const struct permutation_options *options,
+                                  struct metrics *out,
+                                  struct err *err) MUST_USE;
+
+#endif
