@@ -34,7 +34,7 @@ endfunction()
 
 # These need the whole program.
 if(TARGET winnow)
-  foreach(folder contract sim fault integration answers serving teams workflows pools search programs examples python web)
+  foreach(folder contract sim fault integration answers serving teams workflows monitoring pools search programs examples python web)
     add_subdirectory(${folder})
   endforeach()
   add_subdirectory(models)
