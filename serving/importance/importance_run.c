@@ -51,7 +51,7 @@ json_t *importance_read(struct look *look, const json_t *version)
     return result;
 }
 
-const json_t *importance_find(const json_t *importance, const char *column)
+const json_t *importance_of_column(const json_t *importance, const char *column)
 {
     const json_t *entries = json_object_get(importance, "columns");
     for (size_t i = 0; i < json_array_size(entries); i++) {

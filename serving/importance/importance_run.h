@@ -21,6 +21,6 @@ enum err_code importance_run(struct check *check,
 json_t *importance_read(struct look *look, const json_t *version) MUST_USE;
 /* The entry of `columns` whose members include the column; borrowed. NULL: none, or
  * `importance` is NULL. */
-const json_t *importance_find(const json_t *importance, const char *column);
+const json_t *importance_of_column(const json_t *importance, const char *column);
 
 #endif
