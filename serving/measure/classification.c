@@ -295,11 +295,11 @@ static void measure_classes(const struct classification *c,
         return;
     }
     metrics_classification(c->measure->labels.ptr, classifier->predicted.ptr,
-                           c->measure->labels.len, out);
+                           c->measure->weights.ptr, c->measure->labels.len, out);
     if (c->has_positive) {
-        bool is_defined =
-            metrics_one_class(c->measure->labels.ptr, classifier->predicted.ptr,
-                              c->measure->labels.len, c->positive, out);
+        bool is_defined = metrics_one_class(
+            c->measure->labels.ptr, classifier->predicted.ptr, c->measure->weights.ptr,
+            c->measure->labels.len, c->positive, out);
         if (!is_defined) {
             measure_warn(c->report,
                          "precision and recall of %s are 0, because the positive class "
@@ -325,7 +325,7 @@ static void measure_log_loss(const struct classification *c,
             of_label[row] = probability_of(classifier, row, column);
         }
     }
-    metrics_log_loss(of_label, len, out);
+    metrics_log_loss(of_label, c->measure->weights.ptr, len, out);
 }
 
 /* One class against the rest. False: the metrics are undefined for it. */
@@ -341,6 +341,7 @@ static bool rank_column(const struct classification *c,
     AUTO_FREE struct scored_row *rows = mem_alloc_array(len, sizeof *rows);
     for (size_t row = 0; row < len; row++) {
         rows[row].score = score_of(classifier, row, column);
+        rows[row].weight = c->measure->weights.ptr[row];
         rows[row].is_positive = label_value_eq(c->measure->labels.ptr[row],
                                                classifier->columns.ptr[column]);
     }

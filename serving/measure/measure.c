@@ -72,6 +72,7 @@ void measure_destroy(struct measure *measure)
     vec_fini(&measure->rows);
     vec_fini(&measure->labels);
     vec_fini(&measure->lines);
+    vec_fini(&measure->weights);
     label_value_set_fini(&measure->classes);
     label_value_texts_fini(&measure->texts);
     mem_free(measure);
@@ -170,7 +171,8 @@ add_prediction(struct measure *measure, struct predictions *version, json_t *pre
 /* Stores the label, or compares it with that of an earlier version. */
 static bool add_label(struct measure *measure, size_t at, const struct measure_row *row)
 {
-    struct labelled_row added = { .line = row->line };
+    struct labelled_row added = { .line = row->line,
+                                  .weight = row->weight > 0.0 ? row->weight : 1.0 };
     bool is_empty = json_is_string(row->label) && json_string_length(row->label) == 0;
     added.has_label =
         !is_empty && label_value_read(&measure->texts, row->label, &added.label);
@@ -258,6 +260,7 @@ static void select_rows(struct measure *measure, struct measure_report *report)
         if (is_measured(measure, i)) {
             vec_push(&measure->labels, row->label);
             vec_push(&measure->lines, row->line);
+            vec_push(&measure->weights, row->weight);
         }
     }
     label_value_set_sort(&measure->classes);
@@ -358,7 +361,8 @@ static enum err_code measure_regression(const struct measure *measure,
         }
         report->versions[i].form = mem_strdup("numbers");
         metrics_regression(measure->labels.ptr, measure->versions[i].values.ptr,
-                           measure->labels.len, &report->versions[i].metrics);
+                           measure->weights.ptr, measure->labels.len,
+                           &report->versions[i].metrics);
     }
     return ERR_OK;
 }
@@ -373,6 +377,8 @@ enum err_code measure_end(struct measure *measure,
         for (enum metric metric = 0; metric < METRIC_NR; metric++) {
             metrics_omit(&out->versions[i].metrics, metric, NULL);
         }
+        metrics_omit(&out->versions[i].metrics, METRIC_LABEL_COVERAGE,
+                     "it needs --served");
     }
     select_rows(measure, out);
     enum err_code code = check_rows(measure, err);

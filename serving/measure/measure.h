@@ -37,7 +37,8 @@ enum err_code task_parse(const char *text, enum task *out, struct err *err) MUST
     X(ROC_AUC, "roc_auc", CLASSIFICATION)                                              \
     X(AVERAGE_PRECISION, "average_precision", CLASSIFICATION)                          \
     X(ROWS, "rows", ANY)                                                               \
-    X(REJECTED, "rejected", ANY) /* rows without a label or a usable prediction */
+    X(REJECTED, "rejected", ANY) /* rows without a label or a usable prediction */     \
+    X(LABEL_COVERAGE, "label_coverage", ANY) /* of served rows; the caller sets it */
 
 #define METRIC_ENUM(id, name, task) METRIC_##id,
 enum metric {
@@ -68,6 +69,8 @@ struct measure_row {
      * the sorted labels, or an object. NULL: the model rejected the row. */
     json_t *prediction;
     const char *error; /* why it did */
+    double weight; /* as scikit-learn's sample_weight; 0 means 1. The first version's
+                      counts */
 };
 
 /* Adds a version's next row. Add all rows of one version before those of the next.

@@ -10,6 +10,7 @@
 struct labelled_row {
     struct label_value label;
     size_t line;
+    double weight;
     bool has_label;
     size_t predicted_by; /* number of versions that do not reject it */
 };
@@ -39,6 +40,7 @@ struct measure {
     struct label_value_set classes; /* all labels, also those of rejected rows */
     VEC(struct label_value) labels; /* one per measured row */
     VEC(size_t) lines;              /* likewise */
+    VEC(double) weights;            /* likewise */
 };
 
 void measure_warn(struct measure_report *report, const char *fmt, ...)

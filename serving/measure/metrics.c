@@ -9,9 +9,9 @@
 #include "base/mem.h"
 #include "core/spec/logscale.h"
 
-/* Rows of one class. */
+/* Weights of the rows of one class. */
 struct class_count {
-    size_t labelled, predicted, right;
+    double labelled, predicted, right;
 };
 
 void metrics_omit(struct metrics *metrics, enum metric metric, const char *reason)
@@ -21,29 +21,40 @@ void metrics_omit(struct metrics *metrics, enum metric metric, const char *reaso
 }
 
 /* 0/0 is 0, as with scikit-learn's default `zero_division`. */
-static double ratio(size_t part, size_t whole)
+static double ratio(double part, double whole)
 {
-    return whole > 0 ? (double)part / (double)whole : 0.0;
+    return whole > 0.0 ? part / whole : 0.0;
+}
+
+static double sum_of(const double *weights, size_t len)
+{
+    double sum = 0.0;
+    for (size_t i = 0; i < len; i++) {
+        sum += weights[i];
+    }
+    return sum;
 }
 
 static struct class_count *count_classes(const struct label_value_set *classes,
                                          const struct label_value *labels,
                                          const struct label_value *predictions,
+                                         const double *weights,
                                          size_t len)
 {
     struct class_count *counts = mem_alloc_array(classes->list.len, sizeof *counts);
     for (size_t i = 0; i < len; i++) {
         size_t label = label_value_set_find(classes, labels[i]);
         size_t prediction = label_value_set_find(classes, predictions[i]);
-        counts[label].labelled++;
-        counts[prediction].predicted++;
-        counts[label].right += label == prediction ? 1 : 0;
+        counts[label].labelled += weights[i];
+        counts[prediction].predicted += weights[i];
+        counts[label].right += label == prediction ? weights[i] : 0.0;
     }
     return counts;
 }
 
 void metrics_classification(const struct label_value *labels,
                             const struct label_value *predictions,
+                            const double *weights,
                             size_t len,
                             struct metrics *out)
 {
@@ -52,8 +63,9 @@ void metrics_classification(const struct label_value *labels,
     label_value_set_add(&classes, predictions, len);
     label_value_set_sort(&classes);
     AUTO_FREE struct class_count *counts =
-        count_classes(&classes, labels, predictions, len);
-    size_t right = 0;
+        count_classes(&classes, labels, predictions, weights, len);
+    double right = 0.0;
+    double total = 0.0;
     size_t labelled = 0; /* classes that some row has */
     double recall = 0.0;
     double precision = 0.0;
@@ -61,12 +73,13 @@ void metrics_classification(const struct label_value *labels,
     for (size_t i = 0; i < classes.list.len; i++) {
         const struct class_count *count = &counts[i];
         right += count->right;
-        f1 += ratio(2 * count->right, count->labelled + count->predicted);
+        total += count->labelled;
+        f1 += ratio(2.0 * count->right, count->labelled + count->predicted);
         precision += ratio(count->right, count->predicted);
         recall += ratio(count->right, count->labelled);
-        labelled += count->labelled > 0;
+        labelled += count->labelled > 0.0;
     }
-    out->values[METRIC_ACCURACY] = ratio(right, len);
+    out->values[METRIC_ACCURACY] = ratio(right, total);
     out->values[METRIC_BALANCED_ACCURACY] = recall / (double)labelled;
     out->values[METRIC_F1] = f1 / (double)classes.list.len;
     out->values[METRIC_PRECISION] = precision / (double)classes.list.len;
@@ -75,6 +88,7 @@ void metrics_classification(const struct label_value *labels,
 
 bool metrics_one_class(const struct label_value *labels,
                        const struct label_value *predictions,
+                       const double *weights,
                        size_t len,
                        struct label_value positive,
                        struct metrics *out)
@@ -83,50 +97,58 @@ bool metrics_one_class(const struct label_value *labels,
     for (size_t i = 0; i < len; i++) {
         bool is_labelled = label_value_eq(labels[i], positive);
         bool is_predicted = label_value_eq(predictions[i], positive);
-        count.labelled += is_labelled;
-        count.predicted += is_predicted;
-        count.right += is_labelled && is_predicted;
+        count.labelled += is_labelled ? weights[i] : 0.0;
+        count.predicted += is_predicted ? weights[i] : 0.0;
+        count.right += is_labelled && is_predicted ? weights[i] : 0.0;
     }
     out->values[METRIC_PRECISION] = ratio(count.right, count.predicted);
     out->values[METRIC_RECALL] = ratio(count.right, count.labelled);
-    return count.predicted > 0 && count.labelled > 0;
+    return count.predicted > 0.0 && count.labelled > 0.0;
 }
 
 void metrics_regression(const struct label_value *labels,
                         const struct label_value *predictions,
+                        const double *weights,
                         size_t len,
                         struct metrics *out)
 {
+    double total = sum_of(weights, len);
+    bool do_labels_differ = false; /* rounding can leave `around` above 0 */
     double mean = 0.0;
     double squares = 0.0;
     double sum = 0.0;
     double around = 0.0; /* squares of the distances to the mean */
     for (size_t i = 0; i < len; i++) {
         double off = predictions[i].number - labels[i].number;
-        mean += labels[i].number / (double)len;
-        squares += off * off;
-        sum += fabs(off);
+        mean += weights[i] * labels[i].number / total;
+        do_labels_differ = do_labels_differ || labels[i].number != labels[0].number;
+        squares += weights[i] * off * off;
+        sum += weights[i] * fabs(off);
     }
     for (size_t i = 0; i < len; i++) {
         double off = labels[i].number - mean;
-        around += off * off;
+        around += weights[i] * off * off;
     }
-    out->values[METRIC_RMSE] = sqrt(squares / (double)len);
-    out->values[METRIC_MAE] = sum / (double)len;
-    if (around > 0.0) {
+    out->values[METRIC_RMSE] = sqrt(squares / total);
+    out->values[METRIC_MAE] = sum / total;
+    if (do_labels_differ && around > 0.0) {
         out->values[METRIC_R2] = 1.0 - squares / around;
     } else {
         metrics_omit(out, METRIC_R2, "it is undefined, because all labels are equal");
     }
 }
 
-void metrics_log_loss(const double *shares, size_t len, struct metrics *out)
+void metrics_log_loss(const double *shares,
+                      const double *weights,
+                      size_t len,
+                      struct metrics *out)
 {
     double sum = 0.0;
     for (size_t i = 0; i < len; i++) {
-        sum -= logscale_log(shares[i] > DBL_EPSILON ? shares[i] : DBL_EPSILON);
+        sum -= weights[i]
+               * logscale_log(shares[i] > DBL_EPSILON ? shares[i] : DBL_EPSILON);
     }
-    out->values[METRIC_LOG_LOSS] = sum / (double)len;
+    out->values[METRIC_LOG_LOSS] = sum / sum_of(weights, len);
 }
 
 static int compare_descending(const void *left, const void *right)
@@ -140,27 +162,27 @@ static int compare_descending(const void *left, const void *right)
  * trapezoids, and the precision-recall curve with steps. */
 bool metrics_ranking(struct scored_row *rows, size_t len, struct ranking *out)
 {
-    size_t positives = 0; /* at or above the threshold */
-    size_t negatives = 0;
+    double positives = 0.0; /* at or above the threshold */
+    double negatives = 0.0;
     double area = 0.0;
     double precision = 0.0;
     qsort(rows, len, sizeof *rows, compare_descending);
     for (size_t from = 0, to = 0; from < len; from = to) {
-        size_t tied_positives = 0;
+        double tied_positives = 0.0;
+        double tied_negatives = 0.0;
         for (; to < len && rows[to].score == rows[from].score; to++) {
-            tied_positives += rows[to].is_positive;
+            tied_positives += rows[to].is_positive ? rows[to].weight : 0.0;
+            tied_negatives += rows[to].is_positive ? 0.0 : rows[to].weight;
         }
-        size_t tied_negatives = to - from - tied_positives;
-        area +=
-            (double)tied_negatives * ((double)positives + (double)tied_positives / 2.0);
+        area += tied_negatives * (positives + tied_positives / 2.0);
         positives += tied_positives;
         negatives += tied_negatives;
-        precision += (double)tied_positives * ratio(positives, to);
+        precision += tied_positives * ratio(positives, positives + negatives);
     }
-    if (positives == 0 || negatives == 0) {
+    if (positives == 0.0 || negatives == 0.0) {
         return false;
     }
-    out->roc_auc = area / ((double)positives * (double)negatives);
-    out->average_precision = precision / (double)positives;
+    out->roc_auc = area / (positives * negatives);
+    out->average_precision = precision / positives;
     return true;
 }

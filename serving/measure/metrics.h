@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* metrics.h – classification and regression metrics. Private to this module. */
+/* metrics.h – classification and regression metrics. Each row has a positive
+ * weight. Private to this module. */
 #ifndef SERVING_MEASURE_METRICS_H
 #define SERVING_MEASURE_METRICS_H
 
@@ -15,24 +16,31 @@ void metrics_omit(struct metrics *metrics, enum metric metric, const char *reaso
  * at least one row. */
 void metrics_classification(const struct label_value *labels,
                             const struct label_value *predictions,
+                            const double *weights,
                             size_t len,
                             struct metrics *out);
 /* precision and recall of one class. False: one of them is 0/0, which counts as 0. */
 bool metrics_one_class(const struct label_value *labels,
                        const struct label_value *predictions,
+                       const double *weights,
                        size_t len,
                        struct label_value positive,
                        struct metrics *out);
 /* rmse, mae and r2 of at least one row, all numbers. */
 void metrics_regression(const struct label_value *labels,
                         const struct label_value *predictions,
+                        const double *weights,
                         size_t len,
                         struct metrics *out);
 /* log_loss of the probabilities that the right classes had. */
-void metrics_log_loss(const double *shares, size_t len, struct metrics *out);
+void metrics_log_loss(const double *shares,
+                      const double *weights,
+                      size_t len,
+                      struct metrics *out);
 
 struct scored_row {
     double score;
+    double weight;
     bool is_positive;
 };
 

@@ -21,7 +21,8 @@ static const struct measure_options inferred = { .task = TASK_ANY };
 static void add_rows(struct measure *measure,
                      size_t version,
                      const char *labels,
-                     const char *predictions)
+                     const char *predictions,
+                     const double *weights)
 {
     AUTO_JSON json_t *expected = NULL;
     AUTO_JSON json_t *predicted = NULL;
@@ -32,7 +33,8 @@ static void add_rows(struct measure *measure,
     for (size_t i = 0; i < json_array_size(expected); i++) {
         const struct measure_row row = { .line = i + 2,
                                          .label = json_array_get(expected, i),
-                                         .prediction = json_array_get(predicted, i) };
+                                         .prediction = json_array_get(predicted, i),
+                                         .weight = weights != NULL ? weights[i] : 0.0 };
         IGNORE_ERR(measure_add(measure, version, &row, NULL), "it is counted");
     }
 }
@@ -47,9 +49,9 @@ static enum err_code compare(const char *labels,
 {
     static const char *const names[] = { "m/2", "m/1" };
     struct measure *measure = measure_create(names, baseline != NULL ? 2 : 1);
-    add_rows(measure, 0, labels, predictions);
+    add_rows(measure, 0, labels, predictions, NULL);
     if (baseline != NULL) {
-        add_rows(measure, 1, labels, baseline);
+        add_rows(measure, 1, labels, baseline, NULL);
     }
     enum err_code code = measure_end(measure, options, out, err);
     measure_destroy(measure);
@@ -74,19 +76,24 @@ static void assert_has(const char *text, const char *part)
     }
 }
 
+static void check_values(const struct sample *sample, const struct metrics *found)
+{
+    for (enum metric i = 0; i < METRIC_NR; i++) {
+        double want = sample->values[i];
+        if (isnan(want) != isnan(found->values[i])
+            || fabs(want - found->values[i]) > 1e-14) {
+            fail_msg("%s of %s: got %.17g, expected %.17g", metric_name(i),
+                     sample->predictions, found->values[i], want);
+        }
+    }
+}
+
 static void check(const struct sample *sample)
 {
     struct metrics found;
     struct err err = { 0 };
     assert_ok(measure(sample->labels, sample->predictions, &found, &err), &err);
-    for (enum metric i = 0; i < METRIC_NR; i++) {
-        double want = sample->values[i];
-        if (isnan(want) != isnan(found.values[i])
-            || fabs(want - found.values[i]) > 1e-14) {
-            fail_msg("%s of %s: got %.17g, expected %.17g", metric_name(i),
-                     sample->predictions, found.values[i], want);
-        }
-    }
+    check_values(sample, &found);
 }
 
 static void known_values(void **state)
@@ -96,14 +103,14 @@ static void known_values(void **state)
         { "[\"cat\", \"dog\", \"cat\", \"bird\", \"dog\", \"dog\", \"cat\"]",
           "[\"cat\", \"dog\", \"dog\", \"bird\", \"cat\", \"fish\", \"cat\"]",
           { 0.5714285714285714, 0.6666666666666666, 0.5166666666666666, NONE, NONE,
-            NONE, NONE, 0.5416666666666666, 0.5, NONE, NONE, 7, 0 } },
+            NONE, NONE, 0.5416666666666666, 0.5, NONE, NONE, 7, 0, NONE } },
         /* a probability for each class, in their order or by name */
         { "[0, 1, 2, 2, 1, 0]",
           "[[0.7, 0.2, 0.1], [0.3, 0.4, 0.3], [0.1, 0.1, 0.8], [0.5, 0.3, 0.2],"
           " [0.2, 0.7, 0.1], [0.25, 0.5, 0.25]]",
           { 0.6666666666666666, 0.6666666666666666, 0.6555555555555556,
             0.8080860741033035, NONE, NONE, NONE, 0.7222222222222222,
-            0.6666666666666666, 0.7916666666666666, 0.7777777777777777, 6, 0 } },
+            0.6666666666666666, 0.7916666666666666, 0.7777777777777777, 6, 0, NONE } },
         { "[0, 1, 2, 2, 1, 0]",
           "[{\"2\": 0.1, \"1\": 0.2, \"0\": 0.7}, {\"0\": 0.3, \"1\": 0.4, \"2\": 0.3},"
           " {\"0\": 0.1, \"1\": 0.1, \"2\": 0.8}, {\"0\": 0.5, \"1\": 0.3, \"2\": 0.2},"
@@ -111,20 +118,61 @@ static void known_values(void **state)
           "0.25}]",
           { 0.6666666666666666, 0.6666666666666666, 0.6555555555555556,
             0.8080860741033035, NONE, NONE, NONE, 0.7222222222222222,
-            0.6666666666666666, 0.7916666666666666, 0.7777777777777777, 6, 0 } },
+            0.6666666666666666, 0.7916666666666666, 0.7777777777777777, 6, 0, NONE } },
         /* how likely the row is of class 1 */
         { "[\"False\", \"True\", \"True\", \"False\", \"True\"]",
           "[0.1, 0.8, 0.35, 0.6, 1.0]",
           { 0.6, 0.5833333333333333, 0.5833333333333333, 0.45892338466897387, NONE,
             NONE, NONE, 0.6666666666666666, 0.6666666666666666, 0.8333333333333334,
-            0.9166666666666666, 5, 0 } },
+            0.9166666666666666, 5, 0, NONE } },
         { "[3, -0.5, 2, 7]",
           "[{\"y\": 2.5}, {\"y\": 0.0}, [2], 8]",
           { NONE, NONE, NONE, NONE, 0.6123724356957945, 0.5, 0.9486081370449679, NONE,
-            NONE, NONE, NONE, 4, 0 } },
+            NONE, NONE, NONE, 4, 0, NONE } },
     };
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
         check(&samples[i]);
+    }
+}
+
+/* The values are scikit-learn's with sample_weight. The baseline has no weights of its
+ * own. */
+static void weighted_values(void **state)
+{
+    UNUSED(state);
+    static const char *const names[] = { "m/2", "m/1" };
+    static const double weights[] = { 1, 250.5, 1, 3.25, 1000, 1, 3.25, 250.5 };
+    static const struct sample samples[] = {
+        { "[0, 1, 1, 0, 1, 0, 1, 0]",
+          "[0.1, 0.8, 0.35, 0.6, 0.6, 0.35, 0.9, 0.7]",
+          { 0.8313472360145647, 0.5035115826720632, 0.4616166982125735,
+            0.578103014210245, NONE, NONE, NONE, 0.8316749585406302, 0.9992030284917314,
+            0.21353246714294088, 0.8657152373373794, 8, 0, NONE } },
+        { "[0, 1, 2, 2, 1, 0, 0, 2]",
+          "[[0.7, 0.2, 0.1], [0.3, 0.4, 0.3], [0.1, 0.1, 0.8], [0.5, 0.3, 0.2], [0.2, "
+          "0.3, 0.5], [0.25, 0.5, 0.25], [0.5, 0.3, 0.2], [0.3, 0.3, 0.4]]",
+          { 0.33515392254220455, 0.665695358693135, 0.44472127834471814,
+            1.1072386464107853, NONE, NONE, NONE, 0.5878831243020856, 0.665695358693135,
+            0.5802227089617741, 0.5364502644286084, 8, 0, NONE } },
+        { "[3, -0.5, 2, 7, 1, 4, 0, 5]",
+          "[2.5, 0, 2, 8, 1.5, 3, 0.25, 4.5]",
+          { NONE, NONE, NONE, NONE, 0.5015389259802467, 0.5005379013571665,
+            0.9141825136346261, NONE, NONE, NONE, NONE, 8, 0, NONE } },
+        { "[0.1, 0.1, 0.1]",
+          "[0.6, 0.6, 0.6]",
+          { NONE, NONE, NONE, NONE, 0.5, 0.5, NONE, NONE, NONE, NONE, NONE, 3, 0,
+            NONE } },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
+        AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+        struct measure *both = measure_create(names, ARRAY_LEN(names));
+        struct err err = { 0 };
+        add_rows(both, 0, samples[i].labels, samples[i].predictions, weights);
+        add_rows(both, 1, samples[i].labels, samples[i].predictions, NULL);
+        assert_ok(measure_end(both, &inferred, &report, &err), &err);
+        check_values(&samples[i], &report.versions[0].metrics);
+        check_values(&samples[i], &report.versions[1].metrics);
+        measure_destroy(both);
     }
 }
 
@@ -358,11 +406,14 @@ static void same_rows_and_task(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        TEST(known_values),       TEST(kinds),
-        TEST(rejected),           TEST(errors),
-        TEST(undefined_metrics),  TEST(warnings),
-        TEST(same_rows_and_task), TEST(class_identity_and_order)
-    };
+    const struct CMUnitTest tests[] = { TEST(known_values),
+                                        TEST(weighted_values),
+                                        TEST(kinds),
+                                        TEST(rejected),
+                                        TEST(errors),
+                                        TEST(undefined_metrics),
+                                        TEST(warnings),
+                                        TEST(same_rows_and_task),
+                                        TEST(class_identity_and_order) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
