@@ -73,7 +73,8 @@
 #define SERVE_COMMAND \
     { .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1, \
       .options = OPTS(TARGET, OPT_HTTP, OPT_HTTP_CERT, OPT_HTTP_KEY, \
-                      OPT_HTTP_TOKEN_FILE, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV, \
+                      OPT_HTTP_TOKEN_FILE, OPT_NO_AUTH, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV, \
+                      OPT_WATCH, OPT_ID, OPT_KEEP, \
                       OPT_BATCH, OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" } }, \
       .summary = "Serve a model over HTTP for online inference", \
@@ -89,12 +90,13 @@
       .example = "  winnow serve digits@champion\n" \
                  "  winnow serve digits@champion --http 0.0.0.0:5001 --http-token-file token \\\n" \
                  "               --replicas 4\n" \
+                 "  winnow serve digits@champion --watch 1d --id order\n" \
                  "  winnow serve ./model\n" }
 
 #define SCORE_COMMAND \
     { .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2, \
       .options = OPTS(TARGET, OPT_OUTPUT, OPT_FORMAT, OPT_PARAMS, OPT_BATCH, OPT_KEEP_GOING, \
-                      TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, \
+                      TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, OPT_WATCH_FILE, OPT_ID, \
                       OPT_ENV, OPT_HTTP, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_OUTPUT, "output file (default: stdout)", "FILE" }, \
                 { OPT_FORMAT, "output format: csv, tsv or jsonl" }, \

@@ -34,6 +34,7 @@ struct dispatcher {
     bool due;             /* there was input since the last SERVING_EV_TIME */
     bool closing;         /* no more callbacks to the owner */
     bool ending;          /* no more messages to workers */
+    uint32_t responder;
     struct mono close_at;
     unsigned open; /* handles and the listener */
     void (*closed)(void *);
@@ -123,6 +124,7 @@ static void act(struct dispatcher *dispatcher, const struct serving_effect *effe
         send_word(dispatcher, effect->worker, LINK_FINISH);
         break;
     case SERVING_FX_RESPONSE:
+        dispatcher->responder = effect->model;
         cb->completed(dispatcher->ctx, effect->request, effect->code, effect->text);
         break;
     case SERVING_FX_READY:
@@ -451,6 +453,11 @@ enum err_code dispatcher_submit(struct dispatcher *dispatcher,
     sent.id = request;
     dispatcher->due = true;
     return serving_submit(dispatcher->serving, clock_mono(), &sent, err);
+}
+
+uint32_t dispatcher_responder(const struct dispatcher *dispatcher)
+{
+    return dispatcher->responder;
 }
 
 void dispatcher_rejected(struct dispatcher *dispatcher, struct str why)

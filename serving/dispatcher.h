@@ -89,6 +89,10 @@ enum err_code dispatcher_submit(struct dispatcher *dispatcher,
                                 struct work *work,
                                 struct err *err) MUST_USE;
 
+/* During `completed`: the version that predicted the request. 0: it failed, or was
+ * split between two versions. */
+uint32_t dispatcher_responder(const struct dispatcher *dispatcher);
+
 /* Counts a request that the caller has rejected, for the active version. */
 void dispatcher_rejected(struct dispatcher *dispatcher, struct str why);
 /* Also of a version that was left. False: there is none of that number. */

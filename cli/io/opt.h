@@ -221,6 +221,13 @@
       "inference parameters of the model, as a JSON object")                           \
     X(BATCH, "batch", 0, "MODE",                                                       \
       "auto: batch rows unless that changes predictions; off: never; on: always")      \
+    X(WATCH, "watch", 0, "DURATION",                                                   \
+      "monitor: sample rows and predictions in windows of this length, such as 1d")    \
+    X(WATCH_FILE, "watch", 0, NULL,                                                    \
+      "monitor: sample rows and predictions, with the file as one window")             \
+    X(KEEP, "keep", 0, "WHAT",                                                         \
+      "rows: store the sampled rows (default); profile: only their distributions")     \
+    X(NO_AUTH, "no-auth", 0, NULL, "without a token, accept requests from everybody")  \
     X(KEEP_GOING, "keep-going", 0, NULL,                                               \
       "record an error for each rejected row and continue")                            \
     X(DELIMITER, "delimiter", 0, "CHAR",                                               \

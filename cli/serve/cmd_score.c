@@ -26,6 +26,7 @@ struct score {
     struct score_progress progress;
     struct cluster cluster;
     struct scorer *scorer;
+    struct recorder_config watch;
     bool interrupted;
     struct err err;
 };
@@ -80,6 +81,8 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
     const struct opts *opts = score->opts;
     struct opt_reader r = { .opts = opts, .err = err };
     where_resolve(opts, &score->where);
+    score->watch = (struct recorder_config){ .where = &score->where,
+                                             .id_column = opts->values[OPT_ID] };
     *out = (struct scorer_config){
         .loop = &score->loop,
         .where = &score->where,
@@ -88,6 +91,7 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
         .output = opts->values[OPT_OUTPUT],
         .params = opts->values[OPT_PARAMS],
         .keep_going = opt_given(opts, OPT_KEEP_GOING),
+        .watch = opt_given(opts, OPT_WATCH_FILE) ? &score->watch : NULL,
         .env = opts->values[OPT_ENV],
         .address = opts->values[OPT_ADDRESS],
         .cb = { .runtime = on_runtime,
@@ -123,7 +127,9 @@ static int print_result(const struct score *score)
     const char *path = score->opts->values[OPT_OUTPUT];
     struct pipeline_stats stats = scorer_status(score->scorer).done;
     bool resumes = path != NULL && strcmp(path, "-") != 0 && stats.rows > 0;
-    const char *next = resumes ? "; run the same command to resume" : "";
+    const char *next = resumes && !opt_given(score->opts, OPT_WATCH_FILE)
+                           ? "; run the same command to resume"
+                           : "";
     unsigned long long rows = stats.rows;
     if (score->err.code != ERR_OK) {
         int status = score->interrupted ? EXIT_INTERRUPTED : output_fail(&score->err);
@@ -169,6 +175,9 @@ static int score_run(struct score *score, const char *input)
     int open = uv_run(&score->loop, UV_RUN_DEFAULT);
     ASSERT(open == 0);
     scorer_stop_workers(score->scorer);
+    if (code == ERR_OK && score->err.code == ERR_OK) {
+        scorer_save_sample(score->scorer);
+    }
     return code == ERR_OK ? print_result(score) : output_fail(&err);
 }
 

@@ -3,6 +3,7 @@
 #include "cli/io/cmd.h"
 
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <uv.h>
@@ -10,15 +11,18 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/shell_word.h"
+#include "base/sys/environ.h"
 #include "cli/end_signals.h"
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
 #include "cli/io/tls_options.h"
 #include "cli/serve/cluster.h"
+#include "serving/monitor/recorder.h"
 #include "serving/server/example.h"
 #include "serving/server/model_server.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:5001"
+#define TOKEN_VARIABLE "WINNOW_SERVE_TOKEN"
 #define REPLICAS_MAX   1024u
 /* A longer example is shown as the name of its file. */
 #define EXAMPLE_SHOWN_MAX 600u
@@ -31,6 +35,8 @@ struct serve {
     struct end_signals signals;
     struct cluster cluster;
     struct model_server *server;
+    struct recorder_config watch;
+    struct recorder *recorder; /* NULL: without --watch */
     uint32_t replicas;
     bool announced;
     bool ending;
@@ -44,7 +50,9 @@ static void add_curl(const struct serve *serve,
 {
     strbuf_addf(out, "  curl %s://%s/invocations ", tls_options_scheme(serve->opts),
                 model_server_address(serve->server));
-    if (serve->token != NULL) {
+    if (serve->token != NULL && !opt_given(serve->opts, OPT_HTTP_TOKEN_FILE)) {
+        strbuf_adds(out, "-H \"Authorization: Bearer $" TOKEN_VARIABLE "\" ");
+    } else if (serve->token != NULL) {
         strbuf_adds(out, "-H \"Authorization: Bearer $(cat ");
         shell_word_add(serve->opts->values[OPT_HTTP_TOKEN_FILE], " ", out);
         strbuf_adds(out, ")\" ");
@@ -127,7 +135,47 @@ static void on_signal(void *ctx, enum end_level level)
 static void on_closed(void *ctx)
 {
     struct serve *serve = ctx;
+    if (serve->recorder != NULL) {
+        recorder_close(serve->recorder);
+    }
     end_signals_close_for_exit(&serve->signals);
+}
+
+/* The variable is unset, so that the model's process does not inherit it. */
+static enum err_code read_token(struct serve *serve, struct err *err)
+{
+    const char *variable = environ_or(TOKEN_VARIABLE, NULL);
+    struct str token = str_trim(str_from(variable));
+    if (variable != NULL && !opt_given(serve->opts, OPT_HTTP_TOKEN_FILE)) {
+        if (token.len == 0) {
+            return err_set(err, ERR_USAGE,
+                           TOKEN_VARIABLE " is empty: set it to a token, or unset it");
+        }
+        serve->token = mem_strndup(token.ptr, token.len);
+    }
+    (void)unsetenv(TOKEN_VARIABLE); /* NOLINT(concurrency-mt-unsafe): no threads yet */
+    return http_token_read(serve->opts, &serve->token, err);
+}
+
+static enum err_code read_watch(struct serve *serve, struct err *err)
+{
+    struct opt_reader r = { .opts = serve->opts, .err = err };
+    const char *keep = serve->opts->values[OPT_KEEP];
+    serve->watch = (struct recorder_config){
+        .loop = &serve->loop,
+        .where = &serve->where,
+        .id_column = serve->opts->values[OPT_ID],
+        .keeps_rows = keep == NULL || strcmp(keep, "rows") == 0,
+    };
+    opt_duration_ms(&r, OPT_WATCH, &serve->watch.length_ms);
+    if (serve->watch.length_ms > 0 && serve->watch.length_ms < MS_PER_S) {
+        return err_set(err, ERR_USAGE, "--watch must be at least 1s");
+    }
+    if (!serve->watch.keeps_rows && strcmp(keep, "profile") != 0) {
+        return err_set(err, ERR_USAGE, "--keep is '%s', expected rows or profile",
+                       keep);
+    }
+    return r.code;
 }
 
 static enum err_code
@@ -142,11 +190,13 @@ read_options(struct serve *serve, struct model_server_config *out, struct err *e
                       .text = opts->args[0],
                       .replicas = 1,
                       .env = opts->values[OPT_ENV],
+                      .id_column = opts->values[OPT_ID],
                       .warn = output_say,
                       .cb = { .used = on_used, .failed = on_failed },
                       .ctx = serve },
         .listen = opt_given(opts, OPT_HTTP) ? opts->values[OPT_HTTP] : LISTEN_DEFAULT,
         .address = opts->values[OPT_ADDRESS],
+        .is_public = opt_given(opts, OPT_NO_AUTH),
         .closed = on_closed,
     };
     opt_u32(&r, OPT_REPLICAS, 1, &out->versions.replicas);
@@ -160,8 +210,8 @@ read_options(struct serve *serve, struct model_server_config *out, struct err *e
     if (r.code == ERR_OK) {
         r.code = tls_options_read(opts, &out->tls, err);
     }
-    enum err_code code =
-        r.code == ERR_OK ? http_token_read(opts, &serve->token, err) : r.code;
+    enum err_code code = r.code == ERR_OK ? read_watch(serve, err) : r.code;
+    code = code == ERR_OK ? read_token(serve, err) : code;
     out->token = serve->token;
     return code;
 }
@@ -202,11 +252,14 @@ int cmd_serve(const struct opts *opts)
     ASSERT(rc == 0);
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");
     end_signals_init(&serve.signals, &serve.loop, true, on_signal, &serve);
+    serve.recorder = serve.watch.length_ms > 0 ? recorder_create(&serve.watch) : NULL;
+    config.versions.recorder = serve.recorder;
     serve_start(&serve, &config);
     int open = uv_run(&serve.loop, UV_RUN_DEFAULT);
     ASSERT(open == 0);
     int closed = uv_loop_close(&serve.loop);
     ASSERT(closed == 0);
+    recorder_destroy(serve.recorder);
     cluster_close(&serve.cluster);
     model_server_destroy(serve.server);
     mem_free(serve.token);

@@ -227,10 +227,10 @@ static int open_file(const struct model_file *file)
     return written ? fsx_fd_take(&fd) : -1;
 }
 
-static enum err_code store_file(const struct where *where,
-                                const char *id,
-                                const struct model_file *file,
-                                struct err *err)
+enum err_code model_file_store(const struct where *where,
+                               const char *id,
+                               const struct model_file *file,
+                               struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *response = NULL;
@@ -323,7 +323,7 @@ enum err_code model_files_keep(const struct where *where,
     }
     for (size_t i = 0; i < files->all.len && code == ERR_OK; i++) {
         struct err cause = { 0 };
-        code = store_file(where, id, &files->all.ptr[i], &cause);
+        code = model_file_store(where, id, &files->all.ptr[i], &cause);
         if (code != ERR_OK) {
             err_set(err, code, "'%.100s': %s", files->all.ptr[i].path, cause.msg);
         }

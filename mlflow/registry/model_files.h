@@ -30,6 +30,12 @@ enum err_code model_files_find(const char *path,
 void model_files_fini(struct model_files *files);
 #define AUTO_MODEL_FILES CLEANUP(model_files_fini)
 
+/* Stores one file as an artifact of the run or logged model `id`. */
+enum err_code model_file_store(const struct where *where,
+                               const char *id,
+                               const struct model_file *file,
+                               struct err *err) MUST_USE;
+
 /* Stores the files as a logged model named after `name`; *id_out is owned. After a
  * failure the model is deleted, unless the coordinator is unreachable. */
 enum err_code model_files_keep(const struct where *where,

@@ -44,7 +44,9 @@ struct request {
     size_t rows_len;
     uint32_t count;
     bool alone;
-    uint32_t left;      /* chunks without a response */
+    uint32_t left;  /* chunks without a response */
+    uint32_t model; /* that predicted the others; 0: none yet, or several */
+    bool has_response;
     struct chunk first; /* others are allocated */
 };
 

@@ -201,6 +201,7 @@ static void request_complete(struct serving *serving,
                     serving->now.ns - request->sent.ns);
     effect_add(serving, &(struct serving_effect){ .kind = SERVING_FX_RESPONSE,
                                                   .request = request->id,
+                                                  .model = request->model,
                                                   .text = text });
     request_close(serving, request);
 }
@@ -252,6 +253,9 @@ void chunk_completed(struct serving *serving,
     ASSERT(!chunk->completed);
     chunk->completed = true;
     request->left--;
+    request->model =
+        !request->has_response || request->model == version->model ? version->model : 0;
+    request->has_response = true;
     if (request->first.next == NULL) {
         request_complete(serving, request, version, text);
         return;

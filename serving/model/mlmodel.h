@@ -41,6 +41,9 @@ struct mlmodel {
     char *example;       /* a file with a body for its first request; NULL: none */
     struct signature *signature; /* its inputs; NULL: any */
     struct signature *outputs;   /* COMMAND: its predictions; NULL: any */
+    /* Borrowed, and set by the caller: the column of requests that goes to work.ids.
+     * The model gets it only if its signature names it. NULL: none. */
+    const char *id_column;
 };
 
 /* `source` names the file in messages. Unknown flavors are skipped; ERR_UNSUPPORTED if

@@ -28,6 +28,7 @@ void row_writer_fini(struct row_writer *writer)
     strbuf_fini(&writer->tail);
     strbuf_fini(&writer->cell);
     strbuf_fini(&writer->lines);
+    strbuf_fini(&writer->ids);
 }
 
 /* ---- CSV ---- */
@@ -163,23 +164,28 @@ static enum err_code choose_named(struct row_writer *writer,
                          "the request has none of the model's inputs");
 }
 
-/* Matches columns by position and keeps the request's names. */
+static size_t count_inputs(const struct row_writer *writer, const struct names *names)
+{
+    return names->len - (writer->id_from != ROW_WRITER_ABSENT ? 1 : 0);
+}
+
+/* Matches columns other than the id by position, and keeps the request's names. */
 static enum err_code choose_placed(struct row_writer *writer,
                                    const struct signature *signature,
                                    const struct names *names,
                                    struct err *err)
 {
     const struct tensor *tensor = NULL;
-    size_t len = names->len;
+    size_t given = count_inputs(writer, names);
+    size_t len = given > 0 ? given : names->len;
     if (signature != NULL && signature->tensors_len > 0) {
         tensor = signature->tensors;
     } else if (signature != NULL && signature->columns_len > 0) {
         len = signature->columns_len;
     }
-    if (len > names->len) {
+    if (len > given) {
         return err_set(err, ERR_INVALID,
-                       "Model is missing inputs: expected %zu, got %zu", len,
-                       names->len);
+                       "Model is missing inputs: expected %zu, got %zu", len, given);
     }
     writer->columns = mem_alloc_array(len, sizeof *writer->columns);
     for (size_t i = 0; i < len; i++) {
@@ -189,7 +195,8 @@ static enum err_code choose_placed(struct row_writer *writer,
         } else if (signature != NULL && signature->columns_len > 0) {
             field = &signature->columns[i];
         }
-        add_column(writer, field, len == 1 ? tensor : NULL, name_at(names, i), i);
+        size_t from = i < writer->id_from ? i : i + 1;
+        add_column(writer, field, len == 1 ? tensor : NULL, name_at(names, from), from);
     }
     return ERR_OK;
 }
@@ -243,8 +250,14 @@ enum err_code row_writer_open(struct row_writer *writer,
     const struct signature *signature = context->model->signature;
     bool command = context->kind == MODEL_COMMAND;
     writer->context = context;
+    const char *id = context->model->id_column;
+    size_t id_from = id != NULL && names->list.len > 0
+                         ? names_find(names, str_from(id), 0)
+                         : names->len;
+    writer->id_from = id_from < names->len ? id_from : ROW_WRITER_ABSENT;
+    strbuf_init(&writer->ids, context->bytes * GROWTH_MAX + GROWTH_FREE);
     writer->items = items
-                    || (names->len == 1 && signature != NULL
+                    || (count_inputs(writer, names) == 1 && signature != NULL
                         && signature->tensors_len == 1 && !has_names(signature));
     writer->csv = command && context->model->csv;
     strbuf_init(&writer->cells.room, SIZE_MAX / 2);
@@ -367,6 +380,10 @@ row_writer_add(struct row_writer *writer, const struct str *cells, struct err *e
     strbuf_add_str(&writer->lines, strbuf_str(&writer->tail));
     strbuf_adds(&writer->lines, end);
     strbuf_addc(&writer->lines, '\n');
+    if (writer->id_from != ROW_WRITER_ABSENT) {
+        json_view_copy(cells[writer->id_from], CELL_INFINITY, &writer->ids);
+        strbuf_addc(&writer->ids, '\n');
+    }
     if (writer->lines.toobig || writer->count == UINT32_MAX) {
         return err_set(err, ERR_TOOBIG,
                        "too many rows for this number of columns: split them into "

@@ -50,6 +50,8 @@ struct row_writer {
     struct strbuf tail; /* parameters, in each row of a command */
     struct strbuf cell; /* a CSV cell converted to JSON */
     struct strbuf lines;
+    size_t id_from; /* the index of the id column, or ROW_WRITER_ABSENT */
+    struct strbuf ids;
     uint32_t count;
 };
 

@@ -179,6 +179,9 @@ row_writer_close(struct row_writer *writer, struct work *out, struct err *err)
     size_t len = writer->lines.len;
     *out = (struct work){ .head = make_head(writer),
                           .rows = strbuf_take(&writer->lines),
+                          .ids = writer->ids.len > 0 && !writer->ids.toobig
+                                     ? strbuf_take(&writer->ids)
+                                     : NULL,
                           .rows_len = len,
                           .count = writer->count,
                           .alone = is_alone(writer) };

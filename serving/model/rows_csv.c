@@ -33,7 +33,7 @@ static bool needs_sample(const struct table_reader *table)
     return needed;
 }
 
-static enum err_code read_header(const struct signature *signature,
+static enum err_code read_header(const struct mlmodel *model,
                                  struct map_str *inputs,
                                  struct str text,
                                  struct table_reader *table,
@@ -42,6 +42,8 @@ static enum err_code read_header(const struct signature *signature,
 {
     static const struct table_options detect;
     const struct table_config config = { &detect, inputs, .is_request = true };
+    const struct signature *signature = model->signature;
+    size_t position = 0;
     table_inputs_index(signature, inputs);
     enum err_code code = bad_csv(table_reader_open(table, &config, text, err), err);
     for (size_t i = 0; i < table->columns.len && code == ERR_OK; i++) {
@@ -51,7 +53,14 @@ static enum err_code read_header(const struct signature *signature,
             int len = snprintf(unnamed, sizeof unnamed, "Unnamed: %zu", i);
             name = str_from_n(unnamed, (size_t)len);
         }
-        table_inputs_declare(signature, inputs, name, i, &table->columns.ptr[i]);
+        struct typed_column *column = &table->columns.ptr[i];
+        if (model->id_column != NULL && str_eq_c(name, model->id_column)
+            && !map_str_has(inputs, name)) {
+            column->declared = TABLE_STRING;
+            column->unused = true;
+        } else {
+            table_inputs_declare(signature, inputs, name, position++, column);
+        }
         code = names_add(names, name, err);
     }
     if (code == ERR_OK && needs_sample(table)) {
@@ -112,7 +121,7 @@ enum err_code rows_csv(const struct request_context *context,
         return err_set(err, ERR_USAGE, "CSV: not UTF-8");
     }
     enum err_code code =
-        read_header(context->model->signature, &inputs, text, &table, &names, err);
+        read_header(context->model, &inputs, text, &table, &names, err);
     if (code == ERR_OK) {
         code = row_writer_open(&writer, context, &names, false, err);
         if (code != ERR_OK && names.len == 1

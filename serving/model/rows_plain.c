@@ -22,6 +22,45 @@ static struct work make_work(const struct request_context *context,
                           .count = count };
 }
 
+/* Appends the item's id to `ids`, and returns the item without it, unless one of the
+ * `inputs` has its name. The result may lie in `rest`. */
+static struct str take_id(const char *column,
+                          const struct field *inputs,
+                          size_t inputs_len,
+                          struct str item,
+                          struct strbuf *rest,
+                          struct strbuf *ids)
+{
+    if (column == NULL || item.ptr[0] != '{') {
+        strbuf_adds(ids, column != NULL ? "\n" : "");
+        return item;
+    }
+    AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
+    struct json_items items = json_items(item);
+    struct str key = { .len = 0 };
+    struct str value = { .len = 0 };
+    struct str id = { .len = 0 };
+    strbuf_reset(rest);
+    strbuf_addc(rest, '{');
+    while (json_items_next(&items, &key, &value)) {
+        if (str_eq_c(json_view_string(key, &room), column)) {
+            id = value;
+        } else {
+            strbuf_addf(rest, "%s%.*s:%.*s", rest->len > 1 ? "," : "", STR_ARG(key),
+                        STR_ARG(value));
+        }
+    }
+    strbuf_addc(rest, '}');
+    json_view_copy(id, CELL_INFINITY, ids);
+    strbuf_addc(ids, '\n');
+    for (size_t i = 0; i < inputs_len; i++) {
+        if (str_eq_c(str_from(inputs[i].name), column)) {
+            return item;
+        }
+    }
+    return strbuf_str(rest);
+}
+
 /* CSV and the C libraries have columns, and nothing else. */
 static enum err_code check_reader(const struct request_context *context,
                                   struct err *err)
@@ -40,6 +79,8 @@ enum err_code rows_values(const struct request_context *context,
 {
     struct cells cells = { .rules = CELL_STRICT, .room = STRBUF_INIT(SIZE_MAX / 2) };
     AUTO_STRBUF struct strbuf lines = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf rest = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf ids = STRBUF_INIT(SIZE_MAX / 2);
     struct json_items items = json_items(list);
     struct str item = { .len = 0 };
     enum err_code code = check_reader(context, err);
@@ -49,6 +90,8 @@ enum err_code rows_values(const struct request_context *context,
     uint32_t count = 0;
     while (code == ERR_OK && json_items_next(&items, NULL, &item)) {
         count++;
+        item = take_id(context->model->id_column, field != NULL ? field->parts : NULL,
+                       field != NULL ? field->parts_len : 0, item, &rest, &ids);
         struct err why = { 0 };
         if (cell_add_json(&cells, field, item, &lines, &why) != ERR_OK) {
             code = err_set(err, ERR_INVALID, "item %u: %s", count, why.msg);
@@ -62,6 +105,7 @@ enum err_code rows_values(const struct request_context *context,
     if (code == ERR_OK) {
         *out = make_work(context, context->kind == MODEL_COMMAND ? "lines" : "values",
                          &lines, count);
+        out->ids = ids.len > 0 ? strbuf_take(&ids) : NULL;
     }
     return code;
 }
@@ -119,6 +163,12 @@ enum err_code rows_whole(const struct request_context *context,
     if (code != ERR_OK) {
         return code;
     }
+    const struct signature *signature = context->model->signature;
+    AUTO_STRBUF struct strbuf rest = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf ids = STRBUF_INIT(SIZE_MAX / 2);
+    object = take_id(
+        context->model->id_column, signature != NULL ? signature->columns : NULL,
+        signature != NULL ? signature->columns_len : 0, object, &rest, &ids);
     bool apart = context->kind == MODEL_PYTHON;
     AUTO_STRBUF struct strbuf room = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_STRBUF struct strbuf line = STRBUF_INIT(SIZE_MAX / 2);
@@ -138,6 +188,7 @@ enum err_code rows_whole(const struct request_context *context,
     }
     strbuf_adds(&line, "}\n");
     *out = make_work(context, "whole", &line, 1);
+    out->ids = ids.len > 0 ? strbuf_take(&ids) : NULL;
     out->alone = true;
     return ERR_OK;
 }

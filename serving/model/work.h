@@ -54,12 +54,15 @@
 struct work {
     char *head;      /* as above; requests with equal heads can be batched */
     char *rows;      /* lines, each with its newline */
+    char *ids;       /* a line of JSON per row (mlmodel.id_column); NULL: none */
     size_t rows_len; /* bytes */
     uint32_t count;  /* lines */
     bool alone;      /* never batch it with others */
     bool bare;       /* clients expect the response without "predictions" around it */
 };
 
+/* A copy, for work_fini. */
+struct work work_copy(const struct work *work);
 /* Zeroed structs are allowed. */
 void work_fini(struct work *work);
 

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/owned.h"
-#include "serving/score/response_rows.h"
+#include "serving/model/response_rows.h"
 
 /* Far above what one chunk gets to hold: rows are added until it is large enough. */
 #define LINES_BYTES_MAX ((size_t)1024 * 1024 * 1024)

@@ -29,6 +29,7 @@ struct request {
     size_t from;
     size_t to;
     struct mono sent_at;
+    struct work work; /* while it is open: a copy, for the sample */
     bool is_isolated; /* no other request is open while it is */
 };
 
@@ -68,6 +69,14 @@ struct pipeline {
 };
 
 static void pump(struct pipeline *pipeline);
+
+static void request_destroy(struct request *request)
+{
+    if (request != NULL) {
+        work_fini(&request->work);
+        mem_free(request);
+    }
+}
 
 /* ---- the end --------------------------------------------------------------------- */
 
@@ -154,12 +163,13 @@ submit(struct pipeline *pipeline, const struct request *request, struct work *wo
     struct request *open = mem_dup(request, sizeof *request);
     uint64_t number = ++pipeline->last_request;
     open->sent_at = clock_mono();
+    open->work = pipeline->config.sample != NULL ? work_copy(work) : (struct work){ 0 };
     (void)map_u64_set(&pipeline->requests, number, open);
     enum err_code code = dispatcher_submit(pipeline->dispatcher, number, work, &err);
     if (code == ERR_OK) {
         return;
     }
-    mem_free(map_u64_del(&pipeline->requests, number));
+    request_destroy(map_u64_del(&pipeline->requests, number));
     if (is_about_rows(code)) {
         refused(pipeline, request, code, str_from(err.msg));
     } else {
@@ -224,7 +234,18 @@ void pipeline_completed(struct pipeline *pipeline,
 {
     AUTO_FREE struct request *request = map_u64_del(&pipeline->requests, number);
     struct err err = { 0 };
-    if (request == NULL || pipeline->code != ERR_OK) {
+    if (request == NULL) {
+        return;
+    }
+    struct sample *sample = pipeline->config.sample;
+    if (sample != NULL && code == ERR_OK && pipeline->code == ERR_OK) {
+        /* Keys by row number give the same sample in whatever order responses come. */
+        sample->counter = request->chunk->begin.rows + request->from;
+        sample_add(sample, pipeline->config.model->signature, &request->work, text,
+                   clock_wall().ms);
+    }
+    work_fini(&request->work);
+    if (pipeline->code != ERR_OK) {
         return;
     }
     size_t rows = request->to - request->from;
@@ -345,6 +366,7 @@ static void on_written(uv_work_t *work, int status)
         pipeline->stats.rows = chunk->end.rows;
         pipeline->stats.refused = writer_failed_rows(pipeline->config.writer);
         pipeline->stats.bytes = chunk->end.text;
+        pipeline->stats.input = chunk->end.hash;
     }
     if (chunk != NULL) {
         pipeline->rows -= chunk_rows(chunk);
@@ -423,7 +445,7 @@ void pipeline_destroy(struct pipeline *pipeline)
     if (pipeline == NULL) {
         return;
     }
-    map_u64_destroy_all(&pipeline->requests, mem_free);
+    map_u64_destroy_all(&pipeline->requests, request_destroy);
     vec_destroy_all(&pipeline->chunks, chunk_destroy);
     vec_fini(&pipeline->again);
     vec_fini(&pipeline->timed_out);

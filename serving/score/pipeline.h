@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "serving/dispatcher.h"
 #include "serving/model/mlmodel.h"
+#include "serving/monitor/sample.h"
 #include "serving/score/reader.h"
 #include "serving/score/writer.h"
 
@@ -21,8 +22,9 @@ struct pipeline_config {
     struct reader *reader;
     struct writer *writer;
     const struct mlmodel *model;
-    enum model_kind kind; /* how the model is run */
-    const char *params;   /* a JSON object; NULL: none */
+    enum model_kind kind;  /* how the model is run */
+    const char *params;    /* a JSON object; NULL: none */
+    struct sample *sample; /* gets the predicted rows; may be NULL */
     size_t workers;
     bool is_unbatched; /* each row is a request of its own */
     bool errors;       /* a refused row does not end the pipeline */
@@ -50,9 +52,10 @@ void pipeline_model_finished(struct pipeline *pipeline);
 void pipeline_fail(struct pipeline *pipeline, enum err_code code, const char *why);
 
 struct pipeline_stats {
-    uint64_t rows;    /* written, by earlier processes too */
-    uint64_t refused; /* rows with an error among them */
-    uint64_t bytes;   /* of input that these rows took */
+    uint64_t rows;          /* written, by earlier processes too */
+    uint64_t refused;       /* rows with an error among them */
+    uint64_t bytes;         /* of input that these rows took */
+    struct blob_hash input; /* of those bytes */
 };
 struct pipeline_stats pipeline_stats(const struct pipeline *pipeline);
 

@@ -393,6 +393,22 @@ void reader_set_label(struct reader *reader, size_t column)
     }
 }
 
+enum err_code reader_set_id(struct reader *reader, const char *name, struct err *err)
+{
+    size_t column = row_columns_find(&reader->columns, str_from(name));
+    if (column == reader->columns.list.len) {
+        return err_set(err, ERR_USAGE, "--id: the input has no column '%s'", name);
+    }
+    if (reader->columns.as_items && !reader->is_json) {
+        return err_set(
+            err, ERR_USAGE,
+            "--id: the model takes a list of values, which have no ids: omit --id");
+    }
+    reader->columns.list.ptr[column].is_id =
+        !map_str_has(&reader->inputs, str_from(name));
+    return reader->is_json ? ERR_OK : decide_table(reader, err);
+}
+
 struct str reader_label(const struct reader *reader, size_t row)
 {
     return lines_between(&reader->labels, row, row + 1);

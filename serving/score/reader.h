@@ -55,6 +55,9 @@ void reader_describe(const struct reader *reader, struct strbuf *out);
 
 /* Leaves a column out of requests. Call it before reader_next and reader_warnings. */
 void reader_set_label(struct reader *reader, size_t column);
+/* Declares mlmodel.id_column; call it as early. ERR_USAGE: the input cannot have it. */
+enum err_code
+reader_set_id(struct reader *reader, const char *name, struct err *err) MUST_USE;
 /* The label of a row of the last chunk as a JSON value, null if it is missing. */
 struct str reader_label(const struct reader *reader, size_t row);
 

@@ -14,6 +14,7 @@ struct column {
     char *sent;    /* owned; as the model knows it; NULL: it has no name of its own */
     char *key;     /* owned; in JSON output, if `name` is empty or repeated; or NULL */
     bool is_label; /* it is left out of requests */
+    bool is_id;    /* it is sent, but is no input of the model */
     bool is_required; /* JSON: a row without it has a missing value */
 };
 

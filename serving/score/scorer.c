@@ -54,6 +54,7 @@ struct scorer {
     uint32_t ticks;
     struct dispatcher *dispatcher;
     struct pipeline *pipeline;
+    struct sample sample;
     struct workers workers;
     size_t connected; /* at the last check */
     uint32_t warn_at; /* the tick of the warning that there is no worker */
@@ -115,12 +116,28 @@ void scorer_stop_workers(struct scorer *score)
     workers_end(&score->workers);
 }
 
+void scorer_save_sample(struct scorer *score)
+{
+    struct err err = { 0 };
+    AUTO_FREE char *source =
+        mem_printf("%s %llx", pipeline_stats(score->pipeline).input.hex,
+                   (unsigned long long)str_hash64(str_from(score->params)));
+    if (score->sample.seen > 0
+        && recorder_save_file(score->config.watch, &score->folder, &score->sample,
+                              source, &err)
+               != ERR_OK) {
+        err_wrap(&err, "the output is complete, but monitoring failed");
+        score->config.cb.warning(score->config.ctx, err.msg);
+    }
+}
+
 void scorer_destroy(struct scorer *score)
 {
     if (score == NULL) {
         return;
     }
     pipeline_destroy(score->pipeline);
+    sample_fini(&score->sample);
     writer_close(score->writer);
     reader_close(score->reader);
     model_folder_close(&score->folder);
@@ -289,6 +306,9 @@ static enum err_code open_model(struct scorer *score, struct err *err)
     struct model_folder *folder = &score->folder;
     enum err_code code =
         model_folder_open(score->config.where, score->config.model, folder, err);
+    if (code == ERR_OK && score->config.watch != NULL) {
+        code = recorder_prepare(folder, score->config.watch->id_column, err);
+    }
     if (code == ERR_OK && folder->version > 0) {
         score->model = mem_printf("%s/%lld", folder->name, (long long)folder->version);
     } else if (code == ERR_OK) {
@@ -328,6 +348,7 @@ static enum err_code open_output(struct scorer *score, struct err *err)
                                           .env = config->env,
                                           .is_unbatched =
                                               config->batching == BATCHING_OFF,
+                                          .is_watched = config->watch != NULL,
                                           .errors = config->keep_going };
     if (cause.code != ERR_OK) {
         err_wrap(&cause,
@@ -346,6 +367,9 @@ static enum err_code open_files(struct scorer *score, struct err *err)
                                          .options = score->config.table,
                                          .stop = &score->stop };
     enum err_code code = reader_open(&input, &score->reader, err);
+    if (code == ERR_OK && score->folder.model.id_column != NULL) {
+        code = reader_set_id(score->reader, score->folder.model.id_column, err);
+    }
     if (code != ERR_OK) {
         return code;
     }
@@ -359,6 +383,7 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
     struct scorer *score = mem_alloc(sizeof *score);
     score->config = *config;
     atomic_init(&score->stop, false);
+    sample_init(&score->sample, 0);
     enum err_code code = open_model(score, err);
     code = code == ERR_OK ? read_params(score, err) : code;
     code = code == ERR_OK ? open_files(score, err) : code;
@@ -379,6 +404,7 @@ scorer_open(const struct scorer_config *config, struct scorer **out, struct err 
         .workers = score->config.replicas,
         .is_unbatched = config->batching == BATCHING_OFF,
         .errors = config->keep_going,
+        .sample = config->watch != NULL ? &score->sample : NULL,
         .stop = &score->stop,
         .ended = on_ended,
         .ctx = score,

@@ -10,6 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "coordinator/client/where.h"
+#include "serving/monitor/recorder.h"
 #include "serving/score/pipeline.h"
 
 struct scorer_callbacks {
@@ -42,6 +43,7 @@ struct scorer_config {
     int64_t time_limit_ms; /* per request; 0: the default */
     const char *env;       /* as in workers.h */
     const char *address;   /* as in dispatcher_config */
+    const struct recorder_config *watch; /* NULL: no sample is kept */
     struct scorer_callbacks cb;
     void *ctx;
 };
@@ -71,6 +73,8 @@ scorer_start(struct scorer *score, bool is_remote, struct err *err) MUST_USE;
 void scorer_interrupt(struct scorer *score);
 /* Stops the sweep of the workers. Call it once the loop has run out. Blocking. */
 void scorer_stop_workers(struct scorer *score);
+/* With `watch`, once the output is complete. A failure is a warning. Blocking. */
+void scorer_save_sample(struct scorer *score);
 struct scorer_status scorer_status(const struct scorer *score);
 /* NULL allowed. */
 void scorer_destroy(struct scorer *score);

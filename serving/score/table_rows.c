@@ -72,7 +72,7 @@ void table_rows_declare(struct table_reader *table,
     for (size_t i = 0; i < table->columns.len; i++) {
         const struct column *named = &columns->list.ptr[i];
         struct typed_column *column = &table->columns.ptr[i];
-        if (named->sent != NULL && !named->is_label) {
+        if (named->sent != NULL && !named->is_label && !named->is_id) {
             table_inputs_declare(signature, inputs, str_from(named->sent), position++,
                                  column);
         } else {

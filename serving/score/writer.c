@@ -104,6 +104,7 @@ static json_t *about(const struct writer *writer, const struct writer_config *co
     json_put_optional(about, "params", config->params);
     json_put_optional(about, "env", config->env);
     json_put_bool(about, "unbatched", config->is_unbatched);
+    json_put_optional(about, "watched", config->is_watched ? "yes" : NULL);
     json_put_bool(about, "errors", config->errors);
     json_put_str(about, "format", format);
     json_put_str(about, "columns", strbuf_cstr(&titles));
@@ -131,6 +132,10 @@ static char *difference(const json_t *head, const json_t *now)
     if (json_int(head, "version") != JOURNAL_VERSION) {
         return mem_strdup(
             "the partial output was written by another version of winnow");
+    }
+    if (json_str(now, "watched") != NULL) {
+        return mem_strdup(
+            "--watch samples the whole file, so the partial output cannot be used");
     }
     if (hash == NULL || json_str(then, "model_hash") == NULL) {
         return mem_strdup("the model of the partial output cannot be identified");

@@ -26,6 +26,7 @@ struct writer_config {
     const char *params;     /* JSON; NULL: none */
     const char *env;        /* NULL: the model's own */
     bool is_unbatched;      /* the model gets one row at a time */
+    bool is_watched;        /* all rows must pass, so nothing is resumed */
     bool errors;            /* add an error column for rows without a prediction */
 };
 

@@ -58,8 +58,7 @@ enum err_code model_server_create(const struct model_server_config *config,
                                   struct err *err)
 {
     struct service *service = NULL;
-    enum err_code code = service_create(config->versions.loop, config->listen,
-                                        &config->tls, config->token, &service, err);
+    enum err_code code = service_create(config, &service, err);
     if (code == ERR_OK) {
         *out = mem_alloc(sizeof **out);
         **out = (struct model_server){ .config = *config, .service = service };

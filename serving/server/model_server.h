@@ -17,6 +17,7 @@ struct model_server_config {
     struct version_manager_config versions; /* the model, the loop and the callbacks */
     const char *listen;                     /* "HOST:PORT" for clients */
     const char *token;     /* required of clients; NULL: only this user has access */
+    bool is_public;        /* without a token, everybody has access */
     const char *address;   /* as in dispatcher_config */
     int64_t time_limit_ms; /* per request; 0: the default */
     struct http_tls_config tls;

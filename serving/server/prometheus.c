@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "serving/dispatcher.h"
+#include "serving/monitor/recorder.h"
 #include "serving/server/version_manager.h"
 
 #define PREFIX "winnow_serve_"
@@ -169,6 +170,31 @@ troubled_start(const struct version_manager *manager, size_t at)
         latest = str_eq_c(str_from(other->label), served->label) ? other : latest;
     }
     return latest->error != NULL ? latest : served;
+}
+
+void prometheus_add_sampling(const struct recorder *recorder, struct strbuf *out)
+{
+    static const char *const counters[][2] = {
+        { "monitored_rows_total", "Predicted rows that were offered to the sample." },
+        { "monitoring_skipped_rows_total", "Rows without a matching prediction." },
+        { "monitoring_failed_saves_total", "Failed attempts to save a window." },
+        { "monitoring_lost_windows_total",
+          "Windows that were dropped with unsaved rows." },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(counters); i++) {
+        const char *name = counters[i][0];
+        const struct recorder_version *v = NULL;
+        strbuf_addf(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s counter\n", name,
+                    counters[i][1], name);
+        for (size_t at = 0; (v = recorder_version_at(recorder, at)) != NULL; at++) {
+            const uint64_t values[] = { v->seen, v->skipped, v->failed_saves,
+                                        v->lost_windows };
+            strbuf_addf(out, PREFIX "%s{model=\"", name);
+            add_label(v->model, out);
+            strbuf_addf(out, "/%lld\"} %llu\n", (long long)v->version,
+                        (unsigned long long)values[i]);
+        }
+    }
 }
 
 void prometheus_add(const struct version_manager *manager,

@@ -6,10 +6,13 @@
 #include "base/strbuf.h"
 
 struct dispatcher;
+struct recorder;
 struct version_manager;
 
 void prometheus_add(const struct version_manager *manager,
                     const struct dispatcher *dispatcher,
                     struct strbuf *out);
+/* The counters of `--watch`. */
+void prometheus_add_sampling(const struct recorder *recorder, struct strbuf *out);
 
 #endif

@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/strbuf.h"
 #include "base/sys/socket_owner.h"
 #include "core/tracking/mlflow_words.h"
@@ -22,6 +23,8 @@
 #include "http/server.h"
 #include "serving/dispatcher.h"
 #include "serving/model/request.h"
+#include "serving/monitor/recorder.h"
+#include "serving/server/model_server.h"
 #include "serving/server/prometheus.h"
 #include "serving/server/version_manager.h"
 
@@ -42,6 +45,9 @@ struct service {
     uv_loop_t *loop;
     struct http_server *server;
     char *token;
+    bool is_public;
+    struct recorder *recorder; /* NULL: monitoring is off */
+    struct map_u64 watched;    /* with it: a copy of the work of each open request */
     struct version_manager *manager; /* NULL: not started */
     struct dispatcher *dispatcher;
     size_t sent;    /* requests that wait for the dispatcher */
@@ -104,15 +110,42 @@ static void respond_failed(struct service *service,
 
 /* ---- requests -------------------------------------------------------------------- */
 
+static void work_destroy(struct work *work)
+{
+    if (work != NULL) {
+        work_fini(work);
+        mem_free(work);
+    }
+}
+
+/* Only the response shows which version and window the rows belong to. */
+static void
+record(struct service *service, const struct work *work, struct str response)
+{
+    uint32_t model = dispatcher_responder(service->dispatcher);
+    const struct served_version *served = NULL;
+    for (size_t i = 0; (served = version_manager_at(service->manager, i)) != NULL;
+         i++) {
+        if (served->model == model && served->state != SERVED_OVER) {
+            recorder_add(service->recorder, &served->folder, work, response);
+        }
+    }
+}
+
 /* Takes work. */
 static void submit(struct service *service, uint64_t id, struct work *work)
 {
     struct err err = { 0 };
     uint64_t request = id << 1 | (work->bare ? 1 : 0);
+    if (service->recorder != NULL) {
+        const struct work copy = work_copy(work);
+        (void)map_u64_set(&service->watched, id, mem_dup(&copy, sizeof copy));
+    }
     enum err_code code = dispatcher_submit(service->dispatcher, request, work, &err);
     if (code == ERR_OK) {
         service->sent++;
     } else {
+        work_destroy(map_u64_del(&service->watched, id));
         respond_failed(service, id, code, str_from(err.msg));
     }
 }
@@ -133,10 +166,12 @@ void service_completed(struct service *service,
     uint64_t id = request >> 1;
     ASSERT(service->sent > 0);
     service->sent--;
+    struct work *work = map_u64_del(&service->watched, id);
     if (code == ERR_TOOBIG) { /* the response; the client did nothing wrong */
         code = ERR_INTERNAL;
     }
     if (code != ERR_OK) {
+        work_destroy(work);
         respond_failed(service, id, code, text);
         return;
     }
@@ -145,6 +180,10 @@ void service_completed(struct service *service,
     size_t len = body.len;
     struct http_answer response = { .body = strbuf_take(&body), .body_len = len };
     http_answer(service->server, id, &response);
+    if (work != NULL && service->manager != NULL) {
+        record(service, work, text);
+    }
+    work_destroy(work);
 }
 
 /* ---- long bodies ----------------------------------------------------------------- */
@@ -251,6 +290,9 @@ static void on_metrics(struct service *service, struct http_request *request)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(RESPONSE_BYTES_MAX);
     prometheus_add(service->manager, service->dispatcher, &text);
+    if (service->recorder != NULL) {
+        prometheus_add_sampling(service->recorder, &text);
+    }
     respond_text(service, http_request_id(request), 200, "text/plain; version=0.0.4",
                  strbuf_cstr(&text));
 }
@@ -310,7 +352,7 @@ admit(struct service *service, struct http_request *request, const struct route 
 {
     static const struct http_header bearer = { "WWW-Authenticate", "Bearer" };
     if (service->token == NULL) {
-        return admit_owner(service, request);
+        return service->is_public || admit_owner(service, request);
     }
     AUTO_FREE char *token = http_token(request);
     if ((route != NULL && route->is_open)
@@ -398,39 +440,41 @@ static void on_handle(void *ctx, struct http_request *request)
 
 /* ---- life ------------------------------------------------------------------------ */
 
-enum err_code service_create(struct uv_loop_s *loop,
-                             const char *listen,
-                             const struct http_tls_config *tls,
-                             const char *token,
+enum err_code service_create(const struct model_server_config *config,
                              struct service **out,
                              struct err *err)
 {
     struct service *service = mem_alloc(sizeof *service);
-    const struct http_config config = { .loop = loop,
-                                        .listen = listen,
-                                        .tls = tls,
-                                        .head_bytes = HEAD_BYTES,
-                                        .cb = { .begin = on_begin,
-                                                .handle = on_handle },
-                                        .ctx = service };
-    enum err_code code = http_server_create(&config, &service->server, err);
+    uv_loop_t *loop = config->versions.loop;
+    const struct http_config http = { .loop = loop,
+                                      .listen = config->listen,
+                                      .tls = &config->tls,
+                                      .head_bytes = HEAD_BYTES,
+                                      .cb = { .begin = on_begin, .handle = on_handle },
+                                      .ctx = service };
+    enum err_code code = http_server_create(&http, &service->server, err);
     if (code != ERR_OK) {
         mem_free(service);
         return code;
     }
     service->loop = loop;
-    service->token = mem_strdup(token);
+    service->token = mem_strdup(config->token);
+    service->is_public = config->is_public;
+    service->recorder = config->versions.recorder;
     int rc = uv_timer_init(loop, &service->timer);
     ASSERT(rc == 0);
     service->timer.data = service;
-    if (token == NULL && !http_server_is_local(service->server)) {
+    if (config->token == NULL && !config->is_public
+        && !http_server_is_local(service->server)) {
         service_close(service, NULL, NULL);
-        return err_set(
-            err, ERR_DENIED,
-            "cannot serve on '%s' without authentication: pass --http-token-file FILE",
-            listen);
+        return err_set(err, ERR_DENIED,
+                       "cannot serve on '%s' without authentication: pass "
+                       "--http-token-file FILE, or --no-auth to admit everybody",
+                       config->listen);
     }
-    http_server_warn_unencrypted(service->server, tls);
+    if (config->token != NULL) {
+        http_server_warn_unencrypted(service->server, &config->tls);
+    }
     *out = service;
     return ERR_OK;
 }
@@ -481,6 +525,7 @@ static void on_timer_closed(uv_handle_t *handle)
     if (service->done != NULL) {
         service->done(service->done_ctx);
     }
+    map_u64_destroy_all(&service->watched, work_destroy);
     mem_free(service->token);
     mem_free(service);
 }

@@ -10,18 +10,13 @@
 #include "base/str.h"
 
 struct dispatcher;
-struct http_tls_config;
+struct model_server_config;
 struct version_manager;
 struct service;
-struct uv_loop_s;
 
-/* Listens; requests get 503 until service_start. token: required of all clients. If it
- * is NULL, only the same user has access, and an address other than loopback is
- * ERR_DENIED. */
-enum err_code service_create(struct uv_loop_s *loop,
-                             const char *listen,
-                             const struct http_tls_config *tls,
-                             const char *token,
+/* Listens; requests get 503 until service_start. ERR_DENIED: an address other than
+ * loopback, without a token or `is_public`. */
+enum err_code service_create(const struct model_server_config *config,
                              struct service **out,
                              struct err *err) MUST_USE;
 /* "HOST:PORT". Borrowed. */

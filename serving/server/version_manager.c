@@ -19,6 +19,7 @@
 #include "base/sys/fsx.h"
 #include "base/vec.h"
 #include "serving/model/request.h"
+#include "serving/monitor/recorder.h"
 #include "serving/server/run_report.h"
 #include "serving/worker/program.h"
 
@@ -240,6 +241,10 @@ static void do_open(struct version_manager *manager, struct job *job)
     struct served_version *served = job->served;
     job->code = model_folder_open(manager->config.where, manager->config.text,
                                   &served->folder, &job->err);
+    if (job->code == ERR_OK && manager->config.recorder != NULL) {
+        job->code =
+            recorder_prepare(&served->folder, manager->config.id_column, &job->err);
+    }
     if (job->code != ERR_OK) {
         return;
     }
@@ -605,6 +610,9 @@ void version_manager_ready(struct version_manager *manager,
     }
     dispatcher_activate(manager->dispatcher, model);
     manager->used = served;
+    if (manager->config.recorder != NULL) {
+        recorder_activate(manager->config.recorder, &served->folder);
+    }
     served->state = SERVED_ACTIVE;
     served->report_due = true;
     mem_free(mem_take(&served->error));

@@ -14,6 +14,7 @@
 #include "serving/deploy/workers.h"
 #include "serving/dispatcher.h"
 
+struct recorder;
 struct version_manager;
 struct uv_loop_s;
 
@@ -64,6 +65,8 @@ struct version_manager_config {
     bool is_remote;
     const char *keys_dir;      /* the dispatcher's directory */
     const char *where_options; /* appended to the commands that messages suggest */
+    struct recorder *recorder; /* NULL: monitoring is off */
+    const char *id_column;     /* as in mlmodel */
     warn_fn *warn;
     struct version_manager_callbacks cb;
     void *ctx;

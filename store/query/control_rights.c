@@ -41,7 +41,8 @@ static void require_run_in(const struct db_caller *by,
     const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
                                           .id = id >= 0 ? id : POLICY_ANY };
     if (id < 0 && policy_has_users(by->policy)
-        && str_starts(str_from(name), STR_LIT(PRIVATE_EXPERIMENT_PREFIX))) {
+        && (str_starts(str_from(name), STR_LIT(PRIVATE_EXPERIMENT_PREFIX))
+            || str_starts(str_from(name), STR_LIT(MONITORING_EXPERIMENT_PREFIX)))) {
         db_fail(
             by->db, ERR_DENIED,
             "a sweep cannot create the private experiment '%.60s': choose another name",

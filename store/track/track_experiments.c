@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "core/access/private_name.h"
 #include "store/access/snapshot.h"
+#include "store/track/require.h"
 
 /* ---- looking up ---- */
 
@@ -120,6 +121,19 @@ static bool check_private_name(struct track *t, const char *name, const char *us
     return is_private;
 }
 
+/* Whether it names a model's monitoring experiment. Whoever took that name would
+ * receive the model's requests. */
+static bool check_monitoring_name(struct track *t, const char *name)
+{
+    const struct db_caller by = { t->db, store_policy(t->store), &t->op->who, false };
+    bool is_monitoring =
+        str_starts(str_from(name), STR_LIT(MONITORING_EXPERIMENT_PREFIX));
+    if (is_monitoring && policy_has_users(by.policy)) {
+        require_model(&by, MAY_EDIT, name + strlen(MONITORING_EXPERIMENT_PREFIX));
+    }
+    return is_monitoring;
+}
+
 static void hide_from_everybody(struct db *db, int64_t id)
 {
     struct stmt *stmt = stmt_use(db, SQL_SUBJECT_FIND);
@@ -135,7 +149,8 @@ static void hide_from_everybody(struct db *db, int64_t id)
 static void create(struct track *t)
 {
     const char *name = track_text(t, "name");
-    bool is_private = check_private_name(t, name, t->op->who.name);
+    bool is_private =
+        check_private_name(t, name, t->op->who.name) || check_monitoring_name(t, name);
     if (track_experiment_named(t->db, name) >= 0) {
         db_fail(t->db, ERR_EXISTS, "Experiment(name=%.150s) already exists.", name);
     }
@@ -154,6 +169,7 @@ static void rename_to(struct track *t)
     struct track_experiment experiment = track_active_experiment(t);
     int64_t taken = track_experiment_named(t->db, name);
     check_private_name(t, name, NULL);
+    check_monitoring_name(t, name);
     if (taken >= 0 && taken != experiment.id) {
         db_fail(t->db, ERR_USAGE, "Experiment(name=%.150s) already exists.", name);
     }

@@ -12,6 +12,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "core/access/private_name.h"
 #include "core/tracking/run_name.h"
 #include "store/spared_runs.h"
 #include "store/track/nesting.h"
@@ -70,10 +71,37 @@ static void insert(struct track *t, int64_t experiment, const char *name)
     nesting_adopt(t->db, t->op->run_key, t->op->run_id.hex);
 }
 
+/* The active run that has the request's window key; 0: none. */
+static uint64_t find_window(struct track *t, int64_t experiment)
+{
+    static const char sql[] =
+        "SELECT r.id FROM tags t CROSS JOIN runs r ON r.id = t.run WHERE t.key = "
+        "(SELECT"
+        " id FROM names WHERE name = '" MONITORING_KEY_TAG "') AND t.value = ?"
+        " AND r.experiment = ? AND r.lifecycle = 0 ORDER BY r.id LIMIT 1";
+    const char *key =
+        track_tag_value(json_object_get(t->op->request, "tags"), MONITORING_KEY_TAG);
+    AUTO_STMT struct stmt stmt = { .raw = NULL };
+    if (key != NULL) {
+        DB_TRY(t->db, stmt_open(&stmt, t->db, sql, &t->db->failure));
+    }
+    if (stmt.raw == NULL) {
+        return 0;
+    }
+    bind_text(&stmt, key);
+    bind_i64(&stmt, experiment);
+    return stmt_u64(&stmt);
+}
+
 static void create(struct track *t)
 {
     struct track_run run = { .run = t->op->run_key, .run_id = t->op->run_id };
     struct track_experiment experiment = track_active_experiment(t);
+    uint64_t window = find_window(t, experiment.id);
+    if (window != 0) {
+        answer_run(t, window);
+        return;
+    }
     AUTO_FREE char *name = name_of_new(t);
     insert(t, experiment.id, name);
     track_put_tags(t, &run);

@@ -41,6 +41,15 @@ def models_in_a_lab(lab):
     text = sweep_file("s").replace("vision", taken)
     equal(bob.send("submit", {"text": text, "directory": "/"}).kind, DENIED)
 
+    # Nor the experiment that receives a model's requests, which starts hidden.
+    taken = "winnow-monitoring/salaries"
+    equal(bob.try_track("EXPERIMENT_CREATE", name=taken).kind, MISSING)
+    equal(bob.try_track("EXPERIMENT_UPDATE", experiment_id=own, new_name=taken).kind, MISSING)
+    equal(bob.send("submit", {"text": sweep_file("s").replace("vision", taken),
+                              "directory": "/"}).kind, DENIED)
+    alice.track("EXPERIMENT_CREATE", name=taken)
+    equal(bob.try_track("EXPERIMENT_GET_BY_NAME", experiment_name=taken).kind, MISSING)
+
     winnow("alice", "models", "add", "salaries", lab.path("model"))
     version = {"name": "salaries", "version": "1"}
     logged = alice.track("VERSION_GET", **version)["model_version"]["source"].split("/")[-1]

@@ -3,7 +3,7 @@
  * a dict of arrays as an object of columns.
  *
  * List items are not parsed here; they are validated once, when they are written. */
-#include "serving/score/response_rows.h"
+#include "serving/model/response_rows.h"
 
 #include "base/json_view.h"
 #include "base/strbuf.h"

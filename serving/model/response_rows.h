@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* response_rows.h – splits a model's response into one prediction per row. Pure. */
-#ifndef SERVING_SCORE_RESPONSE_ROWS_H
-#define SERVING_SCORE_RESPONSE_ROWS_H
+#ifndef SERVING_MODEL_RESPONSE_ROWS_H
+#define SERVING_MODEL_RESPONSE_ROWS_H
 
 #include <stddef.h>
 

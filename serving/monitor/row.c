@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* row.c – undoes the forms of work.h, and flattens the result into cells. */
+#include "serving/monitor/row.h"
+
+#include <float.h>
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/json_view.h"
+#include "base/mem.h"
+#include "base/num.h"
+#include "core/table/cell_reader.h"
+#include "serving/model/cell.h"
+
+#define TEXT_BYTES_MAX (SIZE_MAX / 2)
+
+/* ---- inputs ---- */
+
+/* What the signature says of a name. */
+enum role {
+    ROLE_VALUE,
+    ROLE_TEXT,
+    ROLE_PARAMETER
+};
+
+static void put_roles(const struct signature *signature, json_t *roles)
+{
+    for (size_t i = 0; i < signature->params_len; i++) {
+        json_put_i64(roles, signature->params[i].name, ROLE_PARAMETER);
+    }
+    for (size_t i = 0; i < signature->columns_len; i++) {
+        const struct field *field = &signature->columns[i];
+        if (field->name != NULL) {
+            bool is_text = field->type == FIELD_STRING || field->type == FIELD_BINARY;
+            json_put_i64(roles, field->name, is_text ? ROLE_TEXT : ROLE_VALUE);
+        }
+    }
+}
+
+/* The format is the head with "roles", "unnamed" and the "columns" of a CSV line. */
+json_t *row_format(const struct signature *signature, const char *head)
+{
+    static const struct signature none;
+    AUTO_JSON json_t *format = NULL;
+    if (json_parse(head, strlen(head), &format, NULL) != ERR_OK
+        || strcmp(json_text(format, "form"), "parquet") == 0) {
+        return NULL;
+    }
+    signature = signature != NULL ? signature : &none;
+    json_put(format, "roles", json_object());
+    put_roles(signature, json_object_get(format, "roles"));
+    json_copy_member(format, "tensors", format, "columns");
+    if (json_str(format, "header") != NULL) {
+        json_put(format, "columns", json_array());
+        for (size_t i = 0; i < signature->columns_len; i++) {
+            json_push(json_object_get(format, "columns"),
+                      json_object_with("name", signature->columns[i].name));
+        }
+    }
+    /* A model that takes its inputs by position ignores a request's names. */
+    const json_t *first = json_array_get(json_object_get(format, "columns"), 0);
+    const struct field *input =
+        signature->tensors_len > 0 ? &signature->tensors[0].field : signature->columns;
+    json_put_bool(format, "unnamed",
+                  (input != NULL && input->name == NULL && !signature->hinted)
+                      || (first != NULL && json_str(first, "name") == NULL));
+    return json_incref(format);
+}
+
+/* Appends a member with a comma after it. is_bare: the value is a CSV cell. */
+static void add_member(const json_t *format,
+                       const char *name,
+                       struct str value,
+                       bool is_bare,
+                       struct strbuf *out)
+{
+    json_int_t role = json_int(json_object_get(format, "roles"), name);
+    if (role == ROLE_PARAMETER) {
+        return;
+    }
+    if (!json_flag(format, "unnamed")) {
+        json_emit_str(str_from(name), out);
+        strbuf_addc(out, ':');
+    }
+    bool is_text =
+        is_bare ? role == ROLE_TEXT || json_view_check(value, &value, NULL) != ERR_OK
+                : role == ROLE_TEXT
+                      && (json_view_kind(value) == JSON_VIEW_NUMBER
+                          || json_view_kind(value) == JSON_VIEW_BOOL);
+    if (value.len > 0 && is_text) {
+        json_emit_str(value, out);
+    } else {
+        json_view_copy(value.len > 0 ? value : STR_LIT("null"), CELL_INFINITY, out);
+    }
+    strbuf_addc(out, ',');
+}
+
+static void add_members(const json_t *format, struct str line, struct strbuf *out)
+{
+    const json_t *columns = json_object_get(format, "columns");
+    AUTO_STRBUF struct strbuf room = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct str key = { .len = 0 };
+    struct str value = { .len = 0 };
+    if (json_str(format, "header") != NULL) {
+        struct cell_reader csv = {
+            .text = line, .sep = ',', .is_data = true, .cell = STRBUF_INIT(line.len)
+        };
+        for (size_t i = 0;
+             i < json_array_size(columns) && cell_reader_next(&csv, NULL) == ERR_OK;
+             i++) {
+            add_member(format, json_text(json_array_get(columns, i), "name"),
+                       strbuf_str(&csv.cell), true, out);
+        }
+        strbuf_fini(&csv.cell);
+        return;
+    }
+    struct json_items items = json_items(line);
+    for (size_t i = 0; json_items_next(&items, columns != NULL ? NULL : &key, &value);
+         i++) {
+        struct str name = columns != NULL
+                              ? str_from(json_text(json_array_get(columns, i), "name"))
+                              : json_view_string(key, &room);
+        AUTO_FREE char *text = mem_strndup(name.ptr, name.len);
+        add_member(format, text, value, false, out);
+    }
+}
+
+void row_add_input(const json_t *format, struct str line, struct strbuf *out)
+{
+    bool is_record = str_starts(line, STR_LIT("{"))
+                     && strcmp(json_text(format, "form"), "lines") == 0;
+    if (json_object_get(format, "columns") == NULL && !is_record) {
+        json_view_copy(line, CELL_INFINITY, out);
+        return;
+    }
+    const char *brackets = json_flag(format, "unnamed") ? "[]" : "{}";
+    strbuf_addc(out, brackets[0]);
+    add_members(format, line, out);
+    if (str_ends(strbuf_str(out), STR_LIT(","))) {
+        strbuf_truncate(out, out->len - 1);
+    }
+    strbuf_addc(out, brackets[1]);
+}
+
+/* ---- ids ---- */
+
+struct str row_id(struct str value, struct strbuf *room)
+{
+    if (value.len == 0 || str_eq_c(value, "null") || str_eq_c(value, "NaN")) {
+        return STR_LIT("");
+    }
+    struct str id =
+        str_trim(value.ptr[0] == '"' ? json_view_string(value, room) : value);
+    /* pandas writes 12 as 12.0 if its column has a missing value. */
+    size_t digits = 0;
+    while (digits < id.len && strchr("-0123456789", id.ptr[digits]) != NULL) {
+        digits++;
+    }
+    bool is_integer = digits > 0 && str_eq_c(str_sub(id, digits, id.len), ".0");
+    return is_integer ? str_sub(id, 0, digits) : id;
+}
+
+void row_add_id(struct str value, struct strbuf *out)
+{
+    AUTO_STRBUF struct strbuf room = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct str id = row_id(value, &room);
+    if (id.len > 0) {
+        json_emit_str(id, out);
+    }
+}
+
+/* ---- cells ---- */
+
+struct walk {
+    row_cell_fn *fn;
+    void *ctx;
+    size_t left; /* cells */
+    bool is_prediction;
+    struct strbuf name; /* starts with "input." or is that of a prediction */
+    struct strbuf room;
+};
+
+static void emit(struct walk *walk, struct str value)
+{
+    struct row_cell cell = { .name = strbuf_str(&walk->name),
+                             .is_prediction = walk->is_prediction };
+    if (!cell.is_prediction && !str_starts(cell.name, STR_LIT("input.prediction"))) {
+        size_t prefix =
+            strlen(cell.name.ptr[strlen("input")] == '.' ? "input." : "input");
+        cell.name = str_sub(cell.name, prefix, cell.name.len);
+    }
+    enum json_view_kind kind = json_view_kind(value);
+    if (kind == JSON_VIEW_NUMBER || kind == JSON_VIEW_INFINITY) {
+        cell.kind = ROW_NUMBER;
+        if (num_parse_f64(value, &cell.number) != ERR_OK) {
+            cell.number = value.ptr[0] == '-' ? -DBL_MAX : DBL_MAX;
+        }
+    } else if (kind == JSON_VIEW_STRING || kind == JSON_VIEW_BOOL) {
+        cell.text =
+            kind == JSON_VIEW_BOOL ? value : json_view_string(value, &walk->room);
+        cell.kind = cell.text.len > 0 ? ROW_TEXT : ROW_MISSING;
+    }
+    walk->left--;
+    walk->fn(walk->ctx, &cell);
+}
+
+/* index: counts the items of the enclosing lists; NULL: there are none. */
+/* NOLINTNEXTLINE(misc-no-recursion): json_view_check limits the depth */
+static void walk_value(struct walk *walk, struct str value, size_t *index)
+{
+    enum json_view_kind kind = json_view_kind(value);
+    size_t outer = walk->name.len;
+    size_t first = 0;
+    struct str key = { .len = 0 };
+    struct str item = { .len = 0 };
+    if (kind != JSON_VIEW_ARRAY && index != NULL) {
+        strbuf_addf(&walk->name, "[%zu]", (*index)++);
+    }
+    if (kind == JSON_VIEW_ARRAY) {
+        struct json_items items = json_items(value);
+        while (walk->left > 0 && json_items_next(&items, NULL, &item)) {
+            walk_value(walk, item, index != NULL ? index : &first);
+        }
+    } else if (kind == JSON_VIEW_OBJECT) {
+        struct json_items items = json_items(value);
+        size_t own = walk->name.len;
+        while (walk->left > 0 && json_items_next(&items, &key, &item)) {
+            strbuf_addc(&walk->name, '.');
+            strbuf_add_str(&walk->name, json_view_string(key, &walk->room));
+            walk_value(walk, item, NULL);
+            strbuf_truncate(&walk->name, own);
+        }
+    } else {
+        emit(walk, value);
+    }
+    strbuf_truncate(&walk->name, outer);
+}
+
+void row_cells(struct str input, struct str prediction, row_cell_fn *fn, void *ctx)
+{
+    struct walk walk = { .fn = fn,
+                         .ctx = ctx,
+                         .left = ROW_INPUTS_MAX,
+                         .name = STRBUF_INIT(TEXT_BYTES_MAX),
+                         .room = STRBUF_INIT(TEXT_BYTES_MAX) };
+    size_t index = 0;
+    if (json_view_check(input, &input, NULL) == ERR_OK) {
+        strbuf_adds(&walk.name, "input");
+        walk_value(&walk, input, input.ptr[0] == '{' ? NULL : &index);
+    }
+    if (json_view_check(prediction, &prediction, NULL) == ERR_OK) {
+        walk.left = ROW_PREDICTIONS_MAX;
+        walk.is_prediction = true;
+        strbuf_reset(&walk.name);
+        strbuf_adds(&walk.name, "prediction");
+        walk_value(&walk, prediction, NULL);
+    }
+    strbuf_fini(&walk.name);
+    strbuf_fini(&walk.room);
+}
