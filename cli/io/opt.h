@@ -225,6 +225,7 @@
       "monitor: sample rows and predictions in windows of this length, such as 1d")    \
     X(WATCH_FILE, "watch", 0, NULL,                                                    \
       "monitor: sample rows and predictions, with the file as one window")             \
+    X(ID, "id", 0, "COLUMN", "column that identifies a row, to join labels by")        \
     X(KEEP, "keep", 0, "WHAT",                                                         \
       "rows: store the sampled rows (default); profile: only their distributions")     \
     X(NO_AUTH, "no-auth", 0, NULL, "without a token, accept requests from everybody")  \

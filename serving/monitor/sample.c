@@ -6,6 +6,7 @@
 
 #include "base/json_reader.h"
 #include "base/json_view.h"
+#include "base/num.h"
 #include "base/owned.h"
 #include "serving/model/cell.h"
 #include "serving/model/response_rows.h"
