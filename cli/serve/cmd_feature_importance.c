@@ -19,8 +19,18 @@ print_rows(const json_t *result, enum output_format format, struct strbuf *out)
         { "rejected", "rejected", OUTPUT_RARE },
         { "note", "note", OUTPUT_TEXT },
     };
-    output_rows(json_object_get(result, "columns"), columns, ARRAY_LEN(columns), format,
-                output_width(), out);
+    const json_t *rows = json_object_get(result, "columns");
+    AUTO_JSON json_t *shown = json_array(); /* without nulls */
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_object();
+        for (size_t k = 0; k < ARRAY_LEN(columns); k++) {
+            json_copy_member(json_array_get(rows, i), columns[k].path, row,
+                             columns[k].path);
+        }
+        json_push(shown, row);
+    }
+    output_rows(format == OUTPUT_TABLE ? shown : rows, columns, ARRAY_LEN(columns),
+                format, output_width(), out);
     if (format != OUTPUT_TABLE) {
         return;
     }

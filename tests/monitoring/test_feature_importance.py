@@ -10,7 +10,11 @@ import statistics
 from lab import equal, main
 
 SIGNATURE = json.dumps([{"type": "long", "name": name} for name in "abck"])
-MLMODEL = f"flavors:\n  command: {{run: sh model.sh, rows: csv}}\nsignature:\n  inputs: '{SIGNATURE}'\n"
+MLMODEL = f"""flavors:
+  command: {{run: sh model.sh, rows: csv}}
+signature:
+  inputs: '{SIGNATURE}'
+"""
 LINEAR = "echo $((3 * a + b + k))"
 COMMAND = ("models", "importance", "m/1", "--data", "rows.csv", "--http", "none")
 

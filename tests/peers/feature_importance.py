@@ -65,7 +65,7 @@ def classifiers(lab):
     inputs, held_out, labels, truth = split(datasets.load_breast_cancer)
     held_out.assign(target=truth).to_csv(lab.path("rows.csv"), index=False)
     model = xgboost.XGBClassifier(n_estimators=20, n_jobs=1).fit(inputs, labels)
-    model.save_model(lab.path("booster.json"))
+    model.get_booster().save_model(lab.path("booster.json"))
     lab.winnow("models", "add", "xgboost", "./booster.json")
     yield from compare(lab, "xgboost", model, (held_out, truth), "roc_auc")
 

@@ -64,7 +64,10 @@ static void test_golden(void **state)
     }
     tmpdir_init(&dir);
     tmpdir_write(&dir, "MLmodel",
-                 "flavors:\n  command: {run: sh model.sh, rows: csv}\n");
+                 "flavors:\n  command: {run: sh model.sh, rows: csv}\n"
+                 "signature:\n  inputs: '[{\"type\": \"long\", \"name\": \"x0\"}, "
+                 "{\"type\": \"long\", \"name\": \"x1\"}, "
+                 "{\"type\": \"long\", \"name\": \"x2\"}]'\n");
     tmpdir_write(
         &dir, "model.sh",
         "read -r header; while IFS=, read -r a b c; do echo $((3 * a + b)); done\n");
