@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* report.c – compares a window's profiles with the reference, column by column. */
+#include "serving/monitor/report.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/vec.h"
+#include "core/spec/expr.h"
+#include "core/spec/space.h"
+#include "serving/monitor/drift.h"
+#include "serving/monitor/profile.h"
+
+/* ---- a column ---- */
+
+/* Not integers if the parts have different sampling rates. */
+struct counts {
+    double bins[DRIFT_BINS_MAX];
+    double rows, seen, texts;
+};
+
+static void add_counts(struct counts *counts, const json_t *column, double weight)
+{
+    const json_t *bins = json_object_get(column, "counts");
+    for (size_t i = 0; i < DRIFT_BINS_MAX; i++) {
+        double count = weight * json_number_value(json_array_get(bins, i));
+        counts->bins[i] += count;
+        counts->rows += count;
+    }
+    counts->seen += weight * json_num(column, "seen");
+    counts->texts += weight * json_num(column, "texts");
+}
+
+/* NaN, as from 0 rows, is null. */
+static void put_number(json_t *object, const char *key, double value)
+{
+    json_put(object, key, isfinite(value) ? json_f64(value) : json_null());
+}
+
+static void
+put_shares(json_t *column, const struct counts *reference, const struct counts *window)
+{
+    size_t last = profile_bins(column) - 1;
+    bool is_numeric = json_object_get(column, "edges") != NULL;
+    /* Values without a bin of their own are known to be new only if the reference has
+     * no such values. */
+    double others = is_numeric ? window->texts : window->bins[last - 1];
+    bool has_others = (is_numeric ? reference->texts : reference->bins[last - 1]) > 0.0;
+    double outside =
+        is_numeric ? window->bins[0] + window->bins[last - 1] : (double)NAN;
+    put_number(column, "missing", (window->bins[last] - window->texts) / window->rows);
+    put_number(column, "unseen", has_others ? (double)NAN : others / window->rows);
+    put_number(column, "out_of_range", outside / window->rows);
+    put_number(column, "reference_missing",
+               (reference->bins[last] - reference->texts) / reference->rows);
+    if (window->rows > 0.0 && window->seen <= 0.0) {
+        json_put_str(column, "note", "no row has this column");
+    } else if (window->texts > 0.0) {
+        json_put_str(column, "note", "texts in a numeric column");
+    } else if (has_others && !is_numeric) {
+        json_put_str(column, "note", "over 50 categories: unseen values are unknown");
+    }
+}
+
+static json_t *compare(const json_t *bins, const struct counts *window, size_t columns)
+{
+    struct counts reference = { .rows = 0.0 };
+    size_t len = profile_bins(bins);
+    bool is_numeric = json_object_get(bins, "edges") != NULL;
+    const char *key = is_numeric ? "edges" : "categories";
+    add_counts(&reference, bins, 1.0);
+    double gap = drift_gap(reference.bins, window->bins, len);
+    double noise = drift_noise(reference.rows, window->rows, columns)
+                   + (is_numeric ? 0.0 : drift_category_bias(reference.bins, len));
+    double limit = fmax(DRIFT_TOLERANCE, noise);
+    json_t *column = json_object_with("name", json_text(bins, "name"));
+    json_t *counts = json_array();
+    json_put_str(column, "type", is_numeric ? "number" : "category");
+    json_put_str(column, "verdict", drift_verdict(gap, limit));
+    put_number(column, "gap", gap);
+    put_number(column, "limit", limit);
+    json_copy_member(bins, key, column, key);
+    put_shares(column, &reference, window);
+    for (size_t i = 0; i < len; i++) {
+        json_push(counts, json_f64(window->bins[i]));
+    }
+    json_copy_member(bins, "counts", column, "reference_counts");
+    json_put(column, "counts", counts);
+    return column;
+}
+
+/* ---- the window ---- */
+
+struct part {
+    const json_t *profile;
+    double weight; /* scales it to the lowest sampling rate */
+};
+
+static void add_warning(json_t *report, char *text)
+{
+    json_push(json_object_get(report, "warnings"), json_utf8(text));
+    mem_free(text);
+}
+
+/* Returns the number of parts that were counted against the report's reference. */
+static size_t select_parts(json_t *report, const json_t *parts, struct part *out)
+{
+    size_t len = 0;
+    double lowest = 1.0;
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        const json_t *part = json_array_get(parts, i);
+        const json_t *profile = json_object_get(part, "profile");
+        double rate = json_num(part, "rate");
+        if (rate > 0.0
+            && strcmp(json_text(profile, "reference"), json_text(report, "reference"))
+                   == 0) {
+            out[len++] = (struct part){ profile, rate };
+            lowest = fmin(lowest, rate);
+        } else {
+            add_warning(report, mem_printf("%.0f rows are left out, because they were "
+                                           "not profiled against this reference",
+                                           json_num(part, "rows")));
+        }
+    }
+    for (size_t i = 0; i < len; i++) {
+        out[i].weight = lowest / out[i].weight;
+    }
+    return len;
+}
+
+static void
+put_totals(json_t *report, const struct part *parts, size_t len, const char *id_column)
+{
+    AUTO_JSON json_t *names = json_object();
+    AUTO_STRBUF struct strbuf list = STRBUF_INIT((size_t)64 * 1024);
+    double rows = 0.0;
+    double unmatched = 0.0;
+    const char *name = NULL;
+    json_t *value = NULL;
+    for (size_t i = 0; i < len; i++) {
+        rows += parts[i].weight * json_num(parts[i].profile, "rows");
+        unmatched += parts[i].weight * json_num(parts[i].profile, "unmatched");
+        IGNORE_ERR(
+            json_object_update(names, json_object_get(parts[i].profile, "new_columns")),
+            "the list is only a hint");
+    }
+    json_put_i64(report, "rows", llround(rows));
+    json_object_foreach(names, name, value)
+    {
+        if (id_column == NULL || strcmp(name, id_column) != 0) {
+            strbuf_addf(&list, "%s'%.60s'", list.len > 0 ? ", " : "", name);
+        }
+    }
+    if (unmatched > 0.0) {
+        add_warning(report,
+                    mem_printf("%.0f rows have none of the reference's columns and are "
+                               "left out: send the column names of the check's data",
+                               unmatched));
+    }
+    if (list.len > 0) {
+        add_warning(report, mem_printf("columns that the reference lacks are not "
+                                       "compared, such as %s",
+                                       strbuf_cstr(&list)));
+    }
+}
+
+static void put_verdict(json_t *report)
+{
+    const json_t *columns = json_object_get(report, "columns");
+    int64_t drifting = 0;
+    bool is_undecided = json_array_size(columns) == 0;
+    for (size_t i = 0; i < json_array_size(columns); i++) {
+        const char *verdict = json_text(json_array_get(columns, i), "verdict");
+        drifting += strcmp(verdict, "drift") == 0 ? 1 : 0;
+        is_undecided = is_undecided || strcmp(verdict, "too_few_rows") == 0;
+    }
+    const char *otherwise = is_undecided ? "too_few_rows" : "no_drift";
+    json_put_str(report, "verdict", drifting > 0 ? "drift" : otherwise);
+    json_put_i64(report, "drifting", drifting);
+}
+
+static int compare_gaps(const void *a, const void *b)
+{
+    const json_t *x = *(json_t *const *)a;
+    const json_t *y = *(json_t *const *)b;
+    int order = (json_num(x, "gap") < json_num(y, "gap"))
+                - (json_num(x, "gap") > json_num(y, "gap"));
+    return order != 0 ? order : strcmp(json_text(x, "name"), json_text(y, "name"));
+}
+
+json_t *report_make(const json_t *reference, const json_t *parts, const char *id_column)
+{
+    const json_t *all = json_object_get(reference, "columns");
+    json_t *report = json_object_with("reference", json_text(reference, "id"));
+    AUTO_FREE struct part *used = mem_alloc_array(json_array_size(parts), sizeof *used);
+    AUTO_VEC VEC(json_t *) columns = { 0 };
+    json_copy_member(reference, "rows", report, "reference_rows");
+    json_put(report, "warnings", json_array());
+    size_t len = select_parts(report, parts, used);
+    put_totals(report, used, len, id_column);
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *bins = json_array_get(all, i);
+        struct counts window = { .rows = 0.0 };
+        for (size_t k = 0; k < len; k++) {
+            const json_t *counted = json_object_get(used[k].profile, "columns");
+            add_counts(&window, json_array_get(counted, i), used[k].weight);
+        }
+        if (id_column == NULL || strcmp(json_text(bins, "name"), id_column) != 0) {
+            vec_push(&columns, compare(bins, &window, json_array_size(all)));
+        }
+    }
+    if (columns.len > 0) {
+        qsort(columns.ptr, columns.len, sizeof(json_t *), compare_gaps);
+    }
+    json_put(report, "columns", json_array());
+    for (size_t i = 0; i < columns.len; i++) {
+        json_push(json_object_get(report, "columns"), columns.ptr[i]);
+    }
+    put_verdict(report);
+    return report;
+}
+
+/* ---- requirements ---- */
+
+static const char *const figures[] = { "gap", "missing", "unseen", "out_of_range",
+                                       "reference_missing" };
+
+/* A figure that is null fails no condition. */
+static void require(json_t *column, const struct expr *expr, const struct space *space)
+{
+    double values[ARRAY_LEN(figures)];
+    for (size_t i = 0; i < ARRAY_LEN(figures); i++) {
+        const json_t *value = json_object_get(column, figures[i]);
+        values[i] = json_is_number(value) ? json_number_value(value) : (double)NAN;
+    }
+    if (expr_eval(expr, space, values) != TRUTH_FALSE) {
+        return;
+    }
+    if (json_object_get(column, "failed") == NULL) {
+        json_put(column, "failed", json_array());
+    }
+    json_push(json_object_get(column, "failed"), json_utf8(expr_text(expr)));
+    json_put_str(column, "verdict", "drift");
+}
+
+enum err_code report_require(json_t *report, const json_t *texts, struct err *err)
+{
+    const json_t *columns = json_object_get(report, "columns");
+    struct space *space = mem_alloc(sizeof *space);
+    enum err_code code = ERR_OK;
+    space->params = mem_alloc_array(ARRAY_LEN(figures), sizeof *space->params);
+    for (; space->len < ARRAY_LEN(figures); space->len++) {
+        space->params[space->len] = (struct param){
+            .name = mem_strdup(figures[space->len]), .kind = PARAM_FLOAT, .high = 1.0
+        };
+    }
+    for (size_t i = 0; i < json_array_size(texts) && code == ERR_OK; i++) {
+        const char *text = json_string_value(json_array_get(texts, i));
+        struct expr *expr = NULL;
+        size_t at = 0;
+        code = expr_parse(str_from(text), space, &expr, &at, err);
+        if (code != ERR_OK) {
+            err_wrap(err, "--require '%.100s'", text);
+        }
+        for (size_t k = 0; k < json_array_size(columns) && code == ERR_OK; k++) {
+            require(json_array_get(columns, k), expr, space);
+        }
+        expr_destroy(expr);
+    }
+    space_destroy(space);
+    if (report != NULL) {
+        put_verdict(report);
+    }
+    return code;
+}
