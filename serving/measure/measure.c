@@ -171,8 +171,7 @@ add_prediction(struct measure *measure, struct predictions *version, json_t *pre
 /* Stores the label, or compares it with that of an earlier version. */
 static bool add_label(struct measure *measure, size_t at, const struct measure_row *row)
 {
-    struct labelled_row added = { .line = row->line,
-                                  .weight = row->weight > 0.0 ? row->weight : 1.0 };
+    struct labelled_row added = { .line = row->line, .weight = 1.0 };
     bool is_empty = json_is_string(row->label) && json_string_length(row->label) == 0;
     added.has_label =
         !is_empty && label_value_read(&measure->texts, row->label, &added.label);
@@ -217,6 +216,12 @@ enum err_code measure_add(struct measure *measure,
         predictions->first_failure = mem_printf("line %zu: %s", row->line, cause.msg);
     }
     return err_set(err, ERR_INVALID, "%s", cause.msg);
+}
+
+void measure_set_weight(struct measure *measure, double weight)
+{
+    ASSERT(measure->rows.len > 0);
+    measure->rows.ptr[measure->rows.len - 1].weight = weight;
 }
 
 /* ---- selecting the rows ---- */

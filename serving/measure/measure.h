@@ -69,8 +69,6 @@ struct measure_row {
      * the sorted labels, or an object. NULL: the model rejected the row. */
     json_t *prediction;
     const char *error; /* why it did */
-    double weight; /* as scikit-learn's sample_weight; 0 means 1. The first version's
-                      counts */
 };
 
 /* Adds a version's next row. Add all rows of one version before those of the next.
@@ -79,6 +77,9 @@ enum err_code measure_add(struct measure *measure,
                           size_t version,
                           const struct measure_row *row,
                           struct err *err) MUST_USE;
+/* Sets the weight of the last row of the first version, for all versions. It is
+ * positive, as scikit-learn's sample_weight, and 1 by default. */
+void measure_set_weight(struct measure *measure, double weight);
 
 struct measure_options {
     enum task task;        /* TASK_ANY: infer it */

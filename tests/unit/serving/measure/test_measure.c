@@ -33,9 +33,11 @@ static void add_rows(struct measure *measure,
     for (size_t i = 0; i < json_array_size(expected); i++) {
         const struct measure_row row = { .line = i + 2,
                                          .label = json_array_get(expected, i),
-                                         .prediction = json_array_get(predicted, i),
-                                         .weight = weights != NULL ? weights[i] : 0.0 };
+                                         .prediction = json_array_get(predicted, i) };
         IGNORE_ERR(measure_add(measure, version, &row, NULL), "it is counted");
+        if (weights != NULL) {
+            measure_set_weight(measure, weights[i]);
+        }
     }
 }
 
