@@ -271,8 +271,8 @@ enum err_code row_writer_open(struct row_writer *writer,
     if (code != ERR_OK) {
         return code;
     }
-    writer->objects = command && !writer->csv && writer->columns_len > 0
-                      && writer->columns[0].key != NULL;
+    writer->objects = command && !writer->csv && !writer->items
+                      && writer->columns_len > 0 && writer->columns[0].key != NULL;
     return writer->csv || writer->objects ? make_tail(writer, err)
                                           : row_writer_check_unnamed(context, err);
 }

@@ -184,7 +184,9 @@ static void emit(struct walk *walk, struct str value)
 {
     struct row_cell cell = { .name = strbuf_str(&walk->name),
                              .is_prediction = walk->is_prediction };
-    if (!cell.is_prediction && !str_starts(cell.name, STR_LIT("input.prediction"))) {
+    bool collides = str_starts(cell.name, STR_LIT("input.prediction"))
+                    && strchr(".[", cell.name.ptr[strlen("input.prediction")]) != NULL;
+    if (!cell.is_prediction && !collides) {
         size_t prefix =
             strlen(cell.name.ptr[strlen("input")] == '.' ? "input." : "input");
         cell.name = str_sub(cell.name, prefix, cell.name.len);

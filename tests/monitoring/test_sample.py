@@ -43,6 +43,18 @@ def predict(port, *rows):
     equal(status, 200, text)
 
 
+def tracking(lab):
+    """Starts a coordinator with an agent. Returns a function that posts to its REST API."""
+    process, url = lab.tracking()
+    lab.agent(process.wait_out(r"ready: (tcp://[0-9.:]+)").group(1), "node", "--slots", "2")
+
+    def post(path, **request):
+        status, text = send(int(url.split(":")[-1]), "/api/2.0/mlflow/" + path, json.dumps(request))
+        equal(status, 200, text)
+        return json.loads(text)
+    return post
+
+
 def windows(lab):
     done = lab.winnow("runs", "--experiment", "winnow-monitoring/m", "-o", "json", status=None)
     return json.loads(done.out) if done.status == 0 else []
@@ -104,19 +116,20 @@ def versions_and_profiles(lab):
 
 def scored_files(lab):
     add_version(lab)
+    post = tracking(lab)
     rows = lab.write("rows.csv", "order,x\n007,1\n8,2\n")
     score = ["score", "m/1", "--http", "none", "--replicas", "1", "--watch", "--id", "order"]
     # The output of a run that stopped is not resumed, and the same file is the same window.
-    lab.winnow(*score, lab.write("bad.csv", "order,x\n007,1\n8,a\n"), "-o", "out.csv", status=1)
+    lab.winnow(*score, lab.write("bad.csv", "order,x\n007,1\n8,a\n"), "-o", "out.csv", status=2)
     equal(windows(lab), [])
-    for _ in range(2):
-        lab.winnow(*score, rows, "-o", "out.csv")
+    lab.winnow(*score, rows, "-o", "out.csv")
+    lab.winnow(*score, rows)
     window, = windows(lab)
     equal(window["metrics"]["rows_seen"], 2)
     equal({row["id"]: row["input"] for row in stored(lab, window)["rows"]},
           {"007": {"x": 1}, "8": {"x": 2}})
 
-    lab.winnow("tag", window["run_id"], "winnow.window.expires=1")
+    post("runs/set-tag", run_id=window["run_id"], key="winnow.window.expires", value="1")
     lab.winnow(*score, lab.write("other.csv", "order,x\n9,1\n"))
     equal(len(windows(lab)), 2)
     equal(lab.json("artifacts", window["run_id"]), [], "expired rows")
@@ -127,15 +140,16 @@ def scored_files(lab):
 def storage_fails(lab):
     """Serving continues, and the rows are saved once that is possible."""
     add_version(lab)
-    lab.winnow("experiments", "create", "winnow-monitoring/m")
-    lab.winnow("experiments", "rm", "winnow-monitoring/m")
+    post = tracking(lab)
+    experiment = post("experiments/create", name="winnow-monitoring/m")
+    post("experiments/delete", **experiment)
     server, port = serve(lab, "--watch", "1s", "--no-auth", env={"WINNOW_SERVE_TOKEN": " t\n"})
     body, token = '{"inputs": {"x": 1}}', {"Authorization": "Bearer t"}
     equal([send(port, "/invocations", body, h)[0] for h in (None, token)], [401, 200])
     server.wait_err("monitoring of m/1: .*; serving continues")
     equal(send(port, "/invocations", body, token)[0], 200)
     assert re.search(r"failed_saves_total\S+ [1-9]", send(port, "/metrics", None, token)[1])
-    lab.winnow("experiments", "restore", "winnow-monitoring/m")
+    post("experiments/restore", **experiment)
     server.end()
     equal(sum(window["metrics"]["rows_seen"] for window in windows(lab)), 2)
 
