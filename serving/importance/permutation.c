@@ -147,7 +147,7 @@ sample_rows(struct permutation *p, struct reader *reader, struct err *err)
     json_put_bool(p->result, "sampled", labelled > p->rows.len);
     if (code == ERR_OK && labelled == 0) {
         return err_set(err, ERR_INVALID,
-                       "none of the %zu rows has a label: check --label", all);
+                       "the file has no row with a label: check --data and --label");
     }
     if (labelled < all) {
         warn(p,
