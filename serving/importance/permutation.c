@@ -388,7 +388,8 @@ static void end_shuffled_pass(struct permutation *p)
     struct err why = { 0 };
     for (size_t i = 0; i < p->rows.len; i++) {
         const struct row *row = &p->rows.ptr[i];
-        const struct measure_row first = { row->line, row->label, row->prediction, "" };
+        const struct measure_row first = { .label = row->label,
+                                           .prediction = row->prediction };
         IGNORE_ERR(measure_add(p->measure, 1, &first, NULL), "it was usable before");
     }
     entry->repeats++;
