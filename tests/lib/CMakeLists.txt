@@ -1,3 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 add_library(testlib STATIC event_file.c fake_clock.c fault.c tmpdir.c wandb_records.c)
 target_link_libraries(testlib PUBLIC PkgConfig::cmocka base)
+
+if(TARGET winnow AND WINNOW_SANITIZE MATCHES "address" AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
+   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  include(fast_start.cmake)
+endif()
