@@ -46,7 +46,9 @@ def held_trial(lab):
 
 
 def test_results_come_from_the_sweep_that_runs(lab):
-    script = "winnow log tag note n{x}; echo value=0.1{x} other=inf; test {x} != 2"
+    # `run` adds the tags about the project in the background, and the trials inherit them.
+    script = (f"until winnow runs --home {lab.home} -o json | grep -q mlflow.user; do :; done; "
+              "winnow log tag note n{x}; echo value=0.1{x} other=inf; test {x} != 2")
     first, trials = results(lab, grid("a", 3, 1, script))
     equal([(t.number, t.state, t.params["x"], t.tags["note"]) for t in trials],
           [(0, "finished", 1, "n1"), (1, "failed", 2, "n2"), (2, "finished", 3, "n3")])

@@ -85,8 +85,10 @@ static void response(struct dispatcher *dispatcher, struct sent *sent)
         return;
     }
     while (str_split_next(&rest, '\n', &line) && line.len > 0) {
-        size_t at = strcspn(line.ptr, "0123456789");
-        size_t len = strspn(line.ptr + at, "0123456789");
+        /* A copy, because ASan checks a string up to its NUL in each call. */
+        AUTO_FREE char *row = mem_strndup(line.ptr, line.len);
+        size_t at = strcspn(row, "0123456789");
+        size_t len = strspn(row + at, "0123456789");
         strbuf_addf(&text, "%s%.*s.5", text.len > 0 ? "," : "[", (int)len,
                     line.ptr + at);
     }
