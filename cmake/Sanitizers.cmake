@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Sanitizers, coverage and hardening by preset.
 include(CheckLinkerFlag)
+# For test programs only: with a warm compiler cache, linking is most of a build.
+check_linker_flag(C -fuse-ld=lld WINNOW_HAS_LLD)
 check_linker_flag(C -fuse-ld=gold WINNOW_HAS_GOLD)
-if(WINNOW_HAS_GOLD)
-  # For test programs only: with a warm compiler cache, linking is most of a build.
+if(WINNOW_HAS_LLD)
+  set(WINNOW_FAST_LINKER -fuse-ld=lld -Wl,--threads=1) # the build already uses every core
+elseif(WINNOW_HAS_GOLD)
   set(WINNOW_FAST_LINKER -fuse-ld=gold)
 endif()
 if(WINNOW_SANITIZE)

@@ -6,17 +6,19 @@ set -eu
 cd "$(dirname "$0")/.."
 scripts/bootstrap.sh build test
 
+# A failure in one build does not keep the other from being tested.
+status=0
 run_tests() {
     preset=$1 directory=$2
     shift 2
     printf '== testing %s\n' "$preset"
     # Many tests wait more than they compute.
-    ctest --preset "$preset" -j "$((2 * $(nproc) + 1))" "$@"
+    ctest --preset "$preset" -j "$((2 * $(nproc) + 1))" "$@" || status=$?
     [ "${CI-}" = true ] || return 0
     if grep -a '^skipped: ' "$directory/Testing/Temporary/LastTest.log" |
         grep -v 'only root\|no [a-z]* namespaces\|control groups\|one CPU'; then
         echo "with CI=true these tests must run: install what they need" >&2
-        return 1
+        status=1
     fi
 }
 
@@ -46,3 +48,4 @@ trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
 run_tests release build -E "^($(sanitized_only))$"
 wait "$build" || { cat "$log"; exit 1; }
 run_tests dev build-dev -E "$plain"
+exit "$status"

@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# gold links the 350 test programs in half the time.
-include(CheckLinkerFlag)
-check_linker_flag(C -fuse-ld=gold WINNOW_HAS_GOLD)
-if(WINNOW_HAS_GOLD AND NOT WINNOW_FUZZ)
-  add_link_options(-fuse-ld=gold)
+if(NOT WINNOW_FUZZ)
+  add_link_options(${WINNOW_FAST_LINKER})
 endif()
 
 add_subdirectory(lib)

@@ -3,7 +3,7 @@
  * Four libraries that few commands use bring thirty others with them, which the
  * sanitizers also list at the start and scan at the exit: they are loaded on first use.
  * ASan's table of stack traces takes two thousand page faults: it gets huge pages. */
-#define _DEFAULT_SOURCE
+#define _DEFAULT_SOURCE /* madvise */
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdatomic.h>

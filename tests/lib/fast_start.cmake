@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The tests start the sanitized program more than ten thousand times, and starting is most of what
-# a short command does. fast_start.c halves that time; the release build is left as users get it.
+# a short command does. fast_start.c shortens it; the release build is left as users get it.
 enable_language(ASM)
 
 set(lazy_functions "")

@@ -13,6 +13,18 @@ installed() {
     cmp -s "$source/web/package-lock.json" node_modules/installed-lock.json
 }
 
+# Skipped if it passed before with the same sources, settings, packages and node.
+check() {
+    cache=${XDG_CACHE_HOME:-$HOME/.cache}/winnow-lint
+    passed=$cache/web-$({
+        node --version
+        find src check.mjs ./*.js ./*.json -type f | sort | xargs sha256sum
+    } | sha256sum | cut -c1-64)
+    [ -e "$passed" ] || npm run --silent check
+    mkdir -p "$cache"
+    touch "$passed"
+}
+
 if [ "$3" = prepare ]; then
     rm -rf src
     cp -r "$source/web/src" "$source/web/"*js "$source/web/"*.json "$source/tests/web/"*.mjs .
@@ -30,6 +42,6 @@ if ! installed; then
 fi
 case $3 in
 prepare) ;;
-check) exec npm run --silent check ;;
+check) check ;;
 *) WINNOW=$4 exec node "$3" ;;
 esac
