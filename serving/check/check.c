@@ -18,6 +18,7 @@
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
 #include "serving/model/request.h"
+#include "serving/monitor/reference.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -497,6 +498,10 @@ keep(const struct check *check, const struct side *side, struct err *err)
                                  slash != NULL ? slash + 1 : check->data.path, err);
     if (code == ERR_OK) {
         code = set_tag(check, side, CHECK_TAG_METRICS, strbuf_cstr(&metrics), err);
+    }
+    if (code == ERR_OK && side == &check->own
+        && json_object_get(side->summary, "reference") != NULL) {
+        code = set_tag(check, side, CHECK_TAG_REFERENCE, side->run, err);
     }
     return code == ERR_OK ? set_tag(check, side, CHECK_TAG_RUN, side->run, err) : code;
 }

@@ -323,6 +323,7 @@ static enum err_code make_key(const struct where *where,
         return err->code;
     }
     AUTO_JSON json_t *parts = json_object_with("model", version);
+    json_put_bool(parts, "reference", true); /* older evaluations lack the profile */
     json_put_str(parts, "files", identity.files.hex);
     json_put_str(parts, "data", config->step->input->hash);
     json_put_optional(parts, "label", config->data->label);

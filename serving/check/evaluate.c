@@ -14,6 +14,7 @@
 #include "serving/check/held_out.h"
 #include "serving/check/result_files.h"
 #include "serving/model/request.h"
+#include "serving/monitor/profile.h"
 #include "serving/worker/batch_check.h"
 #include "serving/worker/program.h"
 
@@ -34,8 +35,9 @@ struct evaluation {
     enum model_kind kind;
     struct held_out file;
     struct measure *measure;
-    int results_fd;  /* -1: none */
-    json_t *summary; /* evaluation.json */
+    int results_fd;       /* -1: none */
+    json_t *summary;      /* evaluation.json */
+    struct sample sample; /* for the reference profile */
     uv_loop_t loop;
     struct program *program;
     struct batch_check *batch_check;
@@ -147,6 +149,10 @@ static void on_completed(void *ctx, const struct link_response *responses, size_
         return;
     }
     ASSERT(len == 1);
+    if (responses[0].code == ERR_OK && e->results_fd >= 0) {
+        sample_add(&e->sample, e->config->folder->model.signature, &e->work,
+                   responses[0].text, 0);
+    }
     work_fini(&e->work);
     if (batch_check_verdict(e->batch_check) == BATCH_DEPENDENT) {
         code = err_set(e->err, ERR_STATE, "%s",
@@ -335,6 +341,11 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
         /* The check decides, because the other version may settle the task. */
         config->log("%s", e->err->msg);
     }
+    json_t *reference =
+        profile_reference(&e->sample, report.task == TASK_CLASSIFICATION);
+    if (reference != NULL) {
+        json_put(e->summary, "reference", reference);
+    }
     return result_files_finish(config->results, e->summary, e->err);
 }
 
@@ -352,11 +363,13 @@ evaluate(const struct evaluate_config *config, struct metrics *out, struct err *
                             .batch_check = batch_check_create(),
                             .err = err };
     json_put(e.summary, "warnings", json_array());
+    sample_init(&e.sample, 0);
     enum err_code code = open_files(&e);
     code = code == ERR_OK ? run_program(&e) : code;
     code = code == ERR_OK ? finish(&e, out) : code;
     batch_check_destroy(e.batch_check);
     json_decref(e.summary);
+    sample_fini(&e.sample);
     fsx_fd_cleanup(&e.results_fd);
     measure_destroy(e.measure);
     chunk_destroy(e.chunk);

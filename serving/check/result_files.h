@@ -4,7 +4,8 @@
  *
  *   predictions.jsonl   per row: {"line", "label", "prediction"}, or "error" instead
  *                       of "prediction"
- *   evaluation.json     {"runtime", "label", "warnings"}; written last
+ *   evaluation.json     {"runtime", "label", "warnings", "reference"}; written last.
+ *                       The reference is that of serving/monitor/profile.h
  *
  * The check computes the metrics from them, because the rows and the task depend on
  * both versions. Blocking. */
