@@ -3,6 +3,8 @@
 add_executable(bench_bare EXCLUDE_FROM_ALL bare.c)
 add_executable(bench_commits EXCLUDE_FROM_ALL commits.c)
 target_link_libraries(bench_commits PRIVATE coordinator store base_sys base PkgConfig::uv)
+add_executable(bench_drift EXCLUDE_FROM_ALL drift.c)
+target_link_libraries(bench_drift PRIVATE serving_monitor)
 add_executable(bench_generator EXCLUDE_FROM_ALL generator.c)
 target_link_libraries(bench_generator PRIVATE proto base_sys base PkgConfig::uv)
 add_executable(bench_importance EXCLUDE_FROM_ALL importance.c)
@@ -19,7 +21,7 @@ add_executable(bench_searches EXCLUDE_FROM_ALL searches.c)
 target_link_libraries(bench_searches PRIVATE store base_sys base)
 add_executable(bench_stopped EXCLUDE_FROM_ALL stopped.c)
 add_custom_target(bench_programs
-  DEPENDS bench_bare bench_commits bench_generator bench_importance bench_insert
+  DEPENDS bench_bare bench_commits bench_drift bench_generator bench_importance bench_insert
   bench_many_agents bench_nothing
   bench_runs bench_searches bench_spawn bench_stopped)
 add_subdirectory(samplers)

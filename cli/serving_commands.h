@@ -40,6 +40,9 @@
               "                          the alias awaits approval\n" \
               "  importance VERSION      rank the model's input columns by the loss of a metric\n" \
               "                          when each is shuffled in --data, as a trial\n" \
+              "  drift MODEL [WINDOW]    compare the newest monitoring window, or that one, with\n" \
+              "                          the data of check; the exit status is 1 for drift and 3\n" \
+              "                          for too few rows to tell; -n N lists the last windows\n" \
               "  protect MODEL NAME…     reserve aliases or stages for those named with --by\n" \
               "  unprotect MODEL NAME…   lift such protections\n" \
               "  protections [MODEL]     list them\n" \
@@ -67,6 +70,7 @@
                  "  winnow models check digits/7 --data held-out.csv --against champion \\\n" \
                  "    --require 'accuracy > champion + 0.002'\n" \
                  "  winnow models importance digits/7 --data held-out.csv\n" \
+                 "  winnow models drift digits@champion --require 'missing < 0.01'\n" \
                  "  winnow models protect digits champion Production --by @leads --approvals 2\n" \
                  "  winnow models show digits@champion\n" }
 

@@ -285,6 +285,8 @@ static const struct word words[] = {
            TABLE_OPTIONS,
            PERMUTATION_OPTIONS),
       "explain" },
+    { "drift", models_drift, "MODEL [WINDOW]", 1, 2, OPTS(OPT_LIMIT, OPT_REQUIRE),
+      "monitor watch" },
     { "stage", stage, "VERSION STAGE", 2, 2, OPTS(OPT_ARCHIVE),
       "transition promote move" },
     { "request", request, "VERSION STAGE|ALIAS", 2, 2, OPTS(OPT_MESSAGE), "ask" },

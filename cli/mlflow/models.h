@@ -73,6 +73,10 @@ void models_print_protections(struct models *models, const json_t *list);
 /* `rows` are of request_shape. `of_version`: leaves out the model and the version. */
 void models_print_requests(struct models *models, json_t *rows, bool of_version);
 
+/* ---- cli/serve/cmd_drift.c ---- */
+
+enum err_code models_drift(struct models *models, struct err *err) MUST_USE;
+
 /* ---- cmd_models.c ---- */
 
 /* The names of the commands of `winnow models`; NULL behind the last. */

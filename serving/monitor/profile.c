@@ -15,8 +15,9 @@
 #include "serving/monitor/drift.h"
 
 /* Rows need not have the same columns, so the limits of row.h are not enough. */
-#define COLUMNS_MAX     (ROW_INPUTS_MAX + ROW_PREDICTIONS_MAX)
-#define NEW_COLUMNS_MAX 10u
+#define COLUMNS_MAX (ROW_INPUTS_MAX + ROW_PREDICTIONS_MAX)
+/* Examples for a warning. One of them may be the id column. */
+#define NEW_COLUMNS_MAX 2u
 /* Longer texts are compared by their beginning. */
 #define CATEGORY_CHARS_MAX 200u
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/json_reader.h"
+#include "base/text.h"
 #include "base/vec.h"
 #include "core/spec/expr.h"
 #include "core/spec/space.h"
@@ -133,36 +134,31 @@ static size_t select_parts(json_t *report, const json_t *parts, struct part *out
 static void
 put_totals(json_t *report, const struct part *parts, size_t len, const char *id_column)
 {
-    AUTO_JSON json_t *names = json_object();
-    AUTO_STRBUF struct strbuf list = STRBUF_INIT((size_t)64 * 1024);
     double rows = 0.0;
     double unmatched = 0.0;
-    const char *name = NULL;
-    json_t *value = NULL;
+    const char *example = NULL;
     for (size_t i = 0; i < len; i++) {
+        const char *name = NULL;
+        json_t *value = NULL;
         rows += parts[i].weight * json_num(parts[i].profile, "rows");
         unmatched += parts[i].weight * json_num(parts[i].profile, "unmatched");
-        IGNORE_ERR(
-            json_object_update(names, json_object_get(parts[i].profile, "new_columns")),
-            "the list is only a hint");
-    }
-    json_put_i64(report, "rows", llround(rows));
-    json_object_foreach(names, name, value)
-    {
-        if (id_column == NULL || strcmp(name, id_column) != 0) {
-            strbuf_addf(&list, "%s'%.60s'", list.len > 0 ? ", " : "", name);
+        json_object_foreach(json_object_get(parts[i].profile, "new_columns"), name,
+                            value)
+        {
+            example = example == NULL && strcmp(name, id_column) != 0 ? name : example;
         }
     }
+    json_put_i64(report, "rows", llround(rows));
     if (unmatched > 0.0) {
         add_warning(report,
                     mem_printf("%.0f rows have none of the reference's columns and are "
                                "left out: send the column names of the check's data",
                                unmatched));
     }
-    if (list.len > 0) {
-        add_warning(report, mem_printf("columns that the reference lacks are not "
-                                       "compared, such as %s",
-                                       strbuf_cstr(&list)));
+    if (example != NULL) {
+        add_warning(report, mem_printf("columns that the reference lacks, such as "
+                                       "'%.60s', are not compared",
+                                       example));
     }
 }
 
@@ -199,7 +195,7 @@ json_t *report_make(const json_t *reference, const json_t *parts, const char *id
     json_copy_member(reference, "rows", report, "reference_rows");
     json_put(report, "warnings", json_array());
     size_t len = select_parts(report, parts, used);
-    put_totals(report, used, len, id_column);
+    put_totals(report, used, len, text_or(id_column, ""));
     for (size_t i = 0; i < json_array_size(all); i++) {
         const json_t *bins = json_array_get(all, i);
         struct counts window = { .rows = 0.0 };

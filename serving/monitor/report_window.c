@@ -3,7 +3,6 @@
 #include "serving/monitor/report_window.h"
 
 #include "base/json_reader.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
 #include "serving/monitor/profile.h"
 #include "serving/monitor/reference.h"
@@ -39,35 +38,24 @@ enum err_code report_of_window(struct look *look,
     return ERR_OK;
 }
 
-static enum err_code
-find_monitored(struct look *look, struct model_ref *ref, struct err *err)
+/* Appends its report. Only the first window must have a reference. */
+static enum err_code add_report(struct look *look,
+                                const struct window *window,
+                                const json_t *requirements,
+                                json_t *reports,
+                                struct err *err)
 {
-    const json_t *latest = json_object_get(ref->model, "latest_versions");
-    struct window_query query = { .model = ref->name, .newest = 1 };
-    int64_t start_ms = INT64_MIN;
-    for (size_t i = 0; i < json_array_size(latest); i++) {
-        int64_t number = 0;
-        IGNORE_ERR(
-            json_get_i64(json_array_get(latest, i), "version", "", &number, NULL),
-            "it counts as 0");
-        query.version = number > query.version ? number : query.version;
+    AUTO_JSON json_t *reference = NULL;
+    AUTO_JSON json_t *report = NULL;
+    enum err_code code =
+        reference_read(look, window->model, window->version, &reference, err);
+    if (code == ERR_NOTFOUND && json_array_size(reports) > 0) {
+        report = json_object_with("verdict", "no_reference");
+    } else if (code != ERR_OK
+               || report_of_window(look, reference, window, &report, err) != ERR_OK
+               || report_require(report, requirements, err) != ERR_OK) {
+        return err->code;
     }
-    for (; query.version > 0; query.version--) {
-        AUTO_WINDOWS struct windows found = { .all = { 0 } };
-        enum err_code code = window_list(look, &query, &found, err);
-        if (code != ERR_OK && code != ERR_NOTFOUND) {
-            return code;
-        }
-        if (found.all.len > 0 && found.all.ptr[0].start_ms > start_ms) {
-            start_ms = found.all.ptr[0].start_ms;
-            ref->version = query.version;
-        }
-    }
-    return ERR_OK;
-}
-
-static void put_window(json_t *report, const struct window *window)
-{
     json_t *about = json_object_with("run_id", window->run);
     json_put_i64(about, "start_time", window->start_ms);
     json_put_i64(about, "length_ms", window->length_ms);
@@ -77,65 +65,33 @@ static void put_window(json_t *report, const struct window *window)
     json_put_str(report, "model", window->model);
     json_put_i64(report, "version", window->version);
     json_put(report, "window", about);
-}
-
-static enum err_code list_windows(struct look *look,
-                                  struct model_ref *ref,
-                                  size_t newest,
-                                  struct windows *out,
-                                  struct err *err)
-{
-    enum err_code code = ref->version == 0 ? find_monitored(look, ref, err) : ERR_OK;
-    const struct window_query query = { .model = ref->name,
-                                        .version = ref->version,
-                                        .newest = newest };
-    if (code == ERR_OK && ref->version > 0) {
-        code = window_list(look, &query, out, err);
-    }
-    return code == ERR_OK && out->all.len == 0
-               ? err_set(err, ERR_NOTFOUND,
-                         "%s'%.60s' has no monitoring windows that you can read: pass "
-                         "--watch to `winnow serve` or `winnow score`",
-                         ref->version > 0 ? "this version of " : "", ref->name)
-               : code;
+    json_push(reports, json_incref(report));
+    return ERR_OK;
 }
 
 enum err_code report_list(struct look *look,
-                          struct model_ref *ref,
-                          const struct report_query *query,
-                          json_t **out,
+                          const struct window_query *query,
+                          const char *id,
+                          const json_t *requirements,
+                          json_t *reports,
                           struct err *err)
 {
     AUTO_WINDOWS struct windows windows = { .all = { 0 } };
-    AUTO_JSON json_t *reference = NULL;
-    AUTO_JSON json_t *reports = json_array();
-    size_t newest = query->window != NULL ? 0 : query->newest;
-    if (report_require(NULL, query->requirements, err) != ERR_OK
-        || list_windows(look, ref, newest, &windows, err) != ERR_OK
-        || reference_read(look, ref->name, ref->version, &reference, err) != ERR_OK) {
-        return err->code;
-    }
-    for (size_t i = windows.all.len; i-- > 0;) {
-        const struct window *window = &windows.all.ptr[i];
-        AUTO_JSON json_t *report = NULL;
-        if (!str_starts(str_from(window->run), str_from(query->window))) {
-            continue;
+    enum err_code code = report_require(NULL, requirements, err);
+    code = code == ERR_OK ? window_list(look, query, &windows, err) : code;
+    for (size_t i = windows.all.len; i-- > 0 && code == ERR_OK;) {
+        if (str_starts(str_from(windows.all.ptr[i].run), str_from(id))) {
+            code = add_report(look, &windows.all.ptr[i], requirements, reports, err);
         }
-        if (report_of_window(look, reference, window, &report, err) != ERR_OK
-            || report_require(report, query->requirements, err) != ERR_OK) {
-            return err->code;
-        }
-        put_window(report, window);
-        json_push(reports, json_incref(report));
     }
-    if (query->window != NULL && json_array_size(reports) != 1) {
-        return err_set(
-            err, ERR_NOTFOUND,
-            "%s window of %.60s/%lld has an id that starts with '%.40s': list "
-            "the windows with -n 20",
-            json_array_size(reports) > 0 ? "more than one" : "no", ref->name,
-            (long long)ref->version, query->window);
+    if (code == ERR_OK && windows.all.len == 0) {
+        return err_set(err, ERR_NOTFOUND,
+                       "%s'%.60s' has no monitoring windows that you can read: pass "
+                       "--watch to `winnow serve` or `winnow score`",
+                       query->version > 0 ? "this version of " : "", query->model);
     }
-    *out = json_incref(reports);
-    return ERR_OK;
+    return code == ERR_OK && id != NULL && json_array_size(reports) != 1
+               ? err_set(err, ERR_NOTFOUND,
+                         "'%.40s' does not identify a window: list them with -n 20", id)
+               : code;
 }

@@ -3,7 +3,6 @@
 #ifndef SERVING_MONITOR_REPORT_WINDOW_H
 #define SERVING_MONITOR_REPORT_WINDOW_H
 
-#include "mlflow/registry/model_ref.h"
 #include "serving/monitor/window.h"
 
 /* The artifact in which a window keeps its report. */
@@ -17,17 +16,13 @@ enum err_code report_of_window(struct look *look,
                                json_t **out,
                                struct err *err) MUST_USE;
 
-struct report_query {
-    const char *window; /* the beginning of its run id; NULL: the newest ones */
-    size_t newest;      /* their number */
-    const json_t *requirements;
-};
-/* Returns at least one report, newest first, each with "model", "version" and "window".
- * A ref without a version is set to the one that was monitored last. */
+/* Appends at least one report, newest first, each with "model", "version" and "window".
+ * id: the beginning of a window's run id; NULL: all windows of the query. */
 enum err_code report_list(struct look *look,
-                          struct model_ref *ref,
-                          const struct report_query *query,
-                          json_t **out,
+                          const struct window_query *query,
+                          const char *id,
+                          const json_t *requirements,
+                          json_t *reports,
                           struct err *err) MUST_USE;
 
 #endif
