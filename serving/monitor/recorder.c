@@ -226,6 +226,7 @@ static void job_run(uv_work_t *work)
     if (!mono_before(clock_mono(), recorder->expire_at)) {
         bool is_done = window_expire(config->where, window->model, &why) == ERR_OK;
         recorder->expire_at = mono_add_ms(clock_mono(), is_done ? SAVE_MS : 0);
+        why.code = is_done ? ERR_OK : why.code;
     }
     warn_of_sample(config, &job->sample, &recorder->warned);
     if (job->sample.seen > 0 && !config->keeps_rows && hooks->profile != NULL) {
@@ -253,9 +254,10 @@ static void job_done(uv_work_t *work, int status)
     bool is_saved = job->code == ERR_OK;
     UNUSED(status);
     if (job->err.code != ERR_OK && !recorder->is_failing) {
-        recorder->config.where->warn(
-            "monitoring of %s/%" PRId64 ": %s; serving continues", open->version->model,
-            open->version->version, job->err.msg);
+        recorder->config.where->warn("monitoring of %s/%" PRId64 ": %s%s",
+                                     open->version->model, open->version->version,
+                                     job->err.msg,
+                                     recorder->closing ? "" : "; serving continues");
     }
     /* A window without rows does not show that saving works again. */
     recorder->is_failing =

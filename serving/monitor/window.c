@@ -97,9 +97,10 @@ static enum err_code search(struct look *look,
                             struct err *err)
 {
     AUTO_JSON json_t *experiment = NULL;
-    enum err_code code = find_experiment(look, model, &experiment, err);
+    struct err why = { 0 };
+    enum err_code code = find_experiment(look, model, &experiment, &why);
     if (code != ERR_OK) {
-        return code == ERR_NOTFOUND ? ERR_OK : code;
+        return code == ERR_NOTFOUND ? ERR_OK : err_set(err, code, "%s", why.msg);
     }
     AUTO_JSON json_t *request =
         json_pack("{s[s]sssi}", "experiment_ids",

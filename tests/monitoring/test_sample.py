@@ -85,6 +85,7 @@ def servers_share_a_window(lab):
     remote.end()
     local.wait()
     assert "no value in the --id column" in remote.err(), remote.err()
+    assert "monitoring of" not in local.err() + remote.err(), local.err() + remote.err()
     window, = windows(lab)
     equal([window["metrics"][key] for key in ("rows_seen", "rows_sampled", "sampling_rate")],
           [4, 3, 1])
