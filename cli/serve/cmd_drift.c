@@ -28,7 +28,8 @@ static void add_importance(struct look *look, const struct model_ref *ref, json_
     }
 }
 
-/* Two significant digits, so that a small share does not look like 0. */
+/* Blanks unknown figures. The others keep two significant digits, so that a small share
+ * does not look like 0. */
 static void shorten(json_t *row, const struct output_column *columns, size_t len)
 {
     const json_t *failed = json_array_get(json_object_get(row, "failed"), 0);
@@ -38,7 +39,9 @@ static void shorten(json_t *row, const struct output_column *columns, size_t len
     }
     for (size_t i = 0; i < len; i++) {
         double value = json_num(row, columns[i].path);
-        if (value != 0.0 && fabs(value) < 1.0) {
+        if (json_is_null(json_object_get(row, columns[i].path))) {
+            json_object_del(row, columns[i].path);
+        } else if (value != 0.0 && fabs(value) < 1.0) {
             double scale = pow(10.0, fmax(3.0, 1.0 - floor(log10(fabs(value)))));
             json_put_f64(row, columns[i].path, round(value * scale) / scale);
         }
@@ -124,6 +127,10 @@ static void print_list(json_t *reports, enum output_format format, struct strbuf
         json_copy_member(first, "gap", row, "gap");
         json_copy_member(first, "name", row, "column");
         json_object_del(row, "columns");
+        json_t *window = json_object_get(row, "window");
+        if (format == OUTPUT_TABLE && json_int(window, "length_ms") == 0) {
+            json_object_del(window, "length_ms");
+        }
         shorten(row, columns, format == OUTPUT_TABLE ? ARRAY_LEN(columns) : 0);
     }
     output_rows(reports, columns, ARRAY_LEN(columns), format, output_width(), out);

@@ -8,6 +8,7 @@
 #include <uv.h>
 
 #include "base/assert.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
@@ -38,6 +39,7 @@ struct evaluation {
     int results_fd;       /* -1: none */
     json_t *summary;      /* evaluation.json */
     struct sample sample; /* for the reference profile */
+    json_t *ignored;      /* columns that the model does not read */
     uv_loop_t loop;
     struct program *program;
     struct batch_check *batch_check;
@@ -152,6 +154,7 @@ static void on_completed(void *ctx, const struct link_response *responses, size_
     if (responses[0].code == ERR_OK && e->results_fd >= 0) {
         sample_add(&e->sample, e->config->folder->model.signature, &e->work,
                    responses[0].text, 0);
+        program_list_ignored(e->program, e->ignored);
     }
     work_fini(&e->work);
     if (batch_check_verdict(e->batch_check) == BATCH_DEPENDENT) {
@@ -341,8 +344,9 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
         /* The check decides, because the other version may settle the task. */
         config->log("%s", e->err->msg);
     }
+    json_put_bool(e->ignored, json_text(e->summary, "label"), true);
     json_t *reference =
-        profile_reference(&e->sample, report.task == TASK_CLASSIFICATION);
+        profile_reference(&e->sample, e->ignored, report.task == TASK_CLASSIFICATION);
     if (reference != NULL) {
         json_put(e->summary, "reference", reference);
     }
@@ -360,6 +364,7 @@ evaluate(const struct evaluate_config *config, struct metrics *out, struct err *
                             .summary = config->feed != NULL
                                            ? json_incref(config->feed->summary)
                                            : json_object(),
+                            .ignored = json_object(),
                             .batch_check = batch_check_create(),
                             .err = err };
     json_put(e.summary, "warnings", json_array());
@@ -370,6 +375,7 @@ evaluate(const struct evaluate_config *config, struct metrics *out, struct err *
     batch_check_destroy(e.batch_check);
     json_decref(e.summary);
     sample_fini(&e.sample);
+    json_decref(e.ignored);
     fsx_fd_cleanup(&e.results_fd);
     measure_destroy(e.measure);
     chunk_destroy(e.chunk);

@@ -126,6 +126,15 @@ enum err_code booster_input_init(struct booster_input *input,
     return has_names(input) ? match_names(input, err) : match_positions(input, err);
 }
 
+void booster_input_list_ignored(const struct booster_input *input, json_t *names)
+{
+    for (size_t i = 0; i < input->columns_len; i++) {
+        if (input->columns[i].feature == NO_FEATURE && input->columns[i].name != NULL) {
+            json_put_bool(names, input->columns[i].name, true);
+        }
+    }
+}
+
 void booster_input_fini(struct booster_input *input)
 {
     mem_free(input->columns);

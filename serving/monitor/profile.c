@@ -21,14 +21,20 @@
 /* Longer texts are compared by their beginning. */
 #define CATEGORY_CHARS_MAX 200u
 
+static char *copy_text(struct str text)
+{
+    return mem_strndup(text.ptr, text.len);
+}
+
 static void visit_row(const struct sample_row *row, row_cell_fn *fn, void *ctx)
 {
     row_cells(row->input, row->prediction, fn, ctx);
 }
 
-static char *copy_text(struct str text)
+static bool is_ignored(const json_t *ignored, const struct row_cell *cell)
 {
-    return mem_strndup(text.ptr, text.len);
+    AUTO_FREE char *name = copy_text(cell->name);
+    return !cell->is_prediction && json_flag(ignored, name);
 }
 
 static char *number_text(double number)
@@ -58,6 +64,7 @@ struct tally {
 
 struct counter {
     struct map_str tallies;
+    const json_t *ignored;
     json_t *new_columns;
     size_t row; /* from 1 */
     bool has_new_input, has_known_input;
@@ -113,6 +120,9 @@ static void count_cell(void *ctx, const struct row_cell *cell)
 {
     struct counter *counter = ctx;
     struct tally *tally = map_str_get(&counter->tallies, cell->name);
+    if (tally == NULL && is_ignored(counter->ignored, cell)) {
+        return;
+    }
     if (!cell->is_prediction) {
         *(tally != NULL ? &counter->has_known_input : &counter->has_new_input) = true;
     }
@@ -151,7 +161,8 @@ json_t *profile_count(const json_t *reference, const struct sample *sample)
     const json_t *columns = json_object_get(reference, "columns");
     size_t len = json_array_size(columns);
     AUTO_FREE struct tally *tallies = mem_alloc_array(len, sizeof *tallies);
-    struct counter counter = { .new_columns = json_object() };
+    struct counter counter = { .ignored = json_object_get(reference, "ignored"),
+                               .new_columns = json_object() };
     for (size_t i = 0; i < len; i++) {
         const json_t *column = json_array_get(columns, i);
         tally_init(&tallies[i], column);
@@ -186,13 +197,20 @@ struct values {
     bool has_fraction;
 };
 
+struct collector {
+    struct map_str columns; /* struct values */
+    const json_t *ignored;
+};
+
 static void collect_cell(void *ctx, const struct row_cell *cell)
 {
-    struct map_str *columns = ctx;
+    struct collector *collector = ctx;
+    struct map_str *columns = &collector->columns;
     struct values *values = map_str_get(columns, cell->name);
     if (values == NULL) {
         if (map_str_len(columns) >= (cell->is_prediction ? COLUMNS_MAX : ROW_INPUTS_MAX)
-            || str_chr(cell->name, '\0') < cell->name.len) {
+            || str_chr(cell->name, '\0') < cell->name.len
+            || is_ignored(collector->ignored, cell)) {
             return;
         }
         values = mem_alloc(sizeof *values);
@@ -279,21 +297,22 @@ static json_t *choose_bins(const char *name, struct values *values, bool is_clas
     return column;
 }
 
-json_t *profile_reference(const struct sample *sample, bool is_classifier)
+json_t *
+profile_reference(const struct sample *sample, json_t *ignored, bool is_classifier)
 {
     AUTO_JSON json_t *reference = json_object();
     json_t *columns = json_array();
-    struct map_str found;
+    struct collector found = { .ignored = ignored };
     const char *name = NULL;
     void *item = NULL;
-    map_str_init(&found);
     for (size_t at = 0; map_u64_next(&sample->rows, &at, NULL, &item);) {
         visit_row(item, collect_cell, &found);
     }
-    for (size_t at = 0; map_str_next(&found, &at, &name, &item);) {
+    for (size_t at = 0; map_str_next(&found.columns, &at, &name, &item);) {
         json_push(columns, choose_bins(name, item, is_classifier));
     }
-    map_str_fini(&found);
+    map_str_fini(&found.columns);
+    json_put(reference, "ignored", json_incref(ignored));
     json_put(reference, "columns", columns);
     AUTO_JSON json_t *profile = profile_count(reference, sample);
     for (size_t i = 0; i < json_array_size(columns); i++) {

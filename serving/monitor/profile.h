@@ -2,7 +2,8 @@
 /* profile.h – the distribution of each column of a sample, as counts in the bins of
  * drift.h. A reference defines the bins:
  *
- *   {"id", "rows", "columns": [{"name", "edges" or "categories", COUNTS}, …]}
+ *   {"id", "rows", "ignored": {NAME: true},
+ *    "columns": [{"name", "edges" or "categories", COUNTS}, …]}
  *
  * The profile of a window only counts in them, and contains no value of any row:
  *
@@ -17,9 +18,11 @@
 
 #include "serving/monitor/sample.h"
 
-/* New; NULL: the sample has no cells. is_classifier: integer predictions are
- * categories. */
-json_t *profile_reference(const struct sample *sample, bool is_classifier) MUST_USE;
+/* New; NULL: the sample has no cells. ignored: its keys are inputs that the model does
+ * not read. is_classifier: integer predictions are categories. */
+json_t *profile_reference(const struct sample *sample,
+                          json_t *ignored,
+                          bool is_classifier) MUST_USE;
 /* New. */
 json_t *profile_count(const json_t *reference, const struct sample *sample) MUST_USE;
 

@@ -120,6 +120,13 @@ void program_predict(struct program *program,
     program->ops->submit(program, &batch);
 }
 
+void program_list_ignored(struct program *program, json_t *names)
+{
+    if (program->ops->list_ignored != NULL) {
+        program->ops->list_ignored(program, names);
+    }
+}
+
 void program_end(struct program *program)
 {
     program->ops->end(program);

@@ -11,6 +11,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/json.h"
 #include "base/str.h"
 #include "serving/link.h"
 #include "serving/model/mlmodel.h"
@@ -59,6 +60,9 @@ void program_predict(struct program *program,
                      struct str rows,
                      const uint32_t *counts,
                      size_t counts_len);
+/* During `completed`: sets names[COLUMN] for the columns of the batch that the model is
+ * known to ignore. */
+void program_list_ignored(struct program *program, json_t *names);
 /* Ends it, whatever it does. */
 void program_end(struct program *program);
 /* Ends an idle program by closing its input. `stray` may precede `ended`. */

@@ -29,8 +29,8 @@ def check(lab, version, data, *options, status=0):
                status=status)
 
 
-def score(lab, file):
-    lab.winnow("score", "m/1", file, "--watch", "--replicas", "1", *QUICK)
+def score(lab, file, *options):
+    lab.winnow("score", "m/1", file, "--watch", "--replicas", "1", *QUICK, *options)
 
 
 def drift(lab, *args, status):
@@ -78,4 +78,21 @@ def scored_files(lab):
     drift(lab, "m/1", same["window"]["run_id"], status=1)
 
 
-main(scored_files)
+def unread_columns(lab):
+    """An XGBoost file has no signature, but names its features."""
+    lab.write("model.json", json.dumps({"version": [1, 7, 0], "learner": {
+        "attributes": {}, "feature_names": ["x"], "feature_types": ["float"],
+        "gradient_booster": {"name": "gblinear", "model": {"weights": [2.0, 0.0]}},
+        "learner_model_param": {"base_score": "0", "num_class": "0", "num_feature": "1"},
+        "objective": {"name": "reg:squarederror", "reg_loss_param": {"scale_pos_weight": "1"}}}}))
+    write_rows(lab, "rows", 400)
+    lab.winnow("models", "add", "m", "./model.json")
+    check(lab, "m/1", "rows.csv", "--env", "system")
+    score(lab, "rows.csv", "--env", "system")
+    report, columns = drift(lab, "m", status=0)
+    equal({name: column["type"] for name, column in columns.items()},
+          {"x": "number", "prediction": "number"})
+    equal(report["warnings"], [])
+
+
+main(scored_files, unread_columns)

@@ -51,7 +51,8 @@ static json_t *reference_of(const json_t *values)
 {
     AUTO_SAMPLE struct sample sample;
     make_sample("x", values, &sample);
-    AUTO_JSON json_t *reference = profile_reference(&sample, true);
+    AUTO_JSON json_t *ignored = json_object();
+    AUTO_JSON json_t *reference = profile_reference(&sample, ignored, true);
     AUTO_FREE char *text = json_dump_line(reference);
     return parse(text);
 }
