@@ -17,12 +17,14 @@
 #define MODELS_COMMAND \
     { .name = "models", .fn = cmd_models, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX, \
       .options = OPTS(QUERY, SEARCH, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET, OPT_BY, \
+                      OPT_BASE, OPT_PYTHON_ENV, OPT_IMAGE, \
                       OPT_APPROVALS, OPT_ALLOW_UNPINNED, CHECK_OPTIONS, \
                       PERMUTATION_OPTIONS), \
       .says = { { OPT_UNSET, "remove an alias or tag (repeatable)" }, \
                 { OPT_METRIC, "metric for importance (default: rmse, log_loss or accuracy)" }, \
                 { OPT_REPEATS, "shuffles of each column (default 5)" }, \
                 { OPT_SEED, "random seed of the shuffles and the sample (default 0)" }, \
+                { OPT_IMAGE, "name of the image (default: localhost/MODEL)", "NAME[:TAG]" }, \
                 { OPT_FILTER, "filter, such as \"name LIKE 'digits%'\"" }, \
                 { OPT_ORDER_BY, "sort order, such as 'name desc'" } }, \
       .summary = "Manage the model registry: versions, aliases and stages", \
@@ -43,6 +45,8 @@
               "  drift MODEL [WINDOW]    compare the newest monitoring window, or that one, with\n" \
               "                          the data of check; the exit status is 1 for drift and 3\n" \
               "                          for too few rows to tell; -n N lists the last windows\n" \
+              "  image VERSION           write a container image on --base to -o FILE.tar,\n" \
+              "                          and print its Kubernetes Deployment\n" \
               "  protect MODEL NAME…     reserve aliases or stages for those named with --by\n" \
               "  unprotect MODEL NAME…   lift such protections\n" \
               "  protections [MODEL]     list them\n" \

@@ -26,7 +26,7 @@ run_tests() {
 plain='^tidy_|_docs$|_help$'
 # mostly run other programs or wait for them,
 plain="$plain|^first_sweep_|^pool_(programs|slurm|ssh)$|_(python_env|sklearn|containers|git)$"
-plain="$plain|^python_|^import_optuna$|^answer_bucket_profiles$|^serving_differential$"
+plain="$plain|^python_|^import_optuna$|^answer_bucket_profiles$|^serving_differential$|_image$"
 # or repeat many times what unit and fuzz tests do under sanitizers.
 plain="$plain|_(sampler_(contract|history)|samplers_(relate|tpe_failures))$|^t41(15|16|20)_"
 plain="$plain|^programs_(options|convert)$|^t(3100_replay|3900_fixtures|7110_history)$"

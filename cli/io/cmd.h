@@ -45,6 +45,7 @@ int cmd_points_of(const struct opts *opts);
 int cmd_models(const struct opts *opts);
 int cmd_serve(const struct opts *opts);
 /* `models check`. */
+int cmd_image(const struct opts *opts);
 int cmd_check(const struct opts *opts);
 int cmd_score(const struct opts *opts);
 int cmd_plot(const struct opts *opts);

@@ -55,6 +55,8 @@
       "shell command to run first in each job, such as 'module load cuda'")            \
     X(IMAGE, "image", 0, "IMAGE",                                                      \
       "container image for Kubernetes jobs; must contain winnow")                      \
+    X(BASE, "base", 0, "PATH[:TAG]", "base image, as an OCI directory or tar file")    \
+    X(PYTHON_ENV, "python-env", 0, "DIR", "Python environment to add to the image")    \
     X(HOSTS, "hosts", 0, "LIST",                                                       \
       "hosts of an ssh pool, such as node1,node2:4 (4 jobs on node2)")                 \
     X(DETACH, "detach", 0, NULL,                                                       \

@@ -249,6 +249,7 @@ static enum err_code importance(struct models *models, struct err *err)
 /* ---- the words ---- */
 
 #define SEARCH  OPT_FILTER, OPT_ORDER_BY, OPT_LIMIT, OPT_PAGE
+#define IMAGE   OPT_BASE, OPT_PYTHON_ENV, OPT_IMAGE
 #define PROTECT OPT_BY, OPT_APPROVALS, OPT_ALLOW_UNPINNED
 #define CHECK                                                                          \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
@@ -287,6 +288,8 @@ static const struct word words[] = {
       "explain" },
     { "drift", models_drift, "MODEL [WINDOW]", 1, 2, OPTS(OPT_LIMIT, OPT_REQUIRE),
       "monitor watch" },
+    { "image", NULL, "VERSION --base PATH -o FILE.tar", 1, 1, OPTS(IMAGE),
+      "build-docker" },
     { "stage", stage, "VERSION STAGE", 2, 2, OPTS(OPT_ARCHIVE),
       "transition promote move" },
     { "request", request, "VERSION STAGE|ALIAS", 2, 2, OPTS(OPT_MESSAGE), "ask" },
@@ -354,8 +357,8 @@ check_word(const struct word *word, const struct opts *opts, struct err *err)
         return err_set(err, ERR_USAGE, "expected: winnow models %s %s", word->name,
                        word->args);
     }
-    const uint8_t *all = OPTS(SEARCH, CHECK, PERMUTATION_OPTIONS, PROTECT, OPT_MESSAGE,
-                              OPT_ARCHIVE, OPT_UNSET);
+    const uint8_t *all = OPTS(SEARCH, CHECK, IMAGE, PERMUTATION_OPTIONS, PROTECT,
+                              OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET);
     for (; *all != OPT_NR; all++) {
         enum opt_id id = (enum opt_id) * all;
         if (opt_given(opts, id) && !opts_have(word->options, id)) {
@@ -377,8 +380,14 @@ static enum err_code run_word(struct models *models, struct err *err)
     if (word == words + ARRAY_LEN(words)) {
         return unknown_word(name, err);
     }
-    if (check_word(word, opts, err) != ERR_OK
-        || output_format_get(opts, &models->format, err) != ERR_OK
+    if (check_word(word, opts, err) != ERR_OK) {
+        return err->code;
+    }
+    if (strcmp(name, "image") == 0) { /* its -o is a file, and it needs no home */
+        models->status = cmd_image(opts);
+        return ERR_OK;
+    }
+    if (output_format_get(opts, &models->format, err) != ERR_OK
         || (word->fn == models_add && create_home(models, err) != ERR_OK)
         || look_open(&models->where, &models->look, err) != ERR_OK) {
         return err->code;

@@ -4,7 +4,6 @@
 #include "project/package/tar.h"
 
 #include "base/assert.h"
-#include "base/limits.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,11 +25,17 @@ struct header {
 };
 
 static_assert(sizeof(struct header) == TAR_BLOCK, "one block");
-static_assert(PACKAGE_BYTES_MAX < (uint64_t)1 << 33, "eleven octal digits");
 
 static void put_octal(char *field, size_t size, uint64_t value)
 {
     char text[32];
+    if (value >> (3 * (size - 1)) != 0) { /* from 8 GiB on: GNU's base-256 form */
+        for (size_t i = size - 1; i > 0; i--, value >>= 8) {
+            field[i] = (char)(value & 0xFFu);
+        }
+        field[0] = '\x80';
+        return;
+    }
     int n = snprintf(text, sizeof text, "%0*" PRIo64, (int)size - 1, value);
     ASSERT(n > 0 && (size_t)n < size);
     memcpy(field, text, size - 1);

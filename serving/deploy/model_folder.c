@@ -12,6 +12,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/num.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/tracking/artifact_path.h"
@@ -328,6 +329,20 @@ static enum err_code read_mlmodel(struct model_folder *folder, struct err *err)
                           : code;
 }
 
+/* An image has no registry, but its model keeps its name. */
+static void read_version_file(struct model_folder *folder)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(MLMODEL_BYTES_MAX);
+    AUTO_FREE char *path = fsx_path_join(folder->path, MODEL_VERSION_FILE);
+    const char *slash = fsx_read_file(path, &text, NULL) == ERR_OK
+                            ? strrchr(strbuf_cstr(&text), '/')
+                            : NULL;
+    if (slash != NULL
+        && num_parse_i64(str_from(slash + 1), &folder->version) == ERR_OK) {
+        folder->name = mem_strndup(text.ptr, (size_t)(slash - text.ptr));
+    }
+}
+
 /* ---- opening ---- */
 
 static enum err_code
@@ -429,6 +444,9 @@ enum err_code model_folder_open(const struct where *where,
                                       : open_named(where, text, &folder, err);
     if (folder.origin == NULL) {
         folder.origin = mem_strdup(text);
+    }
+    if (code == ERR_OK && folder.name == NULL) {
+        read_version_file(&folder);
     }
     if (code == ERR_OK) {
         code = complete(text, where->warn, &folder, err);

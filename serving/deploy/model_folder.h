@@ -12,6 +12,9 @@
 #include "project/package/blob.h"
 #include "serving/model/mlmodel.h"
 
+/* In the model directory of a container image: "NAME/VERSION". */
+#define MODEL_VERSION_FILE ".winnow-version"
+
 /* A version's number alone does not identify it: after a model is deleted, its name and
  * numbers can be used again. Zero for what is not a registered version. */
 struct model_identity {

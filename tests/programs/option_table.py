@@ -325,6 +325,7 @@ MODELS = [
     Effect("models -n 1 [--order-by 'name desc']", "^n "),
     Effect("models alias m [--unset champion]", "!@champion", then="models"),
     Effect("models stage m/2 Production [--archive]", "Archived", then="models versions m"),
+    TestedIn("models [--base] [--image] [--python-env]", "monitoring/test_image.py:two_versions"),
     TestedIn("models [--by] [--approvals] [--allow-unpinned]", "teams/test_approvals.py:rules"),
     Effect("models add m ./model [--message 'more trees']", "more trees", then="models show m/3"),
     Effect(f"{CHECK} [--data rows.csv]", "accuracy|rmse"),

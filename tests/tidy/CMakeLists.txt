@@ -33,7 +33,7 @@ foreach(library
     serving_measure
     serving_engine
     serving
-    serving_worker serving_deploy serving_server serving_score serving_check local_cluster
+    serving_worker serving_deploy serving_image serving_server serving_score serving_check local_cluster
     agent_core agent coordinator cli)
   if(TARGET ${library})
     list(APPEND our_libraries $<TARGET_FILE:${library}>)
