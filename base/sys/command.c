@@ -168,8 +168,9 @@ start(const struct command *command, struct child *child, struct err *err)
         rc = make_pipe(words);
     }
     if (rc == 0) {
-        int errors = command->alone ? out[1] : words[1];
-        rc = spawn(command, (const int[]){ input, out[1], errors }, &child->pid);
+        int output = command->leaves_children ? STDERR_FILENO : out[1];
+        int errors = command->alone ? output : words[1];
+        rc = spawn(command, (const int[]){ input, output, errors }, &child->pid);
     }
     if (rc == 0) {
         limit_files(child->pid, command->file_bytes_max);
@@ -299,7 +300,7 @@ command_run(const struct command *command, struct strbuf *out, struct err *err)
     if (command->status_out != NULL && WIFEXITED(status)) {
         *command->status_out = WEXITSTATUS(status);
     }
-    if (command->alone && child.pid > 0) {
+    if (command->alone && !command->leaves_children && child.pid > 0) {
         kill(-child.pid,
              SIGKILL); /* its number stays taken while the group has members */
     }

@@ -22,6 +22,8 @@ struct command {
     /* In a session of its own: it has no terminal, and all that it started ends with
      * it. What it writes to standard error is output too. */
     bool alone;
+    /* With `alone`: what it started continues, and all output goes to our stderr. */
+    bool leaves_children;
     int *status_out; /* gets its exit status if it exits; may be NULL */
 };
 

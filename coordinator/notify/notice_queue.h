@@ -29,6 +29,7 @@ struct notice {
     uint32_t rule; /* index in its file's `notify` */
     enum notify_event event;
     char *command, *url; /* one of them */
+    bool is_detached;    /* the command is only started, and then has no timeout */
     char *body;          /* JSON, one object */
     unsigned tries;      /* that failed */
     struct mono due;

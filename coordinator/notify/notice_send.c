@@ -23,6 +23,10 @@
 /* Only an error line is needed from a command's output. */
 #define OUTPUT_BYTES_MAX ((size_t)16 * 1024)
 #define COMMAND_SHOWN    60
+/* Runs $1 in the background, where it would otherwise lose its input. */
+#define DETACH_SCRIPT                                                                  \
+    "exec 3<&0; { /bin/sh -c \"$1\" <&3 3<&- || "                                      \
+    "echo \"winnow: the command for '$WINNOW_EVENT' exited with status $?\"; } &"
 
 /* ---- to a command ---- */
 
@@ -70,6 +74,9 @@ static enum err_code send_to_command(const struct notice *notice,
                                      struct err *err)
 {
     const char *const argv[] = { "/bin/sh", "-c", notice->command, NULL };
+    const char *const detach[] = {
+        "/bin/sh", "-c", DETACH_SCRIPT, "sh", argv[2], NULL
+    };
     AUTO_JSON json_t *body = NULL;
     AUTO_STRBUF struct strbuf said = STRBUF_INIT(OUTPUT_BYTES_MAX);
     struct variables CLEANUP(variables_fini) variables = { .list = { 0 } };
@@ -78,11 +85,12 @@ static enum err_code send_to_command(const struct notice *notice,
         return code;
     }
     fill_variables(&variables, body, home);
-    struct command command = { .argv = argv,
+    struct command command = { .argv = notice->is_detached ? detach : argv,
                                .environment = (const char *const *)variables.list.ptr,
                                .timeout_ms = limit_ms,
                                .input = str_from(notice->body),
-                               .alone = true };
+                               .alone = true,
+                               .leaves_children = notice->is_detached };
     return command_run(&command, &said, err);
 }
 

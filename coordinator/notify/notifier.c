@@ -242,6 +242,15 @@ struct notifier *notifier_create(const struct notifier_config *config)
     return notifier;
 }
 
+void notifier_add(struct notifier *notifier, struct notice *notice)
+{
+    if (!notice_queue_add(&notifier->queue, notice, clock_mono())) {
+        notifier->config.on_error(notifier->config.ctx, "all",
+                                  "the notification queue is full");
+    }
+    pump(notifier);
+}
+
 void notifier_tell(struct notifier *notifier,
                    uint32_t sweep,
                    const struct sweep_spec *spec,
@@ -260,12 +269,8 @@ void notifier_tell(struct notifier *notifier,
         notice->command = mem_strdup(rule->command);
         notice->url = mem_strdup(rule->url);
         notice->body = mem_strdup(body);
-        if (!notice_queue_add(&notifier->queue, notice, clock_mono())) {
-            notifier->config.on_error(notifier->config.ctx, "all",
-                                      "the notification queue is full");
-        }
+        notifier_add(notifier, notice);
     }
-    pump(notifier);
 }
 
 void notifier_close(struct notifier *notifier, void (*closed)(void *ctx), void *ctx)

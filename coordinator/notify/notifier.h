@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "core/spec/sweep_spec.h"
 
+struct notice;
 struct notifier;
 struct uv_loop_s;
 
@@ -22,6 +23,8 @@ struct notifier_config {
 };
 struct notifier *notifier_create(const struct notifier_config *config) MUST_USE;
 
+/* Takes a notice and sends it. */
+void notifier_add(struct notifier *notifier, struct notice *notice);
 /* Sends it to the sweep's rules that subscribe to it; body: one JSON object on one
  * line. */
 void notifier_tell(struct notifier *notifier,
