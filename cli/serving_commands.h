@@ -78,13 +78,18 @@
                  "  winnow models protect digits champion Production --by @leads --approvals 2\n" \
                  "  winnow models show digits@champion\n" }
 
+#define ALERT_OPTIONS OPT_REQUIRE, OPT_NOTIFY_URL, OPT_NOTIFY_COMMAND, OPT_ON_DRIFT
+#define ALERT_REQUIRE_HELP \
+    { OPT_REQUIRE, "a column also drifts unless this holds, such as 'missing < 0.01'" }
+
 #define SERVE_COMMAND \
     { .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1, \
       .options = OPTS(TARGET, OPT_HTTP, OPT_HTTP_CERT, OPT_HTTP_KEY, \
                       OPT_HTTP_TOKEN_FILE, OPT_NO_AUTH, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV, \
-                      OPT_WATCH, OPT_ID, OPT_KEEP, \
+                      OPT_WATCH, OPT_ID, OPT_KEEP, ALERT_OPTIONS, \
                       OPT_BATCH, OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
-      .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" } }, \
+      .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" }, \
+                ALERT_REQUIRE_HELP }, \
       .summary = "Serve a model over HTTP for online inference", \
       .text = "The API is that of MLflow's scoring server: POST /invocations returns\n" \
               "predictions, and /ping, /version and /metrics report on the server. On Ctrl-C,\n" \
@@ -105,11 +110,13 @@
     { .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2, \
       .options = OPTS(TARGET, OPT_OUTPUT, OPT_FORMAT, OPT_PARAMS, OPT_BATCH, OPT_KEEP_GOING, \
                       TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, OPT_WATCH_FILE, OPT_ID, \
+                      ALERT_OPTIONS, \
                       OPT_ENV, OPT_HTTP, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_OUTPUT, "output file (default: stdout)", "FILE" }, \
                 { OPT_FORMAT, "output format: csv, tsv or jsonl" }, \
                 { OPT_REPLICAS, "number of model workers (default: one per slot)" }, \
-                { OPT_TIMEOUT, "timeout for each batch of rows (default 10min)" } }, \
+                { OPT_TIMEOUT, "timeout for each batch of rows (default 10min)" }, \
+                ALERT_REQUIRE_HELP }, \
       .summary = "Run batch inference on a file of any size", \
       .text = "FILE is a CSV or TSV table or JSON lines; - or no FILE reads stdin. The output\n" \
               "has the input columns followed by `prediction`, or by one column per field if\n" \

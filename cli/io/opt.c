@@ -217,7 +217,8 @@ enum err_code opt_parse(
         bool repeats = id == OPT_GROUP || id == OPT_SET || id == OPT_UNSET
                        || id == OPT_EXPERIMENT || id == OPT_REQUIRE
                        || id == OPT_COLUMN_TYPE || id == OPT_NA || id == OPT_BY
-                       || id == OPT_AGAIN || id == OPT_REUSE;
+                       || id == OPT_AGAIN || id == OPT_REUSE || id == OPT_NOTIFY_URL
+                       || id == OPT_NOTIFY_COMMAND || id == OPT_ON_DRIFT;
         if (!repeats && opts.values[id] != NULL
             && strcmp(opts.values[id], value) != 0) {
             replaced[id] = true;

@@ -230,6 +230,12 @@
     X(ID, "id", 0, "COLUMN", "column that identifies a row, to join labels by")        \
     X(KEEP, "keep", 0, "WHAT",                                                         \
       "rows: store the sampled rows (default); profile: only their distributions")     \
+    X(NOTIFY_URL, "notify-url", 0, "URL",                                              \
+      "post drift alerts to this URL (repeatable)")                                    \
+    X(NOTIFY_COMMAND, "notify-command", 0, "COMMAND",                                  \
+      "run for each drift alert, with a 10s timeout and retries (repeatable)")         \
+    X(ON_DRIFT, "on-drift", 0, "COMMAND",                                              \
+      "start once per drift alert, in the background, such as to retrain")             \
     X(NO_AUTH, "no-auth", 0, NULL, "without a token, accept requests from everybody")  \
     X(KEEP_GOING, "keep-going", 0, NULL,                                               \
       "record an error for each rejected row and continue")                            \

@@ -11,6 +11,7 @@
 #include "cli/end_signals.h"
 #include "cli/io/output.h"
 #include "cli/io/table_options.h"
+#include "cli/serve/alert_options.h"
 #include "cli/serve/cluster.h"
 #include "cli/serve/score_progress.h"
 #include "serving/score/output_name.h"
@@ -104,6 +105,7 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
     opt_u32(&r, OPT_REPLICAS, 1, &out->replicas);
     opt_duration_ms(&r, OPT_TIMEOUT, &out->time_limit_ms);
     enum err_code code = r.code;
+    code = code == ERR_OK ? alert_options_open(opts, &score->watch, err) : code;
     code = code == ERR_OK ? table_options_from_args(opts, &out->table, err) : code;
     code = code == ERR_OK ? batching_parse(opts->values[OPT_BATCH], &out->batching, err)
                           : code;
@@ -195,6 +197,7 @@ int cmd_score(const struct opts *opts)
     config.where_options = strbuf_cstr(&where_options);
     code = code == ERR_OK ? scorer_open(&config, &score.scorer, &err) : code;
     int status = code == ERR_OK ? score_run(&score, config.input) : output_fail(&err);
+    alerts_destroy(score.watch.hooks);
     cluster_close(&score.cluster);
     scorer_destroy(score.scorer);
     int closed = uv_loop_close(&score.loop);

@@ -16,6 +16,7 @@
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
 #include "cli/io/tls_options.h"
+#include "cli/serve/alert_options.h"
 #include "cli/serve/cluster.h"
 #include "serving/monitor/recorder.h"
 #include "serving/server/example.h"
@@ -213,7 +214,7 @@ read_options(struct serve *serve, struct model_server_config *out, struct err *e
     enum err_code code = r.code == ERR_OK ? read_watch(serve, err) : r.code;
     code = code == ERR_OK ? read_token(serve, err) : code;
     out->token = serve->token;
-    return code;
+    return code == ERR_OK ? alert_options_open(opts, &serve->watch, err) : code;
 }
 
 /* The address is bound first, so that nothing has started if it is taken. */
@@ -260,6 +261,7 @@ int cmd_serve(const struct opts *opts)
     int closed = uv_loop_close(&serve.loop);
     ASSERT(closed == 0);
     recorder_destroy(serve.recorder);
+    alerts_destroy(serve.watch.hooks);
     cluster_close(&serve.cluster);
     model_server_destroy(serve.server);
     mem_free(serve.token);

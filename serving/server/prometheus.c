@@ -4,6 +4,7 @@
  * names. */
 #include "serving/server/prometheus.h"
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "serving/dispatcher.h"
 #include "serving/monitor/recorder.h"
@@ -193,6 +194,73 @@ void prometheus_add_sampling(const struct recorder *recorder, struct strbuf *out
             add_label(v->model, out);
             strbuf_addf(out, "/%lld\"} %llu\n", (long long)v->version,
                         (unsigned long long)values[i]);
+        }
+    }
+}
+
+/* Per window, those with the largest gaps. */
+#define DRIFT_COLUMNS_MAX 100u
+
+static void add_drift_columns(const char *name,
+                              const char *key,
+                              const struct served_version *served,
+                              const json_t *result,
+                              const char *window,
+                              struct strbuf *out)
+{
+    const json_t *columns = json_object_get(json_object_get(result, window), "columns");
+    for (size_t i = 0; i < json_array_size(columns) && i < DRIFT_COLUMNS_MAX; i++) {
+        const json_t *column = json_array_get(columns, i);
+        AUTO_STRBUF struct strbuf labels = STRBUF_INIT(out->max);
+        strbuf_addf(&labels, ",window=\"%s\",column=\"", window);
+        add_label(json_text(column, "name"), &labels);
+        strbuf_addc(&labels, '"');
+        if (json_is_number(json_object_get(column, key))) {
+            add_line(name, "", served, strbuf_cstr(&labels), json_num(column, key),
+                     out);
+        }
+    }
+}
+
+/* result: as in serving/monitor/alerts.h. */
+static void
+add_drift(const struct served_version *served, const json_t *result, struct strbuf *out)
+{
+    static const struct {
+        const char *name, *key, *help;
+    } gauges[] = {
+        { "drift_alerting", NULL,
+          "columns that raised an alert and have not recovered" },
+        { "drift_gap", "gap", "distance from the reference distribution" },
+        { "drift_limit", "limit", "gap above which the column drifts" },
+        { "drift_missing_ratio", "missing", "share of missing values" },
+        { "drift_unseen_ratio", "unseen",
+          "share of categories that the reference lacks" },
+        { "drift_out_of_range_ratio", "out_of_range",
+          "share outside the reference's range" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(gauges); i++) {
+        const char *name = gauges[i].name;
+        strbuf_addf(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s gauge\n", name,
+                    gauges[i].help, name);
+        if (gauges[i].key == NULL) {
+            add_line(name, "", served, "", json_num(result, "alerting"), out);
+        } else {
+            add_drift_columns(name, gauges[i].key, served, result, "open", out);
+            add_drift_columns(name, gauges[i].key, served, result, "last", out);
+        }
+    }
+}
+
+void prometheus_add_drift(const struct served_version *served,
+                          const struct recorder *recorder,
+                          struct strbuf *out)
+{
+    const struct recorder_version *v = NULL;
+    for (size_t at = 0; (v = recorder_version_at(recorder, at)) != NULL; at++) {
+        if (served != NULL && v->version == served->folder.version
+            && v->result != NULL) {
+            add_drift(served, v->result, out);
         }
     }
 }

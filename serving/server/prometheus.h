@@ -7,6 +7,7 @@
 
 struct dispatcher;
 struct recorder;
+struct served_version;
 struct version_manager;
 
 void prometheus_add(const struct version_manager *manager,
@@ -14,5 +15,9 @@ void prometheus_add(const struct version_manager *manager,
                     struct strbuf *out);
 /* The counters of `--watch`. */
 void prometheus_add_sampling(const struct recorder *recorder, struct strbuf *out);
+/* The drift gauges of the active version. */
+void prometheus_add_drift(const struct served_version *served,
+                          const struct recorder *recorder,
+                          struct strbuf *out);
 
 #endif

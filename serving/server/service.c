@@ -292,6 +292,8 @@ static void on_metrics(struct service *service, struct http_request *request)
     prometheus_add(service->manager, service->dispatcher, &text);
     if (service->recorder != NULL) {
         prometheus_add_sampling(service->recorder, &text);
+        prometheus_add_drift(version_manager_active(service->manager),
+                             service->recorder, &text);
     }
     respond_text(service, http_request_id(request), 200, "text/plain; version=0.0.4",
                  strbuf_cstr(&text));

@@ -357,6 +357,11 @@ MODELS = [
     Error(f"{SERVE} --web none --watch 1d [--keep all]", "rows or profile"),
     TestedIn("serve [--id]", "monitoring/test_sample.py:servers_share_a_window"),
     TestedIn("serve [--no-auth]", "monitoring/test_sample.py:open_to_everybody"),
+    *[row for line in [f"{SERVE} --web none", f"{SCORE} rows.csv"] for row in [
+        Error(f"{line} [--require 'gap < 1']", "--require needs --watch"),
+        Error(f"{line} [--notify-url http://127.0.0.1:9]", "--notify-url needs --watch"),
+        Error(f"{line} [--notify-command true]", "--notify-command needs --watch"),
+        Error(f"{line} [--on-drift true]", "--on-drift needs --watch")]],
     TestedIn("score [--watch] [--id]", "monitoring/test_sample.py:scored_files"),
     TestedIn("serve [--timeout]", "serving/test_serve.py:folder"),
     Effect(f"{SCORE} rows.csv [--output out.csv] [--quiet]", "files:.* out.csv", "!scored 2 rows",

@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* alerts.c – applies the alert rule once to each ended window.
+ *
+ * The rule's state is a parameter of the window's run. Parameters can be written only
+ * once, so the first server decides for all, and a restart continues from there. In the
+ * same way, a parameter for each target decides which server notifies it. */
+#include "serving/monitor/alerts.h"
+
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/text.h"
+#include "coordinator/notify/notice_queue.h"
+#include "coordinator/notify/notifier_thread.h"
+#include "serving/monitor/alert_rule.h"
+#include "serving/monitor/profile.h"
+#include "serving/monitor/reference.h"
+#include "serving/monitor/report.h"
+#include "serving/monitor/report_window.h"
+
+#define STATE_PARAM "drift.state"
+/* How far back to look for the state, and for windows that ended without a server. */
+#define WINDOWS_MAX     16u
+#define GAP_METRICS_MAX 200u
+#define NAMES_SHOWN_MAX 5u
+
+struct alerts {
+    const struct where *where;
+    json_t *requirements;
+    json_t *targets; /* the first has no key, and stands for the log and the registry */
+    json_t *sent;    /* by target's parameter, the last run that needs no sending */
+    struct notifier_thread *notifier;
+    uint64_t id;            /* of this process */
+    int64_t warned_version; /* of having no reference */
+};
+
+/* One pass over the latest windows of a version. */
+struct pass {
+    struct alerts *alerts;
+    struct look *look;
+    json_t *reference;
+    char *state; /* after the last ended window */
+    json_t *result;
+};
+
+static void pass_fini(struct pass *pass)
+{
+    look_close(pass->look);
+    json_decref(pass->reference);
+    mem_free(pass->state);
+    json_decref(pass->result);
+}
+
+/* ERR_INVALID also if the parameter has another value already. */
+static enum err_code put_pair(const struct alerts *alerts,
+                              enum endpoint_id endpoint,
+                              const struct window *window,
+                              const char *key,
+                              const char *value,
+                              struct err *err)
+{
+    AUTO_JSON json_t *request = json_object_with("key", key);
+    AUTO_JSON json_t *response = NULL;
+    json_put_str(request, "value", value);
+    if (endpoint == EP_VERSION_SET_TAG) {
+        json_put_str(request, "name", window->model);
+        json_put_i64(request, "version", window->version);
+    } else {
+        json_put_str(request, "run_id", window->run);
+    }
+    return where_track(alerts->where, endpoint, request, &response, err);
+}
+
+/* ---- sending ---- */
+
+/* All fields are scalars, because commands receive them as variables. A field `run_id`
+ * would make such a command look like a trial. */
+static json_t *
+notification_of(const struct window *window, const json_t *report, const json_t *raised)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TAG_VALUE_CHARS_MAX);
+    const json_t *worst = json_array_get(raised, 0);
+    const size_t len = json_array_size(raised);
+    strbuf_addf(&text, "%s/%lld: drift in ", window->model, (long long)window->version);
+    for (size_t i = 0; i < len && i < NAMES_SHOWN_MAX; i++) {
+        const json_t *column = json_array_get(raised, i);
+        const char *failed =
+            json_string_value(json_array_get(json_object_get(column, "failed"), 0));
+        strbuf_addf(&text, "%s%.*s (gap %.2f%s%.200s)", i > 0 ? ", " : "",
+                    STR_ARG(str_head(str_from(json_text(column, "name")), 100)),
+                    json_num(column, "gap"), failed != NULL ? ", fails " : "",
+                    text_or(failed, ""));
+    }
+    if (len > NAMES_SHOWN_MAX) {
+        strbuf_addf(&text, " and %zu more", len - NAMES_SHOWN_MAX);
+    }
+    json_t *body = json_object_with("event", "drift");
+    json_put_str(body, "text", strbuf_cstr(&text));
+    json_put_str(body, "content", strbuf_cstr(&text));
+    json_put_str(body, "model", window->model);
+    json_put_i64(body, "version", window->version);
+    json_put_str(body, "window_run", window->run);
+    json_put_i64(body, "window_start", window->start_ms);
+    json_copy_member(report, "rows", body, "rows");
+    json_put_i64(body, "columns", (int64_t)len);
+    json_copy_member(worst, "name", body, "column");
+    json_copy_member(worst, "gap", body, "gap");
+    json_copy_member(worst, "limit", body, "limit");
+    return body;
+}
+
+static void
+notify_target(const struct alerts *alerts, const json_t *target, const json_t *body)
+{
+    AUTO_JSON json_t *fields = json_deep_copy(body);
+    struct notice *notice = mem_alloc(sizeof *notice);
+    notice->url = mem_strdup(json_str(target, "url"));
+    notice->is_detached = json_str(target, "detached") != NULL;
+    if (notice->url == NULL) {
+        notice->command =
+            mem_strdup(json_str(target, notice->is_detached ? "detached" : "command"));
+        /* With these variables, `winnow` in the command uses the same coordinator. */
+        json_put_optional(fields, "connect", alerts->where->connect);
+        json_put_optional(fields, "key", alerts->where->key);
+    }
+    notice->body = json_dump_line(fields);
+    notifier_thread_add(alerts->notifier, notice);
+}
+
+/* The version's tag reaches the audit log, and so the coordinator's webhooks. */
+static void
+tag_alert(const struct alerts *alerts, const struct window *window, const char *text)
+{
+    struct err err = { 0 };
+    if (put_pair(alerts, EP_RUN_SET_TAG, window, "drift.alert", text, &err) != ERR_OK
+        || put_pair(alerts, EP_VERSION_SET_TAG, window, "winnow.drift.alert", text,
+                    &err)
+               != ERR_OK) {
+        alerts->where->warn("cannot record the drift alert as a tag: %s", err.msg);
+    }
+}
+
+static enum err_code send_alert(struct alerts *alerts,
+                                const struct window *window,
+                                const json_t *report,
+                                const json_t *raised,
+                                struct err *err)
+{
+    AUTO_JSON json_t *body = notification_of(window, report, raised);
+    AUTO_FREE char *id = mem_printf("%016llx", (unsigned long long)alerts->id);
+    for (size_t i = 0; i < json_array_size(alerts->targets); i++) {
+        const json_t *target = json_array_get(alerts->targets, i);
+        AUTO_FREE char *line = json_dump_line(target);
+        AUTO_FREE char *key =
+            mem_printf("drift.sent.%08x", (unsigned)str_hash64(str_from(line)));
+        if (strcmp(json_text(alerts->sent, key), window->run) == 0) {
+            continue;
+        }
+        enum err_code code =
+            put_pair(alerts, EP_RUN_LOG_PARAMETER, window, key, id, err);
+        if (code != ERR_OK && code != ERR_INVALID) {
+            return code;
+        }
+        json_put_str(alerts->sent, key, window->run);
+        if (code == ERR_OK && i == 0) {
+            alerts->where->warn("alert: %s", json_text(body, "text"));
+            tag_alert(alerts, window, json_text(body, "text"));
+        } else if (code == ERR_OK) {
+            notify_target(alerts, target, body);
+        }
+    }
+    return ERR_OK;
+}
+
+/* ---- evaluating ---- */
+
+static void push_metric(json_t *metrics, const char *name, double value)
+{
+    AUTO_FREE char *key = mem_printf("drift.%s", name);
+    if (tracking_key_is_valid(str_from(key))) {
+        json_t *metric = json_object_with("key", key);
+        json_put_f64(metric, "value", value);
+        json_put_i64(metric, "timestamp", clock_wall().ms);
+        json_push(metrics, metric);
+    }
+}
+
+/* raised: NULL for an open window. */
+static enum err_code store_report(const struct pass *pass,
+                                  const struct window *window,
+                                  const json_t *report,
+                                  const json_t *raised,
+                                  struct err *err)
+{
+    const json_t *columns = json_object_get(report, "columns");
+    const size_t len = json_int(report, "rows") > 0 ? json_array_size(columns) : 0;
+    AUTO_FREE char *text = json_dump_line(report);
+    AUTO_JSON json_t *request = json_object_with("run_id", window->run);
+    AUTO_JSON json_t *response = NULL;
+    json_t *metrics = json_array();
+    json_put(request, "metrics", metrics);
+    push_metric(metrics, "columns", json_num(report, "drifting"));
+    if (len > 0) {
+        push_metric(metrics, "max_gap", json_num(json_array_get(columns, 0), "gap"));
+    }
+    if (raised != NULL) {
+        push_metric(metrics, "alert", json_array_size(raised) > 0);
+        push_metric(metrics, "alerting",
+                    (double)alert_rule_count(pass->state, pass->reference));
+    }
+    for (size_t i = 0; raised != NULL && i < len && i < GAP_METRICS_MAX; i++) {
+        const json_t *column = json_array_get(columns, i);
+        AUTO_FREE char *name = mem_printf("gap.%s", json_text(column, "name"));
+        push_metric(metrics, name, json_num(column, "gap"));
+    }
+    const struct where *where = pass->alerts->where;
+    return window_put_file(where, window->run, REPORT_FILE, str_from(text), err)
+                   == ERR_OK
+               ? where_track(where, EP_RUN_LOG_BATCH, request, &response, err)
+               : err->code;
+}
+
+/* NULL: the rule has not been applied to it. */
+static const char *state_of(const struct window *window)
+{
+    const json_t *params =
+        json_object_get(json_object_get(window->stored, "data"), "params");
+    for (size_t i = 0; i < json_array_size(params); i++) {
+        if (strcmp(json_text(json_array_get(params, i), "key"), STATE_PARAM) == 0) {
+            return json_text(json_array_get(params, i), "value");
+        }
+    }
+    return NULL;
+}
+
+/* is_saved: this process has just added rows to it. */
+static enum err_code evaluate_window(struct pass *pass,
+                                     const struct window *window,
+                                     bool is_saved,
+                                     bool is_ended,
+                                     struct err *err)
+{
+    AUTO_JSON json_t *report = NULL;
+    if (report_of_window(pass->look, pass->reference, window, &report, err) != ERR_OK
+        || report_require(report, pass->alerts->requirements, err) != ERR_OK) {
+        return err->code;
+    }
+    json_put(pass->result, is_ended ? "last" : "open", json_incref(report));
+    if (!is_ended) {
+        return store_report(pass, window, report, NULL, err);
+    }
+    const char *stored = state_of(window);
+    AUTO_FREE char *before = mem_take(&pass->state);
+    pass->state = stored != NULL ? mem_strdup(stored)
+                                 : alert_rule_step(before, pass->reference, report);
+    /* Another server may be about to add the rows that are missing. */
+    bool may_grow = is_saved && window->length_ms > 0
+                    && strcmp(json_text(report, "verdict"), "too_few_rows") == 0;
+    AUTO_JSON json_t *raised = alert_rule_raised(pass->state, pass->reference, report);
+    if (stored == NULL && !may_grow
+        && put_pair(pass->alerts, EP_RUN_LOG_PARAMETER, window, STATE_PARAM,
+                    pass->state, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    if (json_array_size(raised) > 0
+        && send_alert(pass->alerts, window, report, raised, err) != ERR_OK) {
+        return err->code;
+    }
+    return stored == NULL || is_saved ? store_report(pass, window, report, raised, err)
+                                      : ERR_OK;
+}
+
+static enum err_code evaluate_windows(struct pass *pass,
+                                      const struct window *saved,
+                                      bool is_ended,
+                                      struct err *err)
+{
+    AUTO_WINDOWS struct windows windows = { .all = { 0 } };
+    const struct window_query query = { .model = saved->model,
+                                        .version = saved->version,
+                                        .length_ms = &saved->length_ms,
+                                        .newest = WINDOWS_MAX };
+    enum err_code code = window_list(pass->look, &query, &windows, err);
+    size_t first = 0;
+    for (size_t i = 0; i < windows.all.len; i++) {
+        if (state_of(&windows.all.ptr[i]) != NULL) {
+            first = i;
+            mem_free(pass->state);
+            pass->state = mem_strdup(state_of(&windows.all.ptr[i]));
+        }
+    }
+    for (size_t i = 0; code == ERR_OK && i < windows.all.len; i++) {
+        const struct window *window = &windows.all.ptr[i];
+        bool is_saved = strcmp(window->run, text_or(saved->run, "")) == 0;
+        bool is_over = window->start_ms < saved->start_ms + is_ended;
+        if (is_saved || (saved->length_ms > 0 && i >= first && is_over)) {
+            code = evaluate_window(pass, window, is_saved, !is_saved || is_ended, err);
+        }
+    }
+    return code;
+}
+
+/* Leaves the reference NULL if the version has none. */
+static enum err_code
+pass_open(struct pass *pass, const struct window *window, struct err *err)
+{
+    struct alerts *alerts = pass->alerts;
+    if (look_open(alerts->where, &pass->look, err) != ERR_OK) {
+        return err->code;
+    }
+    enum err_code code = reference_read(pass->look, window->model, window->version,
+                                        &pass->reference, err);
+    if (code == ERR_NOTFOUND && alerts->warned_version != window->version) {
+        alerts->warned_version = window->version;
+        alerts->where->warn("drift is not evaluated: %s", err->msg);
+    }
+    return code == ERR_NOTFOUND ? ERR_OK : code;
+}
+
+static enum err_code on_saved(void *ctx,
+                              const struct window *window,
+                              bool is_ended,
+                              json_t **result_out,
+                              struct err *err)
+{
+    struct pass CLEANUP(pass_fini)
+        pass = { .alerts = ctx, .state = mem_strdup(""), .result = json_object() };
+    enum err_code code = pass_open(&pass, window, err);
+    if (pass.reference == NULL) {
+        return code;
+    }
+    code = evaluate_windows(&pass, window, is_ended, err);
+    if (code == ERR_INVALID) { /* another server has stored a state meanwhile */
+        code = evaluate_windows(&pass, window, is_ended, err);
+    }
+    if (window->length_ms == 0
+        && json_int(json_object_get(pass.result, "last"), "drifting") > 0) {
+        pass.alerts->where->warn(
+            "the rows have drifted: see winnow models drift %s/%lld", window->model,
+            (long long)window->version);
+    }
+    if (code == ERR_OK) {
+        json_put_i64(pass.result, "alerting",
+                     (int64_t)alert_rule_count(pass.state, pass.reference));
+        *result_out = json_incref(pass.result);
+    }
+    return code;
+}
+
+static enum err_code on_profile(void *ctx,
+                                const struct window *window,
+                                const struct sample *sample,
+                                json_t **out,
+                                struct err *err)
+{
+    struct pass CLEANUP(pass_fini) pass = { .alerts = ctx };
+    enum err_code code = pass_open(&pass, window, err);
+    if (pass.reference != NULL) {
+        *out = profile_count(pass.reference, sample);
+    }
+    return code;
+}
+
+struct recorder_hooks
+alerts_create(const struct where *where, json_t *requirements, json_t *targets)
+{
+    struct alerts *alerts = mem_alloc(sizeof *alerts);
+    *alerts = (struct alerts){
+        .where = where,
+        .requirements = requirements,
+        .targets = targets,
+        .sent = json_object(),
+        .notifier = notifier_thread_create(where->home, where->warn),
+    };
+    json_array_insert_new(targets, 0, json_object());
+    clock_entropy(&alerts->id, sizeof alerts->id);
+    return (struct recorder_hooks){ on_profile, on_saved, alerts };
+}
+
+void alerts_destroy(struct recorder_hooks hooks)
+{
+    struct alerts *alerts = hooks.ctx;
+    if (alerts != NULL) {
+        notifier_thread_destroy(alerts->notifier);
+        json_decref(alerts->requirements);
+        json_decref(alerts->targets);
+        json_decref(alerts->sent);
+        mem_free(alerts);
+    }
+}
