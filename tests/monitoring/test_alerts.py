@@ -63,7 +63,7 @@ def scored_files(lab):
     def score(shift, *args):
         name = write_rows(lab, f"rows{shift}.jsonl", rows(shift))
         process = lab.start("score", "m/1", name, "--http", "none", "--replicas", "1", "--watch",
-                            "--notify-url", "$HOOK", *args, env={"HOOK": url})
+                            "-o", "out.jsonl", "--notify-url", "$HOOK", *args, env={"HOOK": url})
         equal(process.wait(), 0, process.err())
         return process.err()
 
