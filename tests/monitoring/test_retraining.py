@@ -3,7 +3,6 @@
 
 import concurrent.futures
 import json
-import random
 import runpy
 import shlex
 import shutil
@@ -27,13 +26,13 @@ class Load:
         self.done = concurrent.futures.ThreadPoolExecutor().submit(self.run)
 
     def run(self):
-        rng = random.Random(1)
+        # Evenly spread and equal in each request, so that no window differs by chance.
+        rows = {region: [{"distance_km": low + (high - low) * (i + 0.5) / 100,
+                          "weight_kg": 0.5 + 19.5 * (i * 37 % 100 + 0.5) / 100} for i in range(100)]
+                for region, (low, high, _) in deliveries["REGIONS"].items()}
         while region := self.region:
-            # Equal rows in each request, so that no window differs by chance.
-            rng.seed(1)
-            rows = [deliveries["order"](region, rng) for _ in range(200)]
-            equal(len(deliveries["request"](self.url, rows)), len(rows))
-            time.sleep(0.1)
+            equal(len(deliveries["request"](self.url, rows[region])), 100)
+            time.sleep(0.2)
 
     def wait_for(self, what, condition):
         wait_for(what, lambda: self.done.done() and self.done.result() or condition())
@@ -75,7 +74,7 @@ def better_candidate(lab):
         equal(lab.lines("statuses"), ["0"], lab.read("call"))
         server.wait_err("now serving delivery/2")
         load.wait_for("two windows of the new version", lambda: len(ended_windows(lab, 2)) >= 2)
-        # The simulation's truth is 5 + 1.2 * 30 + 0.2 * 10 minutes; the first version says 127.
+        # The simulation's truth is 5 + 1.2 * 30 + 0.2 * 10 minutes; the first version predicts 127.
         minutes, = deliveries["request"](load.url, [{"distance_km": 30.0, "weight_kg": 10.0}])
         assert abs(minutes - 43) < 1, minutes
 
