@@ -11,7 +11,7 @@
     OPT_TASK, OPT_POS_LABEL, OPT_CLASSES, OPT_PARAMS, OPT_BATCH, TABLE_OPTIONS
 #define CHECK_OPTIONS                                                                  \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
-        OPT_QUIET, EVALUATE_OPTIONS
+        OPT_SERVED, OPT_LABELS, OPT_ID, OPT_QUIET, EVALUATE_OPTIONS
 
 /* clang-format off */
 #define MODELS_COMMAND \
@@ -39,7 +39,8 @@
               "  stage VERSION STAGE     move to None, Staging, Production or Archived\n" \
               "  check VERSION           evaluate a version on --data, as a trial; the exit\n" \
               "                          status is 1 if a --require condition fails, and 3 if\n" \
-              "                          the alias awaits approval\n" \
+              "                          the alias awaits approval; with --served and --labels,\n" \
+              "                          measure its monitored predictions instead\n" \
               "  importance VERSION      rank the model's input columns by the loss of a metric\n" \
               "                          when each is shuffled in --data, as a trial\n" \
               "  drift MODEL [WINDOW]    compare the newest monitoring window, or that one, with\n" \
@@ -65,7 +66,7 @@
               "An ambiguous argument is read as a run; write ./DIR for the directory.\n\n" \
               "The metrics of check are accuracy, balanced_accuracy, f1, precision, recall,\n" \
               "roc_auc, average_precision and log_loss, or rmse, mae and r2, and always rows\n" \
-              "and rejected.\n\n" \
+              "and rejected. With --served, label_coverage is the share of rows with a label.\n\n" \
               "--filter and --order-by accept name and tags.KEY, and for versions also run_id,\n" \
               "source_path and version_number.\n", \
       .example = "  winnow models add digits last/17 model -m 'more trees'\n" \
@@ -75,6 +76,7 @@
                  "    --require 'accuracy > champion + 0.002'\n" \
                  "  winnow models importance digits/7 --data held-out.csv\n" \
                  "  winnow models drift digits@champion --require 'missing < 0.01'\n" \
+                 "  winnow models check digits@champion --served 30d --labels labels.csv\n" \
                  "  winnow models protect digits champion Production --by @leads --approvals 2\n" \
                  "  winnow models show digits@champion\n" }
 

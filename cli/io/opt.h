@@ -203,6 +203,9 @@
       "system: use this machine's packages, not the model's environment")              \
     X(TIMEOUT, "timeout", 0, "TIME", "request timeout (default 60s)")                  \
     X(DATA, "data", 0, "FILE", "labelled evaluation data, as a table or JSON lines")   \
+    X(SERVED, "served", 0, "TIME",                                                     \
+      "measure the predictions that were monitored in this period, such as 30d")       \
+    X(LABELS, "labels", 0, "FILE", "ids and labels of served rows, for --served")      \
     X(LABEL, "label", 0, "COLUMN",                                                     \
       "label column (default: the column that is not a model input)")                  \
     X(TASK, "task", 0, "TASK",                                                         \

@@ -254,7 +254,7 @@ static enum err_code importance(struct models *models, struct err *err)
 #define CHECK                                                                          \
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
         OPT_QUIET, OPT_TASK, OPT_POS_LABEL, OPT_CLASSES, OPT_PARAMS, OPT_BATCH,        \
-        TABLE_OPTIONS
+        OPT_SERVED, OPT_LABELS, OPT_ID, TABLE_OPTIONS
 
 struct word {
     const char *name;

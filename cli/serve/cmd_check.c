@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/num.h"
 #include "base/printable.h"
 #include "cli/io/output.h"
 #include "cli/serve/check_options.h"
@@ -81,24 +82,51 @@ static void print_task(const struct check *check, struct strbuf *out)
     }
 }
 
-static void print_notes(const struct check *check, bool quiet)
+static void print_windows(const struct check *check, struct strbuf *out)
 {
-    const json_t *warnings = check->report.warnings;
-    const char *runtime = json_text(check->own.summary, "runtime");
-    const char *other = json_text(check->other.summary, "runtime");
-    if (!quiet) {
-        output_say("runtime: %s", runtime);
-    }
-    if (!quiet && check->baseline == BASELINE_OTHER && strcmp(runtime, other) != 0) {
-        output_say("runtime of %s: %s", check->other.name, other);
-    }
+    static const struct output_column columns[] = {
+        { "start", "window", OUTPUT_TIME },
+        { "length", "length", OUTPUT_SPAN },
+        { "rows_seen", "rows", OUTPUT_TEXT },
+        { "rows_sampled", "sampled", OUTPUT_TEXT },
+        { "rows_labelled", "labelled", OUTPUT_TEXT },
+        { "label_coverage", "coverage", OUTPUT_TEXT },
+    };
+    const struct labels *labels = &check->served.labels;
+    output_rows(json_object_get(check->served.report, "windows"), columns,
+                ARRAY_LEN(columns), OUTPUT_TABLE, output_width(), out);
+    strbuf_addf(out,
+                "\nlabels: %zu rows, %zu not in the sample, %zu empty, %zu duplicate, "
+                "%zu conflicting\n\n",
+                labels->read, labels->unknown, labels->empty, labels->duplicate,
+                labels->conflicting);
+}
+
+static void print_warnings(const json_t *warnings)
+{
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         output_say("%s", json_string_value(json_array_get(warnings, i)));
     }
 }
 
+static void print_notes(const struct check *check, bool quiet)
+{
+    const char *runtime = json_text(check->own.summary, "runtime");
+    const char *other = json_text(check->other.summary, "runtime");
+    if (!quiet && check->own.summary != NULL) {
+        output_say("runtime: %s", runtime);
+    }
+    if (!quiet && check->baseline == BASELINE_OTHER && strcmp(runtime, other) != 0) {
+        output_say("runtime of %s: %s", check->other.name, other);
+    }
+    print_warnings(check->report.warnings);
+}
+
 static void print_text(const struct check *check, struct strbuf *out)
 {
+    if (check->served.report != NULL) {
+        print_windows(check, out);
+    }
     print_metrics(check, out);
     print_task(check, out);
     if (check->conditions.len > 0) {
@@ -157,8 +185,34 @@ print_object(const struct check *check, enum output_format format, struct strbuf
 
 /* ---- the command ---- */
 
-static enum err_code require_options(const struct opts *opts, struct err *err)
+static enum err_code
+read_served(const struct opts *opts, struct check_config *config, struct err *err)
 {
+    if (opt_given(opts, OPT_DATA) || opt_given(opts, OPT_ALIAS)) {
+        return err_set(err, ERR_USAGE,
+                       "models check: --data and --alias belong to a check on held-out "
+                       "data; --served takes --labels, and moves no alias");
+    }
+    config->data = opts->values[OPT_LABELS];
+    config->id = opts->values[OPT_ID];
+    if (config->data == NULL
+        || num_parse_duration_ms(str_from(opts->values[OPT_SERVED]), &config->served_ms)
+               != ERR_OK
+        || config->served_ms == 0) {
+        return err_set(err, ERR_USAGE,
+                       "models check: late labels need --served with a period, such as "
+                       "30d, and --labels FILE");
+    }
+    return ERR_OK;
+}
+
+static enum err_code
+require_options(const struct opts *opts, struct check_config *config, struct err *err)
+{
+    if (opt_given(opts, OPT_SERVED) || opt_given(opts, OPT_LABELS)
+        || opt_given(opts, OPT_ID)) {
+        return read_served(opts, config, err);
+    }
     if (!opt_given(opts, OPT_DATA)) {
         return err_set(err, ERR_USAGE,
                        "models check: expected --data FILE with labelled rows");
@@ -175,10 +229,12 @@ static enum err_code
 run_check(struct check *check, const struct opts *opts, struct err *err)
 {
     struct cluster cluster = { .slots = SLOTS, .web = OPT_HTTP };
-    enum err_code code = require_options(opts, err);
+    enum err_code code = require_options(opts, &check->config, err);
     code = code == ERR_OK ? check_prepare(check, err) : code;
-    code =
-        code == ERR_OK ? cluster_open(&cluster, opts, check->config.where, err) : code;
+    if (code == ERR_OK
+        && (check->config.served_ms == 0 || check->baseline == BASELINE_OTHER)) {
+        code = cluster_open(&cluster, opts, check->config.where, err);
+    }
     if (code == ERR_OK) {
         check_wait_defer_signals();
         code = check_evaluate(check, cluster.is_remote, err);
@@ -232,6 +288,7 @@ int cmd_check(const struct opts *opts)
     enum err_code code = output_format_get(opts, &format, &err);
     code = code == ERR_OK ? check_options_read(opts, &options, &err) : code;
     code = code == ERR_OK ? run_check(&check, opts, &err) : code;
+    print_warnings(check.served.labels.warnings); /* they may explain an error */
     if (code == ERR_OK) {
         print_notes(&check, opt_given(opts, OPT_QUIET));
     }

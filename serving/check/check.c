@@ -41,6 +41,7 @@ void check_fini(struct check *check)
     vec_fini(&check->conditions);
     side_fini(&check->own);
     side_fini(&check->other);
+    served_fini(&check->served);
     mem_free(check->label);
     mem_free(check->rollback);
     json_decref(check->request);
@@ -77,7 +78,7 @@ static void choose_names(struct check *check)
     if (against != NULL) {
         check->other_name = is_alias(against) ? against : "other";
     }
-    if (is_alias(against) && check->alias == NULL
+    if (is_alias(against) && check->alias == NULL && check->config.served_ms == 0
         && check->config.requirements_len > 0) {
         check->alias = against;
     }
@@ -209,7 +210,7 @@ static enum err_code find_versions(struct check *check, struct err *err)
         || find_other(check, look, err) != ERR_OK) {
         return err->code;
     }
-    if (model_is_read_only(look, check->own.ref.name)) {
+    if (check->config.served_ms == 0 && model_is_read_only(look, check->own.ref.name)) {
         return err_set(err, ERR_DENIED,
                        "permission denied: a check stores its result in the version, "
                        "which needs EDIT on model '%.60s'; ask for a grant, or use "
@@ -263,7 +264,8 @@ trial_config(const struct check *check, const struct side *side, bool is_remote)
                                         .measure = &check->measure,
                                         .env = check->config.env,
                                         .is_remote = is_remote,
-                                        .step = check->config.step };
+                                        .step = check->config.step,
+                                        .experiment = check->served.experiment };
 }
 
 /* A step evaluates a version only if no earlier evaluation can be reused. */
@@ -314,6 +316,15 @@ static enum err_code prepare_other(struct check *check, struct err *err)
     return open_folder(check, other, err);
 }
 
+/* The served version is not run again, and the baseline always is. */
+static enum err_code prepare_served(struct check *check, struct err *err)
+{
+    enum err_code code = check->baseline == BASELINE_OTHER
+                             ? open_folder(check, &check->other, err)
+                             : ERR_OK;
+    return code == ERR_OK ? served_prepare(check, err) : code;
+}
+
 enum err_code check_validate(struct check *check, struct err *err)
 {
     choose_names(check);
@@ -329,10 +340,13 @@ enum err_code check_prepare(struct check *check, struct err *err)
     check->data.options = check->config.forwarded;
     choose_names(check);
     if (find_versions(check, err) != ERR_OK || read_requirements(check, err) != ERR_OK
-        || choose_task(check, err) != ERR_OK || prepare_own(check, err) != ERR_OK) {
+        || choose_task(check, err) != ERR_OK) {
         return err->code;
     }
-    return prepare_other(check, err);
+    if (check->config.served_ms > 0) {
+        return prepare_served(check, err);
+    }
+    return prepare_own(check, err) == ERR_OK ? prepare_other(check, err) : err->code;
 }
 
 static enum err_code
@@ -402,7 +416,9 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
     size_t len = check->baseline == BASELINE_OTHER ? 2 : 1;
     struct measure *measure = measure_create(names, len);
     enum err_code code = look_open(check->config.where, &look, err);
-    for (size_t i = 0; i < len && code == ERR_OK; i++) {
+    bool is_served = check->config.served_ms > 0;
+    served_measure(&check->served, measure);
+    for (size_t i = is_served ? 1 : 0; i < len && code == ERR_OK; i++) {
         code =
             result_files_read(look, sides[i]->run, measure, i, &sides[i]->summary, err);
         if (code != ERR_OK) {
@@ -417,6 +433,10 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
         }
     }
     for (size_t i = 0; i < len && code == ERR_OK; i++) {
+        if (is_served) {
+            check->report.versions[i].metrics.values[METRIC_LABEL_COVERAGE] =
+                check->served.labels.coverage;
+        }
         sides[i]->metrics = &check->report.versions[i].metrics;
         sides[i]->form = check->report.versions[i].form;
         add_warnings(sides[i], check->report.warnings);
@@ -547,15 +567,9 @@ static struct blob_hash hash_terms(const struct check *check)
     return hash;
 }
 
-static enum err_code judge(struct check *check, struct err *err)
+static enum err_code
+apply_requirements(struct check *check, bool has_passed, struct err *err)
 {
-    const struct blob_hash terms = hash_terms(check);
-    /* A step's pass stands after the promotion, although the version is now measured
-     * also on the rows that its predecessor rejected. */
-    bool has_passed =
-        check->baseline == BASELINE_ITSELF
-        && (!is_protected(check) || check->holder == check->own.ref.version)
-        && strcmp(version_tag(check->own.version, CHECK_TAG_PASSED), terms.hex) == 0;
     check->passed = check->conditions.len > 0;
     for (size_t i = 0; i < check->conditions.len; i++) {
         struct condition *condition = &check->conditions.ptr[i];
@@ -572,6 +586,21 @@ static enum err_code judge(struct check *check, struct err *err)
                                          && requirement_compares(condition->requirement)
                                    : has_passed;
         check->passed = check->passed && condition->holds;
+    }
+    return ERR_OK;
+}
+
+static enum err_code judge(struct check *check, struct err *err)
+{
+    const struct blob_hash terms = hash_terms(check);
+    /* A step's pass stands after the promotion, although the version is now measured
+     * also on the rows that its predecessor rejected. */
+    bool has_passed =
+        check->baseline == BASELINE_ITSELF
+        && (!is_protected(check) || check->holder == check->own.ref.version)
+        && strcmp(version_tag(check->own.version, CHECK_TAG_PASSED), terms.hex) == 0;
+    if (apply_requirements(check, has_passed, err) != ERR_OK) {
+        return err->code;
     }
     /* A repetition keeps the record of the comparison that the version has won. */
     if (check->conditions.len == 0 || has_passed) {
@@ -656,6 +685,11 @@ static enum err_code move_alias(struct check *check, struct err *err)
 
 enum err_code check_record(struct check *check, struct err *err)
 {
+    if (check->config.served_ms > 0) {
+        return apply_requirements(check, false, err) == ERR_OK
+                   ? served_record(check, err)
+                   : err->code;
+    }
     /* The baseline may belong to a model that the caller can only read. */
     if (keep(check, &check->own, err) != ERR_OK
         || (check->other.trial.sweep != NULL

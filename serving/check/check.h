@@ -13,6 +13,7 @@
 #include "mlflow/registry/model_ref.h"
 #include "serving/check/check_trial.h"
 #include "serving/check/evaluate.h"
+#include "serving/check/served.h"
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/require.h"
 
@@ -58,6 +59,10 @@ struct check_config {
     const json_t *forwarded; /* `options` of struct check_data */
     const char *const *requirements;
     size_t requirements_len;
+    /* Above 0: `data` has ids and labels for the predictions that were served in this
+     * period. Such a check moves no alias and leaves the version's check tags alone. */
+    int64_t served_ms;
+    const char *id; /* their id column; NULL: as in the requests */
     /* For a step of a workflow, which reuses evaluations, does not read the data itself
      * and does not undo a rollback. NULL otherwise. */
     const struct check_trial_step *step;
@@ -75,6 +80,7 @@ struct check {
     const char *alias;      /* to be given when all holds; NULL: none */
     int64_t holder;         /* the version that had it at the start; 0: none */
     struct check_data data;
+    struct served served;
     char *label;                    /* for it; owned */
     struct measure_options measure; /* with the task that the requirements imply */
     enum metric task_metric;        /* the metric that implies it; METRIC_NR: none */

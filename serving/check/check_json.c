@@ -53,7 +53,7 @@ static json_t *side_object(const struct side *side)
     json_t *metrics = json_object();
     json_put_str(object, "name", side->ref.name);
     json_put_i64(object, "version", side->ref.version);
-    json_put_str(object, "run_id", side->run);
+    json_put_optional(object, "run_id", side->run);
     for (enum metric i = 0; i < METRIC_NR; i++) {
         if (!isnan(side->metrics->values[i])) {
             json_put_f64(metrics, metric_name(i), side->metrics->values[i]);
@@ -69,7 +69,8 @@ json_t *check_json(const struct check *check)
 {
     json_t *object = side_object(&check->own);
     json_t *required = json_array();
-    json_put_str(object, "data", check->data.path);
+    json_put_str(object, "data",
+                 check->served.report != NULL ? check->config.data : check->data.path);
     json_put_str(object, "label", check->data.label);
     if (check->baseline == BASELINE_OTHER || check->baseline == BASELINE_ITSELF) {
         json_put(object, "against",
@@ -100,8 +101,14 @@ json_t *check_json(const struct check *check)
         json_put(object, "pos_label", json_utf8(check->report.pos_label));
     }
     json_put_i64(object, "measured_rows", (int64_t)check->report.measured_rows);
-    if (json_array_size(check->report.warnings) > 0) {
-        json_put(object, "warnings", json_incref(check->report.warnings));
+    AUTO_JSON json_t *warnings = json_array();
+    (void)json_array_extend(warnings, check->served.labels.warnings);
+    (void)json_array_extend(warnings, check->report.warnings);
+    if (json_array_size(warnings) > 0) {
+        json_put(object, "warnings", json_incref(warnings));
+    }
+    if (check->served.report != NULL) {
+        json_put(object, "served", json_incref(check->served.report));
     }
     if (check->request != NULL) {
         json_put(object, "request", json_incref(check->request));

@@ -250,9 +250,9 @@ enum err_code check_trial_begin(const struct where *where,
         && private_experiment_open(where, &experiment, err) != ERR_OK) {
         return err->code;
     }
-    write_file(config,
-               config->step != NULL ? config->step->experiment : experiment.name,
-               &text);
+    const char *name =
+        experiment.name != NULL ? text_or(config->experiment, experiment.name) : NULL;
+    write_file(config, config->step != NULL ? config->step->experiment : name, &text);
     if (text.toobig) {
         return err_set(err, ERR_TOOBIG, "the options of the check exceed 1 MiB");
     }

@@ -53,6 +53,7 @@ struct check_trial_config {
     const char *env; /* `project.env` of its sweep; NULL: the model's own */
     bool is_remote;  /* agents elsewhere need the files sent */
     const struct check_trial_step *step; /* NULL: none */
+    const char *experiment; /* in a home with users; NULL: the caller's private one */
 };
 
 /* In a step, before check_trial_begin: sets `key` and `earlier`, and also `run` if the
