@@ -34,6 +34,17 @@ def score(lab, ids, *args, version="m/1"):
     lab.winnow("score", version, rows, "--watch", "--http", "none", "--batch", "on", "-q", *args)
 
 
+def serve(lab, ids, *args):
+    server = lab.start("serve", "m/1", "--http", "127.0.0.1:0", "--web", "none",
+                       "--watch", "36500d", "--id", "order", *args)
+    port = int(server.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    body = json.dumps({"dataframe_records": [{"order": one, "x": 10} for one in ids]})
+    connection.request("POST", "/invocations", body, {"Content-Type": "application/json"})
+    equal(connection.getresponse().status, 200)
+    server.end()
+
+
 def served(labels, *args, version="m/1"):
     return ("models", "check", version, "--served", "30d", "--labels", labels, *MAE,
             "--http", "none", *args)
@@ -87,7 +98,7 @@ def ids_and_labels(lab):
                        ",14,4\n,15,4\n,,5\n,16,7\n,17,99\n,18,\n")
     assert "no monitored predictions" in lab.winnow(*served(labels), status=2).err
     score(lab, ["a", "b"])
-    score(lab, ["c", "d", "e"], "--id", "order", "--keep", "profile")
+    serve(lab, ["c", "d", "e"], "--keep", "profile")
     assert "has an id" in lab.winnow(*served(labels), status=1).err
     score(lab, [1, 2, 3, 4, 5, "007", 1], "--id", "order")
     score(lab, [3], "--id", "order")
@@ -128,14 +139,7 @@ def permissions(lab):
         team.grant(name, "EDIT", "model:m")
     team.grant("everybody", "RUN")
     lab.agent(team.endpoint, "node", "--key", team.hand_made_key, "--slots", "2")
-    server = lab.start("serve", "m/1", "--http", "127.0.0.1:0", "--web", "none",
-                       "--watch", "36500d", "--id", "order")
-    port = int(server.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
-    connection.request("POST", "/invocations", '{"dataframe_records": [{"order": 1, "x": 10}]}',
-                       {"Content-Type": "application/json"})
-    equal(connection.getresponse().status, 200)
-    server.end()
+    serve(lab, [1])
     team.grant("editor", "MANAGE", "experiment:winnow-monitoring/m")
     team.grant("reader", "READ", "experiment:winnow-monitoring/m")
     labels = table(lab, "labels.csv", "order,y", [(1, 13)])

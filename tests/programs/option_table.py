@@ -328,6 +328,7 @@ MODELS = [
     TestedIn("models [--base] [--image] [--python-env]", "monitoring/test_image.py:two_versions"),
     TestedIn("models [--by] [--approvals] [--allow-unpinned]", "teams/test_approvals.py:rules"),
     Effect("models add m ./model [--message 'more trees']", "more trees", then="models show m/3"),
+    TestedIn("models [--served] [--labels] [--id]", "monitoring/test_labels.py:ids_and_labels"),
     Effect(f"{CHECK} [--data rows.csv]", "accuracy|rmse"),
     Effect(f"{CHECK} --data labels.csv [--label z]", "accuracy|rmse"),
     Effect(f"{CHECK} --data rows.csv [--against champion] [--require 'accuracy > 0'] [--quiet]",
