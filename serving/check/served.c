@@ -189,10 +189,11 @@ static enum err_code read_labels(struct check *check, struct err *err)
     const struct row_columns *columns = reader_columns(file.reader);
     size_t at = row_columns_find(columns, str_from(id));
     size_t position = 0;
-    if (at == columns->list.len || columns->list.ptr[at].is_label) {
+    if (columns->list.len < 2 || at == columns->list.len
+        || columns->list.ptr[at].is_label) {
         return err_set(err, ERR_INVALID,
-                       "'%s' needs the ids in a column '%.60s' beside the labels: if "
-                       "it has another name, pass it to --id",
+                       "'%s' needs two columns, the ids in '%.60s' and the labels: if "
+                       "the ids have another name, pass it to --id",
                        check->config.data, id);
     }
     for (size_t i = 0; i < at; i++) {

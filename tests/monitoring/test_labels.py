@@ -59,32 +59,33 @@ def weights(lab):
     add(lab, 0)
     add(lab, 1)
     lab.winnow("models", "alias", "m/2", "challenger")
-    score(lab, range(19800), "--id", "order")
-    score(lab, range(19800, 20000), "--id", "order")
+    score(lab, range(11880), "--id", "order")
+    score(lab, range(11880, 12000), "--id", "order")
     labels = table(lab, "labels.csv", "order,y",
-                   ((i, 11 if i < 19800 else 111) for i in range(21000)))
+                   ((i, 11 if i < 11880 else 111) for i in range(12100)))
     found = lab.json(*served(labels))
     large, small = found["served"]["windows"]
-    equal((large["rows_labelled"], small["rows_labelled"], small["sampling_rate"]), (10000, 200, 1))
+    equal((large["rows_labelled"], small["rows_labelled"], small["sampling_rate"]), (10000, 120, 1))
     rows = 10000 / large["sampling_rate"]
-    assert math.isclose(found["metrics"]["mae"], (rows + 200 * 101) / (rows + 200)), found
-    assert abs(found["metrics"]["mae"] - 2) < 0.03, found
+    assert math.isclose(found["metrics"]["mae"], (rows + 120 * 101) / (rows + 120)), found
+    assert abs(found["metrics"]["mae"] - 2) < 0.02, found
     equal((found["metrics"]["label_coverage"], found.get("warnings")), (1, None))
-    equal(found["served"]["labels"]["unknown"], 21000 - 10200)
+    equal(found["served"]["labels"]["unknown"], 12100 - 10120)
 
-    early = table(lab, "early.csv", "order,y", [(i, 11) for i in range(300)] + [(19999, 111)])
-    before = lab.json("models", "show", "m/1"), lab.json("ls")
+    early = table(lab, "early.csv", "order,y", [(i, 11) for i in range(300)] + [(11999, 111)])
+    sweeps = lab.json("ls", "--internal")
     found = lab.json(*served(early, "--against", "challenger", "--require", "challenger < mae"))
     assert math.isclose(found["against"]["metrics"]["mae"], found["metrics"]["mae"] - 1), found
     equal([window["label_coverage"] for window in found["served"]["windows"]],
-          [(found["measured_rows"] - 1) / 10000, 1 / 200])
+          [(found["measured_rows"] - 1) / 10000, 1 / 120])
     warns(found, "may not be typical")
     lab.winnow(*served(early, "--require", "label_coverage > 0.5"), status=1)
 
     # Nothing but its own tag has changed, and no sweep keeps the rows.
     after = lab.json("models", "show", "m/1")
     run = after["tags"].pop("winnow.served.run")
-    equal((after["tags"], after.get("check"), lab.json("ls")), ({}, None, before[1]))
+    equal((after["tags"], after.get("check")), ({}, None))
+    equal(lab.json("ls", "--internal"), sweeps)
     equal(lab.json("models", "show", "m")["aliases"], {"challenger": 2})
     lab.winnow("artifacts", run, "--to", lab.path("stored"))
     equal(json.loads(lab.read("stored/labels.json"))["passed"], False)
@@ -101,14 +102,14 @@ def ids_and_labels(lab):
     serve(lab, ["c", "d", "e"], "--keep", "profile")
     assert "has an id" in lab.winnow(*served(labels), status=1).err
     score(lab, [1, 2, 3, 4, 5, "007", 1], "--id", "order")
-    score(lab, [3], "--id", "order")
+    score(lab, [3, 1234567890123456789], "--id", "order")
     lab.winnow("score", "m/2", lab.write("z.csv", "z\n1\n"), "--watch", "--http", "none")
 
     found = lab.json(*served(labels, "--label", "y"))
-    equal((found["metrics"]["mae"], found["metrics"]["label_coverage"]), (9 / 4, 4 / 12))
+    equal((found["metrics"]["mae"], found["metrics"]["label_coverage"]), (9 / 4, 4 / 13))
     equal(found["served"]["labels"],
           {"rows": 11, "empty": 3, "unknown": 2, "duplicate": 1, "conflicting": 1})
-    for text in ["such as '4', have conflicting", "'007', which is '7'", "about 5 of 12",
+    for text in ["such as '4', have conflicting", "'007', which is '7'", "about 5 of 13",
                  "earlier window", "such as m/2"]:
         warns(found, text)
 
@@ -120,12 +121,8 @@ def ids_and_labels(lab):
     changed = lab.winnow(*served(labels, "--label", "y", "--against", "2"), status=1).err
     assert "m/2 has the input 'z'" in changed and "m/2 cannot be evaluated" in changed, changed
 
-
-def rounded_ids(lab):
-    add(lab, 0)
-    score(lab, [1234567890123456789, 12], "--id", "order")
     for text in ["1234567890123450000", "1.23457E+18"]:
-        labels = table(lab, "labels.csv", "order,y", [(text, 1), (12, 1)])
+        labels = table(lab, "labels.csv", "order,y", [(text, 1), (2, 1)])
         warns(lab.json(*served(labels)), "look rounded")
 
 
@@ -156,4 +153,4 @@ def permissions(lab):
     equal((found["metrics"]["mae"], found["against"]["metrics"]["mae"]), (3, 2))
 
 
-main(weights, ids_and_labels, rounded_ids, permissions)
+main(weights, ids_and_labels, permissions)
