@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/json_reader.h"
+#include "base/mem.h"
 #include "base/text.h"
-#include "base/vec.h"
 #include "core/spec/expr.h"
 #include "core/spec/space.h"
 #include "serving/monitor/drift.h"
@@ -191,7 +191,9 @@ json_t *report_make(const json_t *reference, const json_t *parts, const char *id
     const json_t *all = json_object_get(reference, "columns");
     json_t *report = json_object_with("reference", json_text(reference, "id"));
     AUTO_FREE struct part *used = mem_alloc_array(json_array_size(parts), sizeof *used);
-    AUTO_VEC VEC(json_t *) columns = { 0 };
+    AUTO_FREE json_t **columns =
+        mem_alloc_array(json_array_size(all), sizeof(json_t *));
+    size_t columns_len = 0;
     json_copy_member(reference, "rows", report, "reference_rows");
     json_put(report, "warnings", json_array());
     size_t len = select_parts(report, parts, used);
@@ -204,15 +206,13 @@ json_t *report_make(const json_t *reference, const json_t *parts, const char *id
             add_counts(&window, json_array_get(counted, i), used[k].weight);
         }
         if (id_column == NULL || strcmp(json_text(bins, "name"), id_column) != 0) {
-            vec_push(&columns, compare(bins, &window, json_array_size(all)));
+            columns[columns_len++] = compare(bins, &window, json_array_size(all));
         }
     }
-    if (columns.len > 0) {
-        qsort(columns.ptr, columns.len, sizeof(json_t *), compare_gaps);
-    }
+    qsort(columns, columns_len, sizeof(json_t *), compare_gaps);
     json_put(report, "columns", json_array());
-    for (size_t i = 0; i < columns.len; i++) {
-        json_push(json_object_get(report, "columns"), columns.ptr[i]);
+    for (size_t i = 0; i < columns_len; i++) {
+        json_push(json_object_get(report, "columns"), columns[i]);
     }
     put_verdict(report);
     return report;

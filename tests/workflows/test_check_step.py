@@ -61,6 +61,12 @@ def champion(lab):
     return lab.json("models", "show", "sizes").get("aliases", {}).get("champion")
 
 
+def has_latest_reference(lab, version):
+    """Whether the reference profile is that of the version's latest evaluation."""
+    tags = lab.json("models", "show", f"sizes/{version}")["tags"]
+    return tags["winnow.check.reference"] == tags["winnow.check.run"]
+
+
 def verdicts(lab):
     prepare(lab)
     # Without a champion, absolute requirements still apply.
@@ -97,6 +103,8 @@ def verdicts(lab):
     step = run(lab, 12, data="data", na="?", delimiter=";", classes=["small", "big"],
                column_type={"size": "string"}, require=["f1 == 1", "rejected == 1"])
     equal((step["check"]["metrics"]["rejected"], champion(lab)), (1, 4))
+    # Version 1 was refused, and 3 was only the baseline on the other data.
+    equal([has_latest_reference(lab, version) for version in (1, 3, 4)], [True, False, True])
 
 
 def rejected_rows(lab):
