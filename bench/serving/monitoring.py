@@ -104,7 +104,7 @@ def memory(args: argparse.Namespace) -> float:
     """Returns the growth, as a ratio."""
     sizes = []
     with serve(args.build, *watch_options(True)) as (program, port):
-        for target in 1_000_000, 10_000_000:
+        for target in args.rows, 10 * args.rows:
             while counter(port, "monitored_rows_total") < target:
                 load(port, BATCH_ROWS, True, 1)
             # A save allocates buffers once, so each measurement follows one.
@@ -135,6 +135,7 @@ def main() -> int:
     parser.add_argument("build", type=os.path.abspath, help="directory of the program")
     parser.add_argument("--rounds", type=int, default=15, help="0: measure only memory")
     parser.add_argument("--seconds", type=int, default=2, help="of each round")
+    parser.add_argument("--rows", type=int, default=1_000_000, help="before memory is first read")
     parser.add_argument("--at-least", type=float, default=0.95, metavar="RATIO")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="winnow-monitoring-") as directory:
