@@ -111,7 +111,7 @@
 #define SCORE_COMMAND \
     { .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2, \
       .options = OPTS(TARGET, OPT_OUTPUT, OPT_FORMAT, OPT_PARAMS, OPT_BATCH, OPT_KEEP_GOING, \
-                      TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, OPT_WATCH_FILE, OPT_ID, \
+                      TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, OPT_WATCH_FILE, OPT_ID, OPT_KEEP, \
                       ALERT_OPTIONS, \
                       OPT_ENV, OPT_HTTP, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_OUTPUT, "output file (default: stdout)", "FILE" }, \

@@ -105,6 +105,9 @@ read_options(struct score *score, struct scorer_config *out, struct err *err)
     opt_u32(&r, OPT_REPLICAS, 1, &out->replicas);
     opt_duration_ms(&r, OPT_TIMEOUT, &out->time_limit_ms);
     enum err_code code = r.code;
+    code = code == ERR_OK
+               ? recorder_set_keep(&score->watch, opts->values[OPT_KEEP], err)
+               : code;
     code = code == ERR_OK ? alert_options_open(opts, &score->watch, err) : code;
     code = code == ERR_OK ? table_options_from_args(opts, &out->table, err) : code;
     code = code == ERR_OK ? batching_parse(opts->values[OPT_BATCH], &out->batching, err)

@@ -161,22 +161,18 @@ static enum err_code read_token(struct serve *serve, struct err *err)
 static enum err_code read_watch(struct serve *serve, struct err *err)
 {
     struct opt_reader r = { .opts = serve->opts, .err = err };
-    const char *keep = serve->opts->values[OPT_KEEP];
     serve->watch = (struct recorder_config){
         .loop = &serve->loop,
         .where = &serve->where,
         .id_column = serve->opts->values[OPT_ID],
-        .keeps_rows = keep == NULL || strcmp(keep, "rows") == 0,
     };
     opt_duration_ms(&r, OPT_WATCH, &serve->watch.length_ms);
     if (serve->watch.length_ms > 0 && serve->watch.length_ms < MS_PER_S) {
         return err_set(err, ERR_USAGE, "--watch must be at least 1s");
     }
-    if (!serve->watch.keeps_rows && strcmp(keep, "profile") != 0) {
-        return err_set(err, ERR_USAGE, "--keep is '%s', expected rows or profile",
-                       keep);
-    }
-    return r.code;
+    return r.code == ERR_OK
+               ? recorder_set_keep(&serve->watch, serve->opts->values[OPT_KEEP], err)
+               : r.code;
 }
 
 static enum err_code

@@ -185,6 +185,27 @@ static void warn_of_sample(const struct recorder_config *config,
     }
 }
 
+static enum err_code save(const struct recorder_config *config,
+                          struct window *window,
+                          struct window_part part,
+                          json_t **result_out,
+                          struct err *err)
+{
+    const struct recorder_hooks *hooks = &config->hooks;
+    enum err_code code = ERR_OK;
+    part.keeps_rows = config->keeps_rows;
+    if (part.sample->seen > 0 && !part.keeps_rows && hooks->profile != NULL) {
+        code = hooks->profile(hooks->ctx, window, part.sample, &part.profile, err);
+    }
+    if (code == ERR_OK && part.sample->seen > 0) {
+        code = window_save(config->where, window, &part, err);
+    }
+    json_decref(part.profile);
+    return code == ERR_OK && hooks->saved != NULL
+               ? hooks->saved(hooks->ctx, window, part.is_ended, result_out, err)
+               : code;
+}
+
 enum err_code recorder_save_file(const struct recorder_config *config,
                                  const struct model_folder *folder,
                                  const struct sample *sample,
@@ -198,16 +219,12 @@ enum err_code recorder_save_file(const struct recorder_config *config,
         .start_ms = clock_wall().ms,
         .id_column = mem_strdup(config->id_column),
     };
-    const struct window_part part = {
-        "score", source, &folder->files, sample, .keeps_rows = true, .is_ended = true
-    };
+    const struct window_part part = { "score", source, &folder->files, sample,
+                                      .is_ended = true };
     AUTO_JSON json_t *result = NULL;
     unsigned warned = 0;
     warn_of_sample(config, sample, &warned);
-    enum err_code code = window_save(config->where, &window, &part, err);
-    if (code == ERR_OK && config->hooks.saved != NULL) {
-        code = config->hooks.saved(config->hooks.ctx, &window, true, &result, err);
-    }
+    enum err_code code = save(config, &window, part, &result, err);
     return code == ERR_OK ? window_expire(config->where, window.model, err) : code;
 }
 
@@ -215,12 +232,10 @@ static void job_run(uv_work_t *work)
 {
     struct recorder *recorder = container_of(work, struct recorder, job.work);
     const struct recorder_config *config = &recorder->config;
-    const struct recorder_hooks *hooks = &config->hooks;
     struct job *job = &recorder->job;
     struct window *window = &job->open->window;
-    struct window_part part = { job->open->writer,  NULL,
-                                &job->open->files,  &job->sample,
-                                config->keeps_rows, .is_ended = job->is_ended };
+    const struct window_part part = { job->open->writer, NULL, &job->open->files,
+                                      &job->sample, .is_ended = job->is_ended };
     struct err why = { 0 };
     /* First, because it may make room on a full disk. */
     if (!mono_before(clock_mono(), recorder->expire_at)) {
@@ -229,19 +244,8 @@ static void job_run(uv_work_t *work)
         why.code = is_done ? ERR_OK : why.code;
     }
     warn_of_sample(config, &job->sample, &recorder->warned);
-    if (job->sample.seen > 0 && !config->keeps_rows && hooks->profile != NULL) {
-        job->code =
-            hooks->profile(hooks->ctx, window, &job->sample, &part.profile, &job->err);
-    }
-    if (job->code == ERR_OK && job->sample.seen > 0) {
-        job->code = window_save(config->where, window, &part, &job->err);
-    }
-    if (job->code == ERR_OK && hooks->saved != NULL) {
-        job->code =
-            hooks->saved(hooks->ctx, window, job->is_ended, &job->result, &job->err);
-    }
+    job->code = save(config, window, part, &job->result, &job->err);
     job->err = job->code == ERR_OK ? why : job->err;
-    json_decref(part.profile);
 }
 
 static void next(struct recorder *recorder);
@@ -325,6 +329,16 @@ static void on_tick(uv_timer_t *timer)
 }
 
 /* ---- life ---- */
+
+enum err_code
+recorder_set_keep(struct recorder_config *config, const char *keep, struct err *err)
+{
+    config->keeps_rows = keep == NULL || strcmp(keep, "rows") == 0;
+    return config->keeps_rows || strcmp(keep, "profile") == 0
+               ? ERR_OK
+               : err_set(err, ERR_USAGE, "--keep is '%s', expected rows or profile",
+                         keep);
+}
 
 enum err_code
 recorder_prepare(struct model_folder *folder, const char *id_column, struct err *err)

@@ -51,6 +51,10 @@ struct recorder_version {
     json_t *result;        /* of the `saved` hook; NULL: none yet */
 };
 
+/* keep: the value of --keep; may be NULL. */
+enum err_code recorder_set_keep(struct recorder_config *config,
+                                const char *keep,
+                                struct err *err) MUST_USE;
 /* Makes requests to the model yield their ids. ERR_USAGE: it is not registered; the
  * folder is then closed. */
 enum err_code recorder_prepare(struct model_folder *folder,

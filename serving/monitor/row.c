@@ -146,18 +146,16 @@ void row_add_input(const json_t *format, struct str line, struct strbuf *out)
 
 struct str row_id(struct str value, struct strbuf *room)
 {
-    if (value.len == 0 || str_eq_c(value, "null") || str_eq_c(value, "NaN")) {
+    if (value.len == 0 || value.ptr[0] == 'n' || value.ptr[0] == 'N') { /* null, NaN */
         return STR_LIT("");
     }
     struct str id =
         str_trim(value.ptr[0] == '"' ? json_view_string(value, room) : value);
     /* pandas writes 12 as 12.0 if its column has a missing value. */
-    size_t digits = 0;
-    while (digits < id.len && strchr("-0123456789", id.ptr[digits]) != NULL) {
-        digits++;
-    }
-    bool is_integer = digits > 0 && str_eq_c(str_sub(id, digits, id.len), ".0");
-    return is_integer ? str_sub(id, 0, digits) : id;
+    bool is_integer = id.len > 2 && id.ptr[id.len - 2] == '.'
+                      && id.ptr[id.len - 1] == '0'
+                      && strspn(id.ptr, "-0123456789") == id.len - 2;
+    return is_integer ? str_sub(id, 0, id.len - 2) : id;
 }
 
 void row_add_id(struct str value, struct strbuf *out)

@@ -92,26 +92,25 @@ static void trim(struct sample *sample)
     }
 }
 
-/* Adds a stored line, which is valid JSON. */
-static void keep(struct sample *sample, struct str line)
+/* The same text within the row's copy of the line. */
+static struct str moved(struct str text, struct str line, const struct sample_row *row)
+{
+    return text.len > 0 ? str_from_n(row->line + (text.ptr - line.ptr), text.len)
+                        : text;
+}
+
+/* Adds a copy of a row whose texts point into `line`. */
+static void keep(struct sample *sample, const struct sample_row *from, struct str line)
 {
     struct sample_row *row = mem_alloc(sizeof *row + line.len);
-    struct str key = { .len = 0 };
-    struct str value = { .len = 0 };
-    row->refs = 1;
-    row->len = line.len;
+    *row = (struct sample_row){ .refs = 1,
+                                .key = from->key,
+                                .time_ms = from->time_ms,
+                                .id = moved(from->id, line, row),
+                                .input = moved(from->input, line, row),
+                                .prediction = moved(from->prediction, line, row),
+                                .len = line.len };
     memcpy(row->line, line.ptr, line.len);
-    struct json_items items = json_items(str_from_n(row->line, row->len));
-    while (json_items_next(&items, &key, &value)) {
-        if (str_eq_c(key, "\"key\"") || str_eq_c(key, "\"time\"")) {
-            IGNORE_ERR(
-                num_parse_i64(value, key.ptr[1] == 'k' ? &row->key : &row->time_ms),
-                "it stays 0");
-        }
-        row->id = str_eq_c(key, "\"id\"") ? value : row->id;
-        row->input = str_eq_c(key, "\"input\"") ? value : row->input;
-        row->prediction = str_eq_c(key, "\"prediction\"") ? value : row->prediction;
-    }
     struct sample_row *other = map_u64_get(&sample->rows, (uint64_t)row->key);
     if (row->key < 0 || (other != NULL && other->time_ms <= row->time_ms)) {
         row_unref(row);
@@ -170,16 +169,27 @@ static void keep_row(
     }
     strbuf_reset(text);
     strbuf_addf(text, "{\"key\":%" PRId64 ",\"time\":%" PRId64, key, offer->time_ms);
+    strbuf_adds(text, id.len > 0 ? ",\"id\":" : "");
+    size_t id_at = text->len;
     if (id.len > 0) {
-        strbuf_adds(text, ",\"id\":");
         json_emit_str(id, text);
     }
+    size_t id_len = text->len - id_at;
     strbuf_adds(text, ",\"input\":");
+    size_t input_at = text->len;
     row_add_input(sample->format, line, text);
+    size_t input_len = text->len - input_at;
     strbuf_adds(text, ",\"prediction\":");
+    size_t prediction_at = text->len;
     json_view_copy(prediction, CELL_INFINITY, text);
     strbuf_addc(text, '}');
-    keep(sample, strbuf_str(text));
+    const struct sample_row row = { .key = key,
+                                    .time_ms = offer->time_ms,
+                                    .id = { text->ptr + id_at, id_len },
+                                    .input = { text->ptr + input_at, input_len },
+                                    .prediction = { text->ptr + prediction_at,
+                                                    text->len - prediction_at - 1 } };
+    keep(sample, &row, strbuf_str(text));
 }
 
 void sample_add(struct sample *sample,
@@ -237,6 +247,25 @@ void sample_print(const struct sample *sample, bool with_rows, struct strbuf *ou
     }
 }
 
+static void keep_stored(struct sample *sample, struct str line)
+{
+    struct sample_row row = { .key = -1 };
+    struct str key = { .len = 0 };
+    struct str value = { .len = 0 };
+    struct json_items items = json_items(line);
+    while (json_items_next(&items, &key, &value)) {
+        if (str_eq_c(key, "\"key\"") || str_eq_c(key, "\"time\"")) {
+            IGNORE_ERR(
+                num_parse_i64(value, key.ptr[1] == 'k' ? &row.key : &row.time_ms),
+                "a row without a key is dropped");
+        }
+        row.id = str_eq_c(key, "\"id\"") ? value : row.id;
+        row.input = str_eq_c(key, "\"input\"") ? value : row.input;
+        row.prediction = str_eq_c(key, "\"prediction\"") ? value : row.prediction;
+    }
+    keep(sample, &row, line);
+}
+
 enum err_code sample_merge(struct sample *sample, struct str text, struct err *err)
 {
     AUTO_JSON json_t *counts = NULL;
@@ -254,7 +283,7 @@ enum err_code sample_merge(struct sample *sample, struct str text, struct err *e
     }
     while (str_split_next(&text, '\n', &line) && line.len > 0) {
         if (line.ptr[0] == '{' && json_view_check(line, &line, NULL) == ERR_OK) {
-            keep(sample, line);
+            keep_stored(sample, line);
         } else {
             sample->skipped++;
         }

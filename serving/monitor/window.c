@@ -14,6 +14,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
+#include "base/text.h"
 #include "core/access/private_name.h"
 #include "mlflow/registry/model_files.h"
 #include "serving/deploy/model_folder.h"
@@ -434,9 +435,10 @@ static enum err_code save_file(const struct where *where,
                "the next save lists");
     for (size_t i = 0; i < json_array_size(files); i++) {
         const json_t *file = json_array_get(files, i);
-        if (str_eq(writer_of(file),
-                   str_sub(str_from(path), 0, str_chr(str_from(path), '-')))
-            && !is_current(files, i)) {
+        const char *other = json_text(file, "path");
+        /* A scored file may have been saved with another --keep. */
+        if (str_starts(str_from(text_base_name(other)), str_from(part->writer))
+            && (code == ERR_OK ? strcmp(other, path) != 0 : !is_current(files, i))) {
             IGNORE_ERR(remove_file(where, window->run, file, NULL), "readers skip it");
         }
     }

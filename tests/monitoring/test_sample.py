@@ -123,7 +123,8 @@ def scored_files(lab):
     # The output of a run that stopped is not resumed, and the same file is the same window.
     lab.winnow(*score, lab.write("bad.csv", "order,x\n007,1\n8,a\n"), "-o", "out.csv", status=2)
     equal(windows(lab), [])
-    lab.winnow(*score, rows, "-o", "out.csv")
+    lab.winnow(*score, rows, "-o", "out.csv", "--keep", "profile")
+    equal(stored(lab, windows(lab)[0])["rows"], [])
     lab.winnow(*score, rows)
     window, = windows(lab)
     equal(window["metrics"]["rows_seen"], 2)

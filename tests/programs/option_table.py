@@ -363,7 +363,7 @@ MODELS = [
         Error(f"{line} [--notify-url http://127.0.0.1:9]", "--notify-url needs --watch"),
         Error(f"{line} [--notify-command true]", "--notify-command needs --watch"),
         Error(f"{line} [--on-drift true]", "--on-drift needs --watch")]],
-    TestedIn("score [--watch] [--id]", "monitoring/test_sample.py:scored_files"),
+    TestedIn("score [--watch] [--id] [--keep]", "monitoring/test_sample.py:scored_files"),
     TestedIn("serve [--timeout]", "serving/test_serve.py:folder"),
     Effect(f"{SCORE} rows.csv [--output out.csv] [--quiet]", "files:.* out.csv", "!scored 2 rows",
            then=files),
