@@ -76,11 +76,11 @@ export function cell(value: unknown): string {
 }
 
 /** As `cell` for values that are compared, with as many digits as it takes to distinguish them. */
-export function apart(values: readonly unknown[]): string[] {
+export function apart(values: readonly unknown[], least = PRECISION): string[] {
   const numbers = [...new Set(values.map(numberOf))].filter((number) => number !== undefined);
   const distinct = (precision: number): boolean =>
     new Set(numbers.map((number) => format(number, precision))).size === numbers.length;
-  let precision = PRECISION;
+  let precision = least;
   while (precision < PRECISION_MAX && !distinct(precision)) {
     precision++;
   }
@@ -88,8 +88,17 @@ export function apart(values: readonly unknown[]): string[] {
 }
 
 /** "0.943 ± 0.0051": two digits of a deviation are all that it is good for. */
-export function spread(mean: number | string | undefined, deviation?: number | string): string {
-  return deviation === undefined ? digits(mean) : `${digits(mean)} ± ${formatValue(deviation, 2)}`;
+export function spread(mean: number | string | null | undefined,
+                       deviation?: number | string | null, precision = PRECISION): string {
+  return [formatValue(mean ?? undefined, precision), formatValue(deviation ?? undefined, 2)]
+    .filter((text) => text !== "").join(" ± ");
+}
+
+/** "12.5 %", or "–" if unknown. Only exact shares are written as 0 % and 100 %. */
+export function percent(share: number | null | undefined): string {
+  return typeof share !== "number" || Number.isNaN(share) ? "–"
+    : share > 0 && share < 0.001 ? "< 0.1 %" : share > 0.999 && share < 1 ? "> 99.9 %"
+      : `${(100 * share).toFixed(share % 1 === 0 ? 0 : 1)} %`;
 }
 
 /** Formats the numbers in a sentence from the server, which has all their digits. */

@@ -23,8 +23,8 @@ export interface PlotProps {
   /** Adjusts the region of a drag that selects; `x` is where it began. */
   snap?: (region: Region, x: number) => Region;
   /** The region leaves out an axis along which the drag hardly moved; in the box, that axis has the
-   * visible range. */
-  onSelect: (region: Region, box: Box) => void;
+   * visible range. Without it, every drag zooms. */
+  onSelect?: (region: Region, box: Box) => void;
   onOpen: (trial: number) => void;
   describe: (hit: Hit) => ComponentChildren;
 }
@@ -138,10 +138,10 @@ function Overlay(props: OverlayProps): JSX.Element {
     const region = regionTo(end);
     const trial = markAt(figure, end.at, end.size)?.mark.trial;
     setStart(undefined);
-    if (region !== undefined && (zooming || end.shift)) {
+    if (region !== undefined && (zooming || end.shift || onSelect === undefined)) {
       onZoom(boxOf(figure, region));
     } else if (region !== undefined) {
-      onSelect(region, boxOf(figure, region));
+      onSelect?.(region, boxOf(figure, region));
     } else if (start !== undefined && trial !== undefined) {
       onOpen(trial);
     }

@@ -30,6 +30,11 @@ const STATES = new Map<string, [string, string]>([
   ["stopped", ["", STOP]],
   ["cancelled", ["", STOP]],
   ["ended", ["", STOP]],
+  ["passed", ["good", CHECK]],
+  ["no drift", ["good", CHECK]],
+  ["drift", ["bad", ALERT]],
+  ["drift so far", ["bad", ALERT]],
+  ["too few rows", ["warn", RING]],
 ]);
 
 const MLFLOW_STATES = new Map([["KILLED", "cancelled"], ["SCHEDULED", "queued"]]);

@@ -9,6 +9,7 @@ import { Failure } from "../failure";
 import { cell, time } from "../format";
 import { Lineage } from "../lineage/trees";
 import { useLoad } from "../load";
+import { Monitoring } from "../models/monitoring";
 import { Protections } from "../models/protection";
 import type { Model } from "../models/protection";
 import { Requests } from "../models/requests";
@@ -161,6 +162,7 @@ export function Models({ path: [only, part, number = ""] }: { path: string[] }):
       )}
       {shown.map((model) =>
         <ModelPart key={model.name} only={version} {...{ model, state, onChange }} />)}
+      {only === undefined ? null : <Monitoring model={only} number={version} />}
       {only === undefined || version === undefined ? null
         : <Lineage of={{ model: only, version }} />}
       {footer}
