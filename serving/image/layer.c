@@ -13,6 +13,7 @@
 #include "agent/process/helper_path.h"
 #include "base/sys/dir.h"
 #include "base/sys/read_at.h"
+#include "project/package/data_list.h"
 #include "project/package/tar.h"
 #include "serving/image/internal.h"
 
@@ -277,6 +278,11 @@ void layer_add_python(struct build *b)
 void layer_add_model(struct build *b)
 {
     const struct model_folder *model = b->config->model;
+    AUTO_DATA_LIST struct data_list list = { .root = model->path };
+    /* Listing refuses loops of links, which add_tree would follow. */
+    if (!build_ok(b) || data_list_read(&list, b->err) != ERR_OK) {
+        return;
+    }
     layer_begin(b, IMAGE_MODEL);
     add_tree(b, model->path, IMAGE_MODEL, false);
     if (model->name != NULL) {

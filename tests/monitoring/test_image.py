@@ -213,6 +213,8 @@ def bad_bases(lab):
     refused(lab, "absent", "OCI layout")
     refused(lab, "m/score", "OCI layout")
     refused(lab, base, "--image", "--image", 'a"b')
+    os.symlink(".", lab.path("m/loop"))
+    refused(lab, base, "loop of symbolic links")
     with open(lab.path("base.tar"), "r+b") as file:
         file.seek(file.read().index(b"hello"))
         file.write(b"j")

@@ -11,6 +11,7 @@ add_unit_test(package_text_diff test_text_diff.c LIBS packages base_sys)
 add_unit_test(package_manifest test_manifest.c LIBS package_testlib packages base_sys)
 add_unit_test(package_pack test_pack.c LIBS package_testlib packages base_sys)
 add_unit_test(package_seal test_seal.c LIBS packages testlib)
+add_unit_test(package_tar test_tar.c LIBS packages testlib)
 add_unit_test(package_unpack test_unpack.c LIBS package_testlib packages base_sys)
 target_compile_definitions(test_package_unpack PRIVATE
   "ARCHIVES=\"${CMAKE_CURRENT_SOURCE_DIR}/../../fixtures/archives\"")
