@@ -8,6 +8,7 @@ set -eu
 cd "$(dirname "$0")/.."
 FIRST=f4df69c
 jobs=${JOBS:-$(nproc)}
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/winnow-lint # outside the checkout, so that clones share it
 
 new_files() {
     git -c diff.renameLimit=0 diff --name-only --diff-filter=A --find-renames=40% "$FIRST" -- \
@@ -38,14 +39,17 @@ fi
 python=$(chosen '\.py$')
 if [ -n "$python" ]; then
     echo "flake8: $(printf '%s\n' "$python" | wc -l) files"
-    printf '%s\n' "$python" | xargs flake8 --max-line-length 100
+    printf '%s\n' "$python" |
+        scripts/check_changed.sh "$(flake8 --version)" flake8 --max-line-length 100
     # examples import what is not installed
     typed=$(printf '%s\n' "$python" | grep -v '^tests/\|^examples/\|^python/' || true)
     # what they import may be older, and without types
     [ -z "$typed" ] || printf '%s\n' "$typed" | MYPYPATH=python xargs mypy --strict \
-        --scripts-are-modules --follow-imports=silent --allow-untyped-calls
+        --scripts-are-modules --follow-imports=silent --allow-untyped-calls \
+        --cache-dir "$cache/mypy-scripts"
     packages=$(chosen '^python/.*\.py$')
-    [ -z "$packages" ] || printf '%s\n' "$packages" | xargs mypy --config-file python/mypy.ini
+    [ -z "$packages" ] || printf '%s\n' "$packages" |
+        xargs mypy --config-file python/mypy.ini --cache-dir "$cache/mypy-packages"
 fi
 pools=$(chosen '^packaging/pools/')
 if [ -n "$pools" ]; then
