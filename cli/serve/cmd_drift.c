@@ -125,7 +125,8 @@ static void print_list(json_t *reports, enum output_format format, struct strbuf
         json_t *row = json_array_get(reports, i);
         const json_t *first = json_array_get(json_object_get(row, "columns"), 0);
         json_copy_member(first, "gap", row, "gap");
-        json_copy_member(first, "name", row, "column");
+        json_copy_member(json_num(first, "gap") > 0.0 ? first : NULL, "name", row,
+                         "column");
         json_object_del(row, "columns");
         json_t *window = json_object_get(row, "window");
         if (format == OUTPUT_TABLE && json_int(window, "length_ms") == 0) {
