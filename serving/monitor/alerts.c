@@ -30,7 +30,7 @@ struct alerts {
     const struct where *where;
     json_t *requirements;
     json_t *targets; /* the first has no key, and stands for the log and the registry */
-    json_t *sent;    /* by target's parameter, the last run that needs no sending */
+    json_t *sent;    /* the runs and targets that need no more sending */
     struct notifier_thread *notifier;
     uint64_t id;            /* of this process */
     int64_t warned_version; /* of having no reference */
@@ -155,7 +155,8 @@ static enum err_code send_alert(struct alerts *alerts,
         AUTO_FREE char *line = json_dump_line(target);
         AUTO_FREE char *key =
             mem_printf("drift.sent.%08x", (unsigned)str_hash64(str_from(line)));
-        if (strcmp(json_text(alerts->sent, key), window->run) == 0) {
+        AUTO_FREE char *claim = mem_printf("%s %s", window->run, key);
+        if (json_flag(alerts->sent, claim)) {
             continue;
         }
         enum err_code code =
@@ -163,7 +164,7 @@ static enum err_code send_alert(struct alerts *alerts,
         if (code != ERR_OK && code != ERR_INVALID) {
             return code;
         }
-        json_put_str(alerts->sent, key, window->run);
+        json_put_bool(alerts->sent, claim, true);
         if (code == ERR_OK && i == 0) {
             alerts->where->warn("alert: %s", json_text(body, "text"));
             tag_alert(alerts, window, json_text(body, "text"));

@@ -67,7 +67,9 @@ def scored_files(lab):
         equal(process.wait(), 0, process.err())
         return process.err()
 
-    assert "alert:" not in score(0.17)
+    # The first of two drifting windows drifts only by the requirement.
+    err = score(0.05, "--require", "gap < 0.03")
+    assert "have drifted" in err and "alert:" not in err, err
     # The detached command can finish only after `score` has exited.
     detached = 'until [ -e go ]; do sleep 0.02; done; { cat; echo " $WINNOW_COLUMN"; } >>started'
     err = score(0.18, "--on-drift", f"timeout 60 sh -c '{detached}'",
