@@ -228,8 +228,9 @@ enum err_code recorder_save_file(const struct recorder_config *config,
     return code == ERR_OK ? window_expire(config->where, window.model, err) : code;
 }
 
-static void job_run(uv_work_t *work)
+static void job_save(void *arg)
 {
+    uv_work_t *work = arg;
     struct recorder *recorder = container_of(work, struct recorder, job.work);
     const struct recorder_config *config = &recorder->config;
     struct job *job = &recorder->job;
@@ -246,6 +247,18 @@ static void job_run(uv_work_t *work)
     warn_of_sample(config, &job->sample, &recorder->warned);
     job->code = save(config, window, part, &job->result, &job->err);
     job->err = job->code == ERR_OK ? why : job->err;
+}
+
+/* malloc keeps an arena per thread, so every thread of the pool would in time hold on
+ * to the buffers of a save. Short-lived threads pass one arena on. */
+static void job_run(uv_work_t *work)
+{
+    uv_thread_t thread;
+    if (uv_thread_create(&thread, job_save, work) == 0) {
+        (void)uv_thread_join(&thread);
+    } else {
+        job_save(work);
+    }
 }
 
 static void next(struct recorder *recorder);

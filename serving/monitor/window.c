@@ -489,7 +489,7 @@ enum err_code window_save(const struct where *where,
     return track(where, EP_RUN_UPDATE,
                  json_pack("{sssssI}", "run_id", window->run, "status", "FINISHED",
                            "end_time",
-                           (json_int_t)(window->start_ms + window->length_ms)),
+                           (json_int_t)window->start_ms + window->length_ms),
                  err);
 }
 
