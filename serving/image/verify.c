@@ -186,7 +186,8 @@ static void verify_requirements(struct build *b, const char *path)
                         "packages are not checked");
     }
     struct str rest = strbuf_str(&text);
-    for (struct str line; str_split_next(&rest, '\n', &line);) {
+    char line_end = str_contains(rest, "\n") ? '\n' : '\r';
+    for (struct str line; str_split_next(&rest, line_end, &line);) {
         line = str_trim(str_sub(line, 0, str_chr(line, '#')));
         if (line.len == 0 || line.ptr[0] == '-') {
             continue;
