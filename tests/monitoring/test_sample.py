@@ -90,7 +90,8 @@ def servers_share_a_window(lab):
     equal([window["metrics"][key] for key in ("rows_seen", "rows_sampled", "sampling_rate")],
           [4, 3, 1])
     rows = stored(lab, window)["rows"]
-    equal({(row.get("id"), row["input"]["x"]) for row in rows}, {(str(BIG), 1), ("5", 2), (None, 3)})
+    equal({(row.get("id"), row["input"]["x"]) for row in rows},
+          {(str(BIG), 1), ("5", 2), (None, 3)})
     assert all(row["prediction"] == row["input"] for row in rows), rows
 
 
