@@ -4,6 +4,7 @@
 #include "serving/monitor/recorder.h"
 
 #include <inttypes.h>
+#include <malloc.h>
 
 #include <uv.h>
 
@@ -370,6 +371,11 @@ struct recorder *recorder_create(const struct recorder_config *config)
 {
     struct recorder *recorder = mem_alloc(sizeof *recorder);
     recorder->config = *config;
+#ifdef M_MMAP_THRESHOLD
+    /* glibc's default. Left alone, it rises after the first save, and the buffers of
+     * later ones are never returned. */
+    (void)mallopt(M_MMAP_THRESHOLD, 128 * 1024); /* NOLINT(concurrency-mt-unsafe) */
+#endif
     int rc = uv_timer_init(config->loop, &recorder->timer);
     ASSERT(rc == 0);
     recorder->timer.data = recorder;
