@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """`winnow models importance` agrees with scikit-learn's `permutation_importance`.
 
-The two draw different permutations, so their means differ by chance. In units of the standard
-error of the difference, about 68 % of the differences are within 1, and none may exceed 4."""
+The two draw different permutations, so their means differ by chance, and many repeats make that
+difference small. Every importance must be within the standard error that scikit-learn has with
+its default repeats. In units of the much smaller standard error of the difference, about 68 % of
+the differences are within 1, and none may exceed 4."""
 import json
 import math
 
@@ -16,7 +18,8 @@ from sklearn.model_selection import train_test_split
 
 from lab import equal
 
-REPEATS = 30
+REPEATS = 200
+DEFAULT_REPEATS = 5
 SCORERS = {"accuracy": "accuracy", "log_loss": "neg_log_loss", "r2": "r2",
            "rmse": "neg_root_mean_squared_error", "roc_auc": "roc_auc"}
 
@@ -47,6 +50,7 @@ def compare(lab, name, model, rows, metric, data="rows.csv"):
         difference = abs(ours[column]["importance"] - losses.mean())
         error = math.hypot(ours[column]["standard_error"], losses.std(ddof=1) / math.sqrt(REPEATS))
         assert difference <= 4 * error + 1e-9, (name, metric, ours[column], losses.mean())
+        assert difference <= losses.std(ddof=1) / math.sqrt(DEFAULT_REPEATS) + 1e-9, (name, column)
         differences += [difference / error] if error > 1e-9 else []
     print(f"{name}, {metric}: {sum(one <= 1 for one in differences)} of {len(differences)} columns "
           f"within 1 standard error, at most {max(differences):.1f}")
@@ -89,5 +93,6 @@ def check(lab):
     differences = numpy.array([*classifiers(lab), *regressors(lab)])
     within = [100 * (differences <= limit).mean() for limit in (1, 2)]
     assert within[0] >= 50 and within[1] >= 85, within
-    return (f"of {len(differences)} importances, {within[0]:.0f} % are within 1 standard error of "
-            f"scikit-learn's and {within[1]:.0f} % within 2; at most {differences.max():.1f}")
+    return (f"all {len(differences)} importances are within scikit-learn's standard error; "
+            f"{within[0]:.0f} % are within 1 standard error of the difference, "
+            f"{within[1]:.0f} % within 2, and the farthest {differences.max():.1f}")
