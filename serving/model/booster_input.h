@@ -28,9 +28,9 @@ enum err_code booster_input_init(struct booster_input *input,
                                  const struct booster *booster,
                                  const json_t *head,
                                  struct err *err) MUST_USE;
-/* Zeroed structs are allowed. */
 /* Sets names[COLUMN] for each column that feeds no feature. */
 void booster_input_list_ignored(const struct booster_input *input, json_t *names);
+/* Zeroed structs are allowed. */
 void booster_input_fini(struct booster_input *input);
 
 /* lines: `rows` lines and a NUL. *out (mem_free) has a value per row and feature, row

@@ -381,8 +381,7 @@ row_writer_add(struct row_writer *writer, const struct str *cells, struct err *e
     strbuf_adds(&writer->lines, end);
     strbuf_addc(&writer->lines, '\n');
     if (writer->id_from != ROW_WRITER_ABSENT) {
-        json_view_copy(cells[writer->id_from], CELL_INFINITY, &writer->ids);
-        strbuf_addc(&writer->ids, '\n');
+        work_add_id(cells[writer->id_from], &writer->ids);
     }
     if (writer->lines.toobig || writer->count == UINT32_MAX) {
         return err_set(err, ERR_TOOBIG,

@@ -51,8 +51,7 @@ static struct str take_id(const char *column,
         }
     }
     strbuf_addc(rest, '}');
-    json_view_copy(id, CELL_INFINITY, ids);
-    strbuf_addc(ids, '\n');
+    work_add_id(id, ids);
     for (size_t i = 0; i < inputs_len; i++) {
         if (str_eq_c(str_from(inputs[i].name), column)) {
             return item;

@@ -51,6 +51,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/strbuf.h"
+
 struct work {
     char *head;      /* as above; requests with equal heads can be batched */
     char *rows;      /* lines, each with its newline */
@@ -61,8 +63,10 @@ struct work {
     bool bare;       /* clients expect the response without "predictions" around it */
 };
 
-/* A copy, for work_fini. */
-struct work work_copy(const struct work *work);
+/* Appends a JSON value as a line of `ids`. */
+void work_add_id(struct str value, struct strbuf *ids);
+/* A copy, for work_fini. The ids move to it, because workers do not need them. */
+struct work work_for_sample(struct work *work);
 /* Zeroed structs are allowed. */
 void work_fini(struct work *work);
 

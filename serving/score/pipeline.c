@@ -163,7 +163,8 @@ submit(struct pipeline *pipeline, const struct request *request, struct work *wo
     struct request *open = mem_dup(request, sizeof *request);
     uint64_t number = ++pipeline->last_request;
     open->sent_at = clock_mono();
-    open->work = pipeline->config.sample != NULL ? work_copy(work) : (struct work){ 0 };
+    open->work =
+        pipeline->config.sample != NULL ? work_for_sample(work) : (struct work){ 0 };
     (void)map_u64_set(&pipeline->requests, number, open);
     enum err_code code = dispatcher_submit(pipeline->dispatcher, number, work, &err);
     if (code == ERR_OK) {

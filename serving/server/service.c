@@ -138,7 +138,7 @@ static void submit(struct service *service, uint64_t id, struct work *work)
     struct err err = { 0 };
     uint64_t request = id << 1 | (work->bare ? 1 : 0);
     if (service->recorder != NULL) {
-        const struct work copy = work_copy(work);
+        const struct work copy = work_for_sample(work);
         (void)map_u64_set(&service->watched, id, mem_dup(&copy, sizeof copy));
     }
     enum err_code code = dispatcher_submit(service->dispatcher, request, work, &err);
