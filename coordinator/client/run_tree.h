@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* run_tree.h – lists nested runs below their parents. Collapsed levels are never
  * queried. */
-#ifndef CLI_TABLES_RUN_TREE_H
-#define CLI_TABLES_RUN_TREE_H
+#ifndef COORDINATOR_CLIENT_RUN_TREE_H
+#define COORDINATOR_CLIENT_RUN_TREE_H
 
 #include <stdint.h>
 
@@ -17,7 +17,7 @@ struct run_tree {
     const char *root;    /* only this run and what is below it; NULL: all; borrowed */
     size_t depth;        /* levels below the first that are opened */
     uint64_t left;       /* rows still wanted */
-    bool hides_internal; /* see cli/io/internal_rows.h; … */
+    bool hides_internal; /* the sweeps of serve, score and check; … */
     size_t hidden;       /* … the runs left out so far */
     /* private */
     VEC(struct run_tree_level *) open;
@@ -27,7 +27,7 @@ struct run_tree {
 void run_tree_fini(struct run_tree *tree);
 #define AUTO_RUN_TREE CLEANUP(run_tree_fini)
 
-/* `next` of struct list; ctx: struct run_tree. Names are indented; a run with children
+/* The next page of rows; ctx: struct run_tree. Names are indented; a run with children
  * has `children`, their number, and a sweep the value of its `best` trial. */
 enum err_code
 run_tree_next(void *ctx, json_t **rows_out, bool *more_out, struct err *err) MUST_USE;
