@@ -59,33 +59,52 @@ static const struct policy_subject *everybody(const struct caller *caller)
     return map_u64_get(&caller->policy->subjects, POLICY_EVERYBODY_ID);
 }
 
-/* The subject's grant on the object, else that on `*`; NULL without either. */
-static const enum permission *grant_of(const struct policy_subject *subject,
-                                       struct policy_target target)
+/* The subject's grant on the object, else with `or_any` that on `*`; NULL: none. */
+static const enum permission *
+grant_of(const struct policy_subject *subject, struct policy_target target, bool or_any)
 {
     if (subject == NULL) {
         return NULL;
     }
     const struct map_u64 *levels = &subject->levels[target.scope];
     const enum permission *level = map_u64_get(levels, (uint64_t)target.id);
-    return level != NULL ? level : map_u64_get(levels, (uint64_t)POLICY_ANY);
+    return level != NULL || !or_any ? level : map_u64_get(levels, (uint64_t)POLICY_ANY);
 }
 
-static enum permission granted_level(const struct caller *caller,
-                                     struct policy_target target)
+/* Without `or_any`, neither grants on `*` nor the default count. */
+static enum permission
+level_by_grants(const struct caller *caller, struct policy_target target, bool or_any)
 {
-    const enum permission *own = grant_of(caller->user, target);
+    const enum permission *own = grant_of(caller->user, target, or_any);
     if (own != NULL) {
         return *own;
     }
     const enum permission *best = NULL;
     size_t pos = 0;
     for (const struct policy_subject *group; (group = next_group(caller, &pos));) {
-        const enum permission *level = grant_of(group, target);
+        const enum permission *level = grant_of(group, target, or_any);
         best = level != NULL && (best == NULL || *level > *best) ? level : best;
     }
-    best = best != NULL ? best : grant_of(everybody(caller), target);
-    return best != NULL ? *best : PERMISSION_READ;
+    best = best != NULL ? best : grant_of(everybody(caller), target, or_any);
+    return best != NULL ? *best : or_any ? PERMISSION_READ : PERMISSION_NONE;
+}
+
+/* A monitoring experiment follows its model. Its rows may be personal, so the model's
+ * readers need a grant that names it. */
+static enum permission granted_level(const struct caller *caller,
+                                     struct policy_target target)
+{
+    const int64_t *id = map_u64_get(&caller->policy->monitored, (uint64_t)target.id);
+    if (id == NULL || target.scope != SCOPE_EXPERIMENT) {
+        return level_by_grants(caller, target, true);
+    }
+    const struct policy_target model = { .scope = SCOPE_MODEL, .id = *id };
+    enum permission inherited = level_by_grants(caller, model, true);
+    enum permission own = level_by_grants(caller, target, false);
+    if (*id == 0 || inherited == PERMISSION_NONE) {
+        return PERMISSION_NONE;
+    }
+    return inherited >= PERMISSION_EDIT && inherited > own ? inherited : own;
 }
 
 static bool is_read_only(const struct principal *who)
@@ -255,11 +274,11 @@ enum permission policy_level(const struct policy *policy,
     return level_of(&caller, target);
 }
 
-/* The default is READ, so only a grant that applies to the caller can hide anything. */
-static bool has_hiding_grant(const struct caller *caller)
+/* The default is READ, except in monitoring experiments. */
+static bool may_be_restricted(const struct caller *caller)
 {
-    bool found =
-        everybody(caller)->hides || (caller->user != NULL && caller->user->hides);
+    bool found = map_u64_len(&caller->policy->monitored) > 0 || everybody(caller)->hides
+                 || (caller->user != NULL && caller->user->hides);
     size_t pos = 0;
     for (const struct policy_subject *group; (group = next_group(caller, &pos));) {
         found = found || group->hides;
@@ -271,7 +290,7 @@ bool policy_reads_all(const struct policy *policy, const struct principal *who)
 {
     struct caller caller = caller_of(policy, who);
     return caller.valid && who->kind != PRINCIPAL_AGENT && !is_orphan(&caller)
-           && (caller.unlimited || !has_hiding_grant(&caller));
+           && (caller.unlimited || !may_be_restricted(&caller));
 }
 
 bool policy_includes(const struct policy *policy,

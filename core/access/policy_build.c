@@ -49,6 +49,12 @@ void policy_add_grant(struct policy *policy, struct grant_row row)
     }
 }
 
+void policy_add_monitoring(struct policy *policy, int64_t experiment, int64_t model)
+{
+    map_u64_set(&policy->monitored, (uint64_t)experiment,
+                mem_dup(&model, sizeof model));
+}
+
 void policy_add_token(struct policy *policy, const char *hash, struct token_row row)
 {
     struct token_row *token = mem_dup(&row, sizeof row);
@@ -88,6 +94,7 @@ void policy_unref(struct policy *policy)
     map_u64_fini(&policy->accounts);
     map_u64_destroy_all(&policy->tokens, mem_free);
     map_str_fini(&policy->token_ids);
+    map_u64_destroy_all(&policy->monitored, mem_free);
     mem_free(policy);
 }
 

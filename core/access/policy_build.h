@@ -38,6 +38,8 @@ struct policy *policy_create(void) MUST_USE;
 void policy_add_subject(struct policy *policy, struct subject_row row);
 void policy_add_member(struct policy *policy, uint32_t user, uint32_t group);
 void policy_add_grant(struct policy *policy, struct grant_row row);
+/* Marks a model's monitoring experiment. model 0: it has been deleted. */
+void policy_add_monitoring(struct policy *policy, int64_t experiment, int64_t model);
 void policy_add_token(struct policy *policy, const char *hash, struct token_row row);
 /* Records that a token was created, even if all are revoked. */
 void policy_set_has_tokens(struct policy *policy);

@@ -28,6 +28,7 @@ struct policy {
     struct map_u64 accounts;  /* users by uid */
     struct map_u64 tokens;    /* id → struct token_row, owned */
     struct map_str token_ids; /* the same by hash */
+    struct map_u64 monitored; /* monitoring experiment → its model's int64_t, owned */
 };
 
 /* The user of exactly that name, also a removed one; NULL for any other name. */

@@ -7,9 +7,11 @@
 /* Followed by the caller's name. */
 #define PRIVATE_EXPERIMENT_PREFIX "winnow-private/"
 
-/* Followed by a model's name: the experiment with samples of its requests. It starts
- * hidden too, and only those who may edit the model can create it. */
+/* Followed by a model's name: the experiment with samples of its requests. It has the
+ * model's editors and managers, and is renamed and deleted with the model. */
 #define MONITORING_EXPERIMENT_PREFIX "winnow-monitoring/"
+/* In the name that it gets when its model is deleted. */
+#define MONITORING_DELETED_MARK " (of a deleted model, "
 /* Creating a run with this tag returns the experiment's active run with the same value,
  * if there is one, so that racing servers share a window. */
 #define MONITORING_KEY_TAG "winnow.window.key"

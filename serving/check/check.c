@@ -19,6 +19,7 @@
 #include "serving/deploy/workers.h"
 #include "serving/model/request.h"
 #include "serving/monitor/reference.h"
+#include "serving/monitor/window.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -508,6 +509,20 @@ static void add_metrics(const struct metrics *metrics, struct strbuf *out)
     }
 }
 
+static enum err_code keep_reference(const struct check *check, struct err *err)
+{
+    const struct side *own = &check->own;
+    json_t *reference = json_object_get(own->summary, "reference");
+    if (reference == NULL) {
+        return ERR_OK;
+    }
+    AUTO_JSON json_t *file = json_pack("{sO}", "reference", reference);
+    const struct window_result result = { own->ref.name, own->ref.version, "reference",
+                                          own->run,      REFERENCE_FILE,   file };
+    AUTO_FREE char *run = window_share_result(check->config.where, &result);
+    return set_tag(check, own, CHECK_TAG_REFERENCE, run, err);
+}
+
 static enum err_code
 keep(const struct check *check, const struct side *side, struct err *err)
 {
@@ -519,9 +534,8 @@ keep(const struct check *check, const struct side *side, struct err *err)
     if (code == ERR_OK) {
         code = set_tag(check, side, CHECK_TAG_METRICS, strbuf_cstr(&metrics), err);
     }
-    if (code == ERR_OK && side == &check->own
-        && json_object_get(side->summary, "reference") != NULL) {
-        code = set_tag(check, side, CHECK_TAG_REFERENCE, side->run, err);
+    if (code == ERR_OK && side == &check->own) {
+        code = keep_reference(check, err);
     }
     return code == ERR_OK ? set_tag(check, side, CHECK_TAG_RUN, side->run, err) : code;
 }

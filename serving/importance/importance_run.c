@@ -7,6 +7,7 @@
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
 #include "serving/importance/permutation.h"
+#include "serving/monitor/window.h"
 
 enum err_code
 importance_run(struct check *check, bool is_remote, json_t **out, struct err *err)
@@ -34,9 +35,13 @@ importance_run(struct check *check, bool is_remote, json_t **out, struct err *er
     json_put_str(*out, "name", check->own.ref.name);
     json_put_i64(*out, "version", check->own.ref.version);
     json_put_str(*out, "run_id", trial->run);
+    const struct window_result result = { check->own.ref.name, check->own.ref.version,
+                                          "importance",        trial->run,
+                                          PERMUTATION_FILE,    *out };
+    AUTO_FREE char *run = window_share_result(where, &result);
     AUTO_JSON json_t *request = model_ref_args(&check->own.ref);
     json_put_str(request, "key", IMPORTANCE_TAG_RUN);
-    json_put_str(request, "value", trial->run);
+    json_put_str(request, "value", run);
     return where_track(where, EP_VERSION_SET_TAG, request, &response, err);
 }
 

@@ -6,7 +6,7 @@
 
 #include "serving/check/check.h"
 
-/* The version's tag with the newest run. */
+/* The version's tag with the run that has the newest result. */
 #define IMPORTANCE_TAG_RUN "winnow.importance.run"
 
 /* Instead of check_evaluate, for a check whose forwarded options include --repeats.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reference.c – follows a version's tag to the evaluation that has its reference. */
+/* reference.c – follows a version's tag to the run that has its reference. */
 #include "serving/monitor/reference.h"
 
 #include "base/json_reader.h"
@@ -44,7 +44,7 @@ enum err_code reference_read(struct look *look,
             "%.60s/%lld has no reference profile%s: run `winnow models check "
             "%.60s/%lld --data FILE`",
             model, (long long)version,
-            run[0] != '\0' ? " (its check is deleted or hidden from you)" : "", model,
+            run[0] != '\0' ? " (its run is deleted or hidden from you)" : "", model,
             (long long)version);
     }
     *out = json_incref(reference);

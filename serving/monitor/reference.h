@@ -7,7 +7,7 @@
 #include "coordinator/client/where.h"
 #include "mlflow/registry/check_tags.h"
 
-/* The run of the version's latest check. Unlike CHECK_TAG_RUN, it stays when the
+/* The run with the reference of the version's latest check. It stays when the
  * version is evaluated as a baseline, which is often on data that has drifted. */
 #define CHECK_TAG_REFERENCE CHECK_TAG "reference"
 /* The artifact of that run whose field "reference" is the profile. */

@@ -213,12 +213,12 @@ static struct str writer_of(const json_t *file)
 static bool is_current(const json_t *files, size_t at)
 {
     struct str writer = writer_of(json_array_get(files, at));
-    for (size_t i = at + 1; str_eq(writer, writer_of(json_array_get(files, i))); i++) {
-        if (is_complete(json_array_get(files, i))) {
-            return false;
-        }
+    bool is_last = is_complete(json_array_get(files, at));
+    for (size_t i = at + 1;
+         is_last && str_eq(writer, writer_of(json_array_get(files, i))); i++) {
+        is_last = !is_complete(json_array_get(files, i));
     }
-    return is_complete(json_array_get(files, at));
+    return is_last;
 }
 
 static enum err_code
@@ -339,6 +339,12 @@ static enum err_code open_experiment(const struct where *where,
 {
     AUTO_FREE char *name = mem_printf(MONITORING_EXPERIMENT_PREFIX "%s", model);
     enum err_code code = find_experiment(look, model, out, err);
+    if (strcmp(json_text(*out, "lifecycle_stage"), "deleted") == 0) {
+        return err_set(err, ERR_STATE,
+                       "the experiment '%s' is deleted: restore it, or free its name "
+                       "with `winnow gc --deleted 1ms`",
+                       name);
+    }
     if (code != ERR_NOTFOUND) {
         return code;
     }
@@ -346,10 +352,11 @@ static enum err_code open_experiment(const struct where *where,
     if (code == ERR_OK || code == ERR_EXISTS) {
         code = find_experiment(look, model, out, err);
     }
-    return code == ERR_NOTFOUND || code == ERR_DENIED
-               ? err_set(err, ERR_DENIED,
-                         "no access to the experiment '%s': ask for EDIT on it", name)
-               : code;
+    return code == ERR_NOTFOUND || code == ERR_DENIED ? err_set(
+               err, ERR_DENIED,
+               "no access to the experiment '%s': ask for EDIT on it or on the model",
+               name)
+                                                      : code;
 }
 
 /* The store returns the existing run if one has the same key. */
@@ -365,6 +372,13 @@ static enum err_code open_run(const struct where *where,
     AUTO_JSON json_t *tags = json_object();
     struct model_identity now;
     int64_t created = 0;
+    /* Not ERR_NOTFOUND: the window can be saved if the change is undone. */
+    if (find_created(look, window->model, 0, &created, err) == ERR_NOTFOUND) {
+        return err_set(err, ERR_STATE,
+                       "model '%.60s' was renamed, deleted or hidden, so no window is "
+                       "saved and no alert is sent: restart with its current name",
+                       window->model);
+    }
     if (find_created(look, window->model, window->version, &created, err) != ERR_OK
         || model_folder_identify(where, label, &now, err) != ERR_OK
         || open_experiment(where, look, window->model, &experiment, err) != ERR_OK) {
@@ -472,6 +486,17 @@ static enum err_code save_metrics(const struct where *where,
                  json_pack("{ssso}", "run_id", window->run, "metrics", metrics), err);
 }
 
+static enum err_code finish_run(const struct where *where,
+                                const char *run,
+                                json_int_t end_ms,
+                                struct err *err)
+{
+    return track(
+        where, EP_RUN_UPDATE,
+        json_pack("{sssssI}", "run_id", run, "status", "FINISHED", "end_time", end_ms),
+        err);
+}
+
 enum err_code window_save(const struct where *where,
                           struct window *window,
                           const struct window_part *part,
@@ -486,11 +511,57 @@ enum err_code window_save(const struct where *where,
     if (code != ERR_OK || !part->is_ended) {
         return code;
     }
-    return track(where, EP_RUN_UPDATE,
-                 json_pack("{sssssI}", "run_id", window->run, "status", "FINISHED",
-                           "end_time",
-                           (json_int_t)window->start_ms + window->length_ms),
-                 err);
+    return finish_run(where, window->run, window->start_ms + window->length_ms, err);
+}
+
+/* ---- results of a version ---- */
+
+/* Equal results share a run, so that repeating a check adds none. */
+static enum err_code share_result(const struct where *where,
+                                  const struct window_result *result,
+                                  char **run_out,
+                                  struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *experiment = NULL;
+    AUTO_JSON json_t *response = NULL;
+    AUTO_FREE char *text = json_dump_line(result->content);
+    AUTO_FREE char *name =
+        mem_printf("%s/%" PRId64 " %s", result->model, result->version, result->kind);
+    struct blob_hash hash;
+    blob_of_bytes(text, strlen(text), &hash);
+    if (look_open(where, &look, err) != ERR_OK
+        || open_experiment(where, look, result->model, &experiment, err) != ERR_OK) {
+        return err->code;
+    }
+    AUTO_FREE char *key = mem_printf("%" PRId64 " %s", result->version, hash.hex);
+    AUTO_JSON json_t *request = json_pack(
+        "{sssssIs[{ssss}]}", "experiment_id", json_text(experiment, "experiment_id"),
+        "run_name", name, "start_time", (json_int_t)clock_wall().ms, "tags", "key",
+        MONITORING_KEY_TAG, "value", key);
+    if (where_track(where, EP_RUN_CREATE, request, &response, err) != ERR_OK) {
+        return err->code;
+    }
+    const char *run =
+        json_text(json_object_get(json_object_get(response, "run"), "info"), "run_id");
+    *run_out = mem_strdup(run);
+    return window_put_file(where, run, result->path, str_from(text), err) == ERR_OK
+               ? finish_run(where, run, clock_wall().ms, err)
+               : err->code;
+}
+
+char *window_share_result(const struct where *where, const struct window_result *result)
+{
+    AUTO_FREE char *run = NULL;
+    struct err err = { 0 };
+    if (share_result(where, result, &run, &err) == ERR_OK) {
+        return mem_take(&run);
+    }
+    warn_fn *warn = where->warn != NULL ? where->warn : warn_nobody;
+    warn("the %s of %s/%" PRId64 " is only in run %.8s, which other users may not be "
+         "able to read: %s",
+         result->kind, result->model, result->version, result->run, err.msg);
+    return mem_strdup(result->run);
 }
 
 /* ---- retention ---- */

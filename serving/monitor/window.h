@@ -83,6 +83,22 @@ enum err_code window_get_file(struct look *look,
                               const char *path,
                               struct strbuf *out,
                               struct err *err) MUST_USE;
+
+/* A JSON artifact of a trial that evaluated a version. */
+struct window_result {
+    const char *model;
+    int64_t version;
+    const char *kind; /* "reference" or "importance" */
+    const char *run;
+    const char *path;
+    const json_t *content;
+};
+/* Copies it to the monitoring experiment, where the model's editors can read it, and
+ * where it outlives the trial. Returns the copy's run, or after a warning the trial's;
+ * owned. */
+char *window_share_result(const struct where *where,
+                          const struct window_result *result) MUST_USE;
+
 /* Deletes the expired rows of all versions of the model. Runs and metrics stay. */
 enum err_code
 window_expire(const struct where *where, const char *model, struct err *err) MUST_USE;

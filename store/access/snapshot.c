@@ -7,7 +7,22 @@
 #include "base/mem.h"
 #include "base/sys/user.h"
 #include "core/access/policy_build.h"
+#include "core/access/private_name.h"
 #include "store/store_internal.h"
+
+/* No new model gets the experiment of a deleted one, whatever it is called. */
+static void load_monitoring(struct db *db, struct policy *policy)
+{
+    static const char sql[] = "SELECT e.id, m.id FROM experiments e LEFT JOIN models m"
+                              " ON m.name = substr(e.name, instr(e.name, '/') + 1)"
+                              " AND e.name NOT GLOB '*" MONITORING_DELETED_MARK "*'"
+                              " WHERE e.name GLOB '" MONITORING_EXPERIMENT_PREFIX "*'";
+    AUTO_STMT struct stmt row = { .raw = NULL };
+    DB_TRY(db, stmt_open(&row, db, sql, &db->failure));
+    while (row.raw != NULL && stmt_next(&row)) {
+        policy_add_monitoring(policy, col_i64(&row, 0), col_i64(&row, 1));
+    }
+}
 
 struct policy *policy_load(struct db *db)
 {
@@ -44,6 +59,7 @@ struct policy *policy_load(struct db *db)
             policy_set_has_tokens(policy);
         }
     }
+    load_monitoring(db, policy);
     return policy;
 }
 

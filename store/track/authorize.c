@@ -57,12 +57,14 @@ static void check_upload(const struct db_caller *by, const char *holder)
 /* ---- tags ---- */
 
 /* winnow reads results, outputs and the state of workflows from its own tags, and a run
- * is deleted together with its parent. The objective is only a display setting. */
+ * is deleted together with its parent. The objective is only a display setting, and
+ * the servers of several users share a window. */
 static bool is_trusted_tag(struct str key)
 {
     return str_eq_c(key, PARENT_TAG)
            || (str_starts(key, STR_LIT("winnow."))
-               && !str_starts(key, STR_LIT("winnow.objective.")));
+               && !str_starts(key, STR_LIT("winnow.objective."))
+               && !str_starts(key, STR_LIT("winnow.window.")));
 }
 
 /* `run` has no key if the request creates it. */

@@ -7,6 +7,7 @@
 #include "base/num.h"
 #include "store/access/snapshot.h"
 #include "store/track/approvals.h"
+#include "store/track/monitoring.h"
 
 static void answer_model(struct track *t, int64_t model)
 {
@@ -80,6 +81,7 @@ static void rename_model(struct track *t)
             }
             protections_inherit(t, model.id, predecessor);
         }
+        monitoring_rename(t, track_text(t, "name"), name);
     }
     change(t, SQL_MODEL_RENAME, model.id, name);
     done(t, model.id, name);
@@ -90,6 +92,7 @@ static void delete_model(struct track *t)
     struct registry_model model = registry_model(t);
     protections_guard(t, model.id, 0);
     registry_drop(t, model.id, 0);
+    monitoring_delete(t, track_text(t, "name"));
     stmt_do(stmt_of(t->db, SQL_MODEL_DELETE_VERSIONS, (uint64_t)model.id));
     stmt_do(stmt_of(t->db, SQL_MODEL_DELETE, (uint64_t)model.id));
     registry_note(t, 0);

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "base/json_reader.h"
+#include "base/mem.h"
 #include "base/num.h"
 #include "core/access/private_name.h"
 #include "store/access/snapshot.h"
+#include "store/track/monitoring.h"
 #include "store/track/require.h"
 
 /* ---- looking up ---- */
@@ -94,6 +96,11 @@ int64_t track_experiment_next(struct db *db)
     return stmt_i64(stmt_use(db, SQL_EXPERIMENT_NEXT), 0);
 }
 
+static bool is_monitoring_name(const char *name)
+{
+    return str_starts(str_from(name), STR_LIT(MONITORING_EXPERIMENT_PREFIX));
+}
+
 void track_experiment_insert(struct track *t, int64_t id)
 {
     struct stmt *stmt = stmt_of(t->db, SQL_EXPERIMENT_INSERT, (uint64_t)id);
@@ -101,8 +108,11 @@ void track_experiment_insert(struct track *t, int64_t id)
     bind_text(stmt, track_text(t, "artifact_location"));
     bind_i64(stmt, t->op->time_ms);
     stmt_do(stmt);
-    store_grant_creator(t->store, principal_sweep_owner(&t->op->who), SCOPE_EXPERIMENT,
-                        id);
+    store_grant_creator(t->store,
+                        is_monitoring_name(track_text(t, "name"))
+                            ? NULL
+                            : principal_sweep_owner(&t->op->who),
+                        SCOPE_EXPERIMENT, id);
 }
 
 /* Whether it is a private experiment's name. Fails unless it is that of `user`, because
@@ -126,8 +136,7 @@ static bool check_private_name(struct track *t, const char *name, const char *us
 static bool check_monitoring_name(struct track *t, const char *name)
 {
     const struct db_caller by = { t->db, store_policy(t->store), &t->op->who, false };
-    bool is_monitoring =
-        str_starts(str_from(name), STR_LIT(MONITORING_EXPERIMENT_PREFIX));
+    bool is_monitoring = is_monitoring_name(name);
     if (is_monitoring && policy_has_users(by.policy)) {
         require_model(&by, MAY_EDIT, name + strlen(MONITORING_EXPERIMENT_PREFIX));
     }
@@ -163,20 +172,34 @@ static void create(struct track *t)
     strbuf_addf(t->out, "{\"experiment_id\": \"%lld\"}", (long long)id);
 }
 
+static void set_name(struct track *t, int64_t id, const char *name)
+{
+    struct stmt *stmt = stmt_of(t->db, SQL_EXPERIMENT_RENAME, (uint64_t)id);
+    bind_text(stmt, name);
+    bind_i64(stmt, t->op->time_ms);
+    stmt_do(stmt);
+}
+
 static void rename_to(struct track *t)
 {
     const char *name = track_text(t, "new_name");
     struct track_experiment experiment = track_active_experiment(t);
     int64_t taken = track_experiment_named(t->db, name);
     check_private_name(t, name, NULL);
-    check_monitoring_name(t, name);
+    struct stmt *row =
+        stmt_of(t->db, SQL_REQUIRE_EXPERIMENT_NAME, (uint64_t)experiment.id);
+    bool is_monitoring = stmt_next(row) && is_monitoring_name(col_text(row, 0));
+    stmt_end(row);
+    if (check_monitoring_name(t, name) || is_monitoring) {
+        db_fail(
+            t->db, ERR_DENIED,
+            "an experiment '" MONITORING_EXPERIMENT_PREFIX
+            "MODEL' gets its name and permissions from its model: rename the model");
+    }
     if (taken >= 0 && taken != experiment.id) {
         db_fail(t->db, ERR_USAGE, "Experiment(name=%.150s) already exists.", name);
     }
-    struct stmt *stmt = stmt_of(t->db, SQL_EXPERIMENT_RENAME, (uint64_t)experiment.id);
-    bind_text(stmt, name);
-    bind_i64(stmt, t->op->time_ms);
-    stmt_do(stmt);
+    set_name(t, experiment.id, name);
 }
 
 void track_experiment_mark(struct db *db, int64_t id, bool deleted, int64_t time_ms)
@@ -188,6 +211,31 @@ void track_experiment_mark(struct db *db, int64_t id, bool deleted, int64_t time
     stmt = stmt_of(db, SQL_EXPERIMENT_RUNS_LIFECYCLE, (uint64_t)id);
     bind_i64(stmt, deleted ? 1 : 0);
     stmt_do(stmt);
+}
+
+void monitoring_delete(struct track *t, const char *model)
+{
+    AUTO_FREE char *name = mem_printf(MONITORING_EXPERIMENT_PREFIX "%s", model);
+    int64_t id = track_experiment_named(t->db, name);
+    if (id >= 0) {
+        AUTO_FREE char *unique =
+            mem_printf("%s" MONITORING_DELETED_MARK "%lld-%lld)", name, (long long)id,
+                       (long long)t->op->time_ms);
+        set_name(t, id, unique);
+        track_experiment_mark(t->db, id, true, t->op->time_ms);
+        t->store->policy_stale = true;
+    }
+}
+
+void monitoring_rename(struct track *t, const char *model, const char *new_model)
+{
+    AUTO_FREE char *name = mem_printf(MONITORING_EXPERIMENT_PREFIX "%s", model);
+    AUTO_FREE char *new_name = mem_printf(MONITORING_EXPERIMENT_PREFIX "%s", new_model);
+    int64_t id = track_experiment_named(t->db, name);
+    monitoring_delete(t, new_model); /* one without a model, as after an import */
+    if (id >= 0) {
+        set_name(t, id, new_name);
+    }
 }
 
 /* The trials of a sweep that continued could not log to a deleted experiment. */

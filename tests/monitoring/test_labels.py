@@ -128,11 +128,11 @@ def permissions(lab):
     team = Team(lab)
     for name in ("editor", "reader", "outsider"):
         team.add_user(name)
-        team.grant(name, "EDIT", "model:m")
+    team.grant("editor", "EDIT", "model:m")
+    team.grant("outsider", "MANAGE", "experiment:*")
     team.grant("everybody", "RUN")
     lab.agent(team.endpoint, "node", "--key", team.hand_made_key, "--slots", "2")
     serve(lab, [1])
-    team.grant("editor", "MANAGE", "experiment:winnow-monitoring/m")
     team.grant("reader", "READ", "experiment:winnow-monitoring/m")
     labels = table(lab, "labels.csv", "order,y", [(1, 13)])
 

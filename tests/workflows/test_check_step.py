@@ -64,7 +64,10 @@ def champion(lab):
 def has_latest_reference(lab, version):
     """Whether the reference profile is that of the version's latest evaluation."""
     tags = lab.json("models", "show", f"sizes/{version}")["tags"]
-    return tags["winnow.check.reference"] == tags["winnow.check.run"]
+    kept, latest = (
+        json.loads(lab.winnow("artifacts", tags[key], "evaluation.json", "--to", "-").out)
+        for key in ("winnow.check.reference", "winnow.check.run"))
+    return kept["reference"] == latest["reference"]
 
 
 def verdicts(lab):
