@@ -52,7 +52,7 @@ JSX.Element | null {
         <summary>Set up monitoring and feature importance</summary>
         {missing.map(([what, command]) => <p key={what}>{what}: <code>winnow {command}</code></p>)}
         {me.value?.has_users && !me.value.admin && <p class="quiet">Results that you may not read
-          are not shown. Windows and late labels need <code>READ</code> on the
+          are not shown. They need <code>EDIT</code> on the model, or <code>READ</code> on the
           experiment <code>{EXPERIMENT_PREFIX + model}</code>.</p>}
       </details>}
     </div>
