@@ -85,10 +85,11 @@ enum err_code report_list(struct look *look,
         }
     }
     if (code == ERR_OK && windows.all.len == 0) {
-        return err_set(err, ERR_NOTFOUND,
-                       "%s'%.60s' has no monitoring windows that you can read: pass "
-                       "--watch to `winnow serve` or `winnow score`",
-                       query->version > 0 ? "this version of " : "", query->model);
+        return err_set(
+            err, ERR_NOTFOUND,
+            "%s'%.60s' has no monitoring windows that you can read: pass "
+            "--watch to `winnow serve` or `winnow score`, or ask for EDIT on the model",
+            query->version > 0 ? "this version of " : "", query->model);
     }
     return code == ERR_OK && id != NULL && json_array_size(reports) != 1
                ? err_set(err, ERR_NOTFOUND,
