@@ -557,10 +557,12 @@ char *window_share_result(const struct where *where, const struct window_result 
     if (share_result(where, result, &run, &err) == ERR_OK) {
         return mem_take(&run);
     }
-    warn_fn *warn = where->warn != NULL ? where->warn : warn_nobody;
-    warn("the %s of %s/%" PRId64 " is only in run %.8s, which other users may not be "
-         "able to read: %s",
-         result->kind, result->model, result->version, result->run, err.msg);
+    if (where->warn != NULL) {
+        where->warn("the %s of %s/%" PRId64
+                    " is only in run %.8s, which other users may not be "
+                    "able to read: %s",
+                    result->kind, result->model, result->version, result->run, err.msg);
+    }
     return mem_strdup(result->run);
 }
 
