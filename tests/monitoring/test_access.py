@@ -2,10 +2,13 @@
 """A model's samples, reference and importance follow the model."""
 
 import json
+import sys
 
-from lab import equal, main
-from team_clients import DENIED, MISSING, OK, Team
+from lab import equal, main, repo
 from test_sample import LONG, add_version, predict, serve
+
+sys.path.append(repo("tests", "teams"))
+from team_clients import DENIED, MISSING, OK, Team  # noqa: E402
 
 
 def windows_follow_the_model(lab):
