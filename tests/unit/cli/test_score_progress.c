@@ -13,7 +13,9 @@ static void test_line(void **state)
     struct mono now = { (int64_t)2000 * 1000 * 1000 };
     AUTO_STRBUF struct strbuf line = STRBUF_INIT(500);
     UNUSED(state);
-    score_progress_line(&progress, (struct pipeline_stats){ 300, 2, 600 }, now, &line);
+    score_progress_line(
+        &progress, (struct pipeline_stats){ .rows = 300, .refused = 2, .bytes = 600 },
+        now, &line);
     assert_string_equal(strbuf_cstr(&line),
                         "a.csv: 300 rows, 60%, 2 rejected, 100/s, 2.0s left");
 }
