@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
+#include "base/text.h"
 #include "serving/check/held_out.h"
 #include "serving/check/result_files.h"
 #include "serving/model/request.h"
@@ -39,7 +40,7 @@ struct evaluation {
     int results_fd;       /* -1: none */
     json_t *summary;      /* evaluation.json */
     struct sample sample; /* for the reference profile */
-    json_t *ignored;      /* columns that the model does not read */
+    json_t *layout;       /* of the reference, as in serving/monitor/row.h */
     uv_loop_t loop;
     struct program *program;
     struct batch_check *batch_check;
@@ -88,7 +89,7 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
     const struct reply *reply = &e->chunk->replies[at];
     const struct evaluate_feed *feed = e->config->feed;
     AUTO_JSON json_t *label =
-        feed == NULL ? evaluate_parse_label(reader_label(e->file.reader, at)) : NULL;
+        feed == NULL && e->file.label != NULL ? evaluate_parse_label(reader_label(e->file.reader, at)) : json_null();
     AUTO_JSON json_t *prediction = NULL;
     struct err why = { 0 };
     struct err cause = { 0 };
@@ -109,8 +110,8 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
     }
     result_files_format_row(&row, results);
     if (measure_add(e->measure, 0, &row, &cause) != ERR_OK
-        && e->rejected++ < REJECTED_REPORTED_MAX) {
-        e->config->log("line %zu is rejected: %s", row.line, cause.msg);
+        && (e->file.label != NULL || prediction == NULL) && e->rejected++ < REJECTED_REPORTED_MAX) {
+        e->config->log("line %zu is rejected: %s", row.line, e->file.label != NULL ? cause.msg : why.msg);
     }
 }
 
@@ -154,7 +155,7 @@ static void on_completed(void *ctx, const struct link_response *responses, size_
     if (responses[0].code == ERR_OK && e->results_fd >= 0) {
         sample_add(&e->sample, e->config->folder->model.signature, &e->work,
                    responses[0].text, 0);
-        program_list_ignored(e->program, e->ignored);
+        program_describe_inputs(e->program, e->layout);
     }
     work_fini(&e->work);
     if (batch_check_verdict(e->batch_check) == BATCH_DEPENDENT) {
@@ -309,12 +310,30 @@ static enum err_code run_program(struct evaluation *e)
 static enum err_code open_files(struct evaluation *e)
 {
     const struct evaluate_config *config = e->config;
+    e->file.may_lack_label = config->results != NULL && config->feed == NULL;
     enum err_code code =
         held_out_open(config->data, config->folder->model.signature,
                       &config->options->table, config->label, &e->file, e->err);
     return code == ERR_OK && config->results != NULL
                ? result_files_create(config->results, &e->results_fd, e->err)
                : code;
+}
+
+static void add_reference(struct evaluation *e, bool is_classifier)
+{
+    void *value = NULL;
+    json_put_bool(json_object_get(e->layout, "ignored"), json_text(e->summary, "label"), true);
+    for (size_t at = 0; map_u64_next(&e->sample.rows, &at, NULL, &value);) {
+        const struct sample_row *row = value;
+        row_learn_layout(e->layout, e->config->folder->model.signature, row->input, row->prediction);
+    }
+    if (json_flag(e->layout, "cut")) {
+        add_warning(e, STR_LIT(ROW_CUT_WARNING));
+    }
+    json_t *reference = profile_reference(&e->sample, e->layout, is_classifier);
+    if (reference != NULL) {
+        json_put(e->summary, "reference", reference);
+    }
 }
 
 static enum err_code finish(struct evaluation *e, struct metrics *out)
@@ -330,13 +349,19 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
         add_warning(e,
                     str_from(batch_verdict_text(BATCH_UNVERIFIABLE, BATCH_CHECK_ROWS)));
     }
-    json_put(e->summary, "label", json_utf8(e->file.label));
+    json_put(e->summary, "label", json_utf8(text_or(e->file.label, HELD_OUT_NO_LABEL)));
     if (config->feed != NULL) {
         return ERR_OK;
     }
     enum err_code code =
         measure_end(e->measure, &config->options->measure, &report, e->err);
     *out = report.versions[0].metrics;
+    if (e->file.label == NULL) {
+        json_put_bool(e->summary, "unlabelled", true);
+        json_put_i64(e->summary, "rejected", (int64_t)e->rejected);
+        out->values[METRIC_REJECTED] = (double)e->rejected;
+        code = map_u64_len(&e->sample.rows) > 0 ? ERR_OK : err_set(e->err, ERR_STATE, "the model predicted none of the rows");
+    }
     if (config->results == NULL || code == ERR_STATE || code == ERR_USAGE) {
         return code;
     }
@@ -344,12 +369,7 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
         /* The check decides, because the other version may settle the task. */
         config->log("%s", e->err->msg);
     }
-    json_put_bool(e->ignored, json_text(e->summary, "label"), true);
-    json_t *reference =
-        profile_reference(&e->sample, e->ignored, report.task == TASK_CLASSIFICATION);
-    if (reference != NULL) {
-        json_put(e->summary, "reference", reference);
-    }
+    add_reference(e, report.task == TASK_CLASSIFICATION);
     return result_files_finish(config->results, e->summary, e->err);
 }
 
@@ -364,10 +384,11 @@ evaluate(const struct evaluate_config *config, struct metrics *out, struct err *
                             .summary = config->feed != NULL
                                            ? json_incref(config->feed->summary)
                                            : json_object(),
-                            .ignored = json_object(),
+                            .layout = json_object(),
                             .batch_check = batch_check_create(),
                             .err = err };
     json_put(e.summary, "warnings", json_array());
+    json_put(e.layout, "ignored", json_object());
     sample_init(&e.sample, 0);
     enum err_code code = open_files(&e);
     code = code == ERR_OK ? run_program(&e) : code;
@@ -375,7 +396,7 @@ evaluate(const struct evaluate_config *config, struct metrics *out, struct err *
     batch_check_destroy(e.batch_check);
     json_decref(e.summary);
     sample_fini(&e.sample);
-    json_decref(e.ignored);
+    json_decref(e.layout);
     fsx_fd_cleanup(&e.results_fd);
     measure_destroy(e.measure);
     chunk_destroy(e.chunk);

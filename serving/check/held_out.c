@@ -62,7 +62,7 @@ static enum err_code find_label(const struct reader_config *config,
                          path, label, strbuf_cstr(&names))
                : err_set(err, ERR_USAGE,
                          "every column of '%s' is a model input: name the label column "
-                         "with --label",
+                         "with --label, or pass --label none",
                          path);
 }
 
@@ -83,6 +83,9 @@ enum err_code held_out_open(const char *path,
     enum err_code code = reader_open(&config, &out->reader, err);
     if (code == ERR_OK) {
         code = find_label(&config, reader_columns(out->reader), label, &column, err);
+        if (code == ERR_INVALID && out->may_lack_label && strcmp(label, HELD_OUT_NO_LABEL) == 0) {
+            return ERR_OK;
+        }
     }
     if (code == ERR_OK) {
         reader_set_label(out->reader, column);

@@ -6,9 +6,13 @@
 
 #include "serving/score/reader.h"
 
+/* As a label that no column has: the rows only serve as the reference for drift. */
+#define HELD_OUT_NO_LABEL "none"
+
 struct held_out {
     struct reader *reader; /* leaves the label out of requests */
-    const char *label;     /* the column; borrowed from the reader */
+    const char *label;     /* the column; borrowed from the reader. NULL: none */
+    bool may_lack_label; /* set by the caller: HELD_OUT_NO_LABEL is allowed */
     atomic_bool stop;      /* never set */
 };
 

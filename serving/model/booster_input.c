@@ -55,6 +55,7 @@ static enum err_code match_positions(struct booster_input *input, struct err *er
     for (size_t i = 0; i < input->columns_len; i++) {
         input->columns[i].feature = i;
     }
+    input->is_by_position = true;
     return ERR_OK;
 }
 
@@ -126,13 +127,27 @@ enum err_code booster_input_init(struct booster_input *input,
     return has_names(input) ? match_names(input, err) : match_positions(input, err);
 }
 
-void booster_input_list_ignored(const struct booster_input *input, json_t *names)
+void booster_input_describe(const struct booster_input *input, json_t *layout)
 {
+    const struct booster *booster = input->booster;
+    json_t *features = json_object();
+    json_t *inputs = json_array();
+    for (size_t i = 0; i < booster->features.len; i++) {
+        json_put_i64(features, booster->features.ptr[i].name, (int64_t)i);
+        json_push(inputs, json_null());
+    }
     for (size_t i = 0; i < input->columns_len; i++) {
-        if (input->columns[i].feature == NO_FEATURE && input->columns[i].name != NULL) {
-            json_put_bool(names, input->columns[i].name, true);
+        const struct booster_column *column = &input->columns[i];
+        if (column->name != NULL && column->feature == NO_FEATURE) {
+            json_put_bool(json_object_get(layout, "ignored"), column->name, true);
+        } else if (column->name != NULL) {
+            (void)json_array_set_new(inputs, column->feature, json_utf8(column->name));
         }
     }
+    json_put(layout, "inputs", inputs);
+    json_put(layout, "features", features);
+    json_put_bool(layout, "underscores", booster->kind == MODEL_LIGHTGBM);
+    json_put_bool(layout, "by_position", input->is_by_position);
 }
 
 void booster_input_fini(struct booster_input *input)

@@ -19,7 +19,7 @@ struct booster_input {
     const struct booster *booster; /* borrowed, like the head */
     struct booster_column *columns;
     size_t columns_len;
-    bool is_tensor;
+    bool is_tensor, is_by_position;
 };
 
 /* Matches the head's columns with the features. Needs booster_input_fini in either
@@ -28,8 +28,8 @@ enum err_code booster_input_init(struct booster_input *input,
                                  const struct booster *booster,
                                  const json_t *head,
                                  struct err *err) MUST_USE;
-/* Sets names[COLUMN] for each column that feeds no feature. */
-void booster_input_list_ignored(const struct booster_input *input, json_t *names);
+/* Describes the match in a layout of serving/monitor/row.h. */
+void booster_input_describe(const struct booster_input *input, json_t *layout);
 /* Zeroed structs are allowed. */
 void booster_input_fini(struct booster_input *input);
 

@@ -123,7 +123,7 @@ static void add(int64_t seconds, int64_t ns, struct strbuf *out)
     strbuf_add(out, digits, len);
 }
 
-bool datetime_add_text(struct str text, bool *shifted, struct strbuf *out)
+static bool parse(struct str text, int64_t *seconds, int64_t *ns, int64_t *offset)
 {
     int64_t year = 0;
     int64_t month = 0;
@@ -137,14 +137,30 @@ bool datetime_add_text(struct str text, bool *shifted, struct strbuf *out)
         || !take_number(&text, 2, &day) || !is_date(year, month, day)) {
         return false;
     }
-    int64_t seconds = days_of(year, month, day) * S_PER_DAY;
-    int64_t ns = 0;
-    int64_t offset = 0;
+    *seconds = days_of(year, month, day) * S_PER_DAY;
     if (take_char(&text, "Tt ")
-        && (!take_time(&text, &seconds, &ns) || !take_zone(&text, &offset))) {
+        && (!take_time(&text, seconds, ns) || !take_zone(&text, offset))) {
         return false;
     }
-    if (text.len > 0) {
+    return text.len == 0;
+}
+
+bool datetime_parse(struct str text, double *out)
+{
+    int64_t seconds = 0;
+    int64_t ns = 0;
+    int64_t offset = 0;
+    bool is_time = parse(text, &seconds, &ns, &offset);
+    *out = (double)(seconds - offset) + (double)ns / (double)NS_PER_S;
+    return is_time;
+}
+
+bool datetime_add_text(struct str text, bool *shifted, struct strbuf *out)
+{
+    int64_t seconds = 0;
+    int64_t ns = 0;
+    int64_t offset = 0;
+    if (!parse(text, &seconds, &ns, &offset)) {
         return false;
     }
     *shifted = *shifted || offset != 0;

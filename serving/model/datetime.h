@@ -14,7 +14,9 @@
  * maybe with a fraction and a zone. False, and nothing, when it is none. Sets
  * `shifted` if the conversion to UTC changed the time of day. */
 bool datetime_add_text(struct str text, bool *shifted, struct strbuf *out);
-/* The same from nanoseconds since 1970. */
+/* The seconds since 1970 of such a text. */
+bool datetime_parse(struct str text, double *out);
+/* As datetime_add_text, from nanoseconds since 1970. */
 void datetime_add_ns(int64_t ns, struct strbuf *out);
 
 #endif

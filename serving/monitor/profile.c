@@ -26,15 +26,9 @@ static char *copy_text(struct str text)
     return mem_strndup(text.ptr, text.len);
 }
 
-static void visit_row(const struct sample_row *row, row_cell_fn *fn, void *ctx)
+static void visit_row(const json_t *layout, const struct sample_row *row, row_cell_fn *fn, void *ctx)
 {
-    row_cells(row->input, row->prediction, fn, ctx);
-}
-
-static bool is_ignored(const json_t *ignored, const struct row_cell *cell)
-{
-    AUTO_FREE char *name = copy_text(cell->name);
-    return !cell->is_prediction && json_flag(ignored, name);
+    (void)row_cells(layout, row->input, row->prediction, fn, ctx);
 }
 
 static char *number_text(double number)
@@ -64,7 +58,6 @@ struct tally {
 
 struct counter {
     struct map_str tallies;
-    const json_t *ignored;
     json_t *new_columns;
     size_t row; /* from 1 */
     bool has_new_input, has_known_input;
@@ -111,18 +104,10 @@ static void tally_add(struct tally *tally, const struct row_cell *cell)
     }
 }
 
-static bool is_unmatched(const struct counter *counter)
-{
-    return counter->has_new_input && !counter->has_known_input;
-}
-
 static void count_cell(void *ctx, const struct row_cell *cell)
 {
     struct counter *counter = ctx;
     struct tally *tally = map_str_get(&counter->tallies, cell->name);
-    if (tally == NULL && is_ignored(counter->ignored, cell)) {
-        return;
-    }
     if (!cell->is_prediction) {
         *(tally != NULL ? &counter->has_known_input : &counter->has_new_input) = true;
     }
@@ -131,7 +116,7 @@ static void count_cell(void *ctx, const struct row_cell *cell)
         AUTO_FREE char *name = copy_text(cell->name);
         json_put_bool(counter->new_columns, name, true);
     }
-    if (tally == NULL || is_unmatched(counter) || tally->last_row == counter->row) {
+    if (tally == NULL || tally->last_row == counter->row) {
         return;
     }
     tally->last_row = counter->row;
@@ -161,20 +146,20 @@ json_t *profile_count(const json_t *reference, const struct sample *sample)
     const json_t *columns = json_object_get(reference, "columns");
     size_t len = json_array_size(columns);
     AUTO_FREE struct tally *tallies = mem_alloc_array(len, sizeof *tallies);
-    struct counter counter = { .ignored = json_object_get(reference, "ignored"),
-                               .new_columns = json_object() };
+    struct counter counter = { .new_columns = json_object() };
     for (size_t i = 0; i < len; i++) {
         const json_t *column = json_array_get(columns, i);
         tally_init(&tallies[i], column);
         map_str_set(&counter.tallies, str_from(json_text(column, "name")), &tallies[i]);
     }
-    int64_t rows = 0;
+    int64_t rows = (int64_t)map_u64_len(&sample->rows);
+    int64_t unmatched = 0;
     void *row = NULL;
     for (size_t at = 0; map_u64_next(&sample->rows, &at, NULL, &row);) {
         counter.row++;
         counter.has_new_input = counter.has_known_input = false;
-        visit_row(row, count_cell, &counter);
-        rows += is_unmatched(&counter) ? 0 : 1;
+        visit_row(json_object_get(reference, "layout"), row, count_cell, &counter);
+        unmatched += counter.has_new_input && !counter.has_known_input ? 1 : 0;
     }
     map_str_fini(&counter.tallies);
     json_t *profile = json_object_with("reference", json_text(reference, "id"));
@@ -183,7 +168,7 @@ json_t *profile_count(const json_t *reference, const struct sample *sample)
         json_push(counted, tally_json(&tallies[i], rows));
     }
     json_put_i64(profile, "rows", rows);
-    json_put_i64(profile, "unmatched", (int64_t)counter.row - rows);
+    json_put_i64(profile, "unmatched", unmatched);
     json_put(profile, "new_columns", counter.new_columns);
     json_put(profile, "columns", counted);
     return profile;
@@ -197,20 +182,13 @@ struct values {
     bool has_fraction;
 };
 
-struct collector {
-    struct map_str columns; /* struct values */
-    const json_t *ignored;
-};
-
 static void collect_cell(void *ctx, const struct row_cell *cell)
 {
-    struct collector *collector = ctx;
-    struct map_str *columns = &collector->columns;
+    struct map_str *columns = ctx; /* struct values */
     struct values *values = map_str_get(columns, cell->name);
     if (values == NULL) {
         if (map_str_len(columns) >= (cell->is_prediction ? COLUMNS_MAX : ROW_INPUTS_MAX)
-            || str_chr(cell->name, '\0') < cell->name.len
-            || is_ignored(collector->ignored, cell)) {
+            || str_chr(cell->name, '\0') < cell->name.len) {
             return;
         }
         values = mem_alloc(sizeof *values);
@@ -298,21 +276,21 @@ static json_t *choose_bins(const char *name, struct values *values, bool is_clas
 }
 
 json_t *
-profile_reference(const struct sample *sample, json_t *ignored, bool is_classifier)
+profile_reference(const struct sample *sample, json_t *layout, bool is_classifier)
 {
     AUTO_JSON json_t *reference = json_object();
     json_t *columns = json_array();
-    struct collector found = { .ignored = ignored };
+    struct map_str found = { 0 };
     const char *name = NULL;
     void *item = NULL;
     for (size_t at = 0; map_u64_next(&sample->rows, &at, NULL, &item);) {
-        visit_row(item, collect_cell, &found);
+        visit_row(layout, item, collect_cell, &found);
     }
-    for (size_t at = 0; map_str_next(&found.columns, &at, &name, &item);) {
+    for (size_t at = 0; map_str_next(&found, &at, &name, &item);) {
         json_push(columns, choose_bins(name, item, is_classifier));
     }
-    map_str_fini(&found.columns);
-    json_put(reference, "ignored", json_incref(ignored));
+    map_str_fini(&found);
+    json_put(reference, "layout", json_incref(layout));
     json_put(reference, "columns", columns);
     AUTO_JSON json_t *profile = profile_count(reference, sample);
     for (size_t i = 0; i < json_array_size(columns); i++) {

@@ -2,7 +2,7 @@
 /* profile.h – the distribution of each column of a sample, as counts in the bins of
  * drift.h. A reference defines the bins:
  *
- *   {"id", "rows", "ignored": {NAME: true},
+ *   {"id", "rows", "layout": as in row.h,
  *    "columns": [{"name", "edges" or "categories", COUNTS}, …]}
  *
  * The profile of a window only counts in them, and contains no value of any row:
@@ -12,16 +12,15 @@
  *
  * COUNTS are "counts" (the last bin: missing values), "seen" (rows that have the
  * column) and "texts" (in a numeric column; they count in the last bin). `unmatched`
- * rows have none of the reference's inputs, and are not counted otherwise. Pure. */
+ * rows have none of the reference's inputs, which count as missing. Pure. */
 #ifndef SERVING_MONITOR_PROFILE_H
 #define SERVING_MONITOR_PROFILE_H
 
 #include "serving/monitor/sample.h"
 
-/* New; NULL: the sample has no cells. ignored: its keys are inputs that the model does
- * not read. is_classifier: integer predictions are categories. */
+/* New; NULL: the sample has no cells. is_classifier: integer predictions are categories. */
 json_t *profile_reference(const struct sample *sample,
-                          json_t *ignored,
+                          json_t *layout,
                           bool is_classifier) MUST_USE;
 /* New. */
 json_t *profile_count(const json_t *reference, const struct sample *sample) MUST_USE;

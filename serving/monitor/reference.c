@@ -2,8 +2,12 @@
 /* reference.c – follows a version's tag to the run that has its reference. */
 #include "serving/monitor/reference.h"
 
+#include <inttypes.h>
+#include <string.h>
+
 #include "base/json_reader.h"
 #include "base/limits.h"
+#include "base/mem.h"
 #include "serving/monitor/window.h"
 
 #define FILE_BYTES_MAX ((size_t)64 * 1024 * 1024)
@@ -16,6 +20,37 @@ enum err_code reference_read_file(
     enum err_code code = window_get_file(look, run, path, &text, err);
     return code == ERR_OK ? json_parse_within(strbuf_str(&text), &limits, out, err)
                           : code;
+}
+
+/* A name also stands for its parts, such as "pixels[3]" and "address.city". */
+static void leave_out(json_t *reference, struct str name)
+{
+    json_t *columns = json_object_get(reference, "columns");
+    json_t *excluded = json_object_get(json_object_get(reference, "layout"), "excluded");
+    size_t len = json_array_size(columns);
+    for (size_t i = len; i-- > 0 && excluded != NULL && name.len > 0;) {
+        const char *column = json_text(json_array_get(columns, i), "name");
+        if (str_starts(str_from(column), name) && strchr(".[", column[name.len]) != NULL) {
+            json_put_bool(excluded, column, true);
+            (void)json_array_remove(columns, i);
+        }
+    }
+    if (json_array_size(columns) < len) {
+        AUTO_FREE char *id = mem_printf("%016" PRIx64, str_hash64(str_from(json_text(reference, "id"))) ^ str_hash64(name));
+        json_put_str(reference, "id", id);
+    }
+}
+
+static enum err_code apply_tag(struct look *look, const char *model, json_t *reference, struct err *err)
+{
+    AUTO_JSON json_t *request = json_object_with("name", model);
+    AUTO_JSON json_t *response = NULL;
+    enum err_code code = look_track(look, EP_MODEL_GET, request, &response, err);
+    struct str names = str_from(version_tag(json_object_get(response, "registered_model"), REFERENCE_TAG_IGNORE));
+    for (struct str name; str_split_next(&names, ',', &name);) {
+        leave_out(reference, str_trim(name));
+    }
+    return code;
 }
 
 enum err_code reference_read(struct look *look,
@@ -42,11 +77,12 @@ enum err_code reference_read(struct look *look,
         return err_set(
             err, ERR_NOTFOUND,
             "%.60s/%lld has no reference profile%s: run `winnow models check "
-            "%.60s/%lld --data FILE`",
+            "%.60s/%lld --data FILE`, with `--label none` if it has no labels",
             model, (long long)version,
             run[0] != '\0' ? " (its run is deleted or hidden from you)" : "", model,
             (long long)version);
     }
-    *out = json_incref(reference);
-    return ERR_OK;
+    code = apply_tag(look, model, reference, err);
+    *out = code == ERR_OK ? json_incref(reference) : NULL;
+    return code;
 }

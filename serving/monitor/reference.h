@@ -13,6 +13,9 @@
 /* The artifact of that run whose field "reference" is the profile. */
 #define REFERENCE_FILE "evaluation.json"
 
+/* A tag of the model: columns to leave out of its references, separated by commas. */
+#define REFERENCE_TAG_IGNORE "drift.ignore"
+
 /* ERR_NOTFOUND with the remedy: it has none. The field "id" changes with its content.
  */
 enum err_code reference_read(struct look *look,

@@ -13,6 +13,7 @@
 #include "core/spec/space.h"
 #include "serving/monitor/drift.h"
 #include "serving/monitor/profile.h"
+#include "serving/monitor/reference.h"
 
 /* ---- a column ---- */
 
@@ -151,14 +152,31 @@ put_totals(json_t *report, const struct part *parts, size_t len, const char *id_
     json_put_i64(report, "rows", llround(rows));
     if (unmatched > 0.0) {
         add_warning(report,
-                    mem_printf("%.0f rows have none of the reference's columns and are "
-                               "left out: send the column names of the check's data",
+                    mem_printf("%.0f rows have none of the reference's columns, which "
+                               "count as missing: send the column names of the check's data",
                                unmatched));
     }
     if (example != NULL) {
         add_warning(report, mem_printf("columns that the reference lacks, such as "
                                        "'%.60s', are not compared",
                                        example));
+    }
+}
+
+/* A time that has left the reference's range is probably that of the event. */
+static void warn_of_layout(json_t *report, const json_t *layout)
+{
+    const json_t *columns = json_object_get(report, "columns");
+    if (json_flag(layout, "cut")) {
+        add_warning(report, mem_strdup(ROW_CUT_WARNING));
+    }
+    for (size_t i = 0; i < json_array_size(columns); i++) {
+        const json_t *column = json_array_get(columns, i);
+        const char *name = json_text(column, "name");
+        if (json_flag(json_object_get(layout, "times"), name)
+            && json_num(column, "out_of_range") > DRIFT_TOLERANCE) {
+            add_warning(report, mem_printf("if the times in '%.60s' always move on, name the column in the model's tag " REFERENCE_TAG_IGNORE, name));
+        }
     }
 }
 
@@ -214,6 +232,7 @@ json_t *report_make(const json_t *reference, const json_t *parts, const char *id
     for (size_t i = 0; i < columns_len; i++) {
         json_push(json_object_get(report, "columns"), columns[i]);
     }
+    warn_of_layout(report, json_object_get(reference, "layout"));
     put_verdict(report);
     return report;
 }

@@ -9,8 +9,10 @@
 #include "base/json_view.h"
 #include "base/mem.h"
 #include "base/num.h"
+#include "base/text.h"
 #include "core/table/cell_reader.h"
 #include "serving/model/cell.h"
+#include "serving/model/datetime.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 2)
 
@@ -172,11 +174,33 @@ void row_add_id(struct str value, struct strbuf *out)
 struct walk {
     row_cell_fn *fn;
     void *ctx;
+    const json_t *layout;
     size_t left; /* cells */
-    bool is_prediction;
+    bool is_prediction, is_string, is_cut;
     struct strbuf name; /* starts with "input." or is that of a prediction */
     struct strbuf room;
 };
+
+static bool is_listed(const struct walk *walk, const char *list, const char *name)
+{
+    return json_flag(json_object_get(walk->layout, list), name);
+}
+
+/* Whether a value arrives as text depends on the format, and in a table on the other
+ * values of its column. */
+static bool read_text(const struct walk *walk, struct row_cell *cell)
+{
+    struct str text = str_trim(cell->text);
+    cell->is_time =
+        str_at(text, strlen("2026")) == '-' && datetime_parse(text, &cell->number);
+    if (cell->is_time || walk->is_prediction || walk->is_string) {
+        return cell->is_time;
+    }
+    bool is_true = str_eq_nocase(text, STR_LIT("true"));
+    cell->number = is_true ? 1.0 : 0.0;
+    return is_true || str_eq_nocase(text, STR_LIT("false"))
+           || num_parse_f64(text, &cell->number) == ERR_OK;
+}
 
 static void emit(struct walk *walk, struct str value)
 {
@@ -189,6 +213,13 @@ static void emit(struct walk *walk, struct str value)
             strlen(cell.name.ptr[strlen("input")] == '.' ? "input." : "input");
         cell.name = str_sub(cell.name, prefix, cell.name.len);
     }
+    if (is_listed(walk, "excluded", cell.name.ptr)) {
+        return;
+    }
+    if (walk->left == 0) {
+        walk->is_cut = true;
+        return;
+    }
     enum json_view_kind kind = json_view_kind(value);
     if (kind == JSON_VIEW_NUMBER || kind == JSON_VIEW_INFINITY) {
         cell.kind = ROW_NUMBER;
@@ -198,7 +229,9 @@ static void emit(struct walk *walk, struct str value)
     } else if (kind == JSON_VIEW_STRING || kind == JSON_VIEW_BOOL) {
         cell.text =
             kind == JSON_VIEW_BOOL ? value : json_view_string(value, &walk->room);
-        cell.kind = cell.text.len > 0 ? ROW_TEXT : ROW_MISSING;
+        if (cell.text.len > 0) {
+            cell.kind = read_text(walk, &cell) ? ROW_NUMBER : ROW_TEXT;
+        }
     }
     walk->left--;
     walk->fn(walk->ctx, &cell);
@@ -218,13 +251,13 @@ static void walk_value(struct walk *walk, struct str value, size_t *index)
     }
     if (kind == JSON_VIEW_ARRAY) {
         struct json_items items = json_items(value);
-        while (walk->left > 0 && json_items_next(&items, NULL, &item)) {
+        while (!walk->is_cut && json_items_next(&items, NULL, &item)) {
             walk_value(walk, item, index != NULL ? index : &first);
         }
     } else if (kind == JSON_VIEW_OBJECT) {
         struct json_items items = json_items(value);
         size_t own = walk->name.len;
-        while (walk->left > 0 && json_items_next(&items, &key, &item)) {
+        while (!walk->is_cut && json_items_next(&items, &key, &item)) {
             strbuf_addc(&walk->name, '.');
             strbuf_add_str(&walk->name, json_view_string(key, &walk->room));
             walk_value(walk, item, NULL);
@@ -236,25 +269,134 @@ static void walk_value(struct walk *walk, struct str value, size_t *index)
     strbuf_truncate(&walk->name, outer);
 }
 
-void row_cells(struct str input, struct str prediction, row_cell_fn *fn, void *ctx)
+/* The index in the layout's "inputs" of the feature with that name, or `otherwise`. */
+static size_t find_feature(const json_t *layout, const char *name, size_t otherwise)
+{
+    AUTO_FREE char *own = mem_strdup(name);
+    for (char *c = own; (c = strchr(c, ' ')) != NULL && json_flag(layout, "underscores");) {
+        *c = '_';
+    }
+    const json_t *index = json_object_get(json_object_get(layout, "features"), own);
+    return index != NULL ? (size_t)json_integer_value(index) : otherwise;
+}
+
+static size_t count_items(struct str value)
+{
+    struct json_items items = json_items(value);
+    struct str key = { .len = 0 };
+    struct str item = { .len = 0 };
+    size_t len = 0;
+    while (json_items_next(&items, value.ptr[0] == '{' ? &key : NULL, &item)) {
+        len++;
+    }
+    return len;
+}
+
+/* Positions count only in a row that has as many values as the model has inputs. */
+static void walk_input(struct walk *walk, struct str input)
+{
+    const json_t *inputs = json_object_get(walk->layout, "inputs");
+    bool has_names = input.ptr[0] == '{';
+    bool is_unnamed = json_flag(walk->layout, "unnamed");
+    bool is_by_position =
+        (has_names ? json_flag(walk->layout, "by_position") : !is_unnamed && input.ptr[0] == '[')
+        && count_items(input) == json_array_size(inputs);
+    size_t at = 0;
+    if (!has_names && !is_by_position) {
+        walk_value(walk, input, &at);
+        return;
+    }
+    struct json_items items = json_items(input);
+    struct str key = STR_LIT("\"\"");
+    struct str item = { .len = 0 };
+    for (; !walk->is_cut && json_items_next(&items, has_names ? &key : NULL, &item); at++) {
+        struct str text = json_view_string(key, &walk->room);
+        AUTO_FREE char *given = mem_strndup(text.ptr, text.len);
+        size_t index = find_feature(walk->layout, given, is_by_position ? at : SIZE_MAX);
+        const char *name = text_or(json_string_value(json_array_get(inputs, index)), given);
+        strbuf_truncate(&walk->name, strlen("input"));
+        if (is_unnamed && index != SIZE_MAX) {
+            strbuf_addf(&walk->name, "[%zu]", index);
+        } else {
+            strbuf_addf(&walk->name, ".%s", name);
+        }
+        walk->is_string = is_listed(walk, "strings", name);
+        if (!is_listed(walk, "ignored", name)) {
+            walk_value(walk, item, NULL);
+        }
+    }
+}
+
+bool row_cells(const json_t *layout, struct str input, struct str prediction, row_cell_fn *fn, void *ctx)
 {
     struct walk walk = { .fn = fn,
                          .ctx = ctx,
+.layout = layout,
                          .left = ROW_INPUTS_MAX,
                          .name = STRBUF_INIT(TEXT_BYTES_MAX),
                          .room = STRBUF_INIT(TEXT_BYTES_MAX) };
-    size_t index = 0;
     if (json_view_check(input, &input, NULL) == ERR_OK) {
         strbuf_adds(&walk.name, "input");
-        walk_value(&walk, input, input.ptr[0] == '{' ? NULL : &index);
+        walk_input(&walk, input);
     }
+    bool is_complete = !walk.is_cut;
     if (json_view_check(prediction, &prediction, NULL) == ERR_OK) {
         walk.left = ROW_PREDICTIONS_MAX;
         walk.is_prediction = true;
+        walk.is_cut = false;
         strbuf_reset(&walk.name);
         strbuf_adds(&walk.name, "prediction");
         walk_value(&walk, prediction, NULL);
     }
     strbuf_fini(&walk.name);
     strbuf_fini(&walk.room);
+    return is_complete && !walk.is_cut;
+}
+
+/* ---- layouts ---- */
+
+static void note_time(void *ctx, const struct row_cell *cell)
+{
+    if (cell->is_time && !cell->is_prediction && str_is_utf8(cell->name) && json_object_size(ctx) < ROW_INPUTS_MAX) {
+        json_put_bool(ctx, cell->name.ptr, true);
+    }
+}
+
+static void learn_inputs(json_t *layout, struct str input)
+{
+    AUTO_STRBUF struct strbuf room = STRBUF_INIT(TEXT_BYTES_MAX);
+    bool has_names = input.ptr[0] == '{';
+    json_put_bool(layout, "unnamed", !has_names);
+    if (json_object_get(layout, "inputs") != NULL || (!has_names && input.ptr[0] != '[')) {
+        return;
+    }
+    json_put_bool(layout, "by_position", !has_names);
+    json_put(layout, "inputs", json_array());
+    struct json_items items = json_items(input);
+    struct str key = STR_LIT("\"\"");
+    struct str item = { .len = 0 };
+    while (json_items_next(&items, has_names ? &key : NULL, &item)) {
+        struct str text = json_view_string(key, &room);
+        AUTO_FREE char *name = mem_strndup(text.ptr, text.len);
+        json_push(json_object_get(layout, "inputs"), json_utf8(name));
+    }
+}
+
+void row_learn_layout(json_t *layout, const struct signature *signature, struct str input, struct str prediction)
+{
+    if (json_object_get(layout, "times") == NULL) {
+        json_put(layout, "times", json_object());
+        json_put(layout, "excluded", json_object());
+        json_put(layout, "strings", json_object());
+        for (size_t i = 0; signature != NULL && i < signature->columns_len; i++) {
+            const struct field *field = &signature->columns[i];
+            if (field->name != NULL && field->type == FIELD_STRING) {
+                json_put_bool(json_object_get(layout, "strings"), field->name, true);
+            }
+        }
+        learn_inputs(layout, input);
+    }
+    if (!row_cells(layout, input, prediction, note_time, json_object_get(layout, "times"))) {
+        json_put_bool(layout, "cut", true);
+    }
 }

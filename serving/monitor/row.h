@@ -11,6 +11,7 @@
 /* Further cells of a row are ignored. */
 #define ROW_INPUTS_MAX      1000u
 #define ROW_PREDICTIONS_MAX 100u
+#define ROW_CUT_WARNING "only the first 1,000 inputs and 100 predictions of a row are checked for drift"
 
 /* Parses the head of a `struct work`, for row_add_input; the signature may be NULL.
  * NULL: the request has no lines (Parquet). */
@@ -34,17 +35,44 @@ struct row_cell {
     struct str name;
     enum row_cell_kind {
         ROW_MISSING, /* null, NaN or "" */
-        ROW_NUMBER,  /* finite: infinity is DBL_MAX */
-        ROW_TEXT     /* also "true" and "false" */
+        ROW_NUMBER,  /* finite: infinity is DBL_MAX. Also times, and inputs that are
+                        booleans or spell one or a number */
+        ROW_TEXT
     } kind;
     double number;
     struct str text;
     bool is_prediction;
+    bool is_time; /* the number is seconds since 1970 */
 };
 typedef void row_cell_fn(void *ctx, const struct row_cell *cell);
 
+/* A layout, which is part of a reference, says how the model finds its inputs, so that
+ * they have the reference's names in any request. All fields are optional:
+ *
+ *   "inputs": [NAME, …]        the reference's columns in the model's order
+ *   "unnamed": true            they have no names
+ *   "by_position": true        the model ignores other names than those of "features"
+ *   "features": {NAME: INDEX}  the model's own names of "inputs"
+ *   "underscores": true        these have underscores in place of spaces
+ *   "strings": {NAME: true}    declared as strings, so "7" is not a number
+ *   "ignored": {NAME: true}    columns that the model does not read
+ *   "excluded": {NAME: true}   cells that the user leaves out
+ *   "times": {NAME: true}      inputs that are times
+ *   "cut": true                some cells exceed the limits
+ *
+ * Adds what a row of the reference shows. The signature may be NULL. */
+void row_learn_layout(json_t *layout,
+                      const struct signature *signature,
+                      struct str input,
+                      struct str prediction);
+
 /* Calls `fn` for each cell of a result of row_add_input, and then of its prediction. A
- * column that the row lacks gets no call. Text that is not JSON has no cells. */
-void row_cells(struct str input, struct str prediction, row_cell_fn *fn, void *ctx);
+ * column that the row lacks gets no call. Text that is not JSON has no cells. The layout
+ * may be NULL. False: there were too many cells. */
+bool row_cells(const json_t *layout,
+               struct str input,
+               struct str prediction,
+               row_cell_fn *fn,
+               void *ctx);
 
 #endif

@@ -358,14 +358,14 @@ static void library_free(struct program *program)
     mem_free(library);
 }
 
-static void library_list_ignored(struct program *program, json_t *names)
+static void library_describe_inputs(struct program *program, json_t *layout)
 {
-    booster_input_list_ignored(&library_of(program)->input, names);
+    booster_input_describe(&library_of(program)->input, layout);
 }
 
 static const struct program_ops library_program_ops = { .submit = library_predict,
-                                                        .list_ignored =
-                                                            library_list_ignored,
+                                                        .describe_inputs =
+                                                            library_describe_inputs,
                                                         .end = library_end,
                                                         .free = library_free };
 

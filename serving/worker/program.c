@@ -120,10 +120,10 @@ void program_predict(struct program *program,
     program->ops->submit(program, &batch);
 }
 
-void program_list_ignored(struct program *program, json_t *names)
+void program_describe_inputs(struct program *program, json_t *layout)
 {
-    if (program->ops->list_ignored != NULL) {
-        program->ops->list_ignored(program, names);
+    if (program->ops->describe_inputs != NULL) {
+        program->ops->describe_inputs(program, layout);
     }
 }
 

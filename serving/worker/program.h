@@ -60,9 +60,9 @@ void program_predict(struct program *program,
                      struct str rows,
                      const uint32_t *counts,
                      size_t counts_len);
-/* During `completed`: sets names[COLUMN] for the columns of the batch that the model is
- * known to ignore. */
-void program_list_ignored(struct program *program, json_t *names);
+/* During `completed`: adds what is known of how the model matches the batch's columns
+ * to a layout of serving/monitor/row.h. */
+void program_describe_inputs(struct program *program, json_t *layout);
 /* Ends it, whatever it does. */
 void program_end(struct program *program);
 /* Ends an idle program by closing its input. `stray` may precede `ended`. */

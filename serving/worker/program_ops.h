@@ -22,7 +22,7 @@ struct program_ops {
     void (*submit)(struct program *program, const struct batch *batch);
     void (*end)(struct program *program);
     void (*finish)(struct program *program); /* NULL: the same as `end` */
-    void (*list_ignored)(struct program *program, json_t *names); /* may be NULL */
+    void (*describe_inputs)(struct program *program, json_t *layout); /* may be NULL */
     void (*free)(struct program *program);
 };
 

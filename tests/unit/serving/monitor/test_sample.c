@@ -61,7 +61,9 @@ check_row(struct way way, const char *inputs, const char *body, const char *expe
     assert_true(map_u64_next(&sample.rows, &pos, NULL, &value));
     const struct sample_row *row = value;
     strbuf_add_str(&text, row->id);
-    row_cells(row->input, row->prediction, print_cell, &text);
+    AUTO_JSON json_t *layout = json_object();
+    row_learn_layout(layout, model.signature, row->input, row->prediction);
+    assert_true(row_cells(layout, row->input, row->prediction, print_cell, &text));
     assert_string_equal(strbuf_cstr(&text), expected);
     work_fini(&work);
     signature_destroy(model.signature);
@@ -119,12 +121,12 @@ static void cells_are_flat(void **unused)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
     UNUSED(unused);
-    row_cells(STR_LIT("{\"a\":[[1,NaN],[-1e999]],\"b\":{\"c\":true},\"prediction\":1,"
+    row_cells(NULL, STR_LIT("{\"a\":[[1,NaN],[-1e999]],\"b\":{\"c\":true},\"prediction\":1,"
                       "\"prediction_age\":2}"),
               STR_LIT("{\"p\":[0.5],\"label\":\"x\"}"), print_cell, &text);
     assert_string_equal(
         strbuf_cstr(&text),
-        " a[0]=1 a[1]=- a[2]=-1.79769e+308 b.c='true' input.prediction=1 "
+        " a[0]=1 a[1]=- a[2]=-1.79769e+308 b.c=1 input.prediction=1 "
         "prediction_age=2 prediction.p[0]=0.5 prediction.label='x'");
 }
 
