@@ -244,13 +244,13 @@ open_folder(struct check *check, struct side *side, struct err *err)
 /* Finds the label column and hashes the file. */
 static enum err_code read_data(struct check *check, struct err *err)
 {
-    AUTO_HELD_OUT struct held_out file = { .reader = NULL };
+    AUTO_HELD_OUT struct held_out file = { .may_lack_label = true };
     uint64_t size = 0;
     enum err_code code =
         held_out_open(check->data.path, check->own.folder.model.signature,
                       &check->config.options->table, check->config.label, &file, err);
     if (code == ERR_OK) {
-        check->label = mem_strdup(file.label);
+        check->label = mem_strdup(text_or(file.label, HELD_OUT_NO_LABEL));
         check->data.label = check->label;
         code = blob_of_file(check->data.path, &check->data.hash, &size, err);
     }
@@ -409,6 +409,21 @@ static enum err_code read_label(struct check *check, struct err *err)
                    check->data.label, check->own.name, other, check->other.name);
 }
 
+/* Rows without labels have no metrics but their counts. */
+static enum err_code count_unlabelled(struct check *check, struct err *err)
+{
+    struct measure_report *report = &check->report;
+    if (check->conditions.len > 0 || check->config.against != NULL) {
+        return err_set(err, ERR_USAGE, "--require and --against need labels: name their column with --label");
+    }
+    json_array_clear(report->warnings);
+    report->task_reason = mem_strdup("no labels: only the reference for drift is stored");
+    report->task = TASK_ANY;
+    report->versions[0].form = mem_strdup("not measured");
+    report->versions[0].metrics.values[METRIC_REJECTED] = json_num(check->own.summary, "rejected");
+    return ERR_OK;
+}
+
 static enum err_code compute_metrics(struct check *check, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -429,8 +444,13 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
     code = code == ERR_OK ? read_label(check, err) : code;
     if (code == ERR_OK) {
         code = measure_end(measure, &check->measure, &check->report, err);
-        if (code == ERR_INVALID && check->task_metric < METRIC_NR) {
+        if (json_flag(check->own.summary, "unlabelled")) {
+            code = count_unlabelled(check, err);
+        } else if (code == ERR_INVALID && check->task_metric < METRIC_NR) {
             err_wrap(err, "%s was not measured", metric_name(check->task_metric));
+        } else if (code != ERR_OK && !is_served && check->conditions.len == 0) {
+            AUTO_FREE char *cause = mem_strdup(err->msg);
+            err_set(err, code, "%s; to store only a reference for drift, pass --label none", cause);
         }
     }
     for (size_t i = 0; i < len && code == ERR_OK; i++) {
@@ -703,6 +723,9 @@ enum err_code check_record(struct check *check, struct err *err)
         return apply_requirements(check, false, err) == ERR_OK
                    ? served_record(check, err)
                    : err->code;
+    }
+    if (json_flag(check->own.summary, "unlabelled")) {
+        return keep_reference(check, err);
     }
     /* The baseline may belong to a model that the caller can only read. */
     if (keep(check, &check->own, err) != ERR_OK

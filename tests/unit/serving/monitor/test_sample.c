@@ -6,6 +6,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "serving/model/request.h"
 #include "tests/lib/test.h"
@@ -130,6 +131,50 @@ static void cells_are_flat(void **unused)
         "prediction_age=2 prediction.p[0]=0.5 prediction.label='x'");
 }
 
+static void check_cells(const json_t *layout, const char *input, const char *expected)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
+    assert_true(row_cells(layout, str_from(input), STR_LIT(""), print_cell, &text));
+    assert_string_equal(strbuf_cstr(&text), expected);
+}
+
+static void spellings_agree(void **unused)
+{
+    UNUSED(unused);
+    check_cells(NULL, "[true,\"TRUE\",\"False\",\"1.0\",\" 2\",\"?\"]", " [0]=1 [1]=1 [2]=0 [3]=1 [4]=2 [5]='?'");
+    check_cells(NULL, "[\"1970-01-02\",\"1970-01-02T00:00:00.000\",\"1970-01-02 01:00+01:00\",\"19700102\"]", " [0]=86400 [1]=86400 [2]=86400 [3]=1.97001e+07");
+}
+
+static void inputs_have_the_names_of_the_reference(void **unused)
+{
+    AUTO_JSON json_t *named = json_object();
+    AUTO_JSON json_t *unnamed = json_object();
+    UNUSED(unused);
+    row_learn_layout(named, NULL, STR_LIT("{\"b c\":0,\"a\":0}"), STR_LIT("0"));
+    check_cells(named, "[1,2]", " b c=1 a=2");
+    check_cells(named, "[1,2,3]", " [0]=1 [1]=2 [2]=3");
+    check_cells(named, "{\"a\":1,\"x\":2}", " a=1 x=2");
+    json_put(named, "features", json_pack("{si}", "b_c", 0));
+    check_cells(named, "{\"a\":1,\"b_c\":2}", " a=1 b c=2");
+    row_learn_layout(unnamed, NULL, STR_LIT("[0,0]"), STR_LIT("0"));
+    check_cells(unnamed, "{\"a\":1,\"x\":2}", " [0]=1 [1]=2");
+}
+
+static void cut_rows_are_noted(void **unused)
+{
+    AUTO_JSON json_t *layout = json_object();
+    AUTO_STRBUF struct strbuf row = STRBUF_INIT(TEXT_MAX);
+    UNUSED(unused);
+    for (size_t len = 1; len <= ROW_INPUTS_MAX + 1; len++) {
+        strbuf_adds(&row, len == 1 ? "[0]" : ",0]");
+        if (len >= ROW_INPUTS_MAX) {
+            row_learn_layout(layout, NULL, strbuf_str(&row), STR_LIT("0"));
+            assert_int_equal(json_flag(layout, "cut"), len > ROW_INPUTS_MAX);
+        }
+        strbuf_truncate(&row, row.len - 1);
+    }
+}
+
 /* Offers the rows with the ids [from, to). Every 100th is `long_bytes` longer. */
 static void offer(struct sample *sample, int from, int to, int long_bytes)
 {
@@ -217,6 +262,9 @@ int main(void)
         TEST(formats_agree),
         TEST(ids_do_not_shift_positions),
         TEST(cells_are_flat),
+        TEST(spellings_agree),
+        TEST(inputs_have_the_names_of_the_reference),
+        TEST(cut_rows_are_noted),
         TEST(merged_parts_equal_the_whole),
         TEST(the_byte_limit_has_no_bias),
         TEST(unmatched_rows_are_counted),

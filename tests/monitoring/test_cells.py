@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+"""References without labels, columns of times, and rows that lack the reference's columns."""
+
+import json
+
+from lab import equal, main
+
+MLMODEL = "flavors:\n  command: {run: sh model.sh, rows: json}\n"
+MODEL = "while read -r row; do echo '{\"label\": \"a\", \"scores\": [1, 2]}'; done\n"
+QUICK = ("--batch=on", "--http", "none", "--quiet")
+
+
+def drift(lab, rows, status):
+    if rows:
+        lab.write("rows.jsonl", "".join(json.dumps(row) + "\n" for row in rows))
+        lab.winnow("score", "m/1", "rows.jsonl", "--watch", "--replicas", "1", *QUICK)
+    report = json.loads(lab.winnow("models", "drift", "m", "-o", "json", status=status).out)
+    return report, {column["name"]: column for column in report["columns"]}
+
+
+def unlabelled_rows(lab):
+    lab.write("model/MLmodel", MLMODEL)
+    lab.write("model/model.sh", MODEL)
+    lab.write("rows.csv", "x,at\n?,2024-01-01\n" + "".join(
+        f"{i % 3}.0,2024-01-{i % 28 + 1:02}\n" for i in range(400)))
+    lab.winnow("models", "add", "m", "./model")
+    check = ("models", "check", "m/1", "--data", "rows.csv", "--label", "none", *QUICK)
+    lab.fails(*check, "--require", "rows > 0", says=["need labels"])
+    equal(json.loads(lab.winnow(*check, "-o", "json").out)["metrics"],
+          {"rows": 401, "rejected": 0})
+
+    report, columns = drift(
+        lab, [{"x": i % 3, "at": "2025-01-01T12:00:00Z"} for i in range(400)], status=1)
+    equal((columns["x"]["verdict"], columns["at"]["gap"]), ("no_drift", 1))
+    assert "drift.ignore" in report["warnings"][0], report["warnings"]
+
+    lab.winnow("models", "tag", "m", "drift.ignore=at, prediction.scores")
+    report, columns = drift(lab, None, status=0)
+    equal((sorted(columns), report["warnings"]), (["prediction.label", "x"], []))
+
+    report, columns = drift(lab, [{"X": 1}] * 400, status=1)
+    equal((report["rows"], columns["x"]["missing"]), (400, 1))
+
+
+if __name__ == "__main__":
+    main([unlabelled_rows])
