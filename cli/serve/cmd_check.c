@@ -74,7 +74,8 @@ static void print_task(const struct check *check, struct strbuf *out)
                             : "unknown (for precision and recall, pass --pos-label)\n");
         }
     }
-    if (report->task != TASK_ANY && (double)report->measured_rows < check->own.metrics->values[METRIC_ROWS]) {
+    if (report->task != TASK_ANY
+        && (double)report->measured_rows < check->own.metrics->values[METRIC_ROWS]) {
         strbuf_addf(out, "measured rows: %zu (%s)\n", report->measured_rows,
                     check->baseline == BASELINE_OTHER
                         ? "those that neither version rejects"

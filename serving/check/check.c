@@ -414,13 +414,16 @@ static enum err_code count_unlabelled(struct check *check, struct err *err)
 {
     struct measure_report *report = &check->report;
     if (check->conditions.len > 0 || check->config.against != NULL) {
-        return err_set(err, ERR_USAGE, "--require and --against need labels: name their column with --label");
+        return err_set(
+            err, ERR_USAGE,
+            "--require and --against need labels: name their column with --label");
     }
     json_array_clear(report->warnings);
-    report->task_reason = mem_strdup("no labels: only the reference for drift is stored");
+    report->task_reason = "no labels: only the reference for drift is stored";
     report->task = TASK_ANY;
     report->versions[0].form = mem_strdup("not measured");
-    report->versions[0].metrics.values[METRIC_REJECTED] = json_num(check->own.summary, "rejected");
+    report->versions[0].metrics.values[METRIC_REJECTED] =
+        json_num(check->own.summary, "rejected");
     return ERR_OK;
 }
 
@@ -450,7 +453,9 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
             err_wrap(err, "%s was not measured", metric_name(check->task_metric));
         } else if (code != ERR_OK && !is_served && check->conditions.len == 0) {
             AUTO_FREE char *cause = mem_strdup(err->msg);
-            err_set(err, code, "%s; to store only a reference for drift, pass --label none", cause);
+            err_set(err, code,
+                    "%s; to store only a reference for drift, pass --label none",
+                    cause);
         }
     }
     for (size_t i = 0; i < len && code == ERR_OK; i++) {

@@ -89,7 +89,9 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
     const struct reply *reply = &e->chunk->replies[at];
     const struct evaluate_feed *feed = e->config->feed;
     AUTO_JSON json_t *label =
-        feed == NULL && e->file.label != NULL ? evaluate_parse_label(reader_label(e->file.reader, at)) : json_null();
+        feed == NULL && e->file.label != NULL
+            ? evaluate_parse_label(reader_label(e->file.reader, at))
+            : json_null();
     AUTO_JSON json_t *prediction = NULL;
     struct err why = { 0 };
     struct err cause = { 0 };
@@ -110,8 +112,10 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
     }
     result_files_format_row(&row, results);
     if (measure_add(e->measure, 0, &row, &cause) != ERR_OK
-        && (e->file.label != NULL || prediction == NULL) && e->rejected++ < REJECTED_REPORTED_MAX) {
-        e->config->log("line %zu is rejected: %s", row.line, e->file.label != NULL ? cause.msg : why.msg);
+        && (e->file.label != NULL || prediction == NULL)
+        && e->rejected++ < REJECTED_REPORTED_MAX) {
+        e->config->log("line %zu is rejected: %s", row.line,
+                       e->file.label != NULL ? cause.msg : why.msg);
     }
 }
 
@@ -322,10 +326,12 @@ static enum err_code open_files(struct evaluation *e)
 static void add_reference(struct evaluation *e, bool is_classifier)
 {
     void *value = NULL;
-    json_put_bool(json_object_get(e->layout, "ignored"), json_text(e->summary, "label"), true);
+    json_put_bool(json_object_get(e->layout, "ignored"), json_text(e->summary, "label"),
+                  true);
     for (size_t at = 0; map_u64_next(&e->sample.rows, &at, NULL, &value);) {
         const struct sample_row *row = value;
-        row_learn_layout(e->layout, e->config->folder->model.signature, row->input, row->prediction);
+        row_learn_layout(e->layout, e->config->folder->model.signature, row->input,
+                         row->prediction);
     }
     if (json_flag(e->layout, "cut")) {
         add_warning(e, STR_LIT(ROW_CUT_WARNING));
@@ -360,7 +366,9 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
         json_put_bool(e->summary, "unlabelled", true);
         json_put_i64(e->summary, "rejected", (int64_t)e->rejected);
         out->values[METRIC_REJECTED] = (double)e->rejected;
-        code = map_u64_len(&e->sample.rows) > 0 ? ERR_OK : err_set(e->err, ERR_STATE, "the model predicted none of the rows");
+        code = map_u64_len(&e->sample.rows) > 0
+                   ? ERR_OK
+                   : err_set(e->err, ERR_STATE, "the model predicted none of the rows");
     }
     if (config->results == NULL || code == ERR_STATE || code == ERR_USAGE) {
         return code;

@@ -83,7 +83,8 @@ enum err_code held_out_open(const char *path,
     enum err_code code = reader_open(&config, &out->reader, err);
     if (code == ERR_OK) {
         code = find_label(&config, reader_columns(out->reader), label, &column, err);
-        if (code == ERR_INVALID && out->may_lack_label && strcmp(label, HELD_OUT_NO_LABEL) == 0) {
+        if (code == ERR_INVALID && out->may_lack_label
+            && strcmp(label, HELD_OUT_NO_LABEL) == 0) {
             return ERR_OK;
         }
     }

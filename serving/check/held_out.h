@@ -12,7 +12,7 @@
 struct held_out {
     struct reader *reader; /* leaves the label out of requests */
     const char *label;     /* the column; borrowed from the reader. NULL: none */
-    bool may_lack_label; /* set by the caller: HELD_OUT_NO_LABEL is allowed */
+    bool may_lack_label;   /* set by the caller: HELD_OUT_NO_LABEL is allowed */
     atomic_bool stop;      /* never set */
 };
 

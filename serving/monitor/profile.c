@@ -26,7 +26,10 @@ static char *copy_text(struct str text)
     return mem_strndup(text.ptr, text.len);
 }
 
-static void visit_row(const json_t *layout, const struct sample_row *row, row_cell_fn *fn, void *ctx)
+static void visit_row(const json_t *layout,
+                      const struct sample_row *row,
+                      row_cell_fn *fn,
+                      void *ctx)
 {
     (void)row_cells(layout, row->input, row->prediction, fn, ctx);
 }

@@ -18,7 +18,8 @@
 
 #include "serving/monitor/sample.h"
 
-/* New; NULL: the sample has no cells. is_classifier: integer predictions are categories. */
+/* New; NULL: the sample has no cells. is_classifier: integer predictions are
+ * categories. */
 json_t *profile_reference(const struct sample *sample,
                           json_t *layout,
                           bool is_classifier) MUST_USE;

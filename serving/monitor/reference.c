@@ -26,27 +26,33 @@ enum err_code reference_read_file(
 static void leave_out(json_t *reference, struct str name)
 {
     json_t *columns = json_object_get(reference, "columns");
-    json_t *excluded = json_object_get(json_object_get(reference, "layout"), "excluded");
+    json_t *excluded =
+        json_object_get(json_object_get(reference, "layout"), "excluded");
     size_t len = json_array_size(columns);
     for (size_t i = len; i-- > 0 && excluded != NULL && name.len > 0;) {
         const char *column = json_text(json_array_get(columns, i), "name");
-        if (str_starts(str_from(column), name) && strchr(".[", column[name.len]) != NULL) {
+        if (str_starts(str_from(column), name)
+            && strchr(".[", column[name.len]) != NULL) {
             json_put_bool(excluded, column, true);
             (void)json_array_remove(columns, i);
         }
     }
     if (json_array_size(columns) < len) {
-        AUTO_FREE char *id = mem_printf("%016" PRIx64, str_hash64(str_from(json_text(reference, "id"))) ^ str_hash64(name));
+        AUTO_FREE char *id =
+            mem_printf("%016" PRIx64, str_hash64(str_from(json_text(reference, "id")))
+                                          ^ str_hash64(name));
         json_put_str(reference, "id", id);
     }
 }
 
-static enum err_code apply_tag(struct look *look, const char *model, json_t *reference, struct err *err)
+static enum err_code
+apply_tag(struct look *look, const char *model, json_t *reference, struct err *err)
 {
     AUTO_JSON json_t *request = json_object_with("name", model);
     AUTO_JSON json_t *response = NULL;
     enum err_code code = look_track(look, EP_MODEL_GET, request, &response, err);
-    struct str names = str_from(version_tag(json_object_get(response, "registered_model"), REFERENCE_TAG_IGNORE));
+    struct str names = str_from(version_tag(
+        json_object_get(response, "registered_model"), REFERENCE_TAG_IGNORE));
     for (struct str name; str_split_next(&names, ',', &name);) {
         leave_out(reference, str_trim(name));
     }

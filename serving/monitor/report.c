@@ -151,10 +151,11 @@ put_totals(json_t *report, const struct part *parts, size_t len, const char *id_
     }
     json_put_i64(report, "rows", llround(rows));
     if (unmatched > 0.0) {
-        add_warning(report,
-                    mem_printf("%.0f rows have none of the reference's columns, which "
-                               "count as missing: send the column names of the check's data",
-                               unmatched));
+        add_warning(
+            report,
+            mem_printf("%.0f rows have none of the reference's columns, which "
+                       "count as missing: send the column names of the check's data",
+                       unmatched));
     }
     if (example != NULL) {
         add_warning(report, mem_printf("columns that the reference lacks, such as "
@@ -175,7 +176,10 @@ static void warn_of_layout(json_t *report, const json_t *layout)
         const char *name = json_text(column, "name");
         if (json_flag(json_object_get(layout, "times"), name)
             && json_num(column, "out_of_range") > DRIFT_TOLERANCE) {
-            add_warning(report, mem_printf("if the times in '%.60s' always move on, name the column in the model's tag " REFERENCE_TAG_IGNORE, name));
+            add_warning(report,
+                        mem_printf("if the times in '%.60s' always move on, name the "
+                                   "column in the model's tag " REFERENCE_TAG_IGNORE,
+                                   name));
         }
     }
 }

@@ -196,9 +196,9 @@ static bool read_text(const struct walk *walk, struct row_cell *cell)
     if (cell->is_time || walk->is_prediction || walk->is_string) {
         return cell->is_time;
     }
-    bool is_true = str_eq_nocase(text, STR_LIT("true"));
+    bool is_true = str_eq_nocase_c(text, "true");
     cell->number = is_true ? 1.0 : 0.0;
-    return is_true || str_eq_nocase(text, STR_LIT("false"))
+    return is_true || str_eq_nocase_c(text, "false")
            || num_parse_f64(text, &cell->number) == ERR_OK;
 }
 
@@ -273,7 +273,8 @@ static void walk_value(struct walk *walk, struct str value, size_t *index)
 static size_t find_feature(const json_t *layout, const char *name, size_t otherwise)
 {
     AUTO_FREE char *own = mem_strdup(name);
-    for (char *c = own; (c = strchr(c, ' ')) != NULL && json_flag(layout, "underscores");) {
+    for (char *c = own;
+         (c = strchr(c, ' ')) != NULL && json_flag(layout, "underscores");) {
         *c = '_';
     }
     const json_t *index = json_object_get(json_object_get(layout, "features"), own);
@@ -298,9 +299,9 @@ static void walk_input(struct walk *walk, struct str input)
     const json_t *inputs = json_object_get(walk->layout, "inputs");
     bool has_names = input.ptr[0] == '{';
     bool is_unnamed = json_flag(walk->layout, "unnamed");
-    bool is_by_position =
-        (has_names ? json_flag(walk->layout, "by_position") : !is_unnamed && input.ptr[0] == '[')
-        && count_items(input) == json_array_size(inputs);
+    bool is_by_position = (has_names ? json_flag(walk->layout, "by_position")
+                                     : !is_unnamed && input.ptr[0] == '[')
+                          && count_items(input) == json_array_size(inputs);
     size_t at = 0;
     if (!has_names && !is_by_position) {
         walk_value(walk, input, &at);
@@ -309,11 +310,14 @@ static void walk_input(struct walk *walk, struct str input)
     struct json_items items = json_items(input);
     struct str key = STR_LIT("\"\"");
     struct str item = { .len = 0 };
-    for (; !walk->is_cut && json_items_next(&items, has_names ? &key : NULL, &item); at++) {
+    for (; !walk->is_cut && json_items_next(&items, has_names ? &key : NULL, &item);
+         at++) {
         struct str text = json_view_string(key, &walk->room);
         AUTO_FREE char *given = mem_strndup(text.ptr, text.len);
-        size_t index = find_feature(walk->layout, given, is_by_position ? at : SIZE_MAX);
-        const char *name = text_or(json_string_value(json_array_get(inputs, index)), given);
+        size_t index =
+            find_feature(walk->layout, given, is_by_position ? at : SIZE_MAX);
+        const char *name =
+            text_or(json_string_value(json_array_get(inputs, index)), given);
         strbuf_truncate(&walk->name, strlen("input"));
         if (is_unnamed && index != SIZE_MAX) {
             strbuf_addf(&walk->name, "[%zu]", index);
@@ -327,11 +331,15 @@ static void walk_input(struct walk *walk, struct str input)
     }
 }
 
-bool row_cells(const json_t *layout, struct str input, struct str prediction, row_cell_fn *fn, void *ctx)
+bool row_cells(const json_t *layout,
+               struct str input,
+               struct str prediction,
+               row_cell_fn *fn,
+               void *ctx)
 {
     struct walk walk = { .fn = fn,
                          .ctx = ctx,
-.layout = layout,
+                         .layout = layout,
                          .left = ROW_INPUTS_MAX,
                          .name = STRBUF_INIT(TEXT_BYTES_MAX),
                          .room = STRBUF_INIT(TEXT_BYTES_MAX) };
@@ -357,7 +365,8 @@ bool row_cells(const json_t *layout, struct str input, struct str prediction, ro
 
 static void note_time(void *ctx, const struct row_cell *cell)
 {
-    if (cell->is_time && !cell->is_prediction && str_is_utf8(cell->name) && json_object_size(ctx) < ROW_INPUTS_MAX) {
+    if (cell->is_time && !cell->is_prediction && str_is_utf8(cell->name)
+        && json_object_size(ctx) < ROW_INPUTS_MAX) {
         json_put_bool(ctx, cell->name.ptr, true);
     }
 }
@@ -367,7 +376,8 @@ static void learn_inputs(json_t *layout, struct str input)
     AUTO_STRBUF struct strbuf room = STRBUF_INIT(TEXT_BYTES_MAX);
     bool has_names = input.ptr[0] == '{';
     json_put_bool(layout, "unnamed", !has_names);
-    if (json_object_get(layout, "inputs") != NULL || (!has_names && input.ptr[0] != '[')) {
+    if (json_object_get(layout, "inputs") != NULL
+        || (!has_names && input.ptr[0] != '[')) {
         return;
     }
     json_put_bool(layout, "by_position", !has_names);
@@ -382,7 +392,10 @@ static void learn_inputs(json_t *layout, struct str input)
     }
 }
 
-void row_learn_layout(json_t *layout, const struct signature *signature, struct str input, struct str prediction)
+void row_learn_layout(json_t *layout,
+                      const struct signature *signature,
+                      struct str input,
+                      struct str prediction)
 {
     if (json_object_get(layout, "times") == NULL) {
         json_put(layout, "times", json_object());
@@ -396,7 +409,8 @@ void row_learn_layout(json_t *layout, const struct signature *signature, struct 
         }
         learn_inputs(layout, input);
     }
-    if (!row_cells(layout, input, prediction, note_time, json_object_get(layout, "times"))) {
+    if (!row_cells(layout, input, prediction, note_time,
+                   json_object_get(layout, "times"))) {
         json_put_bool(layout, "cut", true);
     }
 }

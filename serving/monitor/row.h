@@ -11,7 +11,8 @@
 /* Further cells of a row are ignored. */
 #define ROW_INPUTS_MAX      1000u
 #define ROW_PREDICTIONS_MAX 100u
-#define ROW_CUT_WARNING "only the first 1,000 inputs and 100 predictions of a row are checked for drift"
+#define ROW_CUT_WARNING                                                                \
+    "only the first 1,000 inputs and 100 predictions of a row are checked for drift"
 
 /* Parses the head of a `struct work`, for row_add_input; the signature may be NULL.
  * NULL: the request has no lines (Parquet). */
@@ -67,8 +68,8 @@ void row_learn_layout(json_t *layout,
                       struct str prediction);
 
 /* Calls `fn` for each cell of a result of row_add_input, and then of its prediction. A
- * column that the row lacks gets no call. Text that is not JSON has no cells. The layout
- * may be NULL. False: there were too many cells. */
+ * column that the row lacks gets no call. Text that is not JSON has no cells. The
+ * layout may be NULL. False: there were too many cells. */
 bool row_cells(const json_t *layout,
                struct str input,
                struct str prediction,

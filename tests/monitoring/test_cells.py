@@ -42,5 +42,4 @@ def unlabelled_rows(lab):
     equal((report["rows"], columns["x"]["missing"]), (400, 1))
 
 
-if __name__ == "__main__":
-    main([unlabelled_rows])
+main(unlabelled_rows)

@@ -51,8 +51,8 @@ static json_t *reference_of(const json_t *values)
 {
     AUTO_SAMPLE struct sample sample;
     make_sample("x", values, &sample);
-    AUTO_JSON json_t *ignored = json_object();
-    AUTO_JSON json_t *reference = profile_reference(&sample, ignored, true);
+    AUTO_JSON json_t *layout = json_object();
+    AUTO_JSON json_t *reference = profile_reference(&sample, layout, true);
     AUTO_FREE char *text = json_dump_line(reference);
     return parse(text);
 }
@@ -190,8 +190,8 @@ static void odd_columns(void **state)
         { "[1,2]", "[1,\"two\"]", "drift", 0, 0.5, 0 },
         { "[1,2,3,\"n/a\"]", "[1,2,3,\"n/a\"]", "no_drift", 0, -1, 0 },
         { "[\"a\",\"b\"]", "[\"a\",2]", "drift", 0, 0.5, -1 },
-        { "[\"1\",\"0\"]", "[1,-0.0]", "no_drift", 0, 0, -1 },
-        { "[true,false]", "[true,true]", "drift", 0, 0, -1 },
+        { "[\"1\",\"0\"]", "[1,-0.0]", "no_drift", 0, 0, 0 },
+        { "[true,false]", "[true,true]", "drift", 0, 0, 0 },
         { "[-1.7976931348623157e308,1e19,1e20,5e-324]",
           "[-1.7976931348623157e308,1e19,1e20,5e-324]", "no_drift", 0, 0, 0 },
     };
@@ -212,12 +212,17 @@ static void too_few_rows(void **state)
     AUTO_JSON json_t *reference = reference_of(before);
     AUTO_JSON json_t *parts = json_array();
     json_push(parts, part_of(reference, "renamed", before, 1.0));
+    AUTO_JSON json_t *renamed = report_make(reference, parts, NULL);
+    assert_string_equal(json_text(renamed, "verdict"), "drift");
+    assert_share(column_of(renamed, "x"), "missing", 1);
+    assert_int_equal(json_array_size(json_object_get(renamed, "warnings")), 2);
+
+    json_array_clear(parts);
     AUTO_JSON json_t *empty = report_make(reference, parts, NULL);
     assert_string_equal(json_text(empty, "verdict"), "too_few_rows");
     assert_int_equal(json_int(empty, "rows"), 0);
     assert_share(column_of(empty, "x"), "gap", -1);
     assert_share(column_of(empty, "x"), "limit", -1);
-    assert_int_equal(json_array_size(json_object_get(empty, "warnings")), 2);
 }
 
 /* The second server saw three times as many rows, and kept as many. */

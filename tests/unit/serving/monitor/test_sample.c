@@ -122,13 +122,13 @@ static void cells_are_flat(void **unused)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
     UNUSED(unused);
-    row_cells(NULL, STR_LIT("{\"a\":[[1,NaN],[-1e999]],\"b\":{\"c\":true},\"prediction\":1,"
+    row_cells(NULL,
+              STR_LIT("{\"a\":[[1,NaN],[-1e999]],\"b\":{\"c\":true},\"prediction\":1,"
                       "\"prediction_age\":2}"),
               STR_LIT("{\"p\":[0.5],\"label\":\"x\"}"), print_cell, &text);
-    assert_string_equal(
-        strbuf_cstr(&text),
-        " a[0]=1 a[1]=- a[2]=-1.79769e+308 b.c=1 input.prediction=1 "
-        "prediction_age=2 prediction.p[0]=0.5 prediction.label='x'");
+    assert_string_equal(strbuf_cstr(&text),
+                        " a[0]=1 a[1]=- a[2]=-1.79769e+308 b.c=1 input.prediction=1 "
+                        "prediction_age=2 prediction.p[0]=0.5 prediction.label='x'");
 }
 
 static void check_cells(const json_t *layout, const char *input, const char *expected)
@@ -141,8 +141,12 @@ static void check_cells(const json_t *layout, const char *input, const char *exp
 static void spellings_agree(void **unused)
 {
     UNUSED(unused);
-    check_cells(NULL, "[true,\"TRUE\",\"False\",\"1.0\",\" 2\",\"?\"]", " [0]=1 [1]=1 [2]=0 [3]=1 [4]=2 [5]='?'");
-    check_cells(NULL, "[\"1970-01-02\",\"1970-01-02T00:00:00.000\",\"1970-01-02 01:00+01:00\",\"19700102\"]", " [0]=86400 [1]=86400 [2]=86400 [3]=1.97001e+07");
+    check_cells(NULL, "[true,\"TRUE\",\"False\",\"1.0\",\" 2\",\"?\"]",
+                " [0]=1 [1]=1 [2]=0 [3]=1 [4]=2 [5]='?'");
+    check_cells(NULL,
+                "[\"1970-01-02\",\"1970-01-02T00:00:00.000\",\"1970-01-02 "
+                "01:00+01:00\",\"19700102\"]",
+                " [0]=86400 [1]=86400 [2]=86400 [3]=1.97001e+07");
 }
 
 static void inputs_have_the_names_of_the_reference(void **unused)
