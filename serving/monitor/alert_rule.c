@@ -42,7 +42,7 @@ static json_t *positions_of(const json_t *reference)
 static char next_flag(char flag, const json_t *column, bool follows_alert)
 {
     const char *verdict = json_text(column, "verdict");
-    if (strcmp(verdict, "no_drift") == 0) {
+    if (strcmp(verdict, "no_drift") == 0 || strcmp(verdict, "partly_compared") == 0) {
         return QUIET;
     }
     if (flag == RAISED || flag == ALERTING) {

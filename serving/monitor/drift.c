@@ -4,6 +4,7 @@
 
 #include <math.h>
 #include <stdbool.h>
+#include <string.h>
 
 #include "base/sort.h"
 
@@ -15,6 +16,9 @@
 #define UNBIASED_CATEGORIES_MAX 10u
 /* The mean positive part of a standard normal variable, 1 / sqrt(2 pi). */
 #define MEAN_EXCESS 0.4
+/* float32 has 7 digits, and pandas' to_json keeps 10 decimals. */
+#define ROUNDING_RELATIVE 1e-6
+#define ROUNDING_ABSOLUTE 1e-10
 
 size_t drift_edges(double *values, size_t len, double edges[DRIFT_EDGES_MAX])
 {
@@ -30,13 +34,24 @@ size_t drift_edges(double *values, size_t len, double edges[DRIFT_EDGES_MAX])
     return found;
 }
 
+/* How far rounding may have moved a value. The caps keep apart the values of a narrow
+ * column, such as times within an hour, and a constant 20240101 from the next day. */
+static double rounding(const double *edges, size_t len, double value)
+{
+    double range = edges[len - 1] - edges[0];
+    bool is_constant = range <= 1e-14 * fabs(edges[0]);
+    return fmin(ROUNDING_RELATIVE * fabs(value) + ROUNDING_ABSOLUTE,
+                is_constant ? 0.5 : range / 1000.0);
+}
+
 size_t drift_bin(const double *edges, size_t len, double value)
 {
+    double margin = len > 0 ? rounding(edges, len, value) : 0.0;
     size_t below = 0;
-    while (below < len && edges[below] < value) {
+    while (below < len && edges[below] < value - margin) {
         below++;
     }
-    return 2 * below + (below < len && edges[below] <= value ? 1 : 0);
+    return 2 * below + (below < len && edges[below] <= value + margin ? 1 : 0);
 }
 
 static double sum(const double *counts, size_t len)
@@ -67,25 +82,103 @@ double drift_noise(double reference_rows, double window_rows, size_t columns)
                 * (1.0 / reference_rows + 1.0 / window_rows));
 }
 
-/* A count k has the standard error sqrt(k). Sorting puts the counts that are too high
- * first. A category that was seen once, or was selected from more, is too high by about
- * its whole standard error. */
-double drift_category_bias(const double *reference, size_t bins)
+/* The gap to expect merely because the reference's counts chose and ordered the
+ * categories. A count k has the standard error sqrt(k). Sorting puts the counts that
+ * are too high first. A category that was seen once, or was selected from more, is too
+ * high by about its whole standard error. */
+static double category_bias(const double *reference, size_t categories)
 {
-    size_t categories = bins - 2;
     double excess = 0.0;
     for (size_t i = 0; categories > UNBIASED_CATEGORIES_MAX && i < categories; i++) {
         bool is_selected = reference[categories] > 0.0 || reference[i] <= 1.0;
         excess += sqrt(reference[i]) * (is_selected ? 1.0 : MEAN_EXCESS);
     }
-    return excess / sum(reference, bins);
+    return excess;
 }
 
-const char *drift_verdict(double gap, double limit)
+static struct drift_result judge(double gap, double noise)
 {
-    if (gap > limit) {
-        return "drift";
+    double limit = fmax(DRIFT_TOLERANCE, noise);
+    bool is_small = gap <= DRIFT_TOLERANCE && limit <= CONCLUSIVE_LIMIT_MAX;
+    const char *otherwise = is_small ? "no_drift" : "too_few_rows";
+    return (struct drift_result){ gap, limit, gap > limit ? "drift" : otherwise, NULL };
+}
+
+static struct drift_result test_gap(const double *reference,
+                                    const double *window,
+                                    size_t bins,
+                                    size_t columns,
+                                    double bias)
+{
+    double m = sum(reference, bins);
+    return judge(drift_gap(reference, window, bins),
+                 drift_noise(m, sum(window, bins), columns) + bias / m);
+}
+
+/* The share of the present values that would have to change bins (total variation).
+ * Chance adds to it in every bin, and McDiarmid's inequality bounds the excess over
+ * that mean by the same noise as the gap's. */
+static struct drift_result test_shares(enum drift_kind kind,
+                                       const struct drift_counts *reference,
+                                       const struct drift_counts *window,
+                                       size_t present,
+                                       size_t columns)
+{
+    size_t own = kind == DRIFT_CATEGORIES ? present - 1 : present;
+    bool has_others = sum(reference->hashed, DRIFT_HASH_BINS) > 0.0;
+    double m = sum(reference->bins, present);
+    double n = sum(window->bins, present);
+    double moved = 0.0;
+    double bias = 0.0;
+    for (size_t i = 0; i < own + DRIFT_HASH_BINS; i++) {
+        double before = i < own ? reference->bins[i] : reference->hashed[i - own];
+        double after = i < own ? window->bins[i] : window->hashed[i - own];
+        bool is_selected = (has_others && i < own) || before <= 1.0;
+        moved += fabs(before * n - after * m);
+        bias += sqrt(before)
+                * (MEAN_EXCESS * sqrt(1.0 + m / n)
+                   + (is_selected ? 1.0 - MEAN_EXCESS : 0.0));
     }
-    return gap <= DRIFT_TOLERANCE && limit <= CONCLUSIVE_LIMIT_MAX ? "no_drift"
-                                                                   : "too_few_rows";
+    return judge(moved / (2.0 * m * n), drift_noise(m, n, columns) + bias / m);
+}
+
+/* Twice the limit alerts at once, so a test that reaches it must not be hidden. */
+static int severity(struct drift_result result)
+{
+    return (result.gap > result.limit) + (result.gap > 2.0 * result.limit);
+}
+
+struct drift_result drift_test(enum drift_kind kind,
+                               const struct drift_counts *reference,
+                               const struct drift_counts *window,
+                               size_t bins,
+                               size_t columns)
+{
+    const double *before = reference->bins;
+    double bias = kind == DRIFT_CATEGORIES ? category_bias(before, bins - 2) : 0.0;
+    struct drift_result result = test_gap(before, window->bins, bins, columns, bias);
+    struct drift_result present =
+        test_gap(before, window->bins, bins - 1, columns, bias);
+    struct drift_result shares =
+        test_shares(kind, reference, window, bins - 1, columns);
+    if (severity(present) > severity(result)) {
+        result = present;
+        result.note = "gap without the missing values";
+    }
+    if (kind != DRIFT_FRACTIONS && severity(shares) > severity(result)) {
+        result = shares;
+        result.note = "gap is the share of values that changed bins";
+    }
+    if (strcmp(result.verdict, "no_drift") != 0) {
+        return result;
+    }
+    double values = sum(before, bins - 1);
+    if (sum(reference->hashed, DRIFT_HASH_BINS) > values / 2.0) {
+        result.note = "most values are too rare to compare";
+    } else if (strcmp(present.verdict, "no_drift") != 0
+               && values + sum(window->bins, bins - 1) > 0.0) {
+        result.note = "too few values are present to compare them";
+    }
+    result.verdict = result.note != NULL ? "partly_compared" : result.verdict;
+    return result;
 }

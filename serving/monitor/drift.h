@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* drift.h – the drift test of one column: a Kolmogorov-Smirnov statistic on bins, which
- * must be both large and significant. Pure. */
+/* drift.h – the drift tests of one column, on bins. A change must be both large and
+ * significant. Pure. */
 #ifndef SERVING_MONITOR_DRIFT_H
 #define SERVING_MONITOR_DRIFT_H
 
@@ -11,6 +11,8 @@
 #define DRIFT_CATEGORIES_MAX 50u
 /* The categories, all others and missing values. Numbers need fewer bins. */
 #define DRIFT_BINS_MAX (DRIFT_CATEGORIES_MAX + 2)
+/* The "others" are also counted by hash, to see when a few values take them over. */
+#define DRIFT_HASH_BINS 16u
 /* Smaller gaps never count. This one is a shift by 0.25 standard deviations. */
 #define DRIFT_TOLERANCE 0.1
 
@@ -18,19 +20,37 @@
  * and their quantiles. */
 size_t drift_edges(double *values, size_t len, double edges[DRIFT_EDGES_MAX]);
 /* Bin 2 i + 1 holds the values equal to edges[i], and the even bins those below,
- * between and above the edges. */
+ * between and above the edges. Equality allows for rounding in the last digits. */
 size_t drift_bin(const double *edges, size_t len, double value);
 
 /* The largest difference between the cumulative shares of two lists of counts. */
 double drift_gap(const double *reference, const double *window, size_t bins);
 /* The gap that chance exceeds in any of the columns with a probability of 1 %. */
 double drift_noise(double reference_rows, double window_rows, size_t columns);
-/* The gap to expect between a reference and unchanged data, merely because the
- * categories were chosen and ordered by their counts in that reference. */
-double drift_category_bias(const double *reference, size_t bins);
 
-/* "drift", "no_drift" or "too_few_rows"; static. limit: the larger of the noise and
- * DRIFT_TOLERANCE. */
-const char *drift_verdict(double gap, double limit);
+enum drift_kind {
+    DRIFT_FRACTIONS,
+    DRIFT_INTEGERS, /* may be codes, whose order means nothing */
+    DRIFT_CATEGORIES
+};
+
+struct drift_counts {
+    double bins[DRIFT_BINS_MAX];
+    double hashed[DRIFT_HASH_BINS];
+};
+
+/* Of the test that decided. The texts are static. */
+struct drift_result {
+    double gap, limit;
+    const char *verdict; /* "drift", "no_drift", "partly_compared" or "too_few_rows" */
+    const char *note;    /* NULL: the gap of all rows decided */
+};
+
+/* bins: how many are in use; the last has the missing values. */
+struct drift_result drift_test(enum drift_kind kind,
+                               const struct drift_counts *reference,
+                               const struct drift_counts *window,
+                               size_t bins,
+                               size_t columns);
 
 #endif

@@ -55,6 +55,7 @@ struct tally {
     double edges[DRIFT_EDGES_MAX];
     size_t bins;
     int64_t counts[DRIFT_BINS_MAX]; /* the last bin is filled at the end */
+    int64_t hashed[DRIFT_HASH_BINS];
     int64_t seen, texts;
     size_t last_row; /* a name can occur twice in a row */
 };
@@ -98,6 +99,9 @@ static void tally_add(struct tally *tally, const struct row_cell *cell)
             bin++;
         }
         tally->counts[bin]++;
+        if (bin == tally->bins - 2) {
+            tally->hashed[str_hash64(str_from(text)) % DRIFT_HASH_BINS]++;
+        }
     } else if (cell->kind == ROW_NUMBER
                || num_parse_f64(cell->text, &number) == ERR_OK) {
         size_t edges = min_u64(tally->bins / 2 - 1, DRIFT_EDGES_MAX);
@@ -139,6 +143,13 @@ static json_t *tally_json(const struct tally *tally, int64_t rows)
     }
     json_push(counts, json_integer(rows));
     json_put(column, "counts", counts);
+    if (tally->categories != NULL && tally->counts[tally->bins - 2] > 0) {
+        json_t *hashed = json_array();
+        for (size_t i = 0; i < DRIFT_HASH_BINS; i++) {
+            json_push(hashed, json_integer(tally->hashed[i]));
+        }
+        json_put(column, "hashed", hashed);
+    }
     json_put_i64(column, "seen", tally->seen);
     json_put_i64(column, "texts", tally->texts);
     return column;
@@ -299,6 +310,7 @@ profile_reference(const struct sample *sample, json_t *layout, bool is_classifie
     for (size_t i = 0; i < json_array_size(columns); i++) {
         const json_t *counted = json_array_get(json_object_get(profile, "columns"), i);
         json_copy_member(counted, "counts", json_array_get(columns, i), "counts");
+        json_copy_member(counted, "hashed", json_array_get(columns, i), "hashed");
         json_copy_member(counted, "texts", json_array_get(columns, i), "texts");
     }
     json_copy_member(profile, "rows", reference, "rows");

@@ -19,7 +19,7 @@
 
 /* Not integers if the parts have different sampling rates. */
 struct counts {
-    double bins[DRIFT_BINS_MAX];
+    struct drift_counts in;
     double rows, seen, texts;
 };
 
@@ -28,8 +28,12 @@ static void add_counts(struct counts *counts, const json_t *column, double weigh
     const json_t *bins = json_object_get(column, "counts");
     for (size_t i = 0; i < DRIFT_BINS_MAX; i++) {
         double count = weight * json_number_value(json_array_get(bins, i));
-        counts->bins[i] += count;
+        counts->in.bins[i] += count;
         counts->rows += count;
+    }
+    const json_t *hashed = json_object_get(column, "hashed");
+    for (size_t i = 0; i < DRIFT_HASH_BINS; i++) {
+        counts->in.hashed[i] += weight * json_number_value(json_array_get(hashed, i));
     }
     counts->seen += weight * json_num(column, "seen");
     counts->texts += weight * json_num(column, "texts");
@@ -48,15 +52,17 @@ put_shares(json_t *column, const struct counts *reference, const struct counts *
     bool is_numeric = json_object_get(column, "edges") != NULL;
     /* Values without a bin of their own are known to be new only if the reference has
      * no such values. */
-    double others = is_numeric ? window->texts : window->bins[last - 1];
-    bool has_others = (is_numeric ? reference->texts : reference->bins[last - 1]) > 0.0;
+    double others = is_numeric ? window->texts : window->in.bins[last - 1];
+    bool has_others =
+        (is_numeric ? reference->texts : reference->in.bins[last - 1]) > 0.0;
     double outside =
-        is_numeric ? window->bins[0] + window->bins[last - 1] : (double)NAN;
-    put_number(column, "missing", (window->bins[last] - window->texts) / window->rows);
+        is_numeric ? window->in.bins[0] + window->in.bins[last - 1] : (double)NAN;
+    put_number(column, "missing",
+               (window->in.bins[last] - window->texts) / window->rows);
     put_number(column, "unseen", has_others ? (double)NAN : others / window->rows);
     put_number(column, "out_of_range", outside / window->rows);
     put_number(column, "reference_missing",
-               (reference->bins[last] - reference->texts) / reference->rows);
+               (reference->in.bins[last] - reference->texts) / reference->rows);
     if (window->rows > 0.0 && window->seen <= 0.0) {
         json_put_str(column, "note", "no row has this column");
     } else if (window->texts > 0.0) {
@@ -66,27 +72,40 @@ put_shares(json_t *column, const struct counts *reference, const struct counts *
     }
 }
 
+static enum drift_kind kind_of(const json_t *edges)
+{
+    for (size_t i = 0; i < json_array_size(edges); i++) {
+        double edge = json_number_value(json_array_get(edges, i));
+        if (floor(edge) < edge) {
+            return DRIFT_FRACTIONS;
+        }
+    }
+    return edges != NULL ? DRIFT_INTEGERS : DRIFT_CATEGORIES;
+}
+
 static json_t *compare(const json_t *bins, const struct counts *window, size_t columns)
 {
     struct counts reference = { .rows = 0.0 };
     size_t len = profile_bins(bins);
-    bool is_numeric = json_object_get(bins, "edges") != NULL;
+    enum drift_kind kind = kind_of(json_object_get(bins, "edges"));
+    bool is_numeric = kind != DRIFT_CATEGORIES;
     const char *key = is_numeric ? "edges" : "categories";
     add_counts(&reference, bins, 1.0);
-    double gap = drift_gap(reference.bins, window->bins, len);
-    double noise = drift_noise(reference.rows, window->rows, columns)
-                   + (is_numeric ? 0.0 : drift_category_bias(reference.bins, len));
-    double limit = fmax(DRIFT_TOLERANCE, noise);
+    struct drift_result result =
+        drift_test(kind, &reference.in, &window->in, len, columns);
     json_t *column = json_object_with("name", json_text(bins, "name"));
     json_t *counts = json_array();
     json_put_str(column, "type", is_numeric ? "number" : "category");
-    json_put_str(column, "verdict", drift_verdict(gap, limit));
-    put_number(column, "gap", gap);
-    put_number(column, "limit", limit);
+    json_put_str(column, "verdict", result.verdict);
+    put_number(column, "gap", result.gap);
+    put_number(column, "limit", result.limit);
     json_copy_member(bins, key, column, key);
     put_shares(column, &reference, window);
+    if (result.note != NULL && window->seen > 0.0) {
+        json_put_str(column, "note", result.note);
+    }
     for (size_t i = 0; i < len; i++) {
-        json_push(counts, json_f64(window->bins[i]));
+        json_push(counts, json_f64(window->in.bins[i]));
     }
     json_copy_member(bins, "counts", column, "reference_counts");
     json_put(column, "counts", counts);

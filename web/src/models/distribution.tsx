@@ -66,6 +66,7 @@ function figuresOf(points: Point[], comparable: Point[], bins: Bin[]): [Figure, 
   { x, y: scaleOver("gap", "linear", points.map(({ column: c }) => [0, c.gap ?? 0, c.limit ?? 0])),
     layers: [{ label: "limit", shape: "line", color: quiet, size: 1.5, marks: limits },
       gaps("too few rows", "cross", gold), gaps("no drift so far", "cross", quiet),
+      gaps("partly compared so far", "cross", quiet), gaps("partly compared", "dot", quiet),
       gaps("no drift", "dot", blue), gaps("drift so far", "cross", red),
       gaps("drift", "dot", red)] }];
 }

@@ -12,10 +12,12 @@ static json_t *reference_of(const char *id)
                      "name", "b");
 }
 
-/* '.': no drift; 'd': drift; 'D': above twice the limit; '?': too few rows. */
+/* '.': no drift; 'd': drift; 'D': above twice the limit; '?': too few rows;
+ * 'p': partly compared. */
 static json_t *column_of(const char *name, char kind)
 {
     const char *verdict = kind == '.' ? "no_drift" : "drift";
+    verdict = kind == 'p' ? "partly_compared" : verdict;
     double gap = kind == 'D' ? 0.21 : 0.2;
     return json_pack("{s:s, s:s, s:f, s:f}", "name", name, "verdict",
                      kind == '?' ? "too_few_rows" : verdict, "gap",
@@ -50,6 +52,7 @@ static void one_alert_per_episode(void **state)
     expect("d.d.d.", "......", "000000");
     expect("dddDDd", "......", "010000");
     expect("DDd.dd", "......", "100001");
+    expect("DpD", "ppp", "101");
     expect("d.d.d.", ".d.d.d", "000000");
 }
 

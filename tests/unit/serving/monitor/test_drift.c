@@ -127,9 +127,10 @@ static void check_vector(const json_t *one)
         drift_noise((double)json_array_size(before), (double)json_array_size(after),
                     (size_t)json_int(one, "columns"));
     assert_near(noise, json_num(one, "noise"), 1e-12);
-    const char *verdict =
-        drift_verdict(json_num(column, "gap"), fmax(DRIFT_TOLERANCE, noise));
-    assert_int_equal(strcmp(verdict, "drift") == 0, json_flag(one, "drifts"));
+    assert_int_equal(json_num(column, "gap") > fmax(DRIFT_TOLERANCE, noise),
+                     json_flag(one, "drifts"));
+    assert_int_equal(strcmp(json_text(column, "verdict"), "drift") == 0,
+                     json_flag(one, "drifts"));
 }
 
 static void vectors(void **state)
@@ -192,6 +193,13 @@ static void odd_columns(void **state)
         { "[\"a\",\"b\"]", "[\"a\",2]", "drift", 0, 0.5, -1 },
         { "[\"1\",\"0\"]", "[1,-0.0]", "no_drift", 0, 0, 0 },
         { "[true,false]", "[true,true]", "drift", 0, 0, 0 },
+        /* Rounding is no change, but small steps in a narrow column are. */
+        { "[0.1,0.7]", "[0.1000000015,0.6999999881]", "no_drift", 0, 0, 0 },
+        { "[0,3.333333333e-6]", "[0,0.0000033333]", "no_drift", 0, 0, 0 },
+        { "[0.3,0.30000000000000004]", "[0.3000000119]", "no_drift", 0, 0, 0 },
+        { "[1e-12,2e-12]", "[2e-12,3e-12]", "drift", 0, 0, 0.5 },
+        { "[1700000000,1700000060]", "[1700000061]", "drift", 0, 0, 1 },
+        { "[20240101]", "[20240102]", "drift", 0, 0, 1 },
         { "[-1.7976931348623157e308,1e19,1e20,5e-324]",
           "[-1.7976931348623157e308,1e19,1e20,5e-324]", "no_drift", 0, 0, 0 },
     };
@@ -306,10 +314,72 @@ static void simulation(void **state)
     assert_int_equal(count_drifts(300, 1000000, 0.0), 0);
 }
 
+/* 2,000 rows, of which every `every`th has one of the values first, first + step, … */
+struct cycle {
+    const char *prefix; /* NULL: numbers */
+    double first, step;
+    size_t values, every;
+};
+
+static json_t *cycle(struct cycle of)
+{
+    json_t *values = json_array();
+    for (size_t i = 0; i < 2000; i++) {
+        double value = of.first + of.step * (double)(i / of.every % of.values);
+        AUTO_FREE char *text =
+            mem_printf("%s%g", of.prefix != NULL ? of.prefix : "", value);
+        json_t *cell = of.prefix != NULL ? json_utf8(text) : json_f64(value);
+        json_push(values, cell);
+        if (i % of.every != 0) {
+            assert_int_equal(json_array_set_new(values, i, json_null()), 0);
+        }
+    }
+    return values;
+}
+
+static void
+check_cycles(struct cycle a, struct cycle b, const char *verdict, const char *note)
+{
+    AUTO_JSON json_t *before = cycle(a);
+    AUTO_JSON json_t *after = cycle(b);
+    AUTO_JSON json_t *report = report_of(before, after);
+    const json_t *column = column_of(report, "x");
+    bool drifts = strcmp(verdict, "drift") == 0;
+    assert_string_equal(json_text(column, "verdict"), verdict);
+    assert_non_null(strstr(json_text(column, "note"), note));
+    assert_int_equal(json_num(column, "gap") > 2 * json_num(column, "limit"), drifts);
+    assert_string_equal(json_text(report, "verdict"), drifts ? "drift" : "no_drift");
+}
+
+/* The gap of all rows is below 0.1 in each case. */
+static void changes_with_a_small_gap(void **state)
+{
+    UNUSED(state);
+    const struct cycle texts = { "c", 10, 1, 40, 1 };
+    const struct cycle codes = { NULL, 0, 10, 30, 1 };
+    const struct cycle prices = { NULL, 0.99, 1, 30, 1 };
+    const struct cycle names = { "n", 0, 1, 2000, 1 };
+    const struct cycle sparse = { NULL, 0.5, 1, 50, 12 };
+    const struct cycle rare = { NULL, 0.5, 1, 5, 400 };
+    check_cycles(texts, (struct cycle){ "c", 10, 2, 20, 1 }, "drift", "changed bins");
+    check_cycles(codes, (struct cycle){ NULL, 5, 10, 30, 1 }, "drift", "changed bins");
+    check_cycles(prices, (struct cycle){ NULL, 1, 1, 30, 1 }, "no_drift", "");
+    check_cycles(names, (struct cycle){ "x", 0, 1, 1, 1 }, "drift", "changed bins");
+    check_cycles(names, (struct cycle){ "x", 0, 1, 2000, 1 }, "partly_compared",
+                 "rare");
+    check_cycles(sparse, (struct cycle){ NULL, 99, 1, 50, 12 }, "drift", "missing");
+    check_cycles(sparse, sparse, "no_drift", "");
+    check_cycles(rare, rare, "partly_compared", "too few");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(vectors),      TEST(odd_columns),
-                                        TEST(too_few_rows), TEST(merged_profiles),
-                                        TEST(requirements), TEST(simulation) };
+    const struct CMUnitTest tests[] = { TEST(vectors),
+                                        TEST(odd_columns),
+                                        TEST(too_few_rows),
+                                        TEST(merged_profiles),
+                                        TEST(requirements),
+                                        TEST(simulation),
+                                        TEST(changes_with_a_small_gap) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
