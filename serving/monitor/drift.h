@@ -43,7 +43,7 @@ struct drift_counts {
 struct drift_result {
     double gap, limit;
     const char *verdict; /* "drift", "no_drift", "partly_compared" or "too_few_rows" */
-    const char *note;    /* NULL: the gap of all rows decided */
+    const char *note;    /* may be NULL */
 };
 
 /* bins: how many are in use; the last has the missing values. */

@@ -10,6 +10,7 @@
  *   {"reference": ID, "rows", "unmatched", "new_columns": {NAME: true},
  *    "columns": [{COUNTS}, …]}
  *
+ * A column with values outside its categories also counts them by hash, in "hashed".
  * COUNTS are "counts" (the last bin: missing values), "seen" (rows that have the
  * column) and "texts" (in a numeric column; they count in the last bin). `unmatched`
  * rows have none of the reference's inputs, which count as missing. Pure. */

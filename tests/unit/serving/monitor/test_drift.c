@@ -112,6 +112,16 @@ assert_same_list(const json_t *a, const char *key, const json_t *b, const char *
     }
 }
 
+static struct drift_counts counts_of(const json_t *column, const char *key)
+{
+    struct drift_counts counts = { .bins = { 0 } };
+    for (size_t i = 0; i < DRIFT_BINS_MAX; i++) {
+        counts.bins[i] =
+            json_number_value(json_array_get(json_object_get(column, key), i));
+    }
+    return counts;
+}
+
 static void check_vector(const json_t *one)
 {
     const json_t *before = json_object_get(one, "reference");
@@ -127,10 +137,13 @@ static void check_vector(const json_t *one)
         drift_noise((double)json_array_size(before), (double)json_array_size(after),
                     (size_t)json_int(one, "columns"));
     assert_near(noise, json_num(one, "noise"), 1e-12);
-    assert_int_equal(json_num(column, "gap") > fmax(DRIFT_TOLERANCE, noise),
-                     json_flag(one, "drifts"));
-    assert_int_equal(strcmp(json_text(column, "verdict"), "drift") == 0,
-                     json_flag(one, "drifts"));
+    /* With the vector's number of columns, and without the bias of categories. */
+    const struct drift_counts reference = counts_of(column, "reference_counts");
+    const struct drift_counts window = counts_of(column, "counts");
+    struct drift_result result =
+        drift_test(DRIFT_INTEGERS, &reference, &window, profile_bins(column),
+                   (size_t)json_int(one, "columns"));
+    assert_int_equal(strcmp(result.verdict, "drift") == 0, json_flag(one, "drifts"));
 }
 
 static void vectors(void **state)
