@@ -15,5 +15,7 @@
 /* Creating a run with this tag returns the experiment's active run with the same value,
  * if there is one, so that racing servers share a window. */
 #define MONITORING_KEY_TAG "winnow.window.key"
+/* Starts the key of a copied reference or importance, which is an internal run. */
+#define MONITORING_RESULT_KEY "result "
 
 #endif

@@ -534,7 +534,8 @@ static enum err_code share_result(const struct where *where,
         || open_experiment(where, look, result->model, &experiment, err) != ERR_OK) {
         return err->code;
     }
-    AUTO_FREE char *key = mem_printf("%" PRId64 " %s", result->version, hash.hex);
+    AUTO_FREE char *key =
+        mem_printf(MONITORING_RESULT_KEY "%" PRId64 " %s", result->version, hash.hex);
     AUTO_JSON json_t *request = json_pack(
         "{sssssIs[{ssss}]}", "experiment_id", json_text(experiment, "experiment_id"),
         "run_name", name, "start_time", (json_int_t)clock_wall().ms, "tags", "key",

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/access/private_name.h"
 #include "store/query/lineage/lineage.h"
 
 /* Columns of SQL_RUN_COLUMNS. */
@@ -44,7 +45,10 @@ static void push_run(struct store_reader *reader, struct stmt *row, json_t *arra
     put_params(reader, run, key);
     put_metrics(reader, run, key);
     put_tags(reader, run, key);
-    if (col_i64(row, COL_INTERNAL) != 0) {
+    const char *window_key =
+        json_text(json_object_get(run, "tags"), MONITORING_KEY_TAG);
+    if (col_i64(row, COL_INTERNAL) != 0
+        || str_starts(str_from(window_key), STR_LIT(MONITORING_RESULT_KEY))) {
         json_put_bool(run, "internal", true);
     }
 }

@@ -66,7 +66,8 @@ def command(lab):
     equal((k["importance"], k["note"]), (None, "constant in these rows"))
     equal([result[key] for key in ("baseline", "rows", "repeats", "sampled")], [0, 300, 5, False])
 
-    assert result["run_id"] in lab.winnow("models", "show", "m/1", "-o", "json").out
+    copy = lab.json("models", "show", "m/1")["tags"]["winnow.importance.run"]
+    equal(json.loads(lab.winnow("artifacts", copy, "importance.json", "--to", "-").out), result)
     stored = lab.winnow("artifacts", result["run_id"], "importance.json", "--to", "-").out
     equal(json.loads(stored)["columns"], result["columns"])
 

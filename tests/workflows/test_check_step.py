@@ -101,7 +101,7 @@ def verdicts(lab):
     equal(champion(lab), 3)
 
     # Other data, now as an input: version 4 is right on every row.
-    rows = ROWS.replace("10,big\n11,big", "10,small\n11,?")
+    rows = ROWS.replace("10,big\n11,big", "10,small\n11,?") + "25,big\n"
     lab.write("project/rows.csv", rows.replace(",", ";"))
     step = run(lab, 12, data="data", na="?", delimiter=";", classes=["small", "big"],
                column_type={"size": "string"}, require=["f1 == 1", "rejected == 1"])
