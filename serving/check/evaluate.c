@@ -397,6 +397,8 @@ evaluate(const struct evaluate_config *config, struct metrics *out, struct err *
                             .err = err };
     json_put(e.summary, "warnings", json_array());
     json_put(e.layout, "ignored", json_object());
+    json_put_bool(e.layout, "underscores",
+                  mlmodel_library(&config->folder->model) == MODEL_LIGHTGBM);
     sample_init(&e.sample, 0);
     enum err_code code = open_files(&e);
     code = code == ERR_OK ? run_program(&e) : code;

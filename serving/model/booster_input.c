@@ -133,7 +133,10 @@ void booster_input_describe(const struct booster_input *input, json_t *layout)
     json_t *features = json_object();
     json_t *inputs = json_array();
     for (size_t i = 0; i < booster->features.len; i++) {
-        json_put_i64(features, booster->features.ptr[i].name, (int64_t)i);
+        const char *name = booster->features.ptr[i].name;
+        if (name != NULL && str_is_utf8(str_from(name))) {
+            json_put_i64(features, name, (int64_t)i);
+        }
         json_push(inputs, json_null());
     }
     for (size_t i = 0; i < input->columns_len; i++) {
@@ -146,7 +149,6 @@ void booster_input_describe(const struct booster_input *input, json_t *layout)
     }
     json_put(layout, "inputs", inputs);
     json_put(layout, "features", features);
-    json_put_bool(layout, "underscores", booster->kind == MODEL_LIGHTGBM);
     json_put_bool(layout, "by_position", input->is_by_position);
 }
 

@@ -269,25 +269,36 @@ static void walk_value(struct walk *walk, struct str value, size_t *index)
     strbuf_truncate(&walk->name, outer);
 }
 
-/* The index in the layout's "inputs" of the feature with that name, or `otherwise`. */
-static size_t find_feature(const json_t *layout, const char *name, size_t otherwise)
+/* The name of the next input, "" in a list; owned. NULL: there is none. */
+static char *next_input(struct json_items *items, bool has_names, struct str *value)
 {
-    AUTO_FREE char *own = mem_strdup(name);
-    for (char *c = own;
+    AUTO_STRBUF struct strbuf room = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct str key = STR_LIT("\"\"");
+    if (!json_items_next(items, has_names ? &key : NULL, value)) {
+        return NULL;
+    }
+    key = json_view_string(key, &room);
+    return mem_strndup(key.ptr, key.len);
+}
+
+/* The column's key in the layout's "features"; owned. */
+static char *feature_name(const json_t *layout, const char *column)
+{
+    char *name = mem_strdup(column);
+    for (char *c = name;
          (c = strchr(c, ' ')) != NULL && json_flag(layout, "underscores");) {
         *c = '_';
     }
-    const json_t *index = json_object_get(json_object_get(layout, "features"), own);
-    return index != NULL ? (size_t)json_integer_value(index) : otherwise;
+    return name;
 }
 
 static size_t count_items(struct str value)
 {
     struct json_items items = json_items(value);
-    struct str key = { .len = 0 };
-    struct str item = { .len = 0 };
+    struct str key;
     size_t len = 0;
-    while (json_items_next(&items, value.ptr[0] == '{' ? &key : NULL, &item)) {
+    for (struct str item;
+         json_items_next(&items, value.ptr[0] == '{' ? &key : NULL, &item);) {
         len++;
     }
     return len;
@@ -308,18 +319,19 @@ static void walk_input(struct walk *walk, struct str input)
         return;
     }
     struct json_items items = json_items(input);
-    struct str key = STR_LIT("\"\"");
     struct str item = { .len = 0 };
-    for (; !walk->is_cut && json_items_next(&items, has_names ? &key : NULL, &item);
-         at++) {
-        struct str text = json_view_string(key, &walk->room);
-        AUTO_FREE char *given = mem_strndup(text.ptr, text.len);
-        size_t index =
-            find_feature(walk->layout, given, is_by_position ? at : SIZE_MAX);
-        const char *name =
-            text_or(json_string_value(json_array_get(inputs, index)), given);
+    for (char *given;
+         !walk->is_cut && (given = next_input(&items, has_names, &item)) != NULL;
+         at++, mem_free(given)) {
+        AUTO_FREE char *feature = feature_name(walk->layout, given);
+        const json_t *found =
+            json_object_get(json_object_get(walk->layout, "features"), feature);
+        size_t index = found != NULL ? (size_t)json_integer_value(found) : at;
+        bool is_placed = found != NULL || is_by_position;
+        const char *name = text_or(
+            is_placed ? json_string_value(json_array_get(inputs, index)) : NULL, given);
         strbuf_truncate(&walk->name, strlen("input"));
-        if (is_unnamed && index != SIZE_MAX) {
+        if (is_unnamed && is_placed) {
             strbuf_addf(&walk->name, "[%zu]", index);
         } else {
             strbuf_addf(&walk->name, ".%s", name);
@@ -373,23 +385,27 @@ static void note_time(void *ctx, const struct row_cell *cell)
 
 static void learn_inputs(json_t *layout, struct str input)
 {
-    AUTO_STRBUF struct strbuf room = STRBUF_INIT(TEXT_BYTES_MAX);
     bool has_names = input.ptr[0] == '{';
     json_put_bool(layout, "unnamed", !has_names);
     if (json_object_get(layout, "inputs") != NULL
         || (!has_names && input.ptr[0] != '[')) {
         return;
     }
-    json_put_bool(layout, "by_position", !has_names);
-    json_put(layout, "inputs", json_array());
+    json_t *inputs = json_array();
+    json_t *features = json_object();
     struct json_items items = json_items(input);
-    struct str key = STR_LIT("\"\"");
-    struct str item = { .len = 0 };
-    while (json_items_next(&items, has_names ? &key : NULL, &item)) {
-        struct str text = json_view_string(key, &room);
-        AUTO_FREE char *name = mem_strndup(text.ptr, text.len);
-        json_push(json_object_get(layout, "inputs"), json_utf8(name));
+    for (char *name; (name = next_input(&items, has_names, &input)) != NULL;
+         mem_free(name)) {
+        AUTO_FREE char *feature = feature_name(layout, name);
+        if (has_names && json_flag(layout, "underscores")
+            && str_is_utf8(str_from(name))) {
+            json_put_i64(features, feature, (int64_t)json_array_size(inputs));
+        }
+        json_push(inputs, json_utf8(name));
     }
+    json_put(layout, "inputs", inputs);
+    json_put(layout, "features", features);
+    json_put_bool(layout, "by_position", !has_names);
 }
 
 void row_learn_layout(json_t *layout,

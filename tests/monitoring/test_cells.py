@@ -10,10 +10,10 @@ MODEL = "while read -r row; do echo '{\"label\": \"a\", \"scores\": [1, 2]}'; do
 QUICK = ("--batch=on", "--http", "none", "--quiet")
 
 
-def drift(lab, rows, status):
+def drift(lab, rows, status, *options):
     if rows:
         lab.write("rows.jsonl", "".join(json.dumps(row) + "\n" for row in rows))
-        lab.winnow("score", "m/1", "rows.jsonl", "--watch", "--replicas", "1", *QUICK)
+        lab.winnow("score", "m/1", "rows.jsonl", "--watch", "--replicas", "1", *QUICK, *options)
     report = json.loads(lab.winnow("models", "drift", "m", "-o", "json", status=status).out)
     return report, {column["name"]: column for column in report["columns"]}
 
@@ -42,4 +42,18 @@ def unlabelled_rows(lab):
     equal((report["rows"], columns["x"]["missing"]), (400, 1))
 
 
-main(unlabelled_rows)
+def booster_without_names(lab):
+    lab.write("model.json", json.dumps({"version": [1, 7, 0], "learner": {
+        "attributes": {}, "feature_names": [], "feature_types": [],
+        "gradient_booster": {"name": "gblinear", "model": {"weights": [2.0, 0.0]}},
+        "learner_model_param": {"base_score": "0", "num_class": "0", "num_feature": "1"},
+        "objective": {"name": "reg:squarederror", "reg_loss_param": {"scale_pos_weight": "1"}}}}))
+    lab.write("rows.csv", "x\n" + "".join(f"{i}\n" for i in range(400)))
+    lab.winnow("models", "add", "m", "./model.json")
+    lab.winnow("models", "check", "m/1", "--data", "rows.csv", "--label", "none",
+               "--env", "system", *QUICK)
+    rows = [{"other": i} for i in range(400)]
+    equal(drift(lab, rows, 0, "--env", "system")[1]["x"]["gap"], 0)
+
+
+main(unlabelled_rows, booster_without_names)

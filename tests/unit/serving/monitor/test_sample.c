@@ -158,8 +158,9 @@ static void inputs_have_the_names_of_the_reference(void **unused)
     check_cells(named, "[1,2]", " b c=1 a=2");
     check_cells(named, "[1,2,3]", " [0]=1 [1]=2 [2]=3");
     check_cells(named, "{\"a\":1,\"x\":2}", " a=1 x=2");
-    json_put(named, "features", json_pack("{si}", "b_c", 0));
-    check_cells(named, "{\"a\":1,\"b_c\":2}", " a=1 b c=2");
+    AUTO_JSON json_t *lightgbm = json_pack("{sb}", "underscores", 1);
+    row_learn_layout(lightgbm, NULL, STR_LIT("{\"b c\":0,\"a\":0}"), STR_LIT("0"));
+    check_cells(lightgbm, "{\"a\":1,\"b_c\":2}", " a=1 b c=2");
     row_learn_layout(unnamed, NULL, STR_LIT("[0,0]"), STR_LIT("0"));
     check_cells(unnamed, "{\"a\":1,\"x\":2}", " [0]=1 [1]=2");
 }
