@@ -340,6 +340,7 @@ static void read_version_file(struct model_folder *folder)
     if (slash != NULL
         && num_parse_i64(str_from(slash + 1), &folder->version) == ERR_OK) {
         folder->name = mem_strndup(text.ptr, (size_t)(slash - text.ptr));
+        folder->is_in_image = true;
     }
 }
 
@@ -453,6 +454,11 @@ enum err_code model_folder_open(const struct where *where,
     }
     if (code == ERR_OK) {
         code = read_mlmodel(&folder, err);
+    }
+    /* A command may write in its directory, as it can outside the image. */
+    if (code == ERR_OK && folder.is_in_image && folder.scratch == NULL
+        && folder.model.has[MODEL_COMMAND]) {
+        code = own_copy(&folder, err);
     }
     if (code != ERR_OK) {
         model_folder_close(&folder);

@@ -30,7 +30,8 @@ struct model_folder {
     struct blob_hash files; /* as in model_identity */
     char *origin;           /* the user's file or directory, or else the reference */
     char *path;             /* absolute */
-    char *scratch; /* removed in the end; NULL: the directory is the user's own */
+    char *scratch;    /* removed in the end; NULL: the directory is the user's own */
+    bool is_in_image; /* the name and version are not those of a registry */
     struct mlmodel model;
 };
 

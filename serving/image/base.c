@@ -87,9 +87,9 @@ static json_t *read_json(struct build *b, const char *base, const json_t *descri
         read_blob(b, base, descriptor, &text);
     } else if (!read_member(b, base, "index.json", &text)) {
         build_fail(b, ERR_INVALID,
-                   "cannot read index.json in the base '%.100s': make an OCI layout "
-                   "with `skopeo copy docker://IMAGE oci:DIR`",
-                   base);
+                   "the base '%.100s' is not a complete OCI layout: make one with "
+                   "`skopeo copy docker://IMAGE oci:DIR`, or from docker-archive:FILE",
+                   b->config->base);
     }
     if (build_ok(b)
         && json_parse(strbuf_cstr(&text), text.len, &value, b->err) != ERR_OK) {
@@ -127,7 +127,10 @@ select_manifest(struct build *b, const char *base, json_t *index, const char *ta
     }
     if (chosen == NULL || is_ambiguous) {
         build_fail(b, ERR_USAGE, "the base '%s' has %s for linux/%s%s%s",
-                   b->config->base, is_ambiguous ? "several images" : "no image",
+                   b->config->base,
+                   is_ambiguous  ? "several images"
+                   : tag != NULL ? "no image with that tag"
+                                 : "no image",
                    IMAGE_ARCHITECTURE,
                    tags.len > 0 ? ": pass --base PATH:TAG with one of " : "",
                    strbuf_cstr(&tags));
@@ -146,9 +149,13 @@ static void index_member(struct build *b, struct tar_reader *tar)
     node->link = tar->hard_link != NULL ? mem_printf("/%s", tar->hard_link)
                                         : mem_strdup(tar->link);
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(LIBC_BYTES_MAX);
-    if (glob_part_match(STR_LIT("libc[-.]*so*"), str_from(node->name))
+    if ((glob_part_match(STR_LIT("libc[-.]*so*"), str_from(node->name))
+         || strstr(node->name, "libstdc++.so") != NULL
+         || strstr(node->name, "libgcc_s") != NULL)
         && read_content(b, tar, -1, &bytes)) {
-        node->glibc = elf_parse(strbuf_str(&bytes)).glibc;
+        struct elf elf = elf_parse(strbuf_str(&bytes));
+        node->glibc = elf.glibc;
+        node->gcc = elf.gcc;
     }
 }
 
@@ -198,12 +205,23 @@ static void read_config(struct build *b, const json_t *config, size_t layers)
 
 void base_add(struct build *b)
 {
-    AUTO_FREE char *base = mem_strdup(b->config->base);
+    const char *given = b->config->base;
+    if (text_has_head(given, "oci", ':') || text_has_head(given, "oci-archive", ':')) {
+        given = strchr(given, ':') + 1;
+    }
+    AUTO_FREE char *base = mem_strdup(given);
     const char *tag = NULL;
     /* Both the path and the tag may contain colons. */
     for (char *colon; !fsx_exists(base) && (colon = strrchr(base, ':')) != NULL;) {
         *colon = '\0';
-        tag = b->config->base + strlen(base) + 1;
+        tag = given + strlen(base) + 1;
+    }
+    struct stat from;
+    struct stat to;
+    if (stat(base, &from) == 0 && stat(b->config->output, &to) == 0
+        && from.st_dev == to.st_dev && from.st_ino == to.st_ino) {
+        build_fail(b, ERR_USAGE, "the output '%s' is the base: choose another -o",
+                   b->config->output);
     }
     AUTO_JSON json_t *manifest =
         select_manifest(b, base, read_json(b, base, NULL), tag);

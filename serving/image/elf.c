@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* elf.c – reads what a 64-bit program needs in order to start. */
+/* elf.c – reads what a 64-bit program needs in order to start, and sets its RPATH. */
 #include <fcntl.h>
+#include <stdlib.h>
 
-#include "base/num.h"
 #include "base/sys/read_at.h"
 #include "serving/image/internal.h"
 
@@ -18,23 +18,32 @@ static void read_struct(struct str file, uint64_t offset, void *out, size_t size
     }
 }
 
-static void read_dynamic(struct str dynamic, struct str strings, struct elf *elf)
+static void read_version(struct str text, const char *prefix, uint64_t *highest)
 {
-    for (size_t at = 0; at < dynamic.len; at += sizeof(Elf64_Dyn)) {
+    uint64_t n = str_starts(text, str_from(prefix))
+                     ? strtoull(text.ptr + strlen(prefix), NULL, 10)
+                     : 0;
+    *highest = n > *highest ? n : *highest;
+}
+
+static void read_dynamic(struct elf *elf)
+{
+    struct str strings = elf->strings;
+    for (size_t at = 0; at < elf->dynamic.len; at += sizeof(Elf64_Dyn)) {
         Elf64_Dyn entry;
-        read_struct(dynamic, at, &entry, sizeof entry);
-        if (entry.d_tag == DT_NEEDED && entry.d_un.d_val < strings.len
-            && elf->needed_len < ARRAY_LEN(elf->needed)) {
-            elf->needed[elf->needed_len++] = strings.ptr + entry.d_un.d_val;
+        read_struct(elf->dynamic, at, &entry, sizeof entry);
+        const char *text =
+            entry.d_un.d_val < strings.len ? strings.ptr + entry.d_un.d_val : "";
+        if (entry.d_tag == DT_NEEDED && elf->needed_len < ARRAY_LEN(elf->needed)) {
+            elf->needed[elf->needed_len++] = text;
+        } else if (entry.d_tag == DT_RPATH || entry.d_tag == DT_RUNPATH) {
+            elf->rpath = text;
         }
     }
     for (struct str text; str_split_next(&strings, '\0', &text);) {
-        uint64_t minor = 0;
-        if (str_starts(text, STR_LIT("GLIBC_2."))
-            && num_parse_u64(str_sub(text, strlen("GLIBC_2."), 2), &minor) == ERR_OK
-            && minor > elf->glibc) {
-            elf->glibc = minor;
-        }
+        read_version(text, "GLIBC_2.", &elf->glibc);
+        read_version(text, "GLIBCXX_3.4.", &elf->gcc);
+        read_version(text, "GCC_", &elf->gcc);
     }
 }
 
@@ -60,8 +69,9 @@ struct elf elf_parse(struct str file)
         read_struct(file, head.e_shoff + section.sh_link * sizeof names, &names,
                     sizeof names);
         if (section.sh_type == SHT_DYNAMIC) {
-            read_dynamic(str_sub(file, section.sh_offset, section.sh_size),
-                         str_sub(file, names.sh_offset, names.sh_size), &elf);
+            elf.dynamic = str_sub(file, section.sh_offset, section.sh_size);
+            elf.strings = str_sub(file, names.sh_offset, names.sh_size);
+            read_dynamic(&elf);
         }
     }
     return elf;
@@ -78,4 +88,32 @@ struct elf elf_read(const char *path, struct strbuf *bytes)
         strbuf_add(bytes, head, (size_t)n);
     }
     return elf_parse(strbuf_str(bytes));
+}
+
+/* Nothing moves in the file. The entry replaces DT_DEBUG, and its text replaces the
+ * name of a weak symbol that only gprof defines. glibc ignores DT_DEBUG in a library.
+ */
+bool elf_set_rpath(struct strbuf *file, bool is_program)
+{
+    static const char rpath[] = "$ORIGIN/lib";
+    struct elf elf = elf_parse(strbuf_str(file));
+    size_t name = str_find(elf.strings, STR_LIT("__gmon_start__"));
+    if (is_program && name >= elf.strings.len) {
+        return false;
+    }
+    if (is_program) {
+        memcpy(file->ptr + (elf.strings.ptr - file->ptr) + name, rpath, sizeof rpath);
+    }
+    for (size_t at = 0; at < elf.dynamic.len; at += sizeof(Elf64_Dyn)) {
+        Elf64_Dyn entry;
+        read_struct(elf.dynamic, at, &entry, sizeof entry);
+        if (entry.d_tag == DT_RPATH || entry.d_tag == DT_RUNPATH
+            || entry.d_tag == DT_DEBUG) {
+            entry = is_program ? (Elf64_Dyn){ DT_RPATH, { name } }
+                               : (Elf64_Dyn){ DT_DEBUG, { 0 } };
+            memcpy(file->ptr + (elf.dynamic.ptr - file->ptr) + at, &entry,
+                   sizeof entry);
+        }
+    }
+    return elf.machine != 0;
 }

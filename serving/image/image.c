@@ -102,9 +102,17 @@ static void set_variables(struct build *b)
             b->config->python_env != NULL ? IMAGE_ENV "/bin:" IMAGE_WINNOW
                                           : IMAGE_WINNOW,
             PATH_DEFAULT);
-    /* Relative to the program, so the model's programs do not get winnow's libraries.
-     */
-    prepend(b, "LD_LIBRARY_PATH", "$ORIGIN/lib", "");
+    /* conda's packages look for these where the environment was created. */
+    static const char *const moved[][2] = {
+        { "PYTHONTZPATH", IMAGE_ENV "/share/zoneinfo" },
+        { "SSL_CERT_FILE", IMAGE_ENV "/ssl/cacert.pem" }
+    };
+    for (size_t i = 0; i < ARRAY_LEN(moved); i++) {
+        if (json_str(b->env, moved[i][0]) == NULL
+            && rootfs_find(b->root, moved[i][1]) != NULL) {
+            json_put_str(b->env, moved[i][0], moved[i][1]);
+        }
+    }
     const struct node *bin = rootfs_find(b->root, IMAGE_ENV "/bin");
     if (bin != NULL && map_str_has(&bin->children, STR_LIT("python3"))) {
         if (rootfs_find(bin, "python3") == NULL) {

@@ -33,11 +33,11 @@ struct node {
     struct map_str children;
     struct node *parent; /* of the root: itself */
     char *name;
-    char *link;     /* its target; NULL: not a link */
-    char *source;   /* on this machine; NULL: from the base */
-    mode_t mode;    /* with the type */
-    size_t layer;   /* the last one that has it */
-    uint64_t glibc; /* of the C library, as in struct elf */
+    char *link;          /* its target; NULL: not a link */
+    char *source;        /* on this machine; NULL: from the base */
+    mode_t mode;         /* with the type */
+    size_t layer;        /* the last one that has it */
+    uint64_t glibc, gcc; /* of the base's C and C++ libraries, as in struct elf */
 };
 
 struct build {
@@ -83,16 +83,22 @@ void rootfs_fini(struct build *b);
 struct elf {
     unsigned machine;   /* 0: not an ELF file */
     const char *loader; /* NULL: none */
+    const char *rpath;  /* or RUNPATH; NULL: none */
     const char *needed[64];
     size_t needed_len;
-    uint64_t glibc; /* the highest N of its symbol versions GLIBC_2.N */
+    uint64_t glibc;              /* the highest N of its symbol versions GLIBC_2.N */
+    uint64_t gcc;                /* the same for GLIBCXX_3.4.N and GCC_N */
+    struct str dynamic, strings; /* sections */
 };
 /* The file is followed by a NUL. */
 struct elf elf_parse(struct str file);
 /* Reads all of an ELF file into `bytes`, and only the start of any other. */
 struct elf elf_read(const char *path, struct strbuf *bytes);
+/* Gives a program the RPATH $ORIGIN/lib, and removes that of a library. */
+bool elf_set_rpath(struct strbuf *file, bool is_program);
 
 /* verify.c: refuses or warns about an image that cannot start. */
+const struct node *image_library(const struct build *b, const char *name);
 void verify_elf(struct build *b, const struct node *node, const struct elf *elf);
 void verify_model(struct build *b);
 

@@ -84,6 +84,18 @@ add_header(struct build *b, const char *path, struct scan_entry entry)
     return node;
 }
 
+static struct node *
+add_bytes(struct build *b, const char *path, struct str bytes, bool executable)
+{
+    struct node *node = add_header(b, path,
+                                   (struct scan_entry){ .kind = PACKAGE_FILE,
+                                                        .executable = executable,
+                                                        .size = bytes.len });
+    member_add(b, bytes.ptr, bytes.len);
+    member_add(b, zeros, tar_padding(bytes.len));
+    return node;
+}
+
 /* `prefix` is the directory of an environment, whose scripts name it in their first
  * line; or NULL. */
 static void
@@ -221,6 +233,32 @@ static void layer_end(struct build *b, size_t position)
     json_array_insert_new(b->layers, position, layer);
 }
 
+/* A process has only one C++ runtime, and a worker loads the model's C library, which
+ * may need the image's. So winnow uses that one too, unless it is older than `ours`. */
+static bool
+replaces_runtime(const struct node *node, const char *name, const char *ours)
+{
+    AUTO_STRBUF struct strbuf one = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf other = STRBUF_INIT(SIZE_MAX / 2);
+    return node != NULL
+           && str_list_has(STR_LIT("libstdc++.so.6 libgcc_s.so.1"), ' ', name)
+           && (node->source != NULL ? elf_read(node->source, &one).gcc : node->gcc)
+                  >= elf_read(ours, &other).gcc;
+}
+
+/* An RPATH, unlike LD_LIBRARY_PATH, is not inherited by the model's programs. */
+static void
+add_elf(struct build *b, const char *source, const char *path, bool is_program)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(SIZE_MAX / 2);
+    elf_read(source, &bytes);
+    if (!elf_set_rpath(&bytes, is_program)) {
+        build_fail(b, ERR_UNSUPPORTED,
+                   "cannot set the RPATH of '%s': use winnow's portable build", source);
+    }
+    add_bytes(b, path, strbuf_str(&bytes), is_program)->source = mem_strdup(source);
+}
+
 /* Takes the copy that this process has loaded, so it fits any kind of installation. */
 static void add_library(struct build *b, const char *name)
 {
@@ -235,7 +273,13 @@ static void add_library(struct build *b, const char *name)
         build_fail(b, ERR_NOTFOUND, "cannot find winnow's library '%s'", name);
         return;
     }
-    add_file(b, loaded->l_name, path, NULL);
+    AUTO_FREE char *in_env = mem_printf(IMAGE_ENV "/lib/%s", name);
+    struct scan_entry link = { .kind = PACKAGE_LINK, .target = in_env };
+    if (replaces_runtime(rootfs_find(b->root, in_env), name, loaded->l_name)) {
+        add_header(b, path, link)->source = mem_strdup(loaded->l_name);
+    } else if (!replaces_runtime(image_library(b, name), name, loaded->l_name)) {
+        add_elf(b, loaded->l_name, path, false);
+    }
     dlclose(library);
 }
 
@@ -247,7 +291,7 @@ void layer_add_winnow(struct build *b, size_t position)
     }
     layer_begin(b, IMAGE_WINNOW "/lib/");
     size_t first = b->nodes.len;
-    add_file(b, "/proc/self/exe", IMAGE_WINNOW "/winnow", NULL);
+    add_elf(b, "/proc/self/exe", IMAGE_WINNOW "/winnow", true);
     add_file(b, helper, IMAGE_WINNOW "/winnow-trial", NULL);
     /* Each library becomes a node, so the loop reaches its dependencies too. */
     for (size_t i = first; i < b->nodes.len && build_ok(b); i++) {
@@ -288,10 +332,7 @@ void layer_add_model(struct build *b)
     if (model->name != NULL) {
         AUTO_FREE char *text =
             mem_printf("%s/%lld", model->name, (long long)model->version);
-        struct scan_entry entry = { .kind = PACKAGE_FILE, .size = strlen(text) };
-        add_header(b, IMAGE_MODEL "/" MODEL_VERSION_FILE, entry);
-        member_add(b, text, entry.size);
-        member_add(b, zeros, tar_padding(entry.size));
+        add_bytes(b, IMAGE_MODEL "/" MODEL_VERSION_FILE, str_from(text), false);
     }
     layer_end(b, json_array_size(b->layers));
 }

@@ -17,7 +17,7 @@
 /* Limits the chain of a script, its interpreter, and so on, as Linux does. */
 #define INTERPRETERS_MAX 5
 
-static const struct node *find_library(const struct build *b, const char *name)
+const struct node *image_library(const struct build *b, const char *name)
 {
     AUTO_FREE char *path =
         mem_printf("%s:" LIBRARY_PATH, json_text(b->env, "LD_LIBRARY_PATH"));
@@ -37,7 +37,7 @@ static const struct node *find_program(const struct build *b, const char *name)
 
 void verify_elf(struct build *b, const struct node *node, const struct elf *elf)
 {
-    const struct node *libc = find_library(b, "libc.so.6");
+    const struct node *libc = image_library(b, "libc.so.6");
     if (elf->machine != IMAGE_MACHINE) {
         build_fail(b, ERR_UNSUPPORTED, "'%s' is not built for %s: compile it again",
                    node->name, IMAGE_ARCHITECTURE);
@@ -55,9 +55,16 @@ void verify_elf(struct build *b, const struct node *node, const struct elf *elf)
                        ? ", or use winnow's portable build"
                        : "");
     }
+    AUTO_STRBUF struct strbuf near = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_adds(&near, ".:lib:../lib");
+    for (struct str one, rest = str_from(elf->rpath);
+         str_split_next(&rest, ':', &one);) {
+        size_t origin = str_starts(one, STR_LIT("$")) ? str_chr(one, '/') + 1 : 0;
+        strbuf_addf(&near, ":%.*s", STR_ARG(str_sub(one, origin, one.len)));
+    }
     for (size_t i = 0; i < elf->needed_len && build_ok(b); i++) {
-        if (rootfs_search(node->parent, ".:lib:../lib", elf->needed[i]) == NULL
-            && find_library(b, elf->needed[i]) == NULL) {
+        if (rootfs_search(node->parent, near.ptr, elf->needed[i]) == NULL
+            && image_library(b, elf->needed[i]) == NULL) {
             b->config->warn("warning: '%s' needs %s, which is not in the image's "
                             "library directories: add it to the base",
                             node->name, show_path(elf->needed[i]).text);
@@ -269,7 +276,7 @@ static const char *c_library(const struct build *b)
     bool fits = booster_check_loader(model, NULL) == ERR_OK
                 && booster_check_inputs(model, NULL) == ERR_OK;
     for (const char *const *name = ops->names; fits && *name != NULL; name++) {
-        if (find_library(b, *name) != NULL
+        if (image_library(b, *name) != NULL
             || (find_program(b, IMAGE_ENV "/bin/python3") != NULL
                 && rootfs_search(b->root, IMAGE_ENV "/lib", *name) != NULL)) {
             return ops->name;
@@ -313,5 +320,14 @@ void verify_model(struct build *b)
     }
     if (build_ok(b)) {
         verify_python(b);
+    }
+    for (size_t i = 0; i < b->nodes.len && build_ok(b); i++) {
+        const struct node *node = b->nodes.ptr[i];
+        if (node->source != NULL
+            && glob_part_match(STR_LIT("_*editable_*.pth"), str_from(node->name))) {
+            b->config->warn(
+                "warning: '%s' only points to a package: install it without -e",
+                node->source);
+        }
     }
 }

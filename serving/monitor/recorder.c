@@ -357,11 +357,14 @@ recorder_set_keep(struct recorder_config *config, const char *keep, struct err *
 enum err_code
 recorder_prepare(struct model_folder *folder, const char *id_column, struct err *err)
 {
-    if (folder->version == 0) {
+    if (folder->version == 0 || folder->is_in_image) {
+        const char *remedy = folder->is_in_image
+                                 ? "an image has no registry"
+                                 : "register this one with winnow models add";
         model_folder_close(folder);
         return err_set(err, ERR_USAGE,
-                       "--watch needs a registered model, such as NAME@ALIAS: register "
-                       "this one with winnow models add");
+                       "--watch needs a registered model, such as NAME@ALIAS: %s",
+                       remedy);
     }
     folder->model.id_column = id_column;
     return ERR_OK;

@@ -10,6 +10,7 @@ import platform
 import re
 import shutil
 import struct
+import subprocess
 import tarfile
 import urllib.request
 
@@ -18,6 +19,7 @@ from lab import equal, main
 ARCHITECTURE, MACHINE = {"x86_64": ("amd64", 62), "aarch64": ("arm64", 183)}[platform.machine()]
 DOCKER = "application/vnd.docker."
 NAME = '7 "Größe" #x_'
+NEEDED, RUNPATH = 1, 29
 SITE = "env/lib/python3.11/site-packages/"
 TAG = "org.opencontainers.image.ref.name"
 GLIBC = ["m.so.6", "dl.so.2", "rt.so.1", "pthread.so.0", "resolv.so.2", "util.so.1"]
@@ -28,14 +30,21 @@ signature: {inputs: '[{"name": "x", "type": "long"}]'}
 PYTHON = "flavors:\n  python_function:\n    loader_module: own.model\n    python_version: 3.12.1\n"
 
 
-def libc(minor):
-    """An ELF file with a dynamic section and its strings."""
-    strings = b"\0GLIBC_2.2.5\0GLIBC_2.%d\0" % minor
+def elf(*entries, version=b""):
+    """An ELF file with a dynamic section of (tag, text) entries, and its strings."""
+    strings, dynamic = b"\0GLIBC_2.2.5\0%s\0" % version, b""
+    for tag, text in entries:
+        dynamic += struct.pack("<qQ", tag, len(strings))
+        strings += text + b"\0"
     head = struct.pack("<16sHHIQQQIHHHHHH", b"\x7fELF\2\1\1", 3, MACHINE, 1, 0, 0, 64, 0, 64, 0, 0,
                        64, 2, 0)
-    sections = [struct.pack("<IIQQQQIIQQ", 0, kind, 0, 0, 192, size, 1, 0, 0, 0)
-                for kind, size in [(6, 0), (3, len(strings))]]
-    return head + b"".join(sections) + strings
+    sections = [struct.pack("<IIQQQQIIQQ", 0, kind, 0, 0, at, len(data), 1, 0, 0, 0)
+                for kind, at, data in [(6, 192, dynamic), (3, 192 + len(dynamic), strings)]]
+    return head + b"".join(sections) + dynamic + strings
+
+
+def libc(minor):
+    return elf(version=b"GLIBC_2.%d" % minor)
 
 
 def system(minor=99):
@@ -136,6 +145,7 @@ def write_environment(lab):
         lab.write(SITE + name, "")
     lab.write(SITE + "__pycache__/by_hash.pyc", "xxxx\1")
     os.chmod(lab.write("env/bin/python3.11", ""), 0o755)
+    lab.write("env/share/zoneinfo/UTC", "")
     prefix = os.path.realpath(lab.path("env"))
     os.symlink(prefix + "/bin/python3.11", lab.path("env/bin/python3"))
     os.link(lab.write("env/bin/tool", f"#!{prefix}/bin/python3\npass\n"), lab.path("env/bin/same"))
@@ -148,6 +158,8 @@ def check_structure(image):
     assert "A=b=c" in process["Env"] and process["User"] == "65532:65532", process
     assert process["Entrypoint"][0][1:] in image.layer(2).getnames(), process
     assert "opt/winnow/lib/libc.so.6" not in image.layer(2).getnames()
+    assert "PYTHONTZPATH=/opt/winnow/env/share/zoneinfo" in process["Env"], process
+    assert not re.search("LD_LIBRARY_PATH|SSL_CERT_FILE", str(process)), process
     env = image.layer(3)
     equal(env.getmember("opt/winnow/env/bin/python3").linkname, "/opt/winnow/env/bin/python3.11")
     equal(env.extractfile("opt/winnow/env/bin/same").read(),
@@ -156,6 +168,15 @@ def check_structure(image):
     assert re.search(r'^  name: "[a-z][-a-z0-9]{,61}[a-z0-9]"$', image.deployment, re.M)
     assert image.descriptor["annotations"]["io.containerd.image.name"] in image.deployment
     assert "warning" not in image.err, image.err
+
+
+def check_own_libraries(lab, image):
+    """The loader finds every library of the layer there, without a variable."""
+    image.layer(2).extractall(lab.path("own"))
+    top = os.path.realpath(lab.path("own/opt/winnow"))
+    listing = subprocess.check_output([top + "/winnow"], env={"LD_TRACE_LOADED_OBJECTS": "1"})
+    equal(sorted(re.findall(re.escape(top) + r"/lib/(\S+)", listing.decode())),
+          sorted(os.listdir(top + "/lib")))
 
 
 def check_reproducible(lab, image):
@@ -168,28 +189,31 @@ def check_reproducible(lab, image):
     with tarfile.open(lab.path("base.tar")) as archive:
         archive.extractall(lab.path("layout"))
     lab.winnow("models", "add", NAME, "./m", env=other)
-    again = Image(lab, NAME + "/1", "--base", "layout:multi", "--python-env", "linked", env=other)
+    again = Image(lab, NAME + "/1", "--base", "oci:layout:multi", "--python-env", "linked", env=other)
     assert again.files == image.files
     os.umask(umask)
 
 
 def check_served_name(lab, image):
     image.layer(4).extractall(lab.path("root"))
-    server = lab.start("serve", "root/opt/ml/model", "--http", "127.0.0.1:0", "--web", "none",
-                       env={"WINNOW_HOME": lab.path("container")})
+    serve = ["serve", "root/opt/ml/model", "--http", "127.0.0.1:0", "--web", "none"]
+    lab.fails(*serve, "--watch", "5s", status=2, says="an image has no registry")
+    server = lab.start(*serve, env={"WINNOW_HOME": lab.path("container")})
     url = server.wait_out(r"serving .* at (http://\S+)").group(1)
     with urllib.request.urlopen(url + "/metrics") as response:
         assert r'model="7 \"Größe\" #x_/1"' in response.read().decode()
+    assert not os.path.exists(lab.path("root/opt/ml/model/scratch")), "the command ran in place"
 
 
 def two_versions(lab):
     options = ["--base", write_base(lab, "base.tar", system(), {"etc/motd": b"hello"}),
                "--python-env", "env"]
-    write_model(lab)
+    write_model(lab, SCRIPT.replace("read -r header;", ": >scratch || exit; read -r header;"))
     write_environment(lab)
     lab.winnow("models", "add", NAME, "./m")
     first = Image(lab, NAME + "/1", *options)
     check_structure(first)
+    check_own_libraries(lab, first)
     check_reproducible(lab, first)
     check_served_name(lab, first)
 
@@ -204,12 +228,33 @@ def two_versions(lab):
     assert all(text in line for text, line in zip(expected, second.err.splitlines())), second.err
 
 
+def dependencies(lab):
+    write_environment(lab)
+    lab.write(SITE + "__editable__.own-1.pth", "/home/me/src\n")
+    lab.write("m/MLmodel", COMMAND)
+    os.mkdir(lab.path("m/l"))
+    program = elf((NEEDED, b"a.so"), (NEEDED, b"b.so"), (RUNPATH, b"/x:$ORIGIN/l"))
+    for name, content in {"m/score": program, "m/l/a.so": elf(),
+                          "env/lib/libstdc++.so.6": elf(version=b"GLIBCXX_3.4.999")}.items():
+        with open(lab.path(name), "wb") as file:
+            file.write(content)
+        os.chmod(lab.path(name), 0o755)
+    base = write_base(lab, "base.tar", {**system(), "lib/libgcc_s.so.1": elf(version=b"GCC_3.0")})
+    image = Image(lab, "./m", "--base", base, "--python-env", "env")
+    expected = ["'score' needs b.so", "own-1.pth' only points", "wrote"]
+    assert all(text in line for text, line in zip(expected, image.err.splitlines())), image.err
+    equal({one.linkname for one in image.layer(1)}, {"", "/opt/winnow/env/lib/libstdc++.so.6"})
+    assert "opt/winnow/lib/libgcc_s.so.1" in image.layer(1).getnames()
+
+
 def bad_bases(lab):
     write_model(lab)
     base = write_base(lab, "base.tar", system(), {"etc/motd": b"hello"})
     refused(lab, "base.tar", ["several images", "other, multi"])
     refused(lab, "base.tar:other", "linux/s390x")
-    refused(lab, "base.tar:none", "no image")
+    refused(lab, "base.tar:none", "no image with that tag")
+    lab.fails("models", "image", "./m", "--base", base, "-o", "base.tar", status=2,
+              says="is the base")
     refused(lab, "absent", "OCI layout")
     refused(lab, "m/score", "OCI layout")
     refused(lab, base, "--image", "--image", 'a"b')
@@ -241,4 +286,4 @@ def images_that_cannot_start(lab):
     refused(lab, base, "Python package pandas", "--python-env", "env")
 
 
-main(two_versions, bad_bases, images_that_cannot_start)
+main(two_versions, dependencies, bad_bases, images_that_cannot_start)
