@@ -719,6 +719,7 @@ enum err_code coordinator_create(const struct coordinator_config *config,
     open_bucket(c);
     c->uploads = make_uploads(c, config->artifact_quota_bytes);
     queries_init(&c->packages, c->loop, c->home, on_query_done, current_policy, c);
+    c->packages.quota_bytes = config->artifact_quota_bytes;
     notices_open(c);
     c->webhooks = registry_webhooks_open(c);
     pool_jobs_open(c, config);

@@ -324,10 +324,10 @@ void opt_duration_ms(struct opt_reader *r, enum opt_id id, int64_t *out)
         return;
     }
     if (num_parse_duration_ms(str_from(text), &value) != ERR_OK || value <= 0) {
-        r->code =
-            err_set(r->err, ERR_USAGE,
-                    "%s is '%s', expected a duration with a unit, such as 500ms or 30s",
-                    opt_name(id), text);
+        r->code = err_set(
+            r->err, ERR_USAGE,
+            "%s is '%s', expected a duration above 0 with a unit, such as 500ms or 30s",
+            opt_name(id), text);
         return;
     }
     *out = value;

@@ -14,27 +14,19 @@
 
 #define EXIT_TOO_FEW_ROWS 3
 
-static void add_importance(struct look *look, const struct model_ref *ref, json_t *list)
-{
-    AUTO_JSON json_t *request = model_ref_args(ref);
-    AUTO_JSON json_t *response = NULL;
-    IGNORE_ERR(look_track(look, EP_VERSION_GET, request, &response, NULL), "optional");
-    AUTO_JSON json_t *importance =
-        importance_read(look, json_object_get(response, "model_version"));
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *column = json_array_get(list, i);
-        json_copy_member(importance_of_column(importance, json_text(column, "name")),
-                         "importance", column, "importance");
-    }
-}
-
 /* Blanks unknown figures. The others keep two significant digits, so that a small share
  * does not look like 0. */
 static void shorten(json_t *row, const struct output_column *columns, size_t len)
 {
     const json_t *failed = json_array_get(json_object_get(row, "failed"), 0);
-    if (failed != NULL) {
-        AUTO_FREE char *note = mem_printf("fails %s", json_string_value(failed));
+    const char *group = json_str(row, "importance_group");
+    if (failed != NULL || group != NULL) {
+        const char *first =
+            failed != NULL ? json_string_value(failed) : json_text(row, "note");
+        AUTO_FREE char *note = mem_printf(
+            "%s%s%s%s%s", failed != NULL ? "fails " : "", first,
+            group != NULL && first[0] != '\0' ? "; " : "",
+            group != NULL ? "importance of the group " : "", text_or(group, ""));
         json_put_str(row, "note", note);
     }
     for (size_t i = 0; i < len; i++) {
@@ -79,12 +71,15 @@ static void print_heading(const json_t *report, struct strbuf *out)
     strbuf_addf(out, "/%lld, window %.8s: %s from ", json_int(report, "version"),
                 json_text(window, "run_id"), length);
     output_cell_as(json_object_get(window, "start_time"), OUTPUT_TIME, out);
-    strbuf_addf(
-        out, "%s\n%lld of %lld rows compared with %lld reference rows%s: %s\n\n",
-        json_flag(window, "open") ? ", still open" : "", json_int(report, "rows"),
-        json_int(report, "rows_seen"), json_int(report, "reference_rows"),
-        json_flag(report, "stored") ? " (stored report)" : "",
-        json_text(report, "verdict"));
+    strbuf_addf(out,
+                "%s\n%lld of %lld rows compared with %lld reference rows%s: %s\n\n",
+                json_flag(window, "open")    ? ", still open"
+                : json_flag(window, "stale") ? ", stale"
+                                             : "",
+                json_int(report, "rows"), json_int(report, "rows_seen"),
+                json_int(report, "reference_rows"),
+                json_flag(report, "stored") ? " (stored report)" : "",
+                json_text(report, "verdict"));
 }
 
 static int print_report(json_t *report, enum output_format format, struct strbuf *out)
@@ -120,6 +115,7 @@ static void print_list(json_t *reports, enum output_format format, struct strbuf
         { "drifting", "drifting", OUTPUT_TEXT },
         { "gap", "largest gap", OUTPUT_TEXT },
         { "column", "in column", OUTPUT_TEXT },
+        { "stored", "stored report", OUTPUT_TEXT },
     };
     for (size_t i = 0; format != OUTPUT_JSON && i < json_array_size(reports); i++) {
         json_t *row = json_array_get(reports, i);
@@ -164,8 +160,7 @@ enum err_code models_drift(struct models *models, struct err *err)
         print_list(reports, models->format, &models->out);
     } else {
         json_t *report = json_array_get(reports, 0);
-        ref.version = json_int(report, "version");
-        add_importance(models->look, &ref, json_object_get(report, "columns"));
+        importance_add_to_drift(models->look, report);
         models->status = print_report(report, models->format, &models->out);
     }
     return ERR_OK;

@@ -180,10 +180,12 @@ static int score_run(struct score *score, const char *input)
     int open = uv_run(&score->loop, UV_RUN_DEFAULT);
     ASSERT(open == 0);
     scorer_stop_workers(score->scorer);
-    if (code == ERR_OK && score->err.code == ERR_OK) {
-        scorer_save_sample(score->scorer);
+    int result = code == ERR_OK ? print_result(score) : output_fail(&err);
+    if (result == 0 && opt_given(score->opts, OPT_WATCH_FILE)
+        && scorer_save_sample(score->scorer, &err) != ERR_OK) {
+        return output_fail(&err);
     }
-    return code == ERR_OK ? print_result(score) : output_fail(&err);
+    return result;
 }
 
 int cmd_score(const struct opts *opts)

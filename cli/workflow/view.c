@@ -45,6 +45,11 @@ static void warn_of_sweep(const struct call *call, const struct call_step *step)
 static const char *state_of(const struct call_step *step)
 {
     bool is_reused = step->state == STEP_FINISHED && json_flag(step->record, "reused");
+    const json_t *request =
+        json_object_get(json_object_get(step->record, "check"), "request");
+    if (request != NULL && json_str(request, "closed_by") == NULL) {
+        return "awaits approval";
+    }
     return is_reused ? "reused" : json_text(step->record, "state");
 }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/num.h"
 #include "base/str.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -166,6 +167,23 @@ enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *e
                ? ERR_OK
                : err_set(err, ERR_FULL,
                          "the home's disk has no free space for artifacts");
+}
+
+enum err_code artifact_files_fit_quota(const char *home,
+                                       uint64_t quota,
+                                       uint64_t bytes,
+                                       struct err *err)
+{
+    const struct blob_hashes none = { .items = { 0 } };
+    char text[NUM_TEXT_SIZE];
+    if (quota == 0 || artifact_files_tidy(home, NULL, &none) + bytes <= quota) {
+        return ERR_OK;
+    }
+    (void)num_format_size_bytes(quota, text);
+    return err_set(err, ERR_FULL,
+                   "the quota of %s for artifacts is used up: delete runs, or raise "
+                   "the coordinator's --artifact-quota",
+                   text);
 }
 
 /* Appends up to `limit` bytes from offset on. */

@@ -49,6 +49,12 @@ void artifact_files_refuse(const char *dir,
 enum err_code
 artifact_files_fit(const char *home, uint64_t bytes, struct err *err) MUST_USE;
 
+/* ERR_FULL unless so many more bytes fit the quota (0: none). Counts the directory. */
+enum err_code artifact_files_fit_quota(const char *home,
+                                       uint64_t quota,
+                                       uint64_t bytes,
+                                       struct err *err) MUST_USE;
+
 /* The verb of clients that is answered with the bytes themselves. */
 #define ARTIFACT_READ_VERB "artifact_bytes"
 /* Most of them at once. */

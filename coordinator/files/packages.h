@@ -34,6 +34,8 @@ enum err_code package_put(const char *home,
 /* The same for a file that some run or logged model has by then: one that none has is
  * removed at any time. */
 #define ARTIFACT_PUT_VERB "artifact_put"
+/* With only this argument, a number of bytes, it asks whether they fit the quota. */
+#define ARTIFACT_ROOM_ARG "room_for"
 enum err_code artifact_put(const char *home,
                            const json_t *args,
                            struct str piece,

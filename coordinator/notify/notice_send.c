@@ -25,8 +25,9 @@
 #define COMMAND_SHOWN    60
 /* Runs $1 in the background, where it would otherwise lose its input. */
 #define DETACH_SCRIPT                                                                  \
-    "exec 3<&0; { /bin/sh -c \"$1\" <&3 3<&- || "                                      \
-    "echo \"winnow: the command for '$WINNOW_EVENT' exited with status $?\"; } &"
+    "exec 3<&0; { /bin/sh -c \"$1\" <&3 3<&- || { s=$?; [ $s = 99 ] && "               \
+    "s='99 (in a workflow: the model was refused or awaits approval)'; "               \
+    "echo \"winnow: the command for '$WINNOW_EVENT' exited with status $s\"; }; } &"
 
 /* ---- to a command ---- */
 

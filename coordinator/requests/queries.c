@@ -19,7 +19,7 @@
 #include <uv.h>
 
 #include "base/assert.h"
-#include "base/json.h"
+#include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
@@ -180,6 +180,13 @@ static enum err_code query_answer(struct query *query, struct err *err)
     const char *home = query->owner->home;
     AUTO_JSON json_t *args = NULL;
     enum err_code code = json_parse(query->args, strlen(query->args), &args, err);
+    if (json_int(args, ARTIFACT_ROOM_ARG) > 0
+        && strcmp(query->verb, ARTIFACT_PUT_VERB) == 0) {
+        strbuf_adds(&query->text, "{}");
+        return artifact_files_fit_quota(home, query->owner->quota_bytes,
+                                        (uint64_t)json_int(args, ARTIFACT_ROOM_ARG),
+                                        err);
+    }
     if (code == ERR_OK
         && (strcmp(query->verb, PACKAGE_PUT_VERB) == 0
             || strcmp(query->verb, ARTIFACT_PUT_VERB) == 0)) {

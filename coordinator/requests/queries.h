@@ -52,7 +52,8 @@ struct queries {
     queries_done_fn done;
     queries_policy_fn policy;
     void *ctx;
-    const char *dir; /* NULL: no answer becomes a file */
+    uint64_t quota_bytes; /* of all artifacts; 0: none */
+    const char *dir;      /* NULL: no answer becomes a file */
     queries_file_fn done_file;
     struct list waiting;
     size_t running;

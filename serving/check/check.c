@@ -21,7 +21,9 @@
 #include "serving/monitor/reference.h"
 #include "serving/monitor/window.h"
 
-#define TEXT_BYTES_MAX ((size_t)1024 * 1024)
+/* The last evaluation as a baseline, of a version that has a result of its own. */
+#define CHECK_TAG_BASELINE CHECK_TAG "baseline"
+#define TEXT_BYTES_MAX     ((size_t)1024 * 1024)
 
 static void side_fini(struct side *side)
 {
@@ -302,17 +304,19 @@ static enum err_code prepare_own(struct check *check, struct err *err)
 static enum err_code prepare_other(struct check *check, struct err *err)
 {
     struct side *other = &check->other;
-    const char *run = version_tag(other->version, CHECK_TAG_RUN);
+    static const char *const tags[] = { CHECK_TAG_RUN, CHECK_TAG_BASELINE };
     if (check->baseline != BASELINE_OTHER) {
         return ERR_OK;
     }
     if (check->config.step != NULL) {
         return prepare_in_step(check, other, err);
     }
-    if (!is_protected(check)
-        && check_trial_cached(check->config.where, run, &check->data)) {
-        other->run = mem_strdup(run);
-        return ERR_OK;
+    for (size_t i = 0; i < ARRAY_LEN(tags) && !is_protected(check); i++) {
+        const char *run = version_tag(other->version, tags[i]);
+        if (check_trial_cached(check->config.where, run, &check->data)) {
+            other->run = mem_strdup(run);
+            return ERR_OK;
+        }
     }
     return open_folder(check, other, err);
 }
@@ -553,6 +557,11 @@ keep(const struct check *check, const struct side *side, struct err *err)
 {
     AUTO_STRBUF struct strbuf metrics = STRBUF_INIT(TEXT_BYTES_MAX);
     const char *slash = strrchr(check->data.path, '/');
+    /* The result, data and metrics that a version shows must be of one check. */
+    if (side == &check->other
+        && version_tag(side->version, CHECK_TAG_RESULT)[0] != '\0') {
+        return set_tag(check, side, CHECK_TAG_BASELINE, side->run, err);
+    }
     add_metrics(side->metrics, &metrics);
     enum err_code code = set_tag(check, side, CHECK_TAG_DATA,
                                  slash != NULL ? slash + 1 : check->data.path, err);
@@ -642,12 +651,14 @@ static enum err_code judge(struct check *check, struct err *err)
         return err->code;
     }
     /* A repetition keeps the record of the comparison that the version has won. */
-    if (check->conditions.len == 0 || has_passed) {
+    if (has_passed
+        || (check->conditions.len == 0
+            && version_tag(check->own.version, CHECK_TAG_RESULT)[0] == '\0')) {
         return ERR_OK;
     }
     AUTO_FREE char *result = check_verdict(check);
     enum err_code code = set_tag(check, &check->own, CHECK_TAG_RESULT, result, err);
-    return code == ERR_OK
+    return code == ERR_OK && check->conditions.len > 0
                ? set_tag(check, &check->own, CHECK_TAG_PASSED,
                          check->passed && check->config.step != NULL ? terms.hex : "",
                          err)

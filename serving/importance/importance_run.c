@@ -45,7 +45,8 @@ importance_run(struct check *check, bool is_remote, json_t **out, struct err *er
     return where_track(where, EP_VERSION_SET_TAG, request, &response, err);
 }
 
-json_t *importance_read(struct look *look, const json_t *version)
+/* NULL: the version has none, or it cannot be read. */
+static json_t *importance_read(struct look *look, const json_t *version)
 {
     const char *run = version_tag(version, IMPORTANCE_TAG_RUN);
     json_t *result = NULL;
@@ -56,7 +57,7 @@ json_t *importance_read(struct look *look, const json_t *version)
     return result;
 }
 
-const json_t *importance_of_column(const json_t *importance, const char *column)
+static const json_t *importance_of_column(const json_t *importance, const char *column)
 {
     const json_t *entries = json_object_get(importance, "columns");
     for (size_t i = 0; i < json_array_size(entries); i++) {
@@ -69,4 +70,24 @@ const json_t *importance_of_column(const json_t *importance, const char *column)
         }
     }
     return NULL;
+}
+
+void importance_add_to_drift(struct look *look, json_t *report)
+{
+    const json_t *columns = json_object_get(report, "columns");
+    AUTO_JSON json_t *request = json_object_with("name", json_text(report, "model"));
+    AUTO_JSON json_t *response = NULL;
+    json_copy_member(report, "version", request, "version");
+    IGNORE_ERR(look_track(look, EP_VERSION_GET, request, &response, NULL), "optional");
+    AUTO_JSON json_t *importance =
+        importance_read(look, json_object_get(response, "model_version"));
+    for (size_t i = 0; i < json_array_size(columns); i++) {
+        json_t *column = json_array_get(columns, i);
+        const json_t *entry =
+            importance_of_column(importance, json_text(column, "name"));
+        json_copy_member(entry, "importance", column, "importance");
+        if (json_array_size(json_object_get(entry, "members")) > 1) {
+            json_copy_member(entry, "name", column, "importance_group");
+        }
+    }
 }

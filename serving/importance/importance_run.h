@@ -16,11 +16,8 @@ enum err_code importance_run(struct check *check,
                              json_t **out,
                              struct err *err) MUST_USE;
 
-/* The result for a version as model-versions/get returns it; owned. NULL: it has none,
- * or it cannot be read. */
-json_t *importance_read(struct look *look, const json_t *version) MUST_USE;
-/* The entry of `columns` whose members include the column; borrowed. NULL: none, or
- * `importance` is NULL. */
-const json_t *importance_of_column(const json_t *importance, const char *column);
+/* Adds "importance", and "importance_group" if it is a group's, to the columns of a
+ * drift report that has "model" and "version". */
+void importance_add_to_drift(struct look *look, json_t *report);
 
 #endif

@@ -81,6 +81,17 @@ char *alert_rule_step(const char *state, const json_t *reference, const json_t *
     return mem_printf("%s %s", json_text(reference, "id"), flags);
 }
 
+void alert_rule_withdraw(char *state, const char *other, const json_t *reference)
+{
+    const struct str flags = flags_of(other, reference);
+    const size_t len = flags_of(state, reference).len;
+    char *own = state + strlen(state) - len;
+    for (size_t i = 0; i < len; i++) {
+        bool is_covered = str_at(flags, i) == RAISED || str_at(flags, i) == ALERTING;
+        own[i] = (char)(own[i] == RAISED && is_covered ? ALERTING : own[i]);
+    }
+}
+
 json_t *
 alert_rule_raised(const char *state, const json_t *reference, const json_t *report)
 {

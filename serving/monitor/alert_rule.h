@@ -9,6 +9,8 @@
 /* The state after an ended window; mem_free. A state of another reference counts as
  * none, like "". */
 char *alert_rule_step(const char *state, const json_t *reference, const json_t *report);
+/* Withdraws the alerts of the columns that are alerting in another state. */
+void alert_rule_withdraw(char *state, const char *other, const json_t *reference);
 /* The columns of the report that raised an alert in the step to this state; new. */
 json_t *
 alert_rule_raised(const char *state, const json_t *reference, const json_t *report);

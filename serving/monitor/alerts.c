@@ -31,6 +31,7 @@ struct alerts {
     json_t *requirements;
     json_t *targets; /* the first has no key, and stands for the log and the registry */
     json_t *sent;    /* the runs and targets that need no more sending */
+    json_t *warned;  /* the kinds of the reports' warnings */
     struct notifier_thread *notifier;
     uint64_t id;            /* of this process */
     int64_t warned_version; /* of having no reference */
@@ -41,7 +42,10 @@ struct pass {
     struct alerts *alerts;
     struct look *look;
     json_t *reference;
-    char *state; /* after the last ended window */
+    struct windows windows;
+    size_t undecided;     /* from this index on, no window was listed with a state */
+    char *state;          /* after the window `previous` */
+    const char *previous; /* a run of `windows`; "": none */
     json_t *result;
 };
 
@@ -49,6 +53,7 @@ static void pass_fini(struct pass *pass)
 {
     look_close(pass->look);
     json_decref(pass->reference);
+    windows_fini(&pass->windows);
     mem_free(pass->state);
     json_decref(pass->result);
 }
@@ -236,26 +241,77 @@ static const char *state_of(const struct window *window)
     return NULL;
 }
 
-/* is_saved: this process has just added rows to it. */
-static enum err_code evaluate_window(struct pass *pass,
-                                     const struct window *window,
-                                     bool is_saved,
-                                     bool is_ended,
-                                     struct err *err)
+/* Windows that are decided at the same time, such as files that finish together, follow
+ * the same state and would raise the same alert. Of any two, one has listed the other,
+ * so only one can claim the alert on all undecided windows that it has listed. */
+static enum err_code claim_alert(struct pass *pass, size_t at, struct err *err)
 {
+    AUTO_FREE char *step = mem_printf("%s %s", pass->previous, pass->state);
+    AUTO_FREE char *key =
+        mem_printf("drift.claim.%08x", (unsigned)str_hash64(str_from(step)));
+    enum err_code code = ERR_OK;
+    for (size_t i = pass->undecided; i < pass->windows.all.len && code == ERR_OK; i++) {
+        code = put_pair(pass->alerts, EP_RUN_LOG_PARAMETER, &pass->windows.all.ptr[i],
+                        key, pass->windows.all.ptr[at].run, err);
+    }
+    if (code == ERR_INVALID) {
+        alert_rule_withdraw(pass->state, pass->state, pass->reference);
+    }
+    return code == ERR_INVALID ? ERR_OK : code;
+}
+
+/* Applies the rule to an ended window that has no state yet. */
+static enum err_code
+decide(struct pass *pass, size_t at, const json_t *report, struct err *err)
+{
+    AUTO_FREE char *before = mem_take(&pass->state);
+    pass->state = alert_rule_step(before, pass->reference, report);
+    /* A window that was saved late may belong to an episode that has alerted. */
+    const char *next = NULL;
+    for (size_t i = at + 1; i < pass->undecided && next == NULL; i++) {
+        next = state_of(&pass->windows.all.ptr[i]);
+    }
+    alert_rule_withdraw(pass->state, text_or(next, ""), pass->reference);
+    AUTO_JSON json_t *raised = alert_rule_raised(pass->state, pass->reference, report);
+    return json_array_size(raised) > 0 ? claim_alert(pass, at, err) : ERR_OK;
+}
+
+/* Once for each kind of warning, although its numbers change. */
+static void warn_of_report(struct alerts *alerts, const json_t *report)
+{
+    const json_t *warnings = json_object_get(report, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const char *text = text_or(json_string_value(json_array_get(warnings, i)), "");
+        AUTO_FREE char *kind =
+            mem_printf("%llx", (unsigned long long)str_hash64(str_head(
+                                   str_from(text + strspn(text, "0123456789")), 24)));
+        if (!json_flag(alerts->warned, kind)) {
+            json_put_bool(alerts->warned, kind, true);
+            alerts->where->warn("monitoring: %s", text);
+        }
+    }
+}
+
+/* is_saved: this process has just added rows to it. */
+static enum err_code evaluate_window(
+    struct pass *pass, size_t at, bool is_saved, bool is_ended, struct err *err)
+{
+    const struct window *window = &pass->windows.all.ptr[at];
     AUTO_JSON json_t *report = NULL;
     if (report_of_window(pass->look, pass->reference, window, &report, err) != ERR_OK
         || report_require(report, pass->alerts->requirements, err) != ERR_OK) {
         return err->code;
     }
+    warn_of_report(pass->alerts, report);
     json_put(pass->result, is_ended ? "last" : "open", json_incref(report));
     if (!is_ended) {
         return store_report(pass, window, report, NULL, err);
     }
     const char *stored = state_of(window);
-    AUTO_FREE char *before = mem_take(&pass->state);
-    pass->state = stored != NULL ? mem_strdup(stored)
-                                 : alert_rule_step(before, pass->reference, report);
+    if (stored == NULL && decide(pass, at, report, err) != ERR_OK) {
+        return err->code;
+    }
+    pass->previous = window->run;
     /* Another server may be about to add the rows that are missing. */
     bool may_grow = is_saved && window->length_ms > 0
                     && strcmp(json_text(report, "verdict"), "too_few_rows") == 0;
@@ -279,26 +335,32 @@ static enum err_code evaluate_windows(struct pass *pass,
                                       bool is_ended,
                                       struct err *err)
 {
-    AUTO_WINDOWS struct windows windows = { .all = { 0 } };
+    struct windows *windows = &pass->windows;
     const struct window_query query = { .model = saved->model,
                                         .version = saved->version,
                                         .length_ms = &saved->length_ms,
                                         .newest = WINDOWS_MAX };
-    enum err_code code = window_list(pass->look, &query, &windows, err);
-    size_t first = 0;
-    for (size_t i = 0; i < windows.all.len; i++) {
-        if (state_of(&windows.all.ptr[i]) != NULL) {
-            first = i;
-            mem_free(pass->state);
-            pass->state = mem_strdup(state_of(&windows.all.ptr[i]));
-        }
+    windows_fini(windows);
+    *windows = (struct windows){ .all = { 0 } };
+    pass->state[0] = '\0';
+    pass->previous = "";
+    pass->undecided = 0;
+    enum err_code code = window_list(pass->look, &query, windows, err);
+    for (size_t i = 0; i < windows->all.len; i++) {
+        pass->undecided =
+            state_of(&windows->all.ptr[i]) != NULL ? i + 1 : pass->undecided;
     }
-    for (size_t i = 0; code == ERR_OK && i < windows.all.len; i++) {
-        const struct window *window = &windows.all.ptr[i];
+    for (size_t i = 0; code == ERR_OK && i < windows->all.len; i++) {
+        const struct window *window = &windows->all.ptr[i];
+        if (state_of(window) != NULL) {
+            mem_free(pass->state);
+            pass->state = mem_strdup(state_of(window));
+            pass->previous = window->run;
+        }
         bool is_saved = strcmp(window->run, text_or(saved->run, "")) == 0;
         bool is_over = window->start_ms < saved->start_ms + is_ended;
-        if (is_saved || (saved->length_ms > 0 && i >= first && is_over)) {
-            code = evaluate_window(pass, window, is_saved, !is_saved || is_ended, err);
+        if (is_saved || (saved->length_ms > 0 && i + 1 >= pass->undecided && is_over)) {
+            code = evaluate_window(pass, i, is_saved, !is_saved || is_ended, err);
         }
     }
     return code;
@@ -317,6 +379,8 @@ pass_open(struct pass *pass, const struct window *window, struct err *err)
     if (code == ERR_NOTFOUND && alerts->warned_version != window->version) {
         alerts->warned_version = window->version;
         alerts->where->warn("drift is not evaluated: %s", err->msg);
+    } else if (code == ERR_OK && alerts->warned_version == window->version) {
+        alerts->warned_version = 0;
     }
     return code == ERR_NOTFOUND ? ERR_OK : code;
 }
@@ -374,6 +438,7 @@ alerts_create(const struct where *where, json_t *requirements, json_t *targets)
         .requirements = requirements,
         .targets = targets,
         .sent = json_object(),
+        .warned = json_object(),
         .notifier = notifier_thread_create(where->home, where->warn),
     };
     json_array_insert_new(targets, 0, json_object());
@@ -389,6 +454,7 @@ void alerts_destroy(struct recorder_hooks hooks)
         json_decref(alerts->requirements);
         json_decref(alerts->targets);
         json_decref(alerts->sent);
+        json_decref(alerts->warned);
         mem_free(alerts);
     }
 }

@@ -31,6 +31,7 @@ struct open_window {
     uint64_t saved; /* rows seen at the last save */
     struct mono save_at;
     bool is_ended;
+    bool is_first; /* evaluated even without rows, to warn early if that fails */
 };
 
 struct job {
@@ -129,10 +130,17 @@ static void remove_window(struct recorder *recorder, struct open_window *open)
     mem_free(open);
 }
 
+static void next(struct recorder *recorder);
+
 void recorder_activate(struct recorder *recorder, const struct model_folder *folder)
 {
     recorder->active = version_for(recorder, folder);
     recorder->active_files = folder->files;
+    struct open_window *open =
+        window_for(recorder, recorder->active, &folder->files, clock_wall().ms);
+    open->is_first = true;
+    open->save_at = clock_mono();
+    next(recorder);
 }
 
 void recorder_add(struct recorder *recorder,
@@ -262,8 +270,6 @@ static void job_run(uv_work_t *work)
     }
 }
 
-static void next(struct recorder *recorder);
-
 static void job_done(uv_work_t *work, int status)
 {
     struct recorder *recorder = container_of(work, struct recorder, job.work);
@@ -272,23 +278,23 @@ static void job_done(uv_work_t *work, int status)
     bool is_saved = job->code == ERR_OK;
     UNUSED(status);
     if (job->err.code != ERR_OK && !recorder->is_failing) {
-        recorder->config.where->warn("monitoring of %s/%" PRId64 ": %s%s",
-                                     open->version->model, open->version->version,
-                                     job->err.msg,
-                                     recorder->closing ? "" : "; serving continues");
+        recorder->config.where->warn(
+            "monitoring of %s/%" PRId64 ": %s%s%s", open->version->model,
+            open->version->version, job->err.msg,
+            recorder->closing ? "" : "; serving continues",
+            recorder->closing || is_saved ? "" : ", without drift alerts");
     }
-    /* A window without rows does not show that saving works again. */
+    /* A window without rows does not show that saving rows works again. */
     recorder->is_failing =
         job->err.code != ERR_OK || (recorder->is_failing && job->sample.seen == 0);
-    if (job->result != NULL) {
-        json_decref(open->version->result);
-        open->version->result = job->result;
-    }
+    json_decref(open->version->result);
+    open->version->result = job->result;
+    open->is_first = open->is_first && !is_saved;
     open->version->failed_saves += is_saved ? 0 : 1;
     open->saved = is_saved ? job->sample.seen : open->saved;
-    open->save_at = mono_add_ms(clock_mono(), !is_saved        ? SOON_MS
-                                              : open->is_ended ? 0
-                                                               : SAVE_MS);
+    open->save_at = mono_add_ms(clock_mono(), is_saved && open->is_ended    ? 0
+                                              : is_saved && open->saved > 0 ? SAVE_MS
+                                                                            : SOON_MS);
     sample_fini(&job->sample);
     if (job->is_ended && (is_saved || job->code == ERR_NOTFOUND)) {
         remove_window(recorder, open);
@@ -300,12 +306,26 @@ static void job_done(uv_work_t *work, int status)
     next(recorder);
 }
 
+/* The alert rule needs the windows of a version in order, also after an outage. */
+static bool is_behind(const struct recorder *recorder, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        const struct open_window *older = recorder->windows.ptr[i];
+        if (older->is_ended && older->version == recorder->windows.ptr[at]->version) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void next(struct recorder *recorder)
 {
     for (size_t i = 0; i < recorder->windows.len && recorder->job.open == NULL; i++) {
         struct open_window *open = recorder->windows.ptr[i];
-        if ((open->is_ended || open->saved < open->sample.seen)
-            && (recorder->closing || !mono_before(clock_mono(), open->save_at))) {
+        if ((open->is_ended || open->saved < open->sample.seen
+             || (open->is_first && !recorder->closing))
+            && (recorder->closing || !mono_before(clock_mono(), open->save_at))
+            && !is_behind(recorder, i)) {
             struct job *job = &recorder->job;
             *job = (struct job){ .open = open, .is_ended = open->is_ended };
             sample_share(&open->sample, &job->sample);

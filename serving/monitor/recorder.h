@@ -20,8 +20,9 @@ struct recorder_hooks {
                              const struct sample *sample,
                              json_t **out,
                              struct err *err);
-    /* After each save. A window without rows has no run, and gets one call at its end.
-     * *result_out, if set, replaces the version's recorder_version.result. */
+    /* After each save. A window without rows has no run, and gets one call at its end,
+     * and one when its version becomes active. *result_out, which may stay NULL,
+     * replaces the version's recorder_version.result. */
     enum err_code (*saved)(void *ctx,
                            const struct window *window,
                            bool is_ended,
@@ -48,7 +49,7 @@ struct recorder_version {
     uint64_t skipped;      /* rows that could not be matched with a prediction */
     uint64_t failed_saves; /* each is retried */
     uint64_t lost_windows; /* dropped unsaved, to bound memory */
-    json_t *result;        /* of the `saved` hook; NULL: none yet */
+    json_t *result;        /* of the `saved` hook; NULL: drift is not evaluated */
 };
 
 /* keep: the value of --keep; may be NULL. */

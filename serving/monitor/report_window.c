@@ -3,10 +3,26 @@
 #include "serving/monitor/report_window.h"
 
 #include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/num.h"
 #include "base/sys/clock.h"
 #include "serving/monitor/profile.h"
 #include "serving/monitor/reference.h"
 #include "serving/monitor/report.h"
+
+#define STALE_MS ((int64_t)60 * 60 * 1000)
+
+/* Replaces *report with the one that the window has stored, if that had rows. */
+static void use_stored(struct look *look, const struct window *window, json_t **report)
+{
+    AUTO_JSON json_t *stored = NULL;
+    if (reference_read_file(look, window->run, REPORT_FILE, &stored, NULL) == ERR_OK
+        && json_int(stored, "rows") > 0) {
+        json_decref(*report);
+        *report = json_incref(stored);
+        json_put_bool(*report, "stored", true);
+    }
+}
 
 enum err_code report_of_window(struct look *look,
                                const json_t *reference,
@@ -16,7 +32,6 @@ enum err_code report_of_window(struct look *look,
 {
     AUTO_SAMPLE struct sample sample = { .seen = 0 };
     AUTO_JSON json_t *parts = json_array();
-    AUTO_JSON json_t *stored = NULL;
     if (window_read(look, window, &sample, parts, err) != ERR_OK) {
         return err->code;
     }
@@ -28,20 +43,38 @@ enum err_code report_of_window(struct look *look,
     }
     *out = report_make(reference, parts, window->id_column);
     json_put_i64(*out, "rows_seen", (int64_t)sample.seen);
-    if (json_int(*out, "rows") == 0
-        && reference_read_file(look, window->run, REPORT_FILE, &stored, NULL) == ERR_OK
-        && json_int(stored, "rows") > 0) {
-        json_decref(*out);
-        *out = json_incref(stored);
-        json_put_bool(*out, "stored", true);
+    if (json_int(*out, "rows") == 0) {
+        use_stored(look, window, out);
     }
     return ERR_OK;
 }
 
-/* Appends its report. Only the first window must have a reference. */
+/* A server with requests would have saved a later window by now. */
+static void mark_if_stale(json_t *report)
+{
+    json_t *window = json_object_get(report, "window");
+    int64_t length_ms = json_int(window, "length_ms");
+    int64_t age_ms = clock_wall().ms - json_int(window, "start_time") - length_ms;
+    if (length_ms > 0 && age_ms > (length_ms < STALE_MS ? length_ms : STALE_MS)) {
+        char age[NUM_TEXT_SIZE];
+        num_format_duration_ms(age_ms - age_ms % (age_ms > STALE_MS ? 60000 : 1000),
+                               age);
+        AUTO_FREE char *text = mem_printf(
+            "the newest window ended %s ago: since then there were no requests, or the "
+            "server has stopped or cannot save (see its log)",
+            age);
+        json_put_bool(window, "stale", true);
+        (void)json_array_append_new(json_object_get(report, "warnings"),
+                                    json_utf8(text));
+    }
+}
+
+/* Appends its report. Only the first window must have a reference, or else, unless
+ * is_current, a stored report. */
 static enum err_code add_report(struct look *look,
                                 const struct window *window,
                                 const json_t *requirements,
+                                bool is_current,
                                 json_t *reports,
                                 struct err *err)
 {
@@ -49,10 +82,15 @@ static enum err_code add_report(struct look *look,
     AUTO_JSON json_t *report = NULL;
     enum err_code code =
         reference_read(look, window->model, window->version, &reference, err);
-    if (code == ERR_NOTFOUND && json_array_size(reports) > 0) {
+    if (code == ERR_NOTFOUND && !is_current) {
+        use_stored(look, window, &report);
+    }
+    if (code == ERR_NOTFOUND && report == NULL && json_array_size(reports) > 0) {
         report = json_object_with("verdict", "no_reference");
-    } else if (code != ERR_OK
-               || report_of_window(look, reference, window, &report, err) != ERR_OK
+    } else if ((report == NULL
+                && (code != ERR_OK
+                    || report_of_window(look, reference, window, &report, err)
+                           != ERR_OK))
                || report_require(report, requirements, err) != ERR_OK) {
         return err->code;
     }
@@ -81,8 +119,12 @@ enum err_code report_list(struct look *look,
     code = code == ERR_OK ? window_list(look, query, &windows, err) : code;
     for (size_t i = windows.all.len; i-- > 0 && code == ERR_OK;) {
         if (str_starts(str_from(windows.all.ptr[i].run), str_from(id))) {
-            code = add_report(look, &windows.all.ptr[i], requirements, reports, err);
+            code = add_report(look, &windows.all.ptr[i], requirements,
+                              query->newest == 1, reports, err);
         }
+    }
+    if (id == NULL) {
+        mark_if_stale(json_array_get(reports, 0));
     }
     if (code == ERR_OK && windows.all.len == 0) {
         return err_set(

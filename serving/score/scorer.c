@@ -116,19 +116,22 @@ void scorer_stop_workers(struct scorer *score)
     workers_end(&score->workers);
 }
 
-void scorer_save_sample(struct scorer *score)
+enum err_code scorer_save_sample(struct scorer *score, struct err *err)
 {
-    struct err err = { 0 };
+    if (score->sample.seen == 0) {
+        score->config.cb.warning(score->config.ctx,
+                                 "no row was predicted, so there is no new window, and "
+                                 "`winnow models drift` shows an earlier one");
+        return ERR_OK;
+    }
     AUTO_FREE char *source =
         mem_printf("%s %llx", pipeline_stats(score->pipeline).input.hex,
                    (unsigned long long)str_hash64(str_from(score->params)));
-    if (score->sample.seen > 0
-        && recorder_save_file(score->config.watch, &score->folder, &score->sample,
-                              source, &err)
-               != ERR_OK) {
-        err_wrap(&err, "the output is complete, but monitoring failed");
-        score->config.cb.warning(score->config.ctx, err.msg);
-    }
+    return recorder_save_file(score->config.watch, &score->folder, &score->sample,
+                              source, err)
+                   == ERR_OK
+               ? ERR_OK
+               : err_wrap(err, "the output is complete, but monitoring failed");
 }
 
 void scorer_destroy(struct scorer *score)

@@ -73,8 +73,8 @@ scorer_start(struct scorer *score, bool is_remote, struct err *err) MUST_USE;
 void scorer_interrupt(struct scorer *score);
 /* Stops the sweep of the workers. Call it once the loop has run out. Blocking. */
 void scorer_stop_workers(struct scorer *score);
-/* With `watch`, once the output is complete. A failure is a warning. Blocking. */
-void scorer_save_sample(struct scorer *score);
+/* With `watch`, once the output is complete. Blocking. */
+enum err_code scorer_save_sample(struct scorer *score, struct err *err) MUST_USE;
 struct scorer_status scorer_status(const struct scorer *score);
 /* NULL allowed. */
 void scorer_destroy(struct scorer *score);

@@ -91,6 +91,27 @@ def scored_files(lab):
     assert not os.path.exists(lab.path("ran"))
 
 
+def files_together(lab):
+    """Files that finish together raise one alert, and windows respect the quota."""
+    _, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--artifact-quota", "300KiB")
+    lab.agent(endpoint, "agent", "--slots", "4")
+    register(lab)
+
+    def score(name, records):
+        return lab.start("score", "m/1", write_rows(lab, name, records), "--http", "none",
+                         "--replicas", "1", "--watch", "-o", "out-" + name)
+
+    processes = [score(f"{shift}.jsonl", rows(shift)) for shift in (0.5, 0.6, 0.7)]
+    equal([process.wait() for process in processes], [0, 0, 0])
+    equal(sum("alert:" in process.err() for process in processes), 1)
+    large = score("large.jsonl", rows(0, 3000))
+    equal((large.wait(), len(lab.lines("out-large.jsonl"))), (1, 3000))
+    assert "monitoring failed: the quota of 300KiB" in large.err(), large.err()
+    lab.winnow("models", "rm", "m/1")
+    equal([(report["verdict"], report["stored"]) for report in
+           lab.json("models", "drift", "m", "-n", "9")], [("drift", True)] * 3)
+
+
 def call(port, path, body=None):
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
     connection.request("POST" if body else "GET", path, body and json.dumps(body),
@@ -107,8 +128,8 @@ def several_servers(lab):
     register(lab)
     url, bodies = receiver(failures=1)
 
-    def serve(*args):
-        server = lab.start("serve", "m/1", "--http", "127.0.0.1:0", "--web", "none", "--watch",
+    def serve(*args, version="m/1"):
+        server = lab.start("serve", version, "--http", "127.0.0.1:0", "--web", "none", "--watch",
                            "1s", "--notify-url", url, *args)
         return server, int(server.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
 
@@ -131,5 +152,12 @@ def several_servers(lab):
     equal(third[0].end(), 0)
     equal((len(bodies), len(lab.lines("notified"))), (1, 1))
 
+    # Without a reference, a server warns before any request, and has no gauge.
+    lab.winnow("models", "add", "m", "./model")
+    server, port = serve(version="m/2")
+    wait_for("the warning", lambda: "drift is not evaluated" in server.err())
+    assert "drift_alerting" not in call(port, "/metrics")
+    equal(server.end(), 0)
 
-main(scored_files, several_servers)
+
+main(scored_files, files_together, several_servers)

@@ -107,7 +107,10 @@ def verdicts(lab):
                column_type={"size": "string"}, require=["f1 == 1", "rejected == 1"])
     equal((step["check"]["metrics"]["rejected"], champion(lab)), (1, 4))
     # Version 1 was refused, and 3 was only the baseline on the other data.
-    equal([has_latest_reference(lab, version) for version in (1, 3, 4)], [True, False, True])
+    equal([has_latest_reference(lab, version) for version in (1, 3, 4)], [True] * 3)
+    shown = lab.json("models", "show", "sizes/3")
+    equal(shown["check"]["metrics"]["rejected"], 0)
+    assert shown["tags"]["winnow.check.baseline"] != shown["check"]["run_id"], shown
 
 
 def rejected_rows(lab):

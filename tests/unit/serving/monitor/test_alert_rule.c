@@ -86,11 +86,22 @@ static void a_new_reference_starts_again(void **unused)
     assert_int_equal(step(&state, "second", 'd', '.'), 1);
 }
 
+static void a_late_window_joins_the_episode_after_it(void **unused)
+{
+    UNUSED(unused);
+    AUTO_JSON json_t *reference = reference_of("id");
+    char state[] = "id RR";
+    alert_rule_withdraw(state, "other AA", reference);
+    alert_rule_withdraw(state, "id pA", reference);
+    assert_string_equal(state, "id RA");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(one_alert_per_episode),
-                                        TEST(small_windows_change_nothing),
-                                        TEST(columns_of_one_change_share_an_alert),
-                                        TEST(a_new_reference_starts_again) };
+    const struct CMUnitTest tests[] = {
+        TEST(one_alert_per_episode), TEST(small_windows_change_nothing),
+        TEST(columns_of_one_change_share_an_alert), TEST(a_new_reference_starts_again),
+        TEST(a_late_window_joins_the_episode_after_it)
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
