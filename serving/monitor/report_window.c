@@ -43,6 +43,11 @@ enum err_code report_of_window(struct look *look,
     }
     *out = report_make(reference, parts, window->id_column);
     json_put_i64(*out, "rows_seen", (int64_t)sample.seen);
+    if (sample.skipped > 0) {
+        json_push(json_object_get(*out, "warnings"),
+                  json_utf8("Parquet requests, and rows without a matching prediction, "
+                            "are not compared"));
+    }
     if (json_int(*out, "rows") == 0) {
         use_stored(look, window, out);
     }

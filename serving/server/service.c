@@ -295,8 +295,8 @@ static void on_metrics(struct service *service, struct http_request *request)
         prometheus_add_drift(version_manager_active(service->manager),
                              service->recorder, &text);
     }
-    respond_text(service, http_request_id(request), 200, "text/plain; version=0.0.4",
-                 strbuf_cstr(&text));
+    respond_text(service, http_request_id(request), 200,
+                 "text/plain; version=0.0.4; charset=utf-8", strbuf_cstr(&text));
 }
 
 static const struct route {
