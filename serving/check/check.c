@@ -18,6 +18,7 @@
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
 #include "serving/model/request.h"
+#include "serving/model/table_inputs.h"
 #include "serving/monitor/reference.h"
 #include "serving/monitor/window.h"
 
@@ -397,6 +398,47 @@ static void add_warnings(const struct side *side, json_t *all)
     }
 }
 
+static bool runs_with(const struct side *side, const char *text)
+{
+    return strstr(json_text(side->summary, "runtime"), text) != NULL;
+}
+
+/* The order of the columns may suit only a peer that finds them by name. That of served
+ * rows is not even the user's choice, so any version without input names is in doubt.
+ */
+static void
+warn_by_position(struct check *check, const struct side *side, const struct side *peer)
+{
+    const struct signature *signature = side->folder.model.signature;
+    bool is_in_doubt =
+        check->config.served_ms > 0
+            ? side == &check->other && !runs_with(side, "by name")
+            : runs_with(side, "by position") && !runs_with(peer, "by position");
+    AUTO_HELD_OUT struct held_out file = { .reader = NULL };
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct err err = { 0 };
+    CLEANUP(map_str_fini) struct map_str inputs = { 0 };
+    table_inputs_index(signature, &inputs);
+    if (!is_in_doubt || map_str_len(&inputs) > 0) {
+        return;
+    }
+    if (check->config.step == NULL
+        && held_out_open(check->data.path, signature, &check->config.options->table,
+                         check->data.label, &file, &err)
+               == ERR_OK) {
+        row_columns_describe(reader_columns(file.reader), &names);
+    }
+    if (file.reader == NULL || reader_columns(file.reader)->list.len > 2) {
+        AUTO_FREE char *text = mem_printf(
+            "%s has no input names, and gets the columns in the order of the "
+            "data%s%.400s; "
+            "if it was trained with another order, its metrics are wrong: give it a "
+            "signature with names",
+            side->name, names.len > 0 ? ": " : "", strbuf_cstr(&names));
+        json_push(check->report.warnings, json_utf8(text));
+    }
+}
+
 /* In a step without a label, each evaluation has chosen the column itself. */
 static enum err_code read_label(struct check *check, struct err *err)
 {
@@ -470,6 +512,9 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
         sides[i]->metrics = &check->report.versions[i].metrics;
         sides[i]->form = check->report.versions[i].form;
         add_warnings(sides[i], check->report.warnings);
+        if (len == 2) {
+            warn_by_position(check, sides[i], sides[1 - i]);
+        }
     }
     measure_destroy(measure);
     return code;

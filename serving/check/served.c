@@ -191,10 +191,13 @@ static enum err_code read_labels(struct check *check, struct err *err)
     size_t position = 0;
     if (columns->list.len < 2 || at == columns->list.len
         || columns->list.ptr[at].is_label) {
-        return err_set(err, ERR_INVALID,
-                       "'%s' needs two columns, the ids in '%.60s' and the labels: if "
-                       "the ids have another name, pass it to --id",
-                       check->config.data, id);
+        AUTO_STRBUF struct strbuf names = STRBUF_INIT(TEXT_BYTES_MAX);
+        row_columns_describe(columns, &names);
+        return err_set(
+            err, ERR_INVALID,
+            "'%s' needs the ids in a column '%.60s', and the labels in another: "
+            "pass the ids' column to --id (its other columns are: %.100s)",
+            check->config.data, id, strbuf_cstr(&names));
     }
     for (size_t i = 0; i < at; i++) {
         position += columns->list.ptr[i].sent != NULL && !columns->list.ptr[i].is_label;
@@ -255,10 +258,19 @@ static enum err_code end_labels(struct check *check, struct err *err)
 
 /* ---- the baseline ---- */
 
-/* A missing required input rejects each row, but an optional one would go unnoticed. */
+/* A missing required input rejects each row, but an optional one or a param would go
+ * unnoticed. */
 static void warn_new_inputs(struct check *check, struct str rows)
 {
     const struct signature *signature = check->other.folder.model.signature;
+    if (signature != NULL && signature->params_len > 0
+        && check->config.options->params == NULL) {
+        labels_warn(
+            &check->served.labels,
+            "%s runs with its default params, because those of requests are not "
+            "sampled: if %s was served with others, pass them to --params",
+            check->other.name, check->own.name);
+    }
     for (size_t i = 0; signature != NULL && i < signature->columns_len; i++) {
         const char *name = signature->columns[i].name;
         AUTO_STRBUF struct strbuf key = STRBUF_INIT(TEXT_BYTES_MAX);

@@ -50,7 +50,7 @@ static bool cut_row(struct features *features, size_t row, struct str text)
     }
     struct json_items items = json_items(text);
     for (size_t at = 0; json_items_next(&items, &key, &value); at++) {
-        if (items.keyed) { /* the reader knows only the fields of the first rows */
+        if (items.keyed) { /* the columns keep the order of the fields */
             struct str name = json_view_string(key, &room);
             at = row_columns_find(&features->columns, name);
             if (at == features->list.len && !add_column(features, name)) {
@@ -126,18 +126,19 @@ enum err_code features_cut(const struct reader *reader,
     CLEANUP(features_fini) struct features whole = { .rows = rows_len };
     whole.brackets = is_json ? "{}" : is_item ? "" : "[]";
     bool fits = true;
-    for (size_t i = 0; i < columns->list.len && fits; i++) {
+    for (size_t i = 0; i < columns->list.len && fits && !is_json; i++) {
         const struct column *column = &columns->list.ptr[i];
-        const char *name = is_json ? column->name : column->sent;
-        if (name != NULL && !column->is_label && !(is_item && whole.list.len > 0)) {
-            fits = add_column(&whole, str_from(name));
+        if (column->sent != NULL && !column->is_label
+            && !(is_item && whole.list.len > 0)) {
+            fits = add_column(&whole, str_from(column->sent));
         }
+    }
+    for (size_t row = 0; row < rows_len && fits && (is_json || whole.list.len > 0);
+         row++) {
+        fits = cut_row(&whole, row, rows[row]);
     }
     if (whole.list.len == 0) {
         return err_set(err, ERR_INVALID, "the file has no column besides the label");
-    }
-    for (size_t row = 0; row < rows_len && fits; row++) {
-        fits = cut_row(&whole, row, rows[row]);
     }
     *out = (struct features){ .rows = rows_len,
                               .brackets = whole.brackets,

@@ -258,6 +258,16 @@ static enum err_code add_entries(struct permutation *p, struct err *err)
         }
         feature->is_shuffled = false;
     }
+    for (size_t i = 0; i < p->options->groups_len && code == ERR_OK; i++) {
+        for (size_t k = i + 1; k < p->entries.len; k++) {
+            if (strcmp(p->entries.ptr[i].name, p->entries.ptr[k].name) == 0) {
+                return err_set(err, ERR_INVALID,
+                               "--group %.40s: another group or column has this name; "
+                               "choose a different one",
+                               p->entries.ptr[i].name);
+            }
+        }
+    }
     return code;
 }
 

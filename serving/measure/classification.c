@@ -106,8 +106,8 @@ static enum err_code match_number(struct classification *c,
                 labels,
                 classes->list.len == 2
                     ? "name the class that the numbers score with --pos-label"
-                    : "make it return classes, or for quantities use --task "
-                      "regression");
+                    : "write quantities as plain numbers (--task regression), pass "
+                      "marks of missing labels to --na, or make it return classes");
         }
         pair[0] = classes->list.ptr[1 - at];
         pair[1] = c->positive;
@@ -214,12 +214,6 @@ static enum err_code check_classes(const struct classification *c,
                      "check that both encode the classes in the same way",
                      name, label_value_quote(label).text,
                      label_value_quote(prediction).text);
-    } else if (label_value_is_text(label)
-               && !label_value_is_text(labels->list.ptr[0])) {
-        measure_warn(c->report,
-                     "the label %s counts as a class, which %s never predicts: if it "
-                     "marks a missing label, pass it to --na (in JSON, write null)",
-                     label_value_quote(label).text, name);
     }
     return ERR_OK;
 }
@@ -283,6 +277,34 @@ static enum err_code choose_positive(struct classification *c, struct err *err)
     c->report->is_macro = !c->has_positive && all.list.len > 2;
     c->report->pos_label = c->has_positive ? label_value_print(c->positive) : NULL;
     return ERR_OK;
+}
+
+/* Such a label may be a rare class, but also a misspelling or a database's NULL. */
+static void warn_unpredicted(const struct classification *c)
+{
+    AUTO_LABEL_VALUE_SET struct label_value_set found = { .list = { 0 } };
+    struct measure *measure = c->measure;
+    struct label_value pair[2];
+    for (size_t row = 0; row < measure->labels.len; row++) {
+        bool is_predicted = false;
+        for (size_t i = 0; i < measure->versions_len; i++) {
+            is_predicted |= label_value_set_has(&c->classifiers[i].classes,
+                                                measure->labels.ptr[row]);
+        }
+        label_value_set_add(&found, &measure->labels.ptr[row], is_predicted ? 0 : 1);
+    }
+    size_t rows = found.list.len;
+    if (rows == 0
+        || label_value_set_as_binary(&measure->classes, &measure->texts, pair)) {
+        return;
+    }
+    label_value_set_sort(&found);
+    AUTO_FREE char *labels = classes_list(found.list.ptr, found.list.len);
+    measure_warn(c->report,
+                 "%zu of %zu rows count as errors, because their label (%s) is never "
+                 "predicted: check its spelling, or if it marks a missing label, pass "
+                 "it to --na (in JSON, write null)",
+                 rows, measure->labels.len, labels);
 }
 
 /* ---- metrics ---- */
@@ -426,6 +448,7 @@ enum err_code classification_measure(struct measure *measure,
         code = read_classifier(&c, &c.classifiers[i], err);
     }
     if (code == ERR_OK) {
+        warn_unpredicted(&c);
         code = choose_positive(&c, err);
     }
     for (size_t i = 0; i < measure->versions_len; i++) {

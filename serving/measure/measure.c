@@ -332,19 +332,19 @@ static enum err_code check_numbers(const struct measure *measure,
                                    struct err *err)
 {
     size_t len = measure->labels.len;
-    size_t at = label_value_find(measure->labels.ptr, len, label_value_is_text);
-    if (at < len) {
-        return err_set(
-            err, ERR_INVALID,
-            "a regression needs numbers, but the label in line %zu is %s: if "
-            "it marks a missing label, pass it to --na (in JSON, write null)",
-            measure->lines.ptr[at], label_value_quote(measure->labels.ptr[at]).text);
-    }
     if (version->columns > 0) {
         return err_set(err, ERR_INVALID,
                        "a regression needs one number per row, but %s predicts %zu "
                        "class probabilities",
                        version->name, version->columns);
+    }
+    size_t at = label_value_find(measure->labels.ptr, len, label_value_is_text);
+    if (at < len) {
+        return err_set(
+            err, ERR_INVALID,
+            "the label in line %zu is %s, which is not a plain number: if "
+            "it marks a missing label, pass it to --na (in JSON, write null)",
+            measure->lines.ptr[at], label_value_quote(measure->labels.ptr[at]).text);
     }
     at = label_value_find(version->values.ptr, len, label_value_is_text);
     return at == len

@@ -140,9 +140,11 @@ static void doubt_regression(const struct measure *measure,
     if (version->columns > 0) {
         return;
     }
-    if (len == 2 && !label_value_any(classes, len, label_value_is_fraction)
+    bool is_like_classifier =
+        !label_value_any(classes, len, label_value_is_fraction)
         && !label_value_any(version->values.ptr, version->values.len,
-                            label_value_is_no_probability)) {
+                            label_value_is_no_probability);
+    if (len == 2 && is_like_classifier) {
         measure_warn(
             report,
             "%s is measured as a regressor, but predicts numbers between 0 and 1 for "
@@ -151,6 +153,14 @@ static void doubt_regression(const struct measure *measure,
             "--pos-label; otherwise pass --task regression",
             version->name, label_value_quote(classes[0]).text,
             label_value_quote(classes[1]).text);
+    } else if (len > 2 && len <= FEW_CLASSES_MAX && is_like_classifier) {
+        AUTO_FREE char *labels = classes_list(classes, len);
+        measure_warn(
+            report,
+            "%s is measured as a regressor, but predicts numbers between 0 and 1 "
+            "for the labels %s: if they are probabilities, pass the marks of "
+            "missing labels to --na; otherwise pass --task regression",
+            version->name, labels);
     } else if (are_strings(version->values.ptr, version->values.len)) {
         measure_warn(report,
                      "%s is measured as a regressor, but its predictions are strings: "

@@ -60,12 +60,15 @@ static size_t span(struct str text, const char *characters)
     return len;
 }
 
-/* Ignores case and leading zeros. */
+/* Ignores case, leading zeros, and the separators of formatted numbers. */
 static uint64_t hash_loosely(struct str id)
 {
     uint64_t hash = 0;
+    id.len -= str_ends(id, STR_LIT(",00")) ? 3 : str_ends(id, STR_LIT(",0")) ? 2 : 0;
     for (size_t i = span(id, "0"); i < id.len; i++) {
-        hash = hash * 0x100000001b3u + (uint8_t)ascii_lower(id.ptr[i]);
+        if (strchr(",.' ", id.ptr[i]) == NULL) {
+            hash = hash * 0x100000001b3u + (uint8_t)ascii_lower(id.ptr[i]);
+        }
     }
     return hash;
 }
@@ -197,7 +200,8 @@ static void warn_ids(struct labels *labels)
     if (similar_len > 0) {
         labels_warn(
             labels,
-            "%zu sampled ids have no label because of case or leading zeros, such as "
+            "%zu sampled ids have no label because of case, leading zeros or "
+            "separators, such as "
             "'%.60s', which is '%.60s' in the labels: write them as in the requests",
             similar_len, similar[0], similar[1]);
     } else if (labels->has_long_ids && labels->rounded > labels->exact) {

@@ -153,11 +153,12 @@ struct str row_id(struct str value, struct strbuf *room)
     }
     struct str id =
         str_trim(value.ptr[0] == '"' ? json_view_string(value, room) : value);
-    /* pandas writes 12 as 12.0 if its column has a missing value. */
-    bool is_integer = id.len > 2 && id.ptr[id.len - 2] == '.'
-                      && id.ptr[id.len - 1] == '0'
-                      && strspn(id.ptr, "-0123456789") == id.len - 2;
-    return is_integer ? str_sub(id, 0, id.len - 2) : id;
+    /* pandas writes 12 as 12.0 if its column has a missing value, and SQL as 12.00. */
+    size_t point = str_chr(id, '.');
+    bool is_integer = point > 0 && point + 1 < id.len
+                      && strspn(id.ptr, "-0123456789") == point
+                      && strspn(id.ptr + point + 1, "0") == id.len - point - 1;
+    return is_integer ? str_sub(id, 0, point) : id;
 }
 
 void row_add_id(struct str value, struct strbuf *out)

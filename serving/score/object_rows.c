@@ -53,8 +53,10 @@ static enum err_code take_object(struct object_reader *reader,
     return ERR_OK;
 }
 
-void object_rows_columns(struct object_reader reader, struct row_columns *out)
+bool object_rows_columns(struct object_reader reader, struct row_columns *out)
 {
+    AUTO_VEC VEC(size_t) last_row = { 0 }; /* where each column was last seen */
+    AUTO_VEC VEC(size_t) order = { 0 };
     AUTO_STRBUF struct strbuf unescaped = STRBUF_INIT(TEXT_BYTES_MAX);
     for (object_rows_skip(&reader); reader.at < reader.text.len;
          object_rows_skip(&reader)) {
@@ -68,12 +70,30 @@ void object_rows_columns(struct object_reader reader, struct row_columns *out)
         struct json_items items = json_items(object);
         while (json_items_next(&items, &key, &value)) {
             struct str name = json_view_string(key, &unescaped);
-            if (row_columns_find(out, name) == out->list.len
-                && str_chr(name, '\0') == name.len) {
+            size_t at = row_columns_find(out, name);
+            if (at == out->list.len && str_chr(name, '\0') == name.len) {
                 row_columns_add(out, name);
+                vec_push(&last_row, 0);
+            }
+            if (at < last_row.len && last_row.ptr[at] != reader.at) {
+                last_row.ptr[at] = reader.at;
+                vec_push(&order, at);
             }
         }
+        if (order.len > out->order.len) {
+            vec_reset(&out->order);
+            for (size_t i = 0; i < order.len; i++) {
+                vec_push(&out->order, order.ptr[i]);
+            }
+        }
+        vec_reset(&order);
     }
+    bool is_ordered = out->order.len == out->list.len;
+    out->order.len = is_ordered ? out->order.len : 0;
+    for (size_t i = out->order.len; i < out->list.len; i++) {
+        vec_push(&out->order, i);
+    }
+    return is_ordered;
 }
 
 static void show_cell(const struct form *form, struct str value, struct strbuf *out)
@@ -99,7 +119,9 @@ static void add_comma(struct strbuf *out)
 }
 
 /* Copies the object without its label and closing brace, and finds the value of each
- * column. ERR_INVALID: the output has no column for a field. */
+ * column. Required fields come first, in one order and even if the row lacks them:
+ * otherwise the model's columns would depend on the chunk. ERR_INVALID: the output has
+ * no column for a field. */
 static enum err_code send_fields(const struct row_columns *columns,
                                  struct str object,
                                  const struct form *form,
@@ -111,7 +133,7 @@ static enum err_code send_fields(const struct row_columns *columns,
     struct json_items items = json_items(object);
     struct str key = { .len = 0 };
     struct str value = { .len = 0 };
-    strbuf_addc(sent, '{');
+    AUTO_STRBUF struct strbuf others = STRBUF_INIT(TEXT_BYTES_MAX);
     while (json_items_next(&items, &key, &value)) {
         struct str name = json_view_string(key, &unescaped);
         size_t at = row_columns_find(columns, name);
@@ -123,12 +145,27 @@ static enum err_code send_fields(const struct row_columns *columns,
                            "lack it: use --format jsonl",
                            STR_ARG(name));
         }
-        if (at == columns->list.len || !columns->list.ptr[at].is_label) {
-            add_comma(sent);
-            strbuf_add_str(sent, key);
-            strbuf_addc(sent, ':');
-            strbuf_add_str(sent, value);
+        if (at == columns->list.len
+            || !(columns->list.ptr[at].is_label || columns->list.ptr[at].is_required)) {
+            add_comma(&others);
+            strbuf_add_str(&others, key);
+            strbuf_addc(&others, ':');
+            strbuf_add_str(&others, value);
         }
+    }
+    strbuf_addc(sent, '{');
+    for (size_t i = 0; i < columns->order.len; i++) {
+        size_t at = columns->order.ptr[i];
+        if (columns->list.ptr[at].is_required && !columns->list.ptr[at].is_label) {
+            add_comma(sent);
+            json_emit_str(str_from(columns->list.ptr[at].name), sent);
+            strbuf_addc(sent, ':');
+            strbuf_add_str(sent, values[at].len > 0 ? values[at] : STR_LIT("NaN"));
+        }
+    }
+    if (others.len > 0) {
+        add_comma(sent);
+        strbuf_add_str(sent, strbuf_str(&others));
     }
     return ERR_OK;
 }
@@ -153,11 +190,6 @@ enum err_code object_rows_next(const struct row_columns *columns,
         struct str value = values[i].len > 0 ? values[i] : STR_LIT("null");
         if (column->is_label) {
             json_view_copy(value, CELL_INFINITY, label);
-        } else if (values[i].len == 0 && column->is_required) {
-            /* Otherwise the model's columns would depend on the rest of the chunk. */
-            add_comma(sent);
-            json_emit_str(str_from(column->name), sent);
-            strbuf_adds(sent, ":NaN");
         }
         if (!form->json) {
             strbuf_add(shown, &form->sep, i > 0 ? 1 : 0);

@@ -167,7 +167,8 @@ begin_json(struct reader *reader, struct str sample, bool *enough_out, struct er
 {
     const struct table_options *options = &reader->options;
     struct row_columns *columns = &reader->columns;
-    object_rows_columns((struct object_reader){ sample, 0, 1 }, columns);
+    bool is_ordered =
+        object_rows_columns((struct object_reader){ sample, 0, 1 }, columns);
     *enough_out = columns->list.len > 0;
     if (columns->list.len == 0) {
         return err_set(err, ERR_INVALID,
@@ -182,6 +183,13 @@ begin_json(struct reader *reader, struct str sample, bool *enough_out, struct er
     }
     strbuf_adds(&reader->head,
                 columns->as_items ? "{\"inputs\":[" : "{\"dataframe_records\":[");
+    if (!is_ordered && !columns->as_items && map_str_len(&reader->inputs) == 0) {
+        strbuf_adds(
+            &reader->warnings,
+            "none of the first rows has all fields, so a model that takes columns "
+            "by position may get them in the wrong order: write null for the "
+            "missing fields of the first row\n");
+    }
     if (options->delimiter != '\0' || options->decimal != '\0'
         || options->types_len + options->na_len > 0) {
         strbuf_adds(

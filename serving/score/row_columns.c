@@ -26,6 +26,19 @@ bool row_columns_have(const struct row_columns *columns, struct str name)
     return row_columns_find(columns, name) < columns->list.len;
 }
 
+void row_columns_describe(const struct row_columns *columns, struct strbuf *out)
+{
+    const char *comma = "";
+    for (size_t i = 0; i < columns->list.len; i++) {
+        const struct column *column =
+            &columns->list.ptr[columns->order.len > 0 ? columns->order.ptr[i] : i];
+        if (!column->is_label) {
+            strbuf_addf(out, "%s%.40s", comma, column->name);
+            comma = ", ";
+        }
+    }
+}
+
 void row_columns_fini(struct row_columns *columns)
 {
     for (size_t i = 0; i < columns->list.len; i++) {
@@ -34,6 +47,7 @@ void row_columns_fini(struct row_columns *columns)
         mem_free(columns->list.ptr[i].key);
     }
     vec_fini(&columns->list);
+    vec_fini(&columns->order);
     map_str_fini(&columns->places);
     *columns = (struct row_columns){ .as_items = false };
 }

@@ -7,6 +7,7 @@
 
 #include "base/map.h"
 #include "base/str.h"
+#include "base/strbuf.h"
 #include "base/vec.h"
 
 struct column {
@@ -20,7 +21,8 @@ struct column {
 
 struct row_columns {
     VEC(struct column) list;
-    bool as_items; /* a model with type hints gets a list of values, not a table */
+    VEC(size_t) order; /* JSON: the index of each column, in the order of requests */
+    bool as_items;     /* a model with type hints gets a list of values, not a table */
     struct map_str places; /* private: the index + 1 of each name */
 };
 
@@ -28,6 +30,8 @@ void row_columns_add(struct row_columns *columns, struct str name);
 /* The index of a name, or the number of columns. */
 size_t row_columns_find(const struct row_columns *columns, struct str name);
 bool row_columns_have(const struct row_columns *columns, struct str name);
+/* Appends "a, b, c": the names without the label, in the order of requests. */
+void row_columns_describe(const struct row_columns *columns, struct strbuf *out);
 void row_columns_fini(struct row_columns *columns);
 
 #endif

@@ -487,6 +487,7 @@ enum err_code worker_run(const struct worker_config *config, struct err *err)
     }
     if (code == ERR_OK) {
         worker.check = batch_check_create();
+        report_counts(&worker); /* or the agent takes a slow start for buffering */
         code = run(&worker, err);
         batch_check_destroy(worker.check);
         report_counts(&worker);

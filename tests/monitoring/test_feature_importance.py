@@ -94,6 +94,8 @@ def seeds_and_groups(lab):
     equal((grouped["a"], sorted(grouped)), (alone["a"], ["a", "c", "k", "pair"]))
     failed = lab.winnow("evaluate", "--repeats=1", "--group=g=a,y", "rows.csv", "y", status=2)
     assert "'y' is not among" in failed.err, failed
+    failed = lab.winnow("evaluate", "--repeats=1", "--group=c=a,b", "rows.csv", "y", status=2)
+    assert "another group or column has this name" in failed.err, failed
 
 
 def rejected_rows(lab):

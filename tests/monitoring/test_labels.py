@@ -112,13 +112,34 @@ def ids_and_labels(lab):
         warns(found, text)
 
     lines = lab.write("labels.jsonl", '{"y": 12, "key": 1.0}\n{"key": "007", "y": 14}\n')
-    assert "pass it to --id" in lab.winnow(*served(lines), status=2).err
+    assert "pass the ids' column to --id" in lab.winnow(*served(lines), status=2).err
     done = lab.winnow(*served(lines, "--id", "key", "--require", "mae < 3", "-o", "json"), status=1)
     equal(json.loads(done.out)["metrics"]["mae"], 3)
     other = lab.winnow(*served(lab.write("other.csv", "order,y\nA-1,3\n")), status=1).err
     assert "('A-1')" in other and "no sampled prediction of m/1 has a label" in other, other
     changed = lab.winnow(*served(labels, "--label", "y", "--against", "2"), status=1).err
     assert "m/2 has the input 'z'" in changed and "m/2 cannot be evaluated" in changed, changed
+
+
+def columns_by_position(lab):
+    """Version 2 has no signature, and predicts its second column."""
+    add(lab, 0)
+    lab.write("model/MLmodel", "flavors: {command: {run: sh predict.sh}}\n")
+    lab.write("model/predict.sh", "while IFS=':,}' read -r k a k b rest; do echo $b; done\n")
+    lab.winnow("models", "add", "m", lab.path("model"))
+    lab.winnow("models", "add", "m", lab.path("model"))
+    full = '{"a": 1, "b": 2, "c": 3, "y": 2}\n'
+    sparse = lab.write("sparse.jsonl", '{"b": 5, "c": 3, "y": 5}\n' + full)
+    data = ("models", "check", "m/2", *MAE, "--http", "none", "--label", "y", "--data")
+    found = lab.json(*data, sparse)
+    equal((found["metrics"]["mae"], found.get("warnings")), (0, None))
+    gaps = lab.write("gaps.jsonl", '{"a": 1, "b": 5, "y": 5}\n{"b": 5, "c": 3, "y": 5}\n')
+    warns(lab.json(*data, gaps), "none of the first rows has all fields")
+
+    rows = lab.write("rows.csv", "order,b,a\n1,2,3\n")
+    lab.winnow("score", "m/2", rows, "--watch", "--id", "order", "--http", "none")
+    labels = table(lab, "labels.csv", "order,y", [(1, 3)])
+    warns(lab.json(*served(labels, "--against", "3", version="m/2")), "order of the data: b, a;")
 
 
 def permissions(lab):
@@ -148,4 +169,4 @@ def permissions(lab):
     equal((found["metrics"]["mae"], found["against"]["metrics"]["mae"]), (3, 2))
 
 
-main(weights, ids_and_labels, permissions)
+main(weights, ids_and_labels, columns_by_position, permissions)

@@ -8,8 +8,9 @@ import { Card, Facts, StateBadge, useListing } from "../ui";
 export interface Importance { metric: string; baseline: number; data: string; rows: number;
   repeats: number; warnings?: string[]; columns: { name: string; importance: number | null;
     standard_error: number | null; note: string | null; members: string[]; }[]; }
-export interface Labels { metrics: Record<string, number | null>; data: string; warnings?: string[];
-  required?: { text: string; holds: boolean }[]; served: { since: number }; }
+interface Measured { name: string; version: number; metrics: Record<string, number | null> }
+export interface Labels extends Measured { data: string; warnings?: string[]; against?: Measured;
+  measured_rows: number; required?: { text: string; holds: boolean }[]; served: { since: number }; }
 
 export function Warnings({ texts = [] }: { texts: string[] | undefined }): JSX.Element {
   return <>{texts.map((text, i) => <p key={i} class="notice warn">{text}</p>)}</>;
@@ -36,13 +37,20 @@ export function ImportanceCard({ result, run }: { result: Importance; run: strin
 }
 
 export function LabelsCard({ result, run }: { result: Labels; run: string }): JSX.Element {
-  const { label_coverage: coverage, ...metrics } = result.metrics;
+  const { against, metrics: { label_coverage: coverage } } = result;
+  const facts = ({ metrics }: Measured): [string, string][] => Object.entries(metrics)
+    .filter(([name]) => name !== "label_coverage").map(([name, value]) => [name, digits(value)]);
   return (
     <Card flush label="late labels" title={<a href={linkTo(["runs", run])}>Late labels</a>}>
       <p><strong>{percent(coverage)} of the rows have labels</strong> in {result.data}. They were
         served since {time(result.served.since)}.</p>
-      <div class="padded"><Facts items={Object.entries(metrics)
-        .map(([name, value]) => [name, digits(value)])} /></div>
+      <div class="padded"><Facts items={facts(result)} /></div>
+      {against && <>
+        <p>Compared with <strong>{against.name}/{against.version}</strong>:</p>
+        <div class="padded"><Facts items={facts(against)} /></div>
+      </>}
+      {result.measured_rows !== result.metrics["rows"] && <p class="quiet">The metrics are those of
+        the {count(result.measured_rows, "row")} that no version rejected.</p>}
       {result.required?.map(({ text, holds }, i) =>
         <p key={i}><StateBadge state={holds ? "passed" : "failed"} /> <code>{text}</code></p>)}
       <Warnings texts={result.warnings} />

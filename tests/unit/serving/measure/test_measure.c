@@ -329,6 +329,11 @@ static void warnings(void **state)
         { "[1, 2, 3]", "[0, 1, 2]",
           "never predicts the label 3, and no row has its class 0" },
         { "[1, 2, \"?\"]", "[1, 2, 2]", "pass it to --na" },
+        { "[\"a\", \"b\", \"B\", \"\\\\N\", \"B\"]",
+          "[\"a\", \"b\", \"b\", \"a\", \"a\"]",
+          "3 of 5 rows count as errors, because their label ('B', " },
+        { "[0, 1, -1]", "[0, 1, 1]", "their label (-1) is never predicted" },
+        { "[0, 1, -1]", "[0.2, 0.9, 0.5]", "for the labels -1, 0, 1" },
         { "[1, 2]", "[[0, 1, 0], [0, 0, 1]]", "no row has the label 0" },
         { "[\"01\", \"1\"]", "[1, 1]", "count as one class" },
         { "[2, 10]", "[[0, 1], [1, 0]]", "may be 10, 2 (2 rows right)" },
@@ -365,9 +370,9 @@ static void class_identity_and_order(void **state)
         { "[\"b\", \"a\"]", "[[1, 0, 0], [0, 0, 1]]", "b,c,a", 1, 0 },
         { "[1, 2]", "[0.9, 0.2]", "2,1", 1, 0 },
         { "[\"1.1\", \"1.10\", \"1.2\"]", diagonal, NULL, 1, 1 },
-        { "[\"1.1\", \"1.10\"]", "[\"1.1\", \"1.1\"]", NULL, 0.5, 1 },
+        { "[\"1.1\", \"1.10\"]", "[\"1.1\", \"1.1\"]", NULL, 0.5, 2 },
         { "[9007199254740992, \"9007199254740993\"]",
-          "[9007199254740993, 9007199254740993]", NULL, 0.5, 0 },
+          "[9007199254740993, 9007199254740993]", NULL, 0.5, 1 },
     };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         const struct measure_options options = { .task = table[i].classes != NULL

@@ -47,6 +47,10 @@ static void ids(void **state)
     UNUSED(state);
     static const struct example examples[] = {
         { "\"12\"", "12.0", 1, 1, NULL },
+        { "\"12\"", "\"12.00\"", 1, 1, NULL },
+        { "\"12\"", "\"12.01\"", 1, 0, "most labels match no" },
+        { "\"1000\"", "\"1,000\"", 1, 0, "'1000', which is '1,000'" },
+        { "\"1000\"", "\"1000,00\"", 1, 0, "'1000', which is '1000,00'" },
         { "\"12\"", "12", 2, 2, "earlier window" },
         { "\"ab\"", "\"AB\"", 1, 0, "'ab', which is 'AB'" },
         { "\"1\"", "\"A-1\"", 1, 0, "('A-1') are written like the served ones ('1')" },

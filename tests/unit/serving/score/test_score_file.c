@@ -175,11 +175,11 @@ static void test_tables(void **state)
           "only,prediction\n5,0.5\n6,1.5\n" },
         { "a,b\n", READER_CSV, NULL, "", "a,b,prediction\n" },
         { "{\"a\":1,\"b\":\"=x\"}\n{\"b\":null}\n", READER_CSV, NULL,
-          "{\"dataframe_records\":[{\"a\":1,\"b\":\"=x\"},{\"b\":null,\"a\":NaN}]}",
+          "{\"dataframe_records\":[{\"a\":1,\"b\":\"=x\"},{\"a\":NaN,\"b\":null}]}",
           "a,b,prediction\n1,'=x,0.5\n,,1.5\n" },
         { "[{\"a\": 1},\n {\"c\": {\"d\": [2]}}]\n", READER_JSON, NULL,
-          "{\"dataframe_records\":[{\"a\":1,\"c\":NaN},{\"c\":{\"d\": "
-          "[2]},\"a\":NaN}]}",
+          "{\"dataframe_records\":[{\"a\":1,\"c\":NaN},{\"a\":NaN,\"c\":{\"d\": "
+          "[2]}}]}",
           "{\"a\":1,\"prediction\":0.5}\n{\"c\":{\"d\":[2]},\"prediction\":1.5}\n" },
     };
     AUTO_TMPDIR struct tmpdir dir;

@@ -188,7 +188,7 @@ static void rows_and_cells(void **state)
         { "price, net;n\n1,5;2\n", NULL, .want = "[1.5,2]," },
         { "[id],x\n1,2\n", NULL, .want = "[1,2]," },
         { "{\"id\": 12345678901234567890, \"x\": NaN}\n{}\n", X,
-          .want = "{\"id\":12345678901234567890,\"x\":NaN},{\"x\":NaN}," },
+          .want = "{\"x\":NaN,\"id\":12345678901234567890},{\"x\":NaN}," },
         { "# rows\n{\"a\":1,\"b\":2}\n", NULL, .want = "line 2 looks like JSON" },
         { "PK\x03\x04zipped", NULL, .want = ".xlsx" },
         { "PAR1\x15\x04\x15\x10", NULL, .want = "Parquet" },
