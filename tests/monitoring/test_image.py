@@ -189,7 +189,8 @@ def check_reproducible(lab, image):
     with tarfile.open(lab.path("base.tar")) as archive:
         archive.extractall(lab.path("layout"))
     lab.winnow("models", "add", NAME, "./m", env=other)
-    again = Image(lab, NAME + "/1", "--base", "oci:layout:multi", "--python-env", "linked", env=other)
+    again = Image(lab, NAME + "/1", "--base", "oci:layout:multi", "--python-env", "linked",
+                  env=other)
     assert again.files == image.files
     os.umask(umask)
 
@@ -208,7 +209,7 @@ def check_served_name(lab, image):
 def two_versions(lab):
     options = ["--base", write_base(lab, "base.tar", system(), {"etc/motd": b"hello"}),
                "--python-env", "env"]
-    write_model(lab, SCRIPT.replace("read -r header;", ": >scratch || exit; read -r header;"))
+    write_model(lab, SCRIPT.replace("read -r header;", ": >scratch; read -r header;"))
     write_environment(lab)
     lab.winnow("models", "add", NAME, "./m")
     first = Image(lab, NAME + "/1", *options)
@@ -230,7 +231,7 @@ def two_versions(lab):
 
 def dependencies(lab):
     write_environment(lab)
-    lab.write(SITE + "__editable__.own-1.pth", "/home/me/src\n")
+    lab.write(SITE + "__editable__.own-1.pth", "/src\n")
     lab.write("m/MLmodel", COMMAND)
     os.mkdir(lab.path("m/l"))
     program = elf((NEEDED, b"a.so"), (NEEDED, b"b.so"), (RUNPATH, b"/x:$ORIGIN/l"))
