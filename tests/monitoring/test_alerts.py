@@ -7,6 +7,7 @@ import json
 import os
 import re
 import threading
+import time
 
 from lab import equal, main, wait_for
 
@@ -160,4 +161,29 @@ def several_servers(lab):
     equal(server.end(), 0)
 
 
-main(scored_files, files_together, several_servers)
+def outage(lab):
+    """Windows that ended while they could not be saved are decided in order."""
+    coordinator, endpoint = lab.coordinator()
+    lab.agent(endpoint, "agent", "--slots", "2")
+    register(lab)
+    server = lab.start("serve", "m/1", "--http", "127.0.0.1:0", "--web", "none", "--watch", "1s",
+                       "--connect", endpoint)
+    port = int(server.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
+    coordinator.kill()
+    # Two episodes. The first is too small to alert without its predecessor.
+    shifts = [0.17, 0.17, 0.17, 0, 0.5, 0.5]
+    for shift in shifts:
+        call(port, "/invocations", {"dataframe_records": rows(shift)})
+        time.sleep(1 - time.time() % 1)
+    lab.coordinator(endpoint)
+
+    def alerts():
+        runs = lab.json("runs", "--experiment", "winnow-monitoring/m", "--filter",
+                        "metrics.`drift.alert` >= 0", "--order-by", "start_time")
+        return len(runs) == len(shifts) and [run["metrics"]["drift.alert"] for run in runs]
+
+    equal(wait_for("the decisions", alerts), [0, 1, 0, 0, 1, 0])
+    equal(server.end(), 0)
+
+
+main(scored_files, files_together, several_servers, outage)

@@ -54,7 +54,7 @@ function Columns({ report, window, chosen, importance }: Pick<Props, "importance
         ["run", <a key="run" class="id" href={linkTo(["runs", window.run])}>
           {window.run.slice(0, 8)}</a>]]} /><span class="actions">{search}</span></div>
       <Warnings texts={[...report.warnings, ...report.verdict !== "too_few_rows" ? [] : [
-        "Too few rows to tell whether some columns drift: enlarge the window or the reference.",
+        "Too few rows to tell if some columns drift: enlarge the window or the reference.",
       ]]} />
       <Scroll low label="columns by gap"><table class="rows drift">
         <thead><tr><th>Column</th><th>Verdict</th>{["Gap", "Limit", "Missing", "Unseen",
