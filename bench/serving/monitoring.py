@@ -9,12 +9,12 @@ bench/serving/monitoring.py build
 
 import argparse
 import contextlib
-import functools
 import json
 import os
 import random
 import re
 import secrets
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -23,7 +23,6 @@ from typing import Iterator
 
 import score
 import servers
-import two_builds
 
 # Each request gets new ids: a prefix for the run of wrk, a counter, and the row's number.
 SCRIPT = """
@@ -92,12 +91,17 @@ def watch_options(with_ids: bool) -> tuple[str, ...]:
 
 def compare(args: argparse.Namespace, count: int, with_ids: bool) -> float:
     with serve(args.build, *watch_options(with_ids)) as on, serve(args.build) as off:
-        rate_on, rate_off = two_builds.alternate(
-            [functools.partial(load, port, count, with_ids, args.seconds) for _, port in (on, off)],
-            args.rounds)
+        pairs = []
+        for number in range(args.rounds):
+            rates = {port: load(port, count, with_ids, args.seconds)
+                     for _, port in (on, off)[::-1 if number % 2 else 1]}
+            pairs.append((rates[on[1]], rates[off[1]]))
+    rate_on, rate_off = map(statistics.median, zip(*pairs))
+    # Within a round, because the machine's speed changes by more than monitoring costs.
+    low, ratio, high = statistics.quantiles(first / second for first, second in pairs)
     print(f"| {count} | {'yes' if with_ids else 'no'} | {rate_on:.0f} | {rate_off:.0f} | "
-          f"{rate_on / rate_off:.3f} |", flush=True)
-    return rate_on / rate_off
+          f"{ratio:.2f} ({low:.2f} to {high:.2f}) |", flush=True)
+    return ratio
 
 
 def memory(args: argparse.Namespace) -> float:
@@ -133,8 +137,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=os.path.abspath, help="directory of the program")
-    parser.add_argument("--rounds", type=int, default=15, help="0: measure only memory")
-    parser.add_argument("--seconds", type=int, default=2, help="of each round")
+    parser.add_argument("--rounds", type=int, default=30, help="0: measure only memory")
+    parser.add_argument("--seconds", type=int, default=1, help="of each round")
     parser.add_argument("--rows", type=int, default=1_000_000, help="before memory is first read")
     parser.add_argument("--at-least", type=float, default=0.95, metavar="RATIO")
     args = parser.parse_args()
@@ -149,7 +153,8 @@ def main() -> int:
             file.write("n,a,b,c,y\n")
             file.writelines(",".join(map(str, [*row, row[1]])) + "\n"
                             for row in rows(BATCH_ROWS, False) * 100)
-        print("| Rows per request | Ids | Requests/s, on | Off | Ratio |\n" + "| --- " * 5 + "|")
+        print("| Rows per request | Ids | Requests/s, on | Off | Ratio (quartiles) |")
+        print("| --- " * 5 + "|")
         ratios = [compare(args, count, with_ids) for count in (1, BATCH_ROWS)
                   for with_ids in (False, True) if args.rounds > 0]
         growth = memory(args)

@@ -17,6 +17,8 @@
 #define GROWTH_MAX   16u
 #define GROWTH_FREE  ((size_t)1024 * 1024)
 #define UNREAD_SHOWN 3u
+/* Room for ids is reserved for this part of a request's bytes. */
+#define IDS_SHARE 2u
 
 void row_writer_fini(struct row_writer *writer)
 {
@@ -256,6 +258,9 @@ enum err_code row_writer_open(struct row_writer *writer,
                          : names->len;
     writer->id_from = id_from < names->len ? id_from : ROW_WRITER_ABSENT;
     strbuf_init(&writer->ids, context->bytes * GROWTH_MAX + GROWTH_FREE);
+    if (writer->id_from != ROW_WRITER_ABSENT) { /* growing in steps is slow */
+        (void)strbuf_reserve(&writer->ids, context->bytes / IDS_SHARE);
+    }
     writer->items = items
                     || (count_inputs(writer, names) == 1 && signature != NULL
                         && signature->tensors_len == 1 && !has_names(signature));

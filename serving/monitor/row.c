@@ -154,7 +154,7 @@ struct str row_id(struct str value, struct strbuf *room)
     struct str id =
         str_trim(value.ptr[0] == '"' ? json_view_string(value, room) : value);
     /* pandas writes 12 as 12.0 if its column has a missing value, and SQL as 12.00. */
-    size_t point = str_chr(id, '.');
+    size_t point = id.len > 0 && id.ptr[id.len - 1] == '0' ? str_chr(id, '.') : 0;
     bool is_integer = point > 0 && point + 1 < id.len
                       && strspn(id.ptr, "-0123456789") == point
                       && strspn(id.ptr + point + 1, "0") == id.len - point - 1;

@@ -61,12 +61,28 @@ void sample_share(const struct sample *sample, struct sample *out)
 /* ---- selection ---- */
 
 /* The finalizer of SplitMix64: consecutive numbers get unrelated keys. */
-static int64_t key_of(uint64_t x)
+static uint64_t mix(uint64_t x)
 {
     x *= 0x9e3779b97f4a7c15u;
     x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9u;
     x = (x ^ (x >> 27)) * 0x94d049bb133111ebu;
-    return (int64_t)((x ^ (x >> 31)) >> (64 - KEY_BITS));
+    return x ^ (x >> 31);
+}
+
+/* Every row pays for this, so it takes eight bytes at a time. */
+static uint64_t hash_id(struct str id)
+{
+    uint64_t hash = mix(id.len);
+    uint64_t word = 0;
+    size_t at = 0;
+    for (; at + sizeof word <= id.len; at += sizeof word) {
+        memcpy(&word, id.ptr + at, sizeof word);
+        hash = mix(hash ^ word);
+    }
+    for (word = 0; at < id.len; at++) {
+        word = word << 8 | (unsigned char)id.ptr[at];
+    }
+    return mix(hash ^ word);
 }
 
 static void drop(struct sample *sample, struct sample_row *row)
@@ -212,7 +228,8 @@ void sample_add(struct sample *sample,
         if (ids.len > 0 && str_split_next(&ids, '\n', &id)) {
             id = row_id(id, &room);
         }
-        int64_t key = key_of(id.len > 0 ? str_hash64(id) : ++sample->counter);
+        uint64_t hash = id.len > 0 ? hash_id(id) : mix(++sample->counter);
+        int64_t key = (int64_t)(hash >> (64 - KEY_BITS));
         sample->without_id += id.len == 0 ? 1 : 0;
         if (key >= sample->limit) {
             continue;
