@@ -6,6 +6,7 @@ stream of wrong tokens. The servers take turns. Needs the package wrk."""
 
 import argparse
 import base64
+import collections
 import contextlib
 import json
 import os
@@ -178,6 +179,7 @@ def rate(server: Server, callers: list[str], name: str, seconds: int) -> float:
     server.quiet_cpu_s()
     with wrk(server, callers, request, seconds) as process:
         done, errors = counts(process)
+    server.quiet_cpu_s()  # its open requests would slow the next server
     assert errors == 0, f"{server.name}: {errors} of {done} {name} requests failed"
     return done / seconds if done >= CONNECTIONS else rate(server, callers, name, 4 * seconds)
 
@@ -194,18 +196,24 @@ def rate_during_wrong_tokens(server: Server, name: str, seconds: int) -> float:
 def compare(ours: Server, released: Server, mlflow: Server | None, name: str,
             args: argparse.Namespace) -> bool:
     """Prints the rows of one request, and returns whether they reach the target."""
-    rounds = [{"released": rate(released, released.callers, name, args.seconds),
-               "nothing hidden": rate(ours, ours.callers[0::2], name, args.seconds),
-               "some experiments hidden": rate(ours, ours.callers[1::2], name, args.seconds),
-               "all, during wrong tokens": rate_during_wrong_tokens(ours, name, args.seconds),
-               "MLflow": rate(mlflow, mlflow.callers, name, MLFLOW_SECONDS) if mlflow else 0}
-              for _ in range(args.rounds)]
-    rates = {key: statistics.median(turn[key] for turn in rounds) for key in rounds[0]}
-    before, theirs = rates.pop("released"), rates.pop("MLflow")
-    for users, value in rates.items():
-        row(name, users, number(value), number(before), f"{value / before:.2f}",
+    before = []
+    rates: dict[str, list[float]] = collections.defaultdict(list)
+    ratios: dict[str, list[float]] = collections.defaultdict(list)
+    for _ in range(args.rounds):
+        turn = {"nothing hidden": rate(ours, ours.callers[0::2], name, args.seconds)}
+        before.append(rate(released, released.callers, name, args.seconds))
+        turn["some experiments hidden"] = rate(ours, ours.callers[1::2], name, args.seconds)
+        turn["all, during wrong tokens"] = rate_during_wrong_tokens(ours, name, args.seconds)
+        for users, value in turn.items():
+            rates[users].append(value)
+            ratios[users].append(value / before[-1])
+    theirs = rate(mlflow, mlflow.callers, name, MLFLOW_SECONDS) if mlflow else 0
+    for users, values in rates.items():
+        value = statistics.median(values)
+        row(name, users, number(value), number(statistics.median(before)),
+            f"{statistics.median(ratios[users]):.2f}",
             *([number(theirs), number(value / theirs)] if mlflow else ["", ""]))
-    return min(rates.values()) >= TARGET * before
+    return min(map(statistics.median, ratios.values())) >= TARGET
 
 
 def main() -> int:
@@ -213,8 +221,8 @@ def main() -> int:
     parser.add_argument("build", nargs="?", default="build")
     parser.add_argument("--released", required=True, metavar="PROGRAM", help="winnow without users")
     parser.add_argument("--mlflow", metavar="PROGRAM", help="mlflow, with Flask-WTF installed")
-    parser.add_argument("--seconds", type=int, default=5, help="of each measurement")
-    parser.add_argument("--rounds", type=int, default=3, help="of which the median is shown")
+    parser.add_argument("--seconds", type=int, default=2, help="of each measurement")
+    parser.add_argument("--rounds", type=int, default=7, help="of which the median is shown")
     parser.add_argument("--runs", type=int, default=10000, help="that are searched")
     args = parser.parse_args()
     secret = secrets.token_hex()
