@@ -268,6 +268,9 @@ static void job_run(uv_work_t *work)
     } else {
         job_save(work);
     }
+#ifdef M_MMAP_THRESHOLD
+    (void)malloc_trim(0); /* a save leaves megabytes of small free blocks */
+#endif
 }
 
 static void job_done(uv_work_t *work, int status)
