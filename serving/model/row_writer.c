@@ -259,7 +259,8 @@ enum err_code row_writer_open(struct row_writer *writer,
     writer->id_from = id_from < names->len ? id_from : ROW_WRITER_ABSENT;
     strbuf_init(&writer->ids, context->bytes * GROWTH_MAX + GROWTH_FREE);
     if (writer->id_from != ROW_WRITER_ABSENT) { /* growing in steps is slow */
-        (void)strbuf_reserve(&writer->ids, context->bytes / IDS_SHARE);
+        IGNORE_ERR(strbuf_reserve(&writer->ids, context->bytes / IDS_SHARE) == NULL,
+                   "it is within the limit");
     }
     writer->items = items
                     || (count_inputs(writer, names) == 1 && signature != NULL
