@@ -55,8 +55,7 @@ static enum err_code take_object(struct object_reader *reader,
 
 bool object_rows_columns(struct object_reader reader, struct row_columns *out)
 {
-    AUTO_VEC VEC(size_t) last_row = { 0 }; /* where each column was last seen */
-    AUTO_VEC VEC(size_t) order = { 0 };
+    bool is_ordered = true;
     AUTO_STRBUF struct strbuf unescaped = STRBUF_INIT(TEXT_BYTES_MAX);
     for (object_rows_skip(&reader); reader.at < reader.text.len;
          object_rows_skip(&reader)) {
@@ -68,30 +67,15 @@ bool object_rows_columns(struct object_reader reader, struct row_columns *out)
             break;
         }
         struct json_items items = json_items(object);
-        while (json_items_next(&items, &key, &value)) {
+        for (size_t previous = 0; json_items_next(&items, &key, &value);) {
             struct str name = json_view_string(key, &unescaped);
             size_t at = row_columns_find(out, name);
             if (at == out->list.len && str_chr(name, '\0') == name.len) {
                 row_columns_add(out, name);
-                vec_push(&last_row, 0);
             }
-            if (at < last_row.len && last_row.ptr[at] != reader.at) {
-                last_row.ptr[at] = reader.at;
-                vec_push(&order, at);
-            }
+            is_ordered = is_ordered && at >= previous;
+            previous = at;
         }
-        if (order.len > out->order.len) {
-            vec_reset(&out->order);
-            for (size_t i = 0; i < order.len; i++) {
-                vec_push(&out->order, order.ptr[i]);
-            }
-        }
-        vec_reset(&order);
-    }
-    bool is_ordered = out->order.len == out->list.len;
-    out->order.len = is_ordered ? out->order.len : 0;
-    for (size_t i = out->order.len; i < out->list.len; i++) {
-        vec_push(&out->order, i);
     }
     return is_ordered;
 }
@@ -154,8 +138,7 @@ static enum err_code send_fields(const struct row_columns *columns,
         }
     }
     strbuf_addc(sent, '{');
-    for (size_t i = 0; i < columns->order.len; i++) {
-        size_t at = columns->order.ptr[i];
+    for (size_t at = 0; at < columns->list.len; at++) {
         if (columns->list.ptr[at].is_required && !columns->list.ptr[at].is_label) {
             add_comma(sent);
             json_emit_str(str_from(columns->list.ptr[at].name), sent);

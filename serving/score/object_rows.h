@@ -28,8 +28,8 @@ enum err_code object_rows_next(const struct row_columns *columns,
                                struct chunk *chunk,
                                struct strbuf *label,
                                struct err *err) MUST_USE;
-/* Adds the fields of the text's objects as columns. Their `order` is that of the first
- * object that has them all. False: there is none, so it is that of their appearance. */
+/* Adds the fields of the text's objects as columns, in the order of their first
+ * appearance. False: some object has them in another order. */
 bool object_rows_columns(struct object_reader reader, struct row_columns *out);
 
 #endif

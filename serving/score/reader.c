@@ -186,9 +186,9 @@ begin_json(struct reader *reader, struct str sample, bool *enough_out, struct er
     if (!is_ordered && !columns->as_items && map_str_len(&reader->inputs) == 0) {
         strbuf_adds(
             &reader->warnings,
-            "none of the first rows has all fields, so a model that takes columns "
-            "by position may get them in the wrong order: write null for the "
-            "missing fields of the first row\n");
+            "the rows have their fields in different orders, and a model that takes "
+            "columns by position gets them as they first appear: give the first row "
+            "all fields in the model's order, with null for missing ones\n");
     }
     if (options->delimiter != '\0' || options->decimal != '\0'
         || options->types_len + options->na_len > 0) {

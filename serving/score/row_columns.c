@@ -30,8 +30,7 @@ void row_columns_describe(const struct row_columns *columns, struct strbuf *out)
 {
     const char *comma = "";
     for (size_t i = 0; i < columns->list.len; i++) {
-        const struct column *column =
-            &columns->list.ptr[columns->order.len > 0 ? columns->order.ptr[i] : i];
+        const struct column *column = &columns->list.ptr[i];
         if (!column->is_label) {
             strbuf_addf(out, "%s%.40s", comma, column->name);
             comma = ", ";
@@ -47,7 +46,6 @@ void row_columns_fini(struct row_columns *columns)
         mem_free(columns->list.ptr[i].key);
     }
     vec_fini(&columns->list);
-    vec_fini(&columns->order);
     map_str_fini(&columns->places);
     *columns = (struct row_columns){ .as_items = false };
 }

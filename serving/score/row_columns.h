@@ -21,8 +21,7 @@ struct column {
 
 struct row_columns {
     VEC(struct column) list;
-    VEC(size_t) order; /* JSON: the index of each column, in the order of requests */
-    bool as_items;     /* a model with type hints gets a list of values, not a table */
+    bool as_items; /* a model with type hints gets a list of values, not a table */
     struct map_str places; /* private: the index + 1 of each name */
 };
 

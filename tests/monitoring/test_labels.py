@@ -129,12 +129,15 @@ def columns_by_position(lab):
     lab.winnow("models", "add", "m", lab.path("model"))
     lab.winnow("models", "add", "m", lab.path("model"))
     full = '{"a": 1, "b": 2, "c": 3, "y": 2}\n'
-    sparse = lab.write("sparse.jsonl", '{"b": 5, "c": 3, "y": 5}\n' + full)
+    lacks_a = '{"b": 5, "c": 3, "y": 5}\n'
     data = ("models", "check", "m/2", *MAE, "--http", "none", "--label", "y", "--data")
-    found = lab.json(*data, sparse)
+    found = lab.json(*data, lab.write("sparse.jsonl", full + lacks_a))
     equal((found["metrics"]["mae"], found.get("warnings")), (0, None))
-    gaps = lab.write("gaps.jsonl", '{"a": 1, "b": 5, "y": 5}\n{"b": 5, "c": 3, "y": 5}\n')
-    warns(lab.json(*data, gaps), "none of the first rows has all fields")
+    # A later row must not change the order for the earlier ones.
+    found = lab.json(*data, lab.write("late.jsonl", full + '{"z": 9, ' + full[1:]))
+    equal(found["metrics"]["mae"], 0)
+    warns(found, "fields in different orders")
+    warns(lab.json(*data, lab.write("first.jsonl", lacks_a + full)), "fields in different orders")
 
     rows = lab.write("rows.csv", "order,b,a\n1,2,3\n")
     lab.winnow("score", "m/2", rows, "--watch", "--id", "order", "--http", "none")
