@@ -24,14 +24,21 @@ enum shape {
     TEXTS_50,
     TEXTS_100,
     TEXTS_3000,
-    MIXED
+    MIXED, /* all of the above */
+    SPARSE_TEXTS,
+    SHAPE_NR
 };
 
-static const char *const shape_names[] = {
-    "Normal",       "Integers, σ = 10", "30 integer codes", "Normal, 92 % missing",
-    "3 categories", "50 categories",    "100 categories",   "3,000 categories",
-    "Mixed"
-};
+static const char *const shape_names[] = { "Normal",
+                                           "Integers, σ = 10",
+                                           "30 integer codes",
+                                           "Normal, 92 % missing",
+                                           "3 categories",
+                                           "50 categories",
+                                           "100 categories",
+                                           "3,000 categories",
+                                           "Mixed",
+                                           "300 categories, 99 % missing" };
 
 struct scenario {
     enum shape shape;
@@ -52,11 +59,15 @@ struct column {
 /* NaN is missing. */
 static double draw(enum shape shape, double shift, struct rng *rng)
 {
-    static const double values[MIXED] = { [CODES] = 30,
-                                          [TEXTS_3] = 3,
-                                          [TEXTS_50] = 50,
-                                          [TEXTS_100] = 100,
-                                          [TEXTS_3000] = TEXTS_MAX };
+    static const double values[SHAPE_NR] = { [CODES] = 30,
+                                             [TEXTS_3] = 3,
+                                             [TEXTS_50] = 50,
+                                             [TEXTS_100] = 100,
+                                             [TEXTS_3000] = TEXTS_MAX,
+                                             [SPARSE_TEXTS] = 300 };
+    if (shape == SPARSE_TEXTS && rng_below(rng, 100) < 99) {
+        return (double)NAN;
+    }
     if (values[shape] > 0.0) {
         uint64_t range = (uint64_t)(1000.0 * values[shape] * (1.0 - shift));
         return floor((double)rng_below(rng, range) / 1000.0);
@@ -166,6 +177,7 @@ static void print(struct scenario one)
 int main(void)
 {
     static const struct scenario all[] = {
+        { SPARSE_TEXTS, "None", 1000, 5000, 0, 0 },
         { NORMAL, "None", 10000, 300, 0, 0 },
         { MIXED, "None", 100, 1000, 0, 0 },
         { MIXED, "None", 1000, 1000, 0, 0 },

@@ -192,7 +192,7 @@ read_served(const struct opts *opts, struct check_config *config, struct err *er
     if (opt_given(opts, OPT_DATA) || opt_given(opts, OPT_ALIAS)) {
         return err_set(err, ERR_USAGE,
                        "models check: --data and --alias belong to a check on held-out "
-                       "data; --served takes --labels, and moves no alias");
+                       "data; --served takes --labels and --id, and moves no alias");
     }
     config->data = opts->values[OPT_LABELS];
     config->id = opts->values[OPT_ID];

@@ -52,7 +52,8 @@ struct evaluation {
     struct work work; /* the request in flight */
     bool over;
     uint64_t rejected;
-    struct err *err; /* why it failed */
+    struct err first_rejection; /* of a row without a label */
+    struct err *err;            /* why it failed */
     enum err_code code;
 };
 
@@ -116,6 +117,9 @@ static void record_row(struct evaluation *e, size_t at, struct strbuf *results)
         && e->rejected++ < REJECTED_REPORTED_MAX) {
         e->config->log("line %zu is rejected: %s", row.line,
                        e->file.label != NULL ? cause.msg : why.msg);
+        if (e->rejected == 1) {
+            err_set(&e->first_rejection, ERR_STATE, "line %zu: %s", row.line, why.msg);
+        }
     }
 }
 
@@ -326,12 +330,23 @@ static enum err_code open_files(struct evaluation *e)
 static void add_reference(struct evaluation *e, bool is_classifier)
 {
     void *value = NULL;
+    bool names_inputs = e->config->folder->model.signature != NULL
+                        || json_object_get(e->layout, "inputs") != NULL;
     json_put_bool(json_object_get(e->layout, "ignored"), json_text(e->summary, "label"),
                   true);
     for (size_t at = 0; map_u64_next(&e->sample.rows, &at, NULL, &value);) {
         const struct sample_row *row = value;
         row_learn_layout(e->layout, e->config->folder->model.signature, row->input,
                          row->prediction);
+    }
+    const json_t *inputs = json_object_get(e->layout, "inputs");
+    if (e->file.label == NULL && !names_inputs && json_array_size(inputs) > 1) {
+        AUTO_FREE char *names = json_dump_line(inputs);
+        AUTO_FREE char *text = mem_printf(
+            "the model has no signature, so the reference has all columns: remove any "
+            "that requests lack, such as a label, or they will drift: %.2000s",
+            names);
+        add_warning(e, str_from(text));
     }
     if (json_flag(e->layout, "cut")) {
         add_warning(e, STR_LIT(ROW_CUT_WARNING));
@@ -376,6 +391,12 @@ static enum err_code finish(struct evaluation *e, struct metrics *out)
     if (code != ERR_OK) {
         /* The check decides, because the other version may settle the task. */
         config->log("%s", e->err->msg);
+    }
+    if (e->file.label == NULL && e->rejected > 0) {
+        AUTO_FREE char *text = mem_printf(
+            "the reference lacks %.0f of %.0f rows, which were rejected; %s",
+            (double)e->rejected, out->values[METRIC_ROWS], e->first_rejection.msg);
+        add_warning(e, str_from(text));
     }
     add_reference(e, report.task == TASK_CLASSIFICATION);
     return result_files_finish(config->results, e->summary, e->err);

@@ -404,8 +404,8 @@ static enum err_code on_saved(void *ctx,
     if (window->length_ms == 0
         && json_int(json_object_get(pass.result, "last"), "drifting") > 0) {
         pass.alerts->where->warn(
-            "the rows have drifted: see winnow models drift %s/%lld", window->model,
-            (long long)window->version);
+            "the rows have drifted: see winnow models drift %s/%lld %.8s",
+            window->model, (long long)window->version, window->run);
     }
     if (code == ERR_OK) {
         json_put_i64(pass.result, "alerting",

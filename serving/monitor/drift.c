@@ -12,7 +12,7 @@
 /* With a higher limit, even a shift by 0.6 standard deviations is missed as often as it
  * is found, so a small gap proves nothing. */
 #define CONCLUSIVE_LIMIT_MAX 0.25
-/* Up to this many categories, their bias is covered by the noise. */
+/* Up to this many categories, the noise covers the bias of those seen repeatedly. */
 #define UNBIASED_CATEGORIES_MAX 10u
 /* The mean positive part of a standard normal variable, 1 / sqrt(2 pi). */
 #define MEAN_EXCESS 0.4
@@ -88,10 +88,11 @@ double drift_noise(double reference_rows, double window_rows, size_t columns)
  * high by about its whole standard error. */
 static double category_bias(const double *reference, size_t categories)
 {
+    double of_sorting = categories > UNBIASED_CATEGORIES_MAX ? MEAN_EXCESS : 0.0;
     double excess = 0.0;
-    for (size_t i = 0; categories > UNBIASED_CATEGORIES_MAX && i < categories; i++) {
+    for (size_t i = 0; i < categories; i++) {
         bool is_selected = reference[categories] > 0.0 || reference[i] <= 1.0;
-        excess += sqrt(reference[i]) * (is_selected ? 1.0 : MEAN_EXCESS);
+        excess += sqrt(reference[i]) * (is_selected ? 1.0 : of_sorting);
     }
     return excess;
 }

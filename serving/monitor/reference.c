@@ -42,6 +42,9 @@ static void leave_out(json_t *reference, struct str name)
             mem_printf("%016" PRIx64, str_hash64(str_from(json_text(reference, "id")))
                                           ^ str_hash64(name));
         json_put_str(reference, "id", id);
+    } else if (name.len > 0 && json_object_getn(excluded, name.ptr, name.len) == NULL) {
+        AUTO_FREE char *text = mem_strndup(name.ptr, name.len);
+        json_put_str(reference, "unmatched_ignore", text);
     }
 }
 

@@ -255,6 +255,12 @@ json_t *report_make(const json_t *reference, const json_t *parts, const char *id
     for (size_t i = 0; i < columns_len; i++) {
         json_push(json_object_get(report, "columns"), columns[i]);
     }
+    if (json_str(reference, "unmatched_ignore") != NULL) {
+        add_warning(report,
+                    mem_printf("'%.60s' in the model's tag " REFERENCE_TAG_IGNORE
+                               " matches no column of this version",
+                               json_text(reference, "unmatched_ignore")));
+    }
     warn_of_layout(report, json_object_get(reference, "layout"));
     put_verdict(report);
     return report;

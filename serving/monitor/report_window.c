@@ -112,6 +112,25 @@ static enum err_code add_report(struct look *look,
     return ERR_OK;
 }
 
+/* Replaces the only window with a file that has been scored again since its start. */
+static enum err_code prefer_rescored(struct look *look,
+                                     struct window_query query,
+                                     struct window *newest,
+                                     struct err *err)
+{
+    AUTO_WINDOWS struct windows files = { .all = { 0 } };
+    query.length_ms = &(const int64_t){ 0 };
+    query.by_end = true;
+    enum err_code code = window_list(look, &query, &files, err);
+    if (files.all.len > 0
+        && json_int(json_object_get(files.all.ptr[0].stored, "info"), "end_time")
+               > newest->start_ms) {
+        window_fini(newest);
+        *newest = vec_pop(&files.all);
+    }
+    return code;
+}
+
 enum err_code report_list(struct look *look,
                           const struct window_query *query,
                           const char *id,
@@ -122,6 +141,9 @@ enum err_code report_list(struct look *look,
     AUTO_WINDOWS struct windows windows = { .all = { 0 } };
     enum err_code code = report_require(NULL, requirements, err);
     code = code == ERR_OK ? window_list(look, query, &windows, err) : code;
+    if (code == ERR_OK && query->newest == 1 && windows.all.len == 1) {
+        code = prefer_rescored(look, *query, windows.all.ptr, err);
+    }
     for (size_t i = windows.all.len; i-- > 0 && code == ERR_OK;) {
         if (str_starts(str_from(windows.all.ptr[i].run), str_from(id))) {
             code = add_report(look, &windows.all.ptr[i], requirements,

@@ -89,18 +89,17 @@ static enum err_code find_created(
     return code;
 }
 
-/* Appends the model's windows that match, newest first; at most `max`, unless it is 0.
- */
+/* Appends the model's windows that match the filter, newest first. */
 static enum err_code search(struct look *look,
-                            const char *model,
+                            const struct window_query *query,
                             const char *filter,
-                            size_t max,
                             json_t *runs,
                             struct err *err)
 {
     AUTO_JSON json_t *experiment = NULL;
     struct err why = { 0 };
-    enum err_code code = find_experiment(look, model, &experiment, &why);
+    size_t max = query->newest;
+    enum err_code code = find_experiment(look, query->model, &experiment, &why);
     if (code != ERR_OK) {
         return code == ERR_NOTFOUND ? ERR_OK : err_set(err, code, "%s", why.msg);
     }
@@ -108,6 +107,9 @@ static enum err_code search(struct look *look,
         json_pack("{s[s]sssi}", "experiment_ids",
                   json_text(experiment, "experiment_id"), "filter", filter,
                   "max_results", max > 0 && max < PAGE_RUNS ? (int)max : PAGE_RUNS);
+    if (query->by_end) {
+        json_put(request, "order_by", json_pack("[s]", "attributes.end_time DESC"));
+    }
     do {
         AUTO_JSON json_t *page = NULL;
         code = look_track(look, EP_RUN_SEARCH, request, &page, err);
@@ -164,8 +166,7 @@ enum err_code window_list(struct look *look,
                     *query->length_ms);
     }
     if (code == ERR_OK) {
-        code =
-            search(look, query->model, strbuf_cstr(&filter), query->newest, runs, err);
+        code = search(look, query, strbuf_cstr(&filter), runs, err);
     }
     size_t len = json_array_size(runs);
     for (len = query->newest > 0 && query->newest < len ? query->newest : len;
@@ -419,6 +420,12 @@ static enum err_code open_run(const struct where *where,
     return code;
 }
 
+static int64_t end_of(const struct window *window)
+{
+    return window->length_ms > 0 ? window->start_ms + window->length_ms
+                                 : clock_wall().ms;
+}
+
 /* The tags come first, so that no rows are stored without their expiry. */
 static enum err_code save_file(const struct where *where,
                                struct look *look,
@@ -437,9 +444,7 @@ static enum err_code save_file(const struct where *where,
     sample_print(part->sample, part->keeps_rows, &text);
     if (part->keeps_rows) {
         put_number_tag(tags, WINDOW_TAG "expires",
-                       num_add_sat_i64(window->length_ms > 0
-                                           ? window->start_ms + window->length_ms
-                                           : clock_wall().ms,
+                       num_add_sat_i64(end_of(window),
                                        num_mul_sat_i64(WINDOW_RETENTION, length_ms)));
     } else {
         AUTO_JSON json_t *profile =
@@ -521,7 +526,7 @@ enum err_code window_save(const struct where *where,
     if (code != ERR_OK || !part->is_ended) {
         return code;
     }
-    return finish_run(where, window->run, window->start_ms + window->length_ms, err);
+    return finish_run(where, window->run, end_of(window), err);
 }
 
 /* ---- results of a version ---- */
@@ -604,7 +609,8 @@ window_expire(const struct where *where, const char *model, struct err *err)
     AUTO_JSON json_t *runs = json_array();
     enum err_code code = look_open(where, &look, err);
     if (code == ERR_OK) {
-        code = search(look, model, "tags.`" WINDOW_TAG "expires` != ''", 0, runs, err);
+        const struct window_query all = { .model = model };
+        code = search(look, &all, "tags.`" WINDOW_TAG "expires` != ''", runs, err);
     }
     for (size_t i = 0; i < json_array_size(runs) && code == ERR_OK; i++) {
         const json_t *run = json_array_get(runs, i);

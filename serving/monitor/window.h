@@ -38,6 +38,7 @@ struct window_query {
     int64_t since_ms;         /* only windows that end after this time */
     const int64_t *length_ms; /* only windows of this length; NULL: all */
     size_t newest;            /* only that many of the newest; 0: all */
+    bool by_end;              /* order by end: a scored file ends at its latest save */
 };
 /* Finds none if the version was never monitored, or the caller may not see them. */
 enum err_code window_list(struct look *look,

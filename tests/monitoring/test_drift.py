@@ -72,6 +72,11 @@ def scored_files(lab):
     equal([report["verdict"] for report in lab.json("models", "drift", "m/1", "-n", "9")],
           ["too_few_rows", "drift", "no_drift"])
 
+    # A file that is scored again keeps its window, which is the latest one again.
+    again = lab.winnow("score", "m/1", "moved.csv", "--watch", "--replicas", "1", *QUICK).err
+    assert "models drift m/1 " + moved["window"]["run_id"][:8] in again, again
+    equal(drift(lab, "m/1", status=1)[0]["window"], moved["window"])
+
     # Its own check replaces the reference, also for earlier windows.
     check(lab, "m/1", "moved.jsonl")
     drift(lab, "m/1", moved["window"]["run_id"][:8], status=0)
@@ -95,4 +100,18 @@ def unread_columns(lab):
     equal(report["warnings"], [])
 
 
-main(scored_files, unread_columns)
+def unlabelled_rows(lab):
+    lab.write("model/MLmodel", "flavors:\n  command: {run: sh model.sh, rows: json}\n")
+    lab.write("model/model.sh",
+              "while read -r row; do case $row in *-*) exit 1;; *) echo 1;; esac; done\n")
+    lab.write("rows.csv", "x,y\n1,0\n-1,1\n2,1\n")
+    lab.winnow("models", "add", "m", "./model")
+    err = lab.winnow("models", "check", "m/1", "--data", "rows.csv", "--label", "none", *QUICK).err
+    assert "lacks 1 of 3 rows" in err and "line 3: " in err and '["x","y"]' in err, err
+    score(lab, lab.write("new.csv", "x\n1\n"))
+    lab.winnow("models", "tag", "m", "drift.ignore=Y,y,y")
+    equal(drift(lab, "m", status=3)[0]["warnings"],
+          ["'Y' in the model's tag drift.ignore matches no column of this version"])
+
+
+main(scored_files, unread_columns, unlabelled_rows)

@@ -385,6 +385,15 @@ static void changes_with_a_small_gap(void **state)
     check_cycles(rare, rare, "partly_compared", "too few");
 }
 
+/* Eight comments in the reference say nothing about the next ones. */
+static void sparse_texts(void **state)
+{
+    UNUSED(state);
+    const struct cycle few = { "a", 0, 1, 8, 250 };
+    check_cycles(few, (struct cycle){ "b", 0, 1, 20, 100 }, "partly_compared",
+                 "too few");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(vectors),
@@ -393,6 +402,7 @@ int main(void)
                                         TEST(merged_profiles),
                                         TEST(requirements),
                                         TEST(simulation),
-                                        TEST(changes_with_a_small_gap) };
+                                        TEST(changes_with_a_small_gap),
+                                        TEST(sparse_texts) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
