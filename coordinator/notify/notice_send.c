@@ -23,11 +23,12 @@
 /* Only an error line is needed from a command's output. */
 #define OUTPUT_BYTES_MAX ((size_t)16 * 1024)
 #define COMMAND_SHOWN    60
+
 /* Runs $1 in the background, where it would otherwise lose its input. */
-#define DETACH_SCRIPT                                                                  \
-    "exec 3<&0; { /bin/sh -c \"$1\" <&3 3<&- || { s=$?; [ $s = 99 ] && "               \
-    "s='99 (in a workflow: the model was refused or awaits approval)'; "               \
-    "echo \"winnow: the command for '$WINNOW_EVENT' exited with status $s\"; }; } &"
+static const char detach_script[] =
+    "exec 3<&0; { /bin/sh -c \"$1\" <&3 3<&- || { s=$?; [ $s = 99 ] && "
+    "s='99 (in a workflow: the model was refused or awaits approval)'; "
+    "echo \"winnow: the command for '$WINNOW_EVENT' exited with status $s\"; }; } &";
 
 /* ---- to a command ---- */
 
@@ -76,7 +77,7 @@ static enum err_code send_to_command(const struct notice *notice,
 {
     const char *const argv[] = { "/bin/sh", "-c", notice->command, NULL };
     const char *const detach[] = {
-        "/bin/sh", "-c", DETACH_SCRIPT, "sh", argv[2], NULL
+        "/bin/sh", "-c", detach_script, "sh", argv[2], NULL
     };
     AUTO_JSON json_t *body = NULL;
     AUTO_STRBUF struct strbuf said = STRBUF_INIT(OUTPUT_BYTES_MAX);

@@ -3,6 +3,7 @@
  * pieces then have the same brackets in every row, and can be exchanged as text. */
 #include "serving/importance/features.h"
 
+#include "base/assert.h"
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/text.h"
@@ -57,6 +58,7 @@ static bool cut_row(struct features *features, size_t row, struct str text)
                 return false;
             }
         }
+        ASSERT(at < features->list.len);
         features->list.ptr[at].cells[row] = value;
     }
     return true;

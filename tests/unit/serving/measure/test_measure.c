@@ -137,13 +137,26 @@ static void known_values(void **state)
     }
 }
 
-/* The values are scikit-learn's with sample_weight. The baseline has no weights of its
- * own. */
+/* The baseline has no weights of its own. */
+static void check_weighted(const struct sample *sample)
+{
+    static const char *const names[] = { "m/2", "m/1" };
+    static const double weights[] = { 1, 250.5, 1, 3.25, 1000, 1, 3.25, 250.5 };
+    AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
+    struct measure *both = measure_create(names, ARRAY_LEN(names));
+    struct err err = { 0 };
+    add_rows(both, 0, sample->labels, sample->predictions, weights);
+    add_rows(both, 1, sample->labels, sample->predictions, NULL);
+    assert_ok(measure_end(both, &inferred, &report, &err), &err);
+    check_values(sample, &report.versions[0].metrics);
+    check_values(sample, &report.versions[1].metrics);
+    measure_destroy(both);
+}
+
+/* The values are scikit-learn's with sample_weight. */
 static void weighted_values(void **state)
 {
     UNUSED(state);
-    static const char *const names[] = { "m/2", "m/1" };
-    static const double weights[] = { 1, 250.5, 1, 3.25, 1000, 1, 3.25, 250.5 };
     static const struct sample samples[] = {
         { "[0, 1, 1, 0, 1, 0, 1, 0]",
           "[0.1, 0.8, 0.35, 0.6, 0.6, 0.35, 0.9, 0.7]",
@@ -166,15 +179,7 @@ static void weighted_values(void **state)
             NONE } },
     };
     for (size_t i = 0; i < ARRAY_LEN(samples); i++) {
-        AUTO_MEASURE_REPORT struct measure_report report = { .warnings = NULL };
-        struct measure *both = measure_create(names, ARRAY_LEN(names));
-        struct err err = { 0 };
-        add_rows(both, 0, samples[i].labels, samples[i].predictions, weights);
-        add_rows(both, 1, samples[i].labels, samples[i].predictions, NULL);
-        assert_ok(measure_end(both, &inferred, &report, &err), &err);
-        check_values(&samples[i], &report.versions[0].metrics);
-        check_values(&samples[i], &report.versions[1].metrics);
-        measure_destroy(both);
+        check_weighted(&samples[i]);
     }
 }
 
