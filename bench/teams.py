@@ -213,7 +213,7 @@ def compare(ours: Server, released: Server, mlflow: Server | None, name: str,
         row(name, users, number(value), number(statistics.median(before)),
             f"{statistics.median(ratios[users]):.2f}",
             *([number(theirs), number(value / theirs)] if mlflow else ["", ""]))
-    return min(map(statistics.median, ratios.values())) >= TARGET
+    return all(statistics.median(values) >= TARGET for values in ratios.values())
 
 
 def main() -> int:

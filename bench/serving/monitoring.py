@@ -136,12 +136,13 @@ def wait_for_save(build: str, program: servers.Program, seen: float) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("build", type=os.path.abspath, help="directory of the program")
+    parser.add_argument("build", help="directory of the program")
     parser.add_argument("--rounds", type=int, default=30, help="0: measure only memory")
     parser.add_argument("--seconds", type=int, default=1, help="of each round")
     parser.add_argument("--rows", type=int, default=1_000_000, help="before memory is first read")
     parser.add_argument("--at-least", type=float, default=0.95, metavar="RATIO")
     args = parser.parse_args()
+    args.build = os.path.abspath(args.build)
     with tempfile.TemporaryDirectory(prefix="winnow-monitoring-") as directory:
         os.chdir(directory)
         os.mkdir("model")
