@@ -23,7 +23,7 @@ static struct work make_work(const struct request_context *context,
 }
 
 /* Appends the item's id to `ids`, and returns the item without it, unless one of the
- * `inputs` has its name. The result may lie in `rest`. */
+ * `inputs` has its name. The result may point into `rest`. */
 static struct str take_id(const char *column,
                           const struct field *inputs,
                           size_t inputs_len,

@@ -22,7 +22,7 @@ json_t *row_format(const struct signature *signature, const char *head) MUST_USE
  * so read it with base/json_view.h. */
 void row_add_input(const json_t *format, struct str line, struct strbuf *out);
 
-/* The id that a JSON value stands for; empty: none. Lies in the value or in `room`. */
+/* The id that a JSON value stands for; empty: none. Points into the value or `room`. */
 struct str row_id(struct str value, struct strbuf *room);
 /* Appends that id as a JSON string: 12, 12.0 and "12" are
  * one id, and long numbers keep all digits. Appends nothing for null and "". */

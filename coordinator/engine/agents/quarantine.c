@@ -11,7 +11,7 @@
  *
  * An agent that is aside gets nothing of a sweep that another agent can run, but for
  * one attempt at a time, the probe, when it has rested for QUARANTINE_REST_MS. Trials
- * that failed there for good are queued again, with fresh limits, and others get
+ * that finally failed there are queued again, with fresh limits, and others get
  * back the tries that it cost them (apply.c). Before it is known whose fault they are,
  * its failures do not speak against the sweep.
  */
