@@ -56,6 +56,12 @@
  * trials' variance, and in a quarter as much must last to the end; less is often
  * chance. */
 #define EXPLAINED_MIN 0.1
+/* Few trials are easily overfitted, so the part to explain grows by this over their
+ * number. */
+#define OVERFIT_TRIALS 1.0
+/* The trials do not rule out a large effect if one draw in twenty has effects with this
+ * part of their variance. */
+#define LARGE_EFFECT 0.5
 
 /* Prior probabilities that an effect is present. */
 #define PRIOR_EFFECT 0.5
@@ -115,6 +121,12 @@ struct draws {
     double *shares;    /* a row of `capacity` for each factor */
     double *explained; /* for each draw */
     double *totals;    /* likewise: the variance of the final value */
+};
+
+/* The state of a chain, besides the blocks of the model. */
+struct chain {
+    struct regression *regression;
+    struct residuals residuals;
 };
 
 static bool is_concentrated(const struct trials_table *table)
@@ -542,26 +554,40 @@ static void set_priors(struct model *model, const struct anova *anova, bool scep
     }
 }
 
-/* Records `len` draws of a chain that starts without any effect. */
-static void run_chain(struct anova *anova,
+static void chain_fini(struct chain *chain)
+{
+    residuals_fini(&chain->residuals);
+    regression_destroy(chain->regression);
+}
+
+/* Starts again without any effect. */
+static void
+chain_restart(struct chain *chain, struct model *model, const struct design *design)
+{
+    chain_fini(chain);
+    chain->regression = regression_create(design->y, design->rows, design->paired);
+    residuals_init(&chain->residuals, design->rows, design->paired);
+    for (size_t b = 0; b < model->len; b++) {
+        model->blocks[b].active = false;
+        memset(model->blocks[b].coefficients, 0, sizeof model->blocks[b].coefficients);
+    }
+}
+
+/* Records `len` draws after a warm-up. */
+static void run_chain(struct chain *chain,
+                      struct anova *anova,
                       struct model *model,
                       const struct design *design,
                       size_t len,
                       struct draws *draws)
 {
-    struct regression *regression =
-        regression_create(design->y, design->rows, design->paired);
+    struct regression *regression = chain->regression;
+    struct residuals *residuals = &chain->residuals;
     struct rng rng = rng_stream(0, draws->len, str_from("anova"), RNG_ORDER);
     AUTO_FREE double *fit = mem_alloc_array(design->rows, sizeof *fit);
-    struct residuals residuals;
-    residuals_init(&residuals, design->rows, design->paired);
-    residuals.robust = draws->sceptical;
-    for (size_t b = 0; b < model->len; b++) {
-        model->blocks[b].active = false;
-        memset(model->blocks[b].coefficients, 0, sizeof model->blocks[b].coefficients);
-    }
+    residuals->robust = draws->sceptical;
     for (size_t step = 0; step < WARM_UP + len; step++) {
-        regression_set_noise(regression, residuals.variances, residuals.carried);
+        regression_set_noise(regression, residuals->variances, residuals->carried);
         for (size_t f = 0; f < anova->len; f++) {
             propose_persistences(model, design, &model->effects[f], &rng);
             propose_cliffs(model, design, &anova->bases[f], f, &rng);
@@ -578,21 +604,20 @@ static void run_chain(struct anova *anova,
             }
         }
         regression_draw(regression, &rng, fit);
-        design_set_residuals(design, fit, &residuals);
-        residuals_update(&residuals, &rng);
+        design_set_residuals(design, fit, residuals);
+        residuals_update(residuals, &rng);
         if (step >= WARM_UP) {
-            draws->explained[draws->len] = design_explained(design, residuals.errors);
+            draws->explained[draws->len] = design_explained(design, residuals->errors);
             record_draw(anova, model, design, draws);
         }
     }
-    residuals_fini(&residuals);
-    regression_destroy(regression);
 }
 
 /* A share is the mean variance of an effect over the mean total. The mean of the draws'
  * shares would give a small but certain effect 100 % from every draw that lacks a large
  * but uncertain one. Sorts the draws; the first `trusted` are not sceptical. */
-static void summarize(struct anova *anova, struct draws *draws, size_t trusted)
+static void
+summarize(struct anova *anova, struct draws *draws, size_t trusted, size_t trials)
 {
     size_t all = draws->len;
     size_t tail = (size_t)(INTERVAL_TAIL * (double)all);
@@ -602,8 +627,10 @@ static void summarize(struct anova *anova, struct draws *draws, size_t trusted)
     }
     sort_doubles(draws->explained, all);
     sort_doubles(draws->totals, trusted);
-    anova->seen = draws->explained[all / 4] > EXPLAINED_MIN
-                  && draws->totals[3 * trusted / 4] > EXPLAINED_MIN;
+    anova->seen =
+        draws->explained[all / 4] > EXPLAINED_MIN + OVERFIT_TRIALS / (double)trials
+        && draws->totals[3 * trusted / 4] > EXPLAINED_MIN;
+    anova->may_be_large = draws->totals[19 * trusted / 20] > LARGE_EFFECT;
     for (size_t f = 0; f < anova->len; f++) {
         struct share *share = &anova->shares[f];
         double *sorted = draws->shares + f * all;
@@ -640,13 +667,22 @@ static void sample_posterior(struct anova *anova,
     for (size_t f = 0; f < anova->len; f++) {
         memset(anova->curves[f], 0, anova->bases[f].cells * sizeof(double));
     }
-    for (size_t chain = 0; chain < chains; chain++) {
-        draws.sceptical = chain + 1 == CHAINS;
+    struct chain chain = { .regression = NULL };
+    for (size_t c = 0; c < chains; c++) {
+        draws.sceptical = c + 1 == CHAINS;
         draws.weight = draws.sceptical ? 0 : 1 / (double)trusted;
         set_priors(model, anova, draws.sceptical);
-        run_chain(anova, model, design, len, &draws);
+        /* From a new start the sceptical chain often takes an effect for luck that
+         * lasts through each trial, and stays there however much better the effect
+         * fits. So it continues the previous chain, and drops what the trials do not
+         * support. */
+        if (!draws.sceptical || !design->stopped) {
+            chain_restart(&chain, model, design);
+        }
+        run_chain(&chain, anova, model, design, len, &draws);
     }
-    summarize(anova, &draws, trusted);
+    chain_fini(&chain);
+    summarize(anova, &draws, trusted, design->values);
     /* One trial cannot show that an effect lasts, though a short chain may never doubt
      * it. */
     for (size_t f = 0; f < anova->len && design->stopped; f++) {

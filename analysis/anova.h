@@ -37,7 +37,8 @@ struct anova {
     struct share *shares; /* of each factor, with 90 % intervals; owned */
     struct anova_pair pairs[ANOVA_PAIRS_MAX];
     size_t pairs_len;
-    bool seen; /* the effects are more than chance */
+    bool seen;         /* the effects are more than chance */
+    bool may_be_large; /* the trials do not rule out large effects */
     /* private: */
     struct basis *bases;
     double mean;

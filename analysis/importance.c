@@ -38,6 +38,13 @@ const char *verdict_name(enum verdict verdict)
     return names[verdict];
 }
 
+enum verdict verdict_of_anova(const struct anova *anova)
+{
+    return anova->seen           ? VERDICT_SEEN
+           : anova->may_be_large ? VERDICT_FEW
+                                 : VERDICT_UNSEEN;
+}
+
 /* Whether a counted trial has the parameter. */
 static bool has(const struct trials *trials, size_t row, size_t param)
 {
@@ -245,9 +252,9 @@ static enum verdict fit_anova(struct importance *importance, struct fitting *fit
     const struct trials_table *table = &fitting->table;
     struct anova anova;
     anova_fit(&anova, table, NULL, fitting->part);
-    bool seen = anova.seen;
+    enum verdict verdict = verdict_of_anova(&anova);
     put_shares(importance, table, anova.shares, fitting->group, fitting->whole);
-    if (seen && fitting->whole) {
+    if (anova.seen && fitting->whole) {
         set_rest(importance, anova.shares, anova.len);
         for (size_t i = 0; i < anova.pairs_len; i++) {
             const struct anova_pair *pair = &anova.pairs[i];
@@ -261,7 +268,7 @@ static enum verdict fit_anova(struct importance *importance, struct fitting *fit
               compare_pairs);
     }
     anova_fini(&anova);
-    return seen ? VERDICT_SEEN : VERDICT_UNSEEN;
+    return verdict;
 }
 
 /* Where the model of all trials did not include a group's parameters, their overall

@@ -20,11 +20,13 @@ enum verdict {
     VERDICT_SEEN,   /* it has a share */
     VERDICT_UNSEEN, /* no effect seen: as good as chance */
     VERDICT_FIXED,  /* all trials have the same value */
-    VERDICT_FEW,    /* too few trials have it */
-    VERDICT_EQUAL,  /* all trials have the same result */
+    VERDICT_FEW, /* too few trials have it, or too few to tell an effect from chance */
+    VERDICT_EQUAL, /* all trials have the same result */
     VERDICT_NR
 };
 const char *verdict_name(enum verdict verdict);
+struct anova;
+enum verdict verdict_of_anova(const struct anova *anova);
 
 struct weight {
     size_t param;

@@ -173,9 +173,9 @@ add_tree(struct influence *effect, const struct spread *spread, const size_t *of
 
 /* Each sets the means in the units of the table, and returns whether its model sees
  * more than chance. */
-static bool forest_means(struct influence *effect,
-                         struct trials_table *table,
-                         const size_t *factors)
+static enum verdict forest_means(struct influence *effect,
+                                 struct trials_table *table,
+                                 const size_t *factors)
 {
     struct forest forest;
     forest_grow(&forest, &table->rows, 1);
@@ -186,12 +186,12 @@ static bool forest_means(struct influence *effect,
         spread_fini(&spread);
     }
     forest_fini(&forest);
-    return forest.oob_score > OOB_SCORE_MIN;
+    return forest.oob_score > OOB_SCORE_MIN ? VERDICT_SEEN : VERDICT_UNSEEN;
 }
 
-static bool anova_means(struct influence *effect,
-                        const struct trials_table *table,
-                        const size_t *factors)
+static enum verdict anova_means(struct influence *effect,
+                                const struct trials_table *table,
+                                const size_t *factors)
 {
     struct anova anova;
     ASSERT(effect->axes_len <= 2);
@@ -208,7 +208,7 @@ static bool anova_means(struct influence *effect,
         effect->means[i] = anova_mean_at(&anova, factors, places, effect->axes_len);
     }
     anova_fini(&anova);
-    return anova.seen;
+    return verdict_of_anova(&anova);
 }
 
 static void find_means(struct influence *effect,
@@ -216,18 +216,14 @@ static void find_means(struct influence *effect,
                        struct trials_table *table,
                        const size_t *factors)
 {
-    bool seen = false;
     if (anova_suits(table)) {
         trials_table_add_conditional(table, trials);
-        seen = anova_means(effect, table, factors);
+        effect->verdict = anova_means(effect, table, factors);
     } else {
-        seen = forest_means(effect, table, factors);
+        effect->verdict = forest_means(effect, table, factors);
     }
     for (size_t i = 0; i < effect->cells; i++) {
         effect->means[i] = table->mean + table->scale * effect->means[i];
-    }
-    if (!seen) {
-        effect->verdict = VERDICT_UNSEEN;
     }
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "analysis/importance.h"
+#include "analysis/influence.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/rng.h"
@@ -396,6 +397,75 @@ static void test_one_finished_differs(void **state)
     golden_set_fini(&set);
 }
 
+/* Twelve trials with parallel curves and no noise, of which two are stopped at their
+ * first report. The true share of lr is 99.2 %. */
+static void test_few_trials_two_stopped(void **state)
+{
+    (void)state;
+    static const double points[][2] = {
+        { .001, .1 },
+        { .0112269, .068437 },
+        { 3.70173e-05, .118762 },
+        { .00129232, .497931 },
+        { .000149356, .130114 },
+        { .00374956, .152544 },
+        { 7.39876e-05, .437452 },
+        { .00489527, .0338225 },
+        { .0276074, .240881 },
+        { .1, .5 },
+        { .0103368, .235076 },
+        { .00965763, .249326 },
+    };
+    struct golden_set set = golden_made("  lr: {float: [1.0e-5, 0.1], scale: log}\n"
+                                        "  dropout: {float: [0, 0.5]}\n",
+                                        ARRAY_LEN(points));
+    struct extrapolation found[ARRAY_LEN(points)];
+    memcpy(set.x, points, sizeof points);
+    for (size_t i = 0; i < ARRAY_LEN(points); i++) {
+        bool stopped = i == 6 || i == 9;
+        set.values[i] =
+            0.2 + pow(log10(points[i][0]) + 2, 2) / 10 + pow(points[i][1] - 0.3, 2);
+        set.states[i] = stopped ? TRIAL_PRUNED : TRIAL_FINISHED;
+        found[i] = (struct extrapolation){ .value = set.values[i],
+                                           .remaining = stopped ? 1 : 0,
+                                           .revision = stopped ? (double)NAN : 0 };
+    }
+    set.trials.stopped = found;
+    struct importance importance;
+    importance_find(&importance, &set.trials, false);
+    const struct weight *lr = weight_of(&importance, set.spec->space, "lr");
+    assert_near(lr->share.mean, 0.992, 0.02);
+    assert_true(lr->share.low > 0.9);
+    assert_int_equal(lr->headline, 1);
+    struct influence effect;
+    influence_find(&effect, &set.trials, &lr->param, 1);
+    assert_int_equal(effect.verdict, VERDICT_SEEN);
+    influence_fini(&effect);
+    importance_fini(&importance);
+    golden_set_fini(&set);
+}
+
+/* `a` has half of the variance, which eight trials often cannot tell from noise. */
+static void test_too_few_to_tell(void **state)
+{
+    (void)state;
+    size_t few = 0;
+    for (size_t seed = 0; seed < 6; seed++) {
+        struct golden_set set = made(8);
+        struct rng rng = rng_stream(1, seed, str_from("few"), RNG_TEST);
+        for (size_t i = 0; i < 8; i++) {
+            set.values[i] += sqrt(1.0 / 12) * rng_normal(&rng);
+        }
+        struct importance importance;
+        importance_find(&importance, &set.trials, false);
+        assert_int_not_equal(importance.weights[0].verdict, VERDICT_UNSEEN);
+        few += importance.weights[0].verdict == VERDICT_FEW ? 1 : 0;
+        importance_fini(&importance);
+        golden_set_fini(&set);
+    }
+    assert_true(few > 0);
+}
+
 /* b changes whenever a does, so the trials cannot tell which of them has the effect. */
 static void test_confounded(void **state)
 {
@@ -427,6 +497,8 @@ int main(void)
                                         TEST(test_edited),
                                         TEST(test_concentrated),
                                         TEST(test_confounded),
+                                        TEST(test_few_trials_two_stopped),
+                                        TEST(test_too_few_to_tell),
                                         TEST(test_one_finished_differs),
                                         TEST(test_many_concentrated),
                                         TEST(test_early_effect_only),
