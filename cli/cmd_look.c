@@ -79,7 +79,7 @@ static const struct table_column best_columns[] = {
     { "value", "value", OUTPUT_TEXT, TABLE_KEY },
     { "expected", "expected", OUTPUT_TEXT, TABLE_KEY },
     { "values.*", "", OUTPUT_TEXT, TABLE_KEY },
-    { "distance", "distance", OUTPUT_TEXT, TABLE_PLAIN },
+    { "distance", "gap", OUTPUT_TEXT, TABLE_PLAIN },
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
     TRIAL_COLUMNS,
 };
@@ -92,7 +92,7 @@ static const struct table_column logged_columns[] = {
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "value", "value", OUTPUT_TEXT, TABLE_KEY },
     { "expected", "expected", OUTPUT_TEXT, TABLE_KEY },
-    { "distance", "distance", OUTPUT_TEXT, TABLE_PLAIN },
+    { "distance", "gap", OUTPUT_TEXT, TABLE_PLAIN },
     { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
     { "metrics.*", "", OUTPUT_TEXT, TABLE_PLAIN },
 };

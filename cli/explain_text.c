@@ -131,7 +131,15 @@ static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
 
 static void add_ended(const json_t *event, struct strbuf *out)
 {
-    strbuf_addf(out, "ended %s", json_text(event, "end"));
+    const char *end = json_text(event, "end");
+    bool active = text_is(event, "end", "exited") || text_is(event, "end", "failed");
+    if (text_is(event, "end", "oom")) {
+        strbuf_adds(out, "ran out of memory");
+    } else if (text_is(event, "end", "timeout")) {
+        strbuf_adds(out, "timed out");
+    } else {
+        strbuf_addf(out, "%s%s", active ? "" : "was ", end);
+    }
     add_cause(event, out);
     if (json_object_get(event, "value") != NULL) {
         strbuf_adds(out, ", value ");
@@ -144,9 +152,7 @@ static void add_ended(const json_t *event, struct strbuf *out)
     }
     bool fails = text_is(event, "state", "queued") || text_is(event, "state", "failed");
     if (fails && json_flag(event, "counts")) {
-        bool exited = text_is(event, "end", "exited");
-        strbuf_addf(out, "; counts against run.retry.%s",
-                    exited ? "failed" : json_text(event, "end"));
+        strbuf_addf(out, "; counts against run.retry.%s", active ? "failed" : end);
     } else if (fails) {
         strbuf_adds(out, "; does not count as a retry");
     }

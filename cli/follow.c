@@ -70,6 +70,7 @@ static enum err_code follow_once(struct follow *follow, bool *done_out, struct e
     }
     progress_from_json(response, &view);
     view.total = follow->total;
+    view.has_best = view.has_best && !follow->limits->hides_best;
     progress_show(follow->progress, &view, clock_mono());
     follow->lost = false;
     *done_out = is_done(response);

@@ -25,6 +25,7 @@ struct follow_limits {
     /* Called between polls; an error ends the wait. May be NULL. */
     enum err_code (*check)(void *ctx, const char *id, struct err *err);
     void *ctx;
+    bool hides_best; /* the objective means nothing to the user */
 };
 
 enum err_code follow_sweep_within(const struct where *where,

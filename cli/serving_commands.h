@@ -91,6 +91,7 @@
                       OPT_WATCH, OPT_ID, OPT_KEEP, ALERT_OPTIONS, \
                       OPT_BATCH, OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET), \
       .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" }, \
+                { OPT_SLOTS, "slots of the coordinator, if serve starts it (default: 2 per replica + 2)" }, \
                 ALERT_REQUIRE_HELP }, \
       .summary = "Serve a model over HTTP for online inference", \
       .text = "The API is that of MLflow's scoring server: POST /invocations returns\n" \

@@ -25,10 +25,11 @@ static enum err_code request(const struct opts *opts,
                              struct err *err)
 {
     struct where where;
-    enum err_code code = where_ask_running(opts, verb, args,
-                                           "it has no pools: start "
-                                           "one with winnow coordinator --share DIR",
-                                           out, err);
+    enum err_code code =
+        where_ask_running(opts, verb, args,
+                          "no pool is active: pools exist only while "
+                          "`winnow run` or `winnow coordinator` is running",
+                          out, err);
     where_resolve(opts, &where);
     AUTO_FREE char *job =
         code == ERR_CLOSED ? wait_reason_coordinator_job(&where) : NULL;
@@ -39,10 +40,27 @@ static enum err_code request(const struct opts *opts,
 
 /* ---- the list ---- */
 
-static json_t *row_of(const json_t *pool, const json_t *job)
+/* Tables use the words of batch schedulers; JSON and CSV have stable values. */
+static const char *word_for(const char *value, enum output_format format)
+{
+    static const char *const words[][2] = {
+        { "asked", "submitting" }, { "waits", "pending" },
+        { "runs", "running" },     { "leaving", "releasing" },
+        { "in use", "active" },    { "given back", "released" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(words) && format == OUTPUT_TABLE; i++) {
+        if (strcmp(value, words[i][0]) == 0) {
+            return words[i][1];
+        }
+    }
+    return value;
+}
+
+static json_t *row_of(const json_t *pool, const json_t *job, enum output_format format)
 {
     json_t *row = json_object_with("pool", json_text(pool, "name"));
-    json_put_str(row, "state", json_text(job != NULL ? job : pool, "state"));
+    json_put_str(row, "state",
+                 word_for(json_text(job != NULL ? job : pool, "state"), format));
     json_put_str(row, "job", job != NULL ? json_text(job, "name") : "");
     json_put_str(row, "id", job != NULL ? json_text(job, "id") : "");
     const char *why = job != NULL ? json_text(job, "words") : json_text(pool, "cause");
@@ -50,21 +68,21 @@ static json_t *row_of(const json_t *pool, const json_t *job)
     if (limit != NULL) {
         why = limit;
     } else if (job == NULL && why[0] == '\0') {
-        why = json_text(pool, "last");
+        why = word_for(json_text(pool, "last"), format);
     }
     json_put_str(row, "why", why);
     return row;
 }
 
-static json_t *rows_of(const json_t *pools)
+static json_t *rows_of(const json_t *pools, enum output_format format)
 {
     json_t *rows = json_array();
     for (size_t i = 0; i < json_array_size(pools); i++) {
         const json_t *pool = json_array_get(pools, i);
         const json_t *jobs = json_object_get(pool, "jobs");
-        json_push(rows, row_of(pool, NULL));
+        json_push(rows, row_of(pool, NULL, format));
         for (size_t k = 0; k < json_array_size(jobs); k++) {
-            json_push(rows, row_of(pool, json_array_get(jobs, k)));
+            json_push(rows, row_of(pool, json_array_get(jobs, k), format));
         }
     }
     return rows;
@@ -86,7 +104,7 @@ static int list_pools(const struct opts *opts)
         return output_fail(&err);
     }
     AUTO_JSON json_t *rows =
-        format == OUTPUT_JSON ? json_incref(pools) : rows_of(pools);
+        format == OUTPUT_JSON ? json_incref(pools) : rows_of(pools, format);
     output_rows(rows, columns, ARRAY_LEN(columns), format, output_width(), &out);
     return output_flush_as(&out, format);
 }

@@ -65,7 +65,8 @@ enum err_code check_wait(void *ctx, const char *sweep, struct err *err)
     struct check_waiter *waiter = ctx;
     const struct follow_limits limits = { .outage_ms = WORKERS_OUTAGE_MS,
                                           .check = can_continue,
-                                          .ctx = waiter };
+                                          .ctx = waiter,
+                                          .hides_best = true };
     waiter->stall = (struct stall){ .kind = STALL_NONE };
     return follow_sweep_within(&waiter->where, sweep, 1, waiter->quiet, &limits, err);
 }

@@ -38,11 +38,10 @@ static char *pool_reason(const json_t *pool)
     if (waiting == 0 && limit != NULL) {
         return mem_take(&limit);
     }
-    return waiting == 0
-               ? NULL
-               : mem_printf("%zu job%s wait%s at %s%s%s", waiting,
-                            waiting == 1 ? "" : "s", waiting == 1 ? "s" : "",
-                            json_text(pool, "name"), why[0] != '\0' ? ": " : "", why);
+    return waiting == 0 ? NULL
+                        : mem_printf("%zu job%s pending in pool %s%s%s", waiting,
+                                     waiting == 1 ? "" : "s", json_text(pool, "name"),
+                                     why[0] != '\0' ? ": " : "", why);
 }
 
 static void set_cause(json_t *sweep, const json_t *pool, const char *reason)

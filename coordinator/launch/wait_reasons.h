@@ -7,7 +7,7 @@
 
 struct where;
 
-/* Adds a cause to running sweeps of `ls`: "3 jobs wait at slurm: Resources". */
+/* Adds a cause to running sweeps of `ls`: "3 jobs pending in pool slurm: Priority". */
 void wait_reasons_add(const struct where *where, json_t *sweeps);
 
 /* "has reached a submit limit: …" for a pool that does; owned. NULL: it does not. */

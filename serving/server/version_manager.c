@@ -231,8 +231,14 @@ static void read_example(struct served_version *served, struct work *out)
         && request_read(model, served->kind, "application/json", strbuf_str(&text), out,
                         NULL)
                == ERR_OK) {
-        struct str body = str_trim(strbuf_str(&text));
-        served->example = mem_strndup(body.ptr, body.len);
+        /* JSON has no line break inside a string, so this changes no value. */
+        AUTO_STRBUF struct strbuf body = STRBUF_INIT(EXAMPLE_BYTES_MAX);
+        struct str rest = strbuf_str(&text);
+        struct str line;
+        while (str_split_next(&rest, '\n', &line)) {
+            strbuf_addf(&body, "%.*s", STR_ARG(str_trim(line)));
+        }
+        served->example = strbuf_take(&body);
     }
 }
 

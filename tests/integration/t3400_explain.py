@@ -136,7 +136,7 @@ def cluster(lab):
     agents = [event["agent"] for event in found["events"] if event["kind"] == "ASSIGNED"]
     assert agents[0] != agents[1], agents
     equal(found["now"]["trial"]["attempt"]["agent"], agents[1])
-    says(lab.winnow("explain", "g/0").out, "attempt 1 ended lost: ",
+    says(lab.winnow("explain", "g/0").out, "attempt 1 was lost: ",
          "counts against run.retry.lost; queued again", "1 counted as lost; run.retry.lost is 10")
 
 

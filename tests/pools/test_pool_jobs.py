@@ -43,11 +43,14 @@ def test_a_pool_job(lab):
         assert limit in shown, shown
     pool = lab.json("pool")[0]
     equal((pool["state"], pool["fails"], pool["max_waiting"]), ("in use", 0, 1))
+    assert " active " in lab.winnow("pool").out
+    assert ",in use," in lab.winnow("pool", "-o", "csv").out
 
     os.unlink(lab.path("full"))
     wait_for("a job", lambda: any("id" in job for job in lab.json("pool")[0]["jobs"]))
     lab.write("start", "")
     equal(run.wait(), 0, "exit status")
+    lab.fails("pool", says="pools exist only while", status=1)
     equal(run.err().count(HINT), 1, "warnings of the run")
     equal(lab.read("agent.log").count(HINT), 1, "warnings of the agent")
     equal([(trial["node"], trial["job"], trial["unused_gpus"])

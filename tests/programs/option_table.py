@@ -184,7 +184,7 @@ CONTROLLING = [
 RESULTS = [
     Effect("ls [--internal]", "serve-model"),
     Effect("ls [--columns name,goal]", "^name +goal$"),
-    Effect("best g [--top 3]", "distance"),
+    Effect("best g [--top 3]", "gap"),
     Effect("best g -k 3 [--columns x,other]", "other"),
     Effect("best two [--prefer 'value < 25']", "^number +3$"),
     TestedIn("best [--expected]", "integration/t6600_reproduce.py:lucky"),

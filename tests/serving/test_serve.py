@@ -38,7 +38,7 @@ JSON = {"Content-Type": "application/json"}
 
 def model(lab, name, score=SCORE):
     lab.write(f"{name}/MLmodel", MLMODEL)
-    lab.write(f"{name}/example.json", EXAMPLE + "\n")
+    lab.write(f"{name}/example.json", json.dumps(json.loads(EXAMPLE), indent=2) + "\n")
     os.chmod(lab.write(f"{name}/score", score.replace("NAME", name)), 0o755)
     return lab.path(name)
 
@@ -78,6 +78,7 @@ def folder(lab):
     process, port = serve(lab, model(lab, "double"), "--timeout", "500ms")
     equal(score(port, 1, 2.5), [["double", 2], ["double", 5]])
     line = re.search(r"^  (curl .*)$", process.out(), re.M).group(1)
+    assert line.endswith("""'{"dataframe_split": {"columns": ["x"],"data": [[1]]}}'"""), line
     shown = subprocess.run(["sh", "-c", f"{line} -s"], capture_output=True, text=True, check=True)
     equal(json.loads(shown.stdout), {"predictions": [["double", 2]]})
 

@@ -72,16 +72,16 @@ static const struct {
       "attempt 1 continues: back\n" },
     { "\"kind\":\"ENDED\",\"attempt\":1,\"state\":\"queued\",\"end\":\"oom\","
       "\"counts\":true",
-      "attempt 1 ended oom; counts against run.retry.oom; queued again\n" },
+      "attempt 1 ran out of memory; counts against run.retry.oom; queued again\n" },
     { "\"kind\":\"ENDED\",\"attempt\":1,\"state\":\"failed\",\"end\":\"exited\","
       "\"counts\":true,\"cause\":\"exit status 0 without 'acc'\"",
       "without 'acc'; counts against run.retry.failed\n" },
     { "\"kind\":\"ENDED\",\"attempt\":1,\"state\":\"queued\",\"end\":\"lost\","
       "\"counts\":false",
-      "ended lost; does not count as a retry; queued again\n" },
+      "attempt 1 was lost; does not count as a retry; queued again\n" },
     { "\"kind\":\"ENDED\",\"attempt\":1,\"state\":\"finished\",\"end\":\"exited\","
       "\"counts\":true,\"value\":0.5,\"step\":3",
-      "ended exited, value 0.5\n" },
+      "attempt 1 exited, value 0.5\n" },
     { "\"kind\":\"TRIAL_STATE\",\"state\":\"cancelled\",\"cause\":\"by user\"",
       "cancelled: by user\n" },
     { "\"kind\":\"SOMETHING_NEW\",\"cause\":\"of tomorrow\"",
