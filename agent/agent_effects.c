@@ -248,6 +248,17 @@ static void fx_session(struct agent *agent, const struct agent_effect *effect)
     agent_tell(agent, AGENT_NOTICE_READY, effect->as.text);
 }
 
+static void fx_message(struct agent *agent, const struct agent_effect *effect)
+{
+    if (effect->kind == AGENT_FX_NOTE) {
+        log_info("agent.note", "text=\"%s\"", effect->as.text);
+    } else if (effect->kind == AGENT_FX_WARNING) {
+        agent_tell(agent, AGENT_NOTICE_TRIALS, effect->as.text);
+    } else {
+        fx_session(agent, effect);
+    }
+}
+
 void agent_carry_out(struct agent *agent, struct agent_effect *effect)
 {
     switch (effect->kind) {
@@ -305,13 +316,12 @@ void agent_carry_out(struct agent *agent, struct agent_effect *effect)
         return;
     case AGENT_FX_READY:
     case AGENT_FX_REFUSED:
-        fx_session(agent, effect);
+    case AGENT_FX_NOTE:
+    case AGENT_FX_WARNING:
+        fx_message(agent, effect);
         return;
     case AGENT_FX_KEPT:
         checkpoints_each(agent, send_kept);
-        return;
-    case AGENT_FX_NOTE:
-        log_info("agent.note", "text=\"%s\"", effect->as.text);
         return;
     case AGENT_FX_EXIT:
         agent->exited = true;

@@ -373,6 +373,7 @@ enum agent_effect_kind {
     AGENT_FX_READY,        /* welcome was said */
     AGENT_FX_REFUSED,      /* refused; text says why */
     AGENT_FX_NOTE,         /* a line for the log */
+    AGENT_FX_WARNING,      /* a line for the user */
     AGENT_FX_EXIT,         /* the shutdown is complete */
     AGENT_FX_NR
 };

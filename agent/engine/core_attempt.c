@@ -425,7 +425,8 @@ static bool start_again(struct agent_core *core,
     core_arm(core, attempt);
     if (!core->full_told) {
         core->full_told = true;
-        core_note(core, "%s; new trials wait for free disk space", ev->cause);
+        core_effect(core, AGENT_FX_WARNING)->as.text =
+            mem_printf("%s; new trials wait for free disk space", ev->cause);
     }
     return true;
 }

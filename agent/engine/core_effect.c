@@ -19,6 +19,7 @@ static void effect_fini(struct agent_effect *effect)
     case AGENT_FX_READY:
     case AGENT_FX_REFUSED:
     case AGENT_FX_NOTE:
+    case AGENT_FX_WARNING:
         mem_free(effect->as.text);
         break;
     case AGENT_FX_DROP:

@@ -52,7 +52,7 @@ def goes_on_by_itself_when_there_is_space(lab):
     run = lab.start("run", "sweep.yaml", "--slots", "2",
                     env=faulty_env(lab, WINNOW_FAULT="write:400:ENOSPC:always",
                                    WINNOW_FAULT_UNTIL=space))
-    run.wait_err("disk full|no space|full")
+    run.wait_err("disk_full|No space left on device")
     assert run.alive(), run.err()
     lab.write("space", "")
     equal(run.wait(), 0, run.err())
@@ -64,4 +64,18 @@ def goes_on_by_itself_when_there_is_space(lab):
     lab.winnow("doctor")
 
 
-main(stdout_without_space_is_an_error, goes_on_by_itself_when_there_is_space)
+def says_why_no_trial_starts(lab):
+    """The store is not written while all trials wait, so it cannot report the full disk."""
+    lab.write("sweep.yaml", grid("f", 2, 1))
+    run = lab.start("run", "sweep.yaml",
+                    env=faulty_env(lab, WINNOW_FAULT="write:1:ENOSPC:always",
+                                   WINNOW_FAULT_UNDER=lab.path("home", "agent", "attempts"),
+                                   WINNOW_FAULT_UNTIL=lab.path("space")))
+    run.wait_err("No space left on device; new trials wait for free disk space")
+    lab.write("space", "")
+    equal(run.wait(), 0, run.err())
+    equal({t["state"] for t in lab.json("trials", "last")}, {"finished"})
+
+
+main(stdout_without_space_is_an_error, goes_on_by_itself_when_there_is_space,
+     says_why_no_trial_starts)

@@ -419,6 +419,7 @@ static void effect_run(struct sim *sim, struct node *node, struct agent_effect *
     case AGENT_FX_READY:
     case AGENT_FX_REFUSED:
     case AGENT_FX_NOTE:
+    case AGENT_FX_WARNING:
         return;
     case AGENT_FX_NR:
         break;

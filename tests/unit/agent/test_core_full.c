@@ -20,13 +20,13 @@ static void test_it_is_tried_again_until_there_is_space(void **state)
     uint64_t serial = rig_assign(&rig, 1, 0);
     no_space(&rig, serial);
     assert_int_equal(rig_count(&rig, AGENT_FX_SPOOL_APPEND), 0); /* nothing ended */
-    assert_int_equal(rig_count(&rig, AGENT_FX_NOTE), 1);
+    assert_int_equal(rig_count(&rig, AGENT_FX_WARNING), 1);
     assert_int_equal(rig_assign(&rig, 1, 1), 0); /* the slot is taken */
     for (int i = 0; i < 3; i++) {
         rig_sleep(&rig, AGENT_START_RETRY_MS);
         assert_int_equal(rig_get(&rig, AGENT_FX_START)->serial, serial);
         no_space(&rig, serial);
-        assert_int_equal(rig_count(&rig, AGENT_FX_NOTE), 0); /* said once */
+        assert_int_equal(rig_count(&rig, AGENT_FX_WARNING), 0); /* said once */
     }
     rig_sleep(&rig, AGENT_START_RETRY_MS);
     const struct agent_effect *again = rig_get(&rig, AGENT_FX_START);
