@@ -392,7 +392,7 @@ read_steps(struct resolver *self, const struct resolver_config *config, struct e
             return err_set(err, ERR_USAGE, "--reuse cannot apply to step '%s': %s",
                            config->reuse[i],
                            self->again[step] ? "--again names it too"
-                                             : "a check is decided on every call");
+                                             : "a check step runs every time");
         }
         self->reuse[step] = true;
     }

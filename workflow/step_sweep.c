@@ -51,11 +51,10 @@ step_stage_inputs(const struct call_run *call, size_t index, struct err *err)
         if (!json_equal(json_object_get(staged, "outputs"),
                         json_object_get(result, "outputs"))
             || strcmp(json_text(staged, "state"), "ready") != 0) {
-            return err_set(
-                err, ERR_STATE,
-                "the outputs of step '%s' have changed during this call: run "
-                "the command again",
-                workflow->steps[from].name);
+            return err_set(err, ERR_STATE,
+                           "the outputs of step '%s' have changed during this run: run "
+                           "the command again",
+                           workflow->steps[from].name);
         }
         json_put_bool(result, "staged", true);
     }

@@ -35,10 +35,10 @@ void step_warn_of_code(struct call *call, struct call_step *step)
             json_object_set_nocheck(call->code, key, hash);
         } else if (!has_changed && !json_equal(earlier, hash)) {
             has_changed = true;
-            add_warning(
-                step, mem_printf("'%s' has changed during this call, so earlier steps "
-                                 "had another version of it: run the command again",
-                                 path));
+            add_warning(step,
+                        mem_printf("'%s' has changed during this run, so earlier steps "
+                                   "had another version of it: run the command again",
+                                   path));
         }
     }
 }
@@ -99,7 +99,7 @@ void step_warn_of_result(struct call *call, size_t index)
         add_warning(step, mem_strdup(json_string_value(text)));
     }
     if (resolved_step_wants_more(&step->resolved, sweep)) {
-        add_warning(step, mem_strdup("it ran with the budget of another call or an "
+        add_warning(step, mem_strdup("it ran with the budget of another run or an "
                                      "edit; run the command again to apply this one"));
     }
 }

@@ -30,7 +30,7 @@ describe_step(struct resolver *resolver, size_t index, json_t *row, struct err *
         json_put_str(row, "reason", strbuf_cstr(&open));
     } else if (step->kind == STEP_CHECK) {
         json_put_str(row, "action", "checks");
-        json_put_str(row, "reason", "its requirements are applied on every call");
+        json_put_str(row, "reason", "its requirements are checked on every run");
     } else if (resolver_step(resolver, index, &resolved, err) != ERR_OK) {
         return err_wrap(err, "step '%s'", step->name);
     } else {
