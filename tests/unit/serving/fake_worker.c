@@ -3,6 +3,7 @@
 #include "tests/unit/serving/fake_worker.h"
 
 #include <string.h>
+#include <uv.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
@@ -12,10 +13,12 @@
 #include "serving/link.h"
 
 #define TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)
+#define BEAT_MS        100
 
 struct fake_worker {
     struct zmq_hub *hub;
     struct transport *transport;
+    uv_timer_t beat; /* the dispatcher drops a silent worker */
     uint32_t model;
     uint64_t dispatcher;
     bool fails, done;
@@ -32,6 +35,11 @@ static void say(struct fake_worker *worker, const struct link_frame *frame)
                "the front may be gone");
 }
 
+static void on_beat(uv_timer_t *timer)
+{
+    say(timer->data, &(struct link_frame){ .kind = LINK_BEAT });
+}
+
 static void on_up(void *ctx, uint64_t peer)
 {
     struct fake_worker *worker = ctx;
@@ -39,6 +47,7 @@ static void on_up(void *ctx, uint64_t peer)
     say(worker, &(struct link_frame){
                     .kind = LINK_HELLO, .model = worker->model, .text = "fake" });
     say(worker, &(struct link_frame){ .kind = LINK_READY, .text = "fake" });
+    uv_timer_start(&worker->beat, on_beat, BEAT_MS, BEAT_MS);
 }
 
 static void on_down(void *ctx, uint64_t peer)
@@ -103,6 +112,7 @@ on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *u
         response(worker, &frame);
     } else if (frame.kind == LINK_BYE) {
         worker->done = true;
+        uv_timer_stop(&worker->beat);
     }
     link_release(hold);
 }
@@ -118,6 +128,8 @@ fake_worker_start(struct uv_loop_s *loop, const char *token, uint32_t model)
     AUTO_FREE char *endpoint = join_token_endpoint(&read, 0);
     join_token_keys(&read, &keys);
     worker->model = model;
+    uv_timer_init(loop, &worker->beat);
+    worker->beat.data = worker;
     code = zmq_hub_create(loop, &worker->hub, NULL);
     ASSERT(code == ERR_OK);
     const struct transport_zmq_config config = {
@@ -159,7 +171,13 @@ static void on_closed(void *ctx)
     mem_free(worker);
 }
 
+static void on_beat_closed(uv_handle_t *handle)
+{
+    struct fake_worker *worker = handle->data;
+    transport_close(worker->transport, on_closed, worker);
+}
+
 void fake_worker_end(struct fake_worker *worker)
 {
-    transport_close(worker->transport, on_closed, worker);
+    uv_close((uv_handle_t *)&worker->beat, on_beat_closed);
 }
