@@ -3,6 +3,7 @@
  * bytes, and its marks of empty values and block collections depend on the next token,
  * so both are corrected here. */
 #include "base/document.h"
+#include "base/assert.h"
 
 #include <string.h>
 #include <yaml.h>
@@ -45,6 +46,7 @@ bool document_add(struct document *doc, struct doc_node node)
 
 void document_close(struct document *doc, uint32_t end)
 {
+    ASSERT(doc->nodes.ptr != NULL);
     struct doc_node *node = &doc->nodes.ptr[doc->open];
     node->end = end;
     node->after = (uint32_t)doc->nodes.len;

@@ -437,29 +437,32 @@ static void on_connection(uv_stream_t *listener, int status)
 }
 
 /* The name stands behind a zero: so it is in no folder. */
-static enum err_code open_socket(const char *name,
-                                 int *fd_out,
-                                 struct sockaddr_un *address_out,
-                                 socklen_t *len_out,
-                                 struct err *err)
+/* -1 after an error. */
+static int open_socket(const char *name,
+                       struct sockaddr_un *address_out,
+                       socklen_t *len_out,
+                       struct err *err)
 {
     size_t len = strlen(name);
     ASSERT(len < sizeof address_out->sun_path);
     *address_out = (struct sockaddr_un){ .sun_family = AF_UNIX };
     memcpy(address_out->sun_path + 1, name, len);
     *len_out = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + len);
-    *fd_out = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    return *fd_out >= 0 ? ERR_OK : err_set_errno(err, errno, "cannot create a socket");
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        IGNORE_ERR(err_set_errno(err, errno, "cannot create a socket"), "it is in err");
+    }
+    return fd;
 }
 
 enum err_code transport_unix_listen(const struct transport_unix_config *config,
                                     struct transport **out,
                                     struct err *err)
 {
-    AUTO_FD int fd = -1;
     struct sockaddr_un address;
     socklen_t len = 0;
-    if (open_socket(config->name, &fd, &address, &len, err) != ERR_OK) {
+    AUTO_FD int fd = open_socket(config->name, &address, &len, err);
+    if (fd < 0) {
         return err->code;
     }
     if (bind(fd, (const struct sockaddr *)&address, len) != 0) {
@@ -473,9 +476,8 @@ enum err_code transport_unix_listen(const struct transport_unix_config *config,
     unix_socket->listener.data = unix_socket;
     int rc = uv_pipe_init(config->loop, &unix_socket->listener, 0);
     ASSERT(rc == 0);
-    rc = uv_pipe_open(&unix_socket->listener, fd);
+    rc = uv_pipe_open(&unix_socket->listener, fsx_fd_take(&fd));
     ASSERT(rc == 0);
-    fd = -1;
     rc = uv_listen((uv_stream_t *)&unix_socket->listener, WAITING, on_connection);
     ASSERT(rc == 0);
     *out = &unix_socket->base;
@@ -486,10 +488,10 @@ enum err_code transport_unix_connect(const struct transport_unix_config *config,
                                      struct transport **out,
                                      struct err *err)
 {
-    AUTO_FD int fd = -1;
     struct sockaddr_un address;
     socklen_t len = 0;
-    if (open_socket(config->name, &fd, &address, &len, err) != ERR_OK) {
+    AUTO_FD int fd = open_socket(config->name, &address, &len, err);
+    if (fd < 0) {
         return err->code;
     }
     uint32_t server_uid = config->server_uid != NULL ? *config->server_uid : geteuid();
@@ -500,9 +502,8 @@ enum err_code transport_unix_connect(const struct transport_unix_config *config,
     }
     struct unix_transport *unix_socket = unix_create(config);
     struct unix_end *end = end_create(unix_socket);
-    int rc = uv_pipe_open(&end->pipe, fd);
+    int rc = uv_pipe_open(&end->pipe, fsx_fd_take(&fd));
     ASSERT(rc == 0);
-    fd = -1;
     rc = uv_read_start((uv_stream_t *)&end->pipe, on_alloc, on_read);
     ASSERT(rc == 0);
     *out = &unix_socket->base;

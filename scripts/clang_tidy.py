@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Dict, List, Optional
 
+CLANG_TIDY = "clang-tidy-22"  # its analyzer takes half the time of Debian's default, 14
 ROOT = str(Path(__file__).resolve().parent.parent)
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "winnow-lint"
 
@@ -32,7 +33,7 @@ def file_hash(path: str) -> Optional[str]:
 class Linter:
     def __init__(self, build: str) -> None:
         self.build = os.path.abspath(build)
-        self.version = subprocess.check_output(["clang-tidy", "--version"], text=True)
+        self.version = subprocess.check_output([CLANG_TIDY, "--version"], text=True)
         self.commands: Dict[str, List[str]] = {}
         for entry in json.loads(Path(build, "compile_commands.json").read_text()):
             self.commands.setdefault(entry["file"], []).append(entry["command"].replace(ROOT, ""))
@@ -51,7 +52,7 @@ class Linter:
 
     def passes(self, path: str) -> bool:
         # -H lists the included headers on stderr, each behind dots for its depth.
-        done = subprocess.run(["clang-tidy", "-p", self.build, "--quiet", "--extra-arg=-H", path],
+        done = subprocess.run([CLANG_TIDY, "-p", self.build, "--quiet", "--extra-arg=-H", path],
                               capture_output=True, text=True, cwd=ROOT)
         if done.returncode != 0:
             print(done.stdout or f"{path}: {done.stderr[-2000:]}", flush=True)

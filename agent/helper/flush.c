@@ -65,8 +65,10 @@ static int has_word(const char *list, const char *word)
         if (word[i] == 0 && (list[i] == ' ' || list[i] == 0)) {
             return 1;
         }
-        while (*list != 0 && *list++ != ' ') {
+        while (*list != 0 && *list != ' ') {
+            list++;
         }
+        list += *list == ' ';
     }
     return 0;
 }

@@ -50,8 +50,10 @@ static bool begins_with(struct str line, struct str begins)
             }
         } else if (begins.ptr[i] == '$') {
             return at == line.len;
-        } else if (at >= line.len || line.ptr[at++] != begins.ptr[i]) {
+        } else if (at >= line.len || line.ptr[at] != begins.ptr[i]) {
             return false;
+        } else {
+            at++;
         }
     }
     return true;

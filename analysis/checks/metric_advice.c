@@ -10,6 +10,7 @@
 #include "analysis/checks/series.h"
 #include "analysis/checks/series_pattern.h"
 #include "base/ascii.h"
+#include "base/assert.h"
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/num.h"
@@ -264,6 +265,7 @@ static json_t *suggest(const struct request *request, enum pattern_scope scope)
     AUTO_STRBUF struct strbuf sources = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(2 * YAML_BYTES_MAX);
     AUTO_VEC point_list points = { 0 };
+    ASSERT(request->values->ptr != NULL);
     bool keeps_name = make_group_name(request->metric, &group);
     series_pattern(request->values, strbuf_cstr(&group), scope, &pattern);
     strbuf_adds(&source, "{pattern: ");

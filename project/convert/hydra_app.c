@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/ascii.h"
+#include "base/assert.h"
 #include "base/limits.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -122,6 +123,7 @@ static const char *option_value(char *const *words, const char *name, const char
 void hydra_app_read(struct conversion *c, char *const *command, struct hydra_app *out)
 {
     struct program program = { .words = command, .len = program_len(command) };
+    ASSERT(program.len > 0);
     const char *last = command[program.len - 1];
     if (program.len > 1 && (hydra_is_override(last) || last[0] == '-')) {
         program.len = 1; /* in `train -m lr=1,2`, -m is not followed by a module */

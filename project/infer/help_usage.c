@@ -64,7 +64,7 @@ static bool is_command(struct str word)
 static struct str take_program(struct str *rest)
 {
     struct pattern_match match;
-    if (!find("\\[(?:-h|OPTIONS)\\]", *rest, &match)) {
+    if (rest->ptr == NULL || !find("\\[(?:-h|OPTIONS)\\]", *rest, &match)) {
         return (struct str){ 0 };
     }
     struct str program = str_sub(*rest, 0, (size_t)(match.whole.ptr - rest->ptr));

@@ -130,7 +130,10 @@ char *bucket_access_url(const struct bucket_access *access, const char *bucket)
 {
     const char *scheme_end =
         access->endpoint != NULL ? strstr(access->endpoint, "://") : NULL;
-    const char *host = scheme_end != NULL ? scheme_end + strlen("://") : "";
+    if (scheme_end == NULL) {
+        return bucket_url(access->endpoint, access->region, bucket);
+    }
+    const char *host = scheme_end + strlen("://");
     size_t len = strlen(host);
     bool is_name = host[0] != '[' && strspn(host, "0123456789.") < strcspn(host, ":/");
     if (!access->virtual_host || !is_name) {

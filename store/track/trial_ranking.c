@@ -194,9 +194,8 @@ bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking 
     struct reading reading = { .ranking = out };
     struct stmt *row = stmt_of(db, SQL_RESULTS_OF_SWEEP, sweep_run);
     while (stmt_next(row)) {
-        const struct ranked_trial *last =
-            out->trials.len > 0 ? &out->trials.ptr[out->trials.len - 1] : NULL;
-        if (last == NULL || last->run != col_u64(row, COL_RUN)) {
+        size_t len = out->trials.len;
+        if (len == 0 || out->trials.ptr[len - 1].run != col_u64(row, COL_RUN)) {
             begin_trial(&reading, row);
         }
         add_result(out, row);

@@ -86,8 +86,11 @@ enum qualifier pair_qualifier(const struct metric_pair *pair, size_t *bytes_out)
     enum qualifier qualifier = QUALIFIER_NONE;
     for (size_t words = 0; words < HEADING_WORDS_MAX; words++) {
         bool joined = rest.len > 0 && strchr(" \t-", rest.ptr[rest.len - 1]) != NULL;
-        rest.len -= joined && rest.ptr[rest.len - 1] == '-'; /* of a preset */
-        struct str word = joined ? last_word(rest) : (struct str){ 0 };
+        if (!joined) {
+            break;
+        }
+        rest.len -= rest.ptr[rest.len - 1] == '-'; /* of a preset */
+        struct str word = last_word(rest);
         enum qualifier by = heading_of(word);
         if (by == QUALIFIER_NONE) {
             break;

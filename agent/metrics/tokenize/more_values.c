@@ -53,7 +53,8 @@ static size_t read_phases(struct str list, enum data_phase *phases)
 static void take_values(struct line_scan *scan, size_t at)
 {
     struct metric_pair *first = &scan->names->pairs.ptr[at];
-    struct metric_pair values[VALUES_MAX + 1] = { *first };
+    struct metric_pair values[VALUES_MAX + 1];
+    values[0] = *first;
     size_t len = 1;
     for (; len <= VALUES_MAX; len++) {
         values[len] = values[len - 1];

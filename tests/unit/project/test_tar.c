@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/sys/fsx.h"
 #include "project/package/tar.h"
 #include "project/package/tar_reader.h"
@@ -25,6 +26,7 @@ static void test_large_member(void **state)
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
     AUTO_FD int fd = open(tmpdir_path(&dir, "a.tar"), O_RDWR | O_CREAT, 0600);
+    ASSERT(fd >= 0);
     add_member(fd, "large", ((uint64_t)9 << 30) + 700);
     add_member(fd, "next", 0);
     assert_int_equal(lseek(fd, 0, SEEK_SET), 0);

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/sys/fsx.h"
 #include "base/sys/socket_owner.h"
 
@@ -17,6 +18,7 @@ static int listener(struct sockaddr_in *address)
 {
     socklen_t len = sizeof *address;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ASSERT(fd >= 0);
     *address = (struct sockaddr_in){ .sin_family = AF_INET,
                                      .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     assert_int_equal(bind(fd, (struct sockaddr *)address, len), 0);
@@ -28,6 +30,7 @@ static int listener(struct sockaddr_in *address)
 static int connected(const struct sockaddr_in *address)
 {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ASSERT(fd >= 0);
     int rc = connect(fd, (const struct sockaddr *)address, sizeof *address);
     return rc == 0 ? fd : -1;
 }

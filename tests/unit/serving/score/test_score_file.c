@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "serving/score/reader.h"
@@ -316,7 +317,7 @@ static void test_torn_ends(void **state)
     static const char *const files[] = { "out.part", "out.journal" };
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
         FILE *file = fopen(tmpdir_path(&dir, files[i]), "a");
-        assert_non_null(file);
+        ASSERT(file != NULL);
         assert_true(fputs("{\"rows\":400,\"li", file) >= 0);
         assert_int_equal(fclose(file), 0);
     }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/mem.h"
@@ -248,7 +249,7 @@ static void save(const char *path, struct str text, bool utf16)
     add_utf16(text, &wide);
     struct str bytes = utf16 ? strbuf_str(&wide) : text;
     FILE *file = fopen(path, "w");
-    assert_non_null(file);
+    ASSERT(file != NULL);
     assert_int_equal(fwrite(bytes.ptr, 1, bytes.len, file), bytes.len);
     assert_int_equal(fclose(file), 0);
 }
