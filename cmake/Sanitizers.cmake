@@ -5,13 +5,15 @@ include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=lld WINNOW_HAS_LLD)
 check_linker_flag(C -fuse-ld=gold WINNOW_HAS_GOLD)
 if(WINNOW_HAS_LLD)
-  set(WINNOW_FAST_LINKER -fuse-ld=lld -Wl,--threads=1) # the build already uses every core
+  # The build already uses every core, and a build id is a hash of the whole program.
+  set(WINNOW_FAST_LINKER -fuse-ld=lld -Wl,--threads=1,--build-id=none)
 elseif(WINNOW_HAS_GOLD)
   set(WINNOW_FAST_LINKER -fuse-ld=gold)
 endif()
 if(WINNOW_SANITIZE)
+  # Stack traces need only line numbers, and full debug information would double the time to link.
   add_compile_options(
-    "-fsanitize=${WINNOW_SANITIZE}" -fno-sanitize-recover=all -fno-omit-frame-pointer)
+    "-fsanitize=${WINNOW_SANITIZE}" -fno-sanitize-recover=all -fno-omit-frame-pointer -g1)
   add_link_options("-fsanitize=${WINNOW_SANITIZE}" ${WINNOW_FAST_LINKER})
   # The tests start the program thousands of times. The tables behind the messages about
   # undefined behaviour, and loading the runtime as a library, each add to every start.
