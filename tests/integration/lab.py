@@ -3,6 +3,7 @@
 waiting for conditions with a deadline. Nothing here sleeps for a fixed time."""
 
 import atexit
+import contextvars
 import json
 import os
 import re
@@ -14,6 +15,10 @@ import tempfile
 import time
 
 WINNOW = os.environ["WINNOW_UNDER_TEST"]
+# A sanitized program starts slowly, so a plain build of the same sources may run the commands that
+# wait_for repeats, and the replay after each test. That also shows that the two builds agree.
+OBSERVER = os.environ.get("WINNOW_OBSERVER", WINNOW)
+PROGRAM = contextvars.ContextVar("program", default=WINNOW)
 # Generous: a machine under load and sanitizers; a test that passes does not wait for it.
 DEADLINE_S = 60.0
 
@@ -23,13 +28,22 @@ def repo(*parts):
     return os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", *parts)
 
 
+def observe(function, *args):
+    """Calls the function, with Lab.winnow running OBSERVER."""
+    token = PROGRAM.set(OBSERVER)
+    try:
+        return function(*args)
+    finally:
+        PROGRAM.reset(token)
+
+
 def wait_for(what, condition, deadline_s=DEADLINE_S):
     """Asks condition() until it gives something true, and gives that."""
     end = time.monotonic() + deadline_s
     pause = 0.01
     while True:
         start = time.monotonic()
-        found = condition()
+        found = observe(condition)
         if found:
             return found
         now = time.monotonic()
@@ -152,7 +166,7 @@ class Lab:
 
     def winnow(self, *args, status=0, env=None):
         """Runs to the end and checks the exit status (None: any)."""
-        done = subprocess.run([WINNOW, *args], capture_output=True, text=True,
+        done = subprocess.run([PROGRAM.get(), *args], capture_output=True, text=True,
                               stdin=subprocess.DEVNULL, cwd=self.folder,
                               env={**self.env, **(env or {})}, timeout=DEADLINE_S)
         result = Result(args, done.returncode, done.stdout, done.stderr)
@@ -219,8 +233,8 @@ class Lab:
         """Every suggestion of every sweep in the home can be derived again."""
         if self.spoiled or not os.path.exists(os.path.join(self.home, "store.db")):
             return
-        for sweep in self.json("ls"):
-            self.winnow("replay", sweep["id"], "--check")
+        for sweep in observe(self.json, "ls"):
+            observe(self.winnow, "replay", sweep["id"], "--check")
 
     def close(self):
         for process in self.processes:

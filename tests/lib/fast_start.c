@@ -51,16 +51,16 @@ const char *__asan_default_options(void)
     return "intercept_tls_get_addr=0";
 }
 
-/* The runtime's variables come first in .bss; this makes them end in a whole page. */
-static _Alignas(HUGE_PAGE_BYTES) char end_of_runtime[1];
+/* The runtime's variables come first in .bss, and the alignment makes them end in a
+ * whole page. A second variable here would add a page for the leak check to scan. */
+static _Alignas(HUGE_PAGE_BYTES) bool advised;
 
 /* Every instrumented file calls this, and before them the runtime's own start. */
 void __wrap___asan_init(void)
 {
-    static bool advised;
     if (!advised) {
         advised = true;
-        size_t bytes = (uintptr_t)end_of_runtime - (uintptr_t)__bss_start;
+        size_t bytes = (uintptr_t)&advised - (uintptr_t)__bss_start;
         char *start = __bss_start + bytes % HUGE_PAGE_BYTES;
         (void)madvise(start, bytes - bytes % HUGE_PAGE_BYTES, MADV_HUGEPAGE);
     }
