@@ -62,8 +62,9 @@ export async function setUp() {
     "tcp://127.0.0.1:*", "--http", "127.0.0.1:0");
   agentEndpoint = found[1];
   url = found[2].replace(/\/$/, "");
-  const executablePath = process.env.CHROMIUM ??
-    execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+  // The headless shell has the same engine, and draws no window around the page.
+  const executablePath = process.env.CHROMIUM ?? execFileSync("sh",
+    ["-c", "command -v chromium-headless-shell || command -v chromium"], { encoding: "utf8" }).trim();
   browser = await chromium.launch({ executablePath, args: CHROMIUM_FLAGS });
   page = await browser.newPage({ viewport: { width: 1400, height: 1000 }, locale: "en-US" });
   page.on("pageerror", (error) => assert.fail(error));
