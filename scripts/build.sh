@@ -1,7 +1,8 @@
 #!/bin/sh
 # Configures and builds one preset of CMakePresets.json, with ccache if it is there.
 #   scripts/build.sh release|dev|tsan|… [TARGET…]      without targets: everything
-# WINNOW_TESTS=OFF leaves out the tests and what only they need.
+# WINNOW_TESTS=OFF leaves out the tests and what only they need, and WINNOW_UNBUILT_TESTS=A;B
+# the programs of these tests.
 set -eu
 cd "$(dirname "$0")/.."
 preset=$1
@@ -12,7 +13,8 @@ if command -v ccache >/dev/null 2>&1; then
 fi
 printf '== building %s\n' "$preset"
 # shellcheck disable=SC2086 # nothing or one word
-cmake --preset "$preset" -DWINNOW_TESTS="${WINNOW_TESTS:-ON}" $launcher >/dev/null
+cmake --preset "$preset" -DWINNOW_TESTS="${WINNOW_TESTS:-ON}" \
+    -DWINNOW_UNBUILT_TESTS="${WINNOW_UNBUILT_TESTS-}" $launcher >/dev/null
 if [ $# -gt 0 ]; then
     set -- --target "$@"
 fi

@@ -41,3 +41,10 @@ if(TARGET winnow)
   endif()
 endif()
 add_subdirectory(schedule)
+
+# scripts/test.sh runs these in another build.
+foreach(name ${WINNOW_UNBUILT_TESTS})
+  if(TARGET ${name})
+    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)
+  endif()
+endforeach()

@@ -9,5 +9,7 @@ set_tests_properties(
   serving_differential serving_serve stopped_trials stranded t3000_chaos t3700_away t3800_full_disk
   t4115_tables t4116_round_trip t6010_python_env t6500_metric_files t6520_output t7400_import
   test_sampler_contract test_sampler_history test_samplers_relate teams_approvals teams_hidden
-  teams_users workflow_check_step workflow_outputs workflow_reruns
+  teams_users workflow_check_step workflow_outputs workflow_reruns first_sweep_xgboost models_check
+  monitoring_alerts programs_config programs_init programs_options python_optuna_scripts python_study
+  serving_lifecycle test_samplers_tpe_failures web_monitoring web_teams
   PROPERTIES COST 500)
