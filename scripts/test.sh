@@ -29,24 +29,28 @@ plain="$plain|^first_sweep_|^pool_(programs|slurm|ssh)$|_(python_env|sklearn|con
 plain="$plain|^python_|^import_optuna$|^answer_bucket_profiles$|^serving_differential$|_image$"
 plain="$plain|^programs_frameworks$|^t7130_web_pages$|^workflow_examples$|^monitoring_retraining$"
 # or repeat many times what other tests do under sanitizers.
-plain="$plain|^teams_(matrix|hidden)$|^workflow_reruns$"
+plain="$plain|^teams_(matrix|hidden)$|^workflow_reruns$|^test_(pruner_contract|samplers_walk)$"
 plain="$plain|_(sampler_(contract|history)|samplers_(relate|tpe_failures))$|^t41(15|16|20)_"
 plain="$plain|^programs_(options|convert)$|^t(3900_fixtures|7110_history)$"
 # Races depend on speed, and so does the number of simulated seeds: these run in both builds.
 both='^t(2010_kill|3000_chaos)$|^sim$'
 
-# The other tests run only with sanitizers, if that build has them.
+# The other tests run only with sanitizers, if that build has them. grep selects them, because
+# CTest ignores an expression with more than nine groups, and still succeeds.
 cmake --preset dev -DWINNOW_TESTS=ON >/dev/null
-sanitized_only=$(ctest --preset dev -N -E "$plain|$both" | sed -n 's/^ *Test *#[0-9]*: //p')
+tests=$(ctest --preset dev -N | sed -n 's/^ *Test *#[0-9]*: //p')
+plain_only=$(echo "$tests" | grep -E "$plain")
+sanitized_only=$(echo "$tests" | grep -v -E "$plain|$both")
+joined() { echo "$2" | paste -s -d "$1"; }
 
-WINNOW_UNBUILT_TESTS=$(echo "$sanitized_only" | paste -s -d ';') scripts/build.sh release
-# The second build uses the CPU time that the first tests leave.
+# The sanitized build uses the CPU time that the release build and its tests leave.
 log=$(mktemp)
 nice -n 19 scripts/build.sh dev >"$log" 2>&1 &
 build=$!
 trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
-run_tests release build -E "^($(echo "$sanitized_only" | paste -s -d '|'))$"
+WINNOW_UNBUILT_TESTS=$(joined ';' "$sanitized_only") scripts/build.sh release
+run_tests release build -E "^($(joined '|' "$sanitized_only"))$"
 wait "$build" || { cat "$log"; exit 1; }
 export WINNOW_OBSERVER="$PWD/build/winnow" # see tests/integration/lab.py
-run_tests dev build-dev -E "$plain"
+run_tests dev build-dev -E "^($(joined '|' "$plain_only"))$"
 exit "$status"
