@@ -1,4 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
+add_compile_options(${WINNOW_HOT_CODE_OPTIONS})
+
 # What the trials of a sweep tell together, pure.
 add_module(analysis .)
 target_link_libraries(analysis PUBLIC core)

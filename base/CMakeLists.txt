@@ -1,4 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
+add_compile_options(${WINNOW_HOT_CODE_OPTIONS})
+
 add_module(base .)
 target_link_libraries(base PUBLIC PkgConfig::jansson m
   PRIVATE PkgConfig::yaml PkgConfig::pcre2)

@@ -14,6 +14,10 @@ if(WINNOW_SANITIZE)
   # Stack traces need only line numbers, and full debug information would double the time to link.
   add_compile_options(
     "-fsanitize=${WINNOW_SANITIZE}" -fno-sanitize-recover=all -fno-omit-frame-pointer -g1)
+  # With -Og, instrumented code compiles in half the time of -O1. The directories in which tests
+  # spend their time add WINNOW_HOT_CODE_OPTIONS.
+  add_compile_options(-Og)
+  set(WINNOW_HOT_CODE_OPTIONS -O1)
   add_link_options("-fsanitize=${WINNOW_SANITIZE}" ${WINNOW_FAST_LINKER})
   # The tests start the program thousands of times. The tables behind the messages about
   # undefined behaviour, and loading the runtime as a library, each add to every start.

@@ -14,7 +14,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
     set(said "")
     set(failed 0)
     if(NOT EXISTS "${WEB_OUT}/tree/${lock}")
-      execute_process(COMMAND "${WEB_NPM}" ci --omit=dev --no-audit --no-fund
+      execute_process(COMMAND "${WEB_NPM}" ci --omit=dev --prefer-offline --no-audit --no-fund
         WORKING_DIRECTORY "${WEB_OUT}/tree" RESULT_VARIABLE failed OUTPUT_VARIABLE said
         ERROR_VARIABLE said)
     endif()

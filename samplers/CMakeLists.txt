@@ -1,4 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
+add_compile_options(${WINNOW_HOT_CODE_OPTIONS})
+
 # Suggestion algorithms, pure.
 add_module(samplers . * EXCLUDE "^exports[.]c|_avx")
 target_link_libraries(samplers PUBLIC core)
