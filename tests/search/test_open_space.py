@@ -2,6 +2,7 @@
 """Sweeps with `space: open`: what they learn, show and keep across restarts and edits."""
 
 import json
+import os
 import subprocess
 import urllib.request
 
@@ -19,7 +20,8 @@ echo loss=$v
 
 
 def write(lab, more="budget: {trials: 8}", then="", space="open", args=""):
-    lab.write("train.sh", PROGRAM % then)
+    # A trial that is starting must not read a truncated script.
+    os.replace(lab.write("train.new", PROGRAM % then), lab.path("train.sh"))
     return lab.write("s.yaml", f"""sweep: 1
 name: s
 project: {{package: false}}
