@@ -24,11 +24,14 @@ class Site:
 
     def build(self):
         os.makedirs(self.bin)
+        # Python compiles a script at each start, but loads a module from its cache.
+        here = os.path.dirname(os.path.abspath(__file__))
+        python = [sys.executable, "-ISBc",
+                  f"import sys; sys.path.append({here!r}); import batch_site; batch_site.run()"]
         for command in COMMANDS:
             path = os.path.join(self.bin, command)
             with open(path, "w") as file:
-                file.write(f"#!/bin/sh\nexec {shlex.quote(sys.executable)} "
-                           f"{shlex.quote(os.path.abspath(__file__))} "
+                file.write(f"#!/bin/sh\nexec {shlex.join(python)} "
                            f"{shlex.quote(self.folder)} {command} \"$@\"\n")
             os.chmod(path, 0o755)
         self.save("jobs", [])
@@ -325,7 +328,3 @@ def run():
         if status:
             sys.exit(status)
     globals()[command](site, words)
-
-
-if __name__ == "__main__":
-    run()

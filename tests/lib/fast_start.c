@@ -1,47 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fast_start.c – shortens the start of the sanitized program without changing a check.
- * Four libraries that few commands use bring thirty others with them, which the
- * sanitizers also list at the start and scan at the exit: they are loaded on first use.
  * ASan's table of stack traces takes two thousand page faults: it gets huge pages. */
 #define _DEFAULT_SOURCE /* madvise */
-#include <dlfcn.h>
-#include <errno.h>
-#include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 
 #define HUGE_PAGE_BYTES (UINT32_C(2) << 20)
 
-/* lazy_calls.S has one for each function. */
-struct lazy_function {
-    void *_Atomic address;
-    const char *library;
-    const char *name;
-};
-
-void *lazy_resolve(struct lazy_function *function);
 const char *__asan_default_options(void);
 void __real___asan_init(void);
 void __wrap___asan_init(void);
 extern char __bss_start[];
-
-void *lazy_resolve(struct lazy_function *function)
-{
-    int saved_errno = errno;
-    void *library = dlopen(function->library, RTLD_LAZY);
-    void *address = library != NULL ? dlsym(library, function->name) : NULL;
-    if (address == NULL) {
-        (void)fprintf(stderr, "cannot load %s from %s\n", function->name,
-                      function->library);
-        abort();
-    }
-    atomic_store(&function->address, address);
-    errno = saved_errno;
-    return address;
-}
 
 /* GCC 12 misjudges where a loaded library has its thread-local storage, and the leak
  * check then crashes now and then. It scans what the dynamic linker allocated anyway.

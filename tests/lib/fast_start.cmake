@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# The tests start the sanitized program more than ten thousand times, and starting is most of what
-# a short command does. fast_start.c shortens it; the release build is left as users get it.
+# The tests start the program more than ten thousand times, and starting is most of what a short
+# command does. This shortens it for the sanitized program and for winnow-observer. The release
+# build of winnow is left as users get it.
 enable_language(ASM)
 
 set(lazy_functions "")
@@ -18,10 +19,18 @@ foreach(library archive gnutls microhttpd zmq)
 endforeach()
 file(CONFIGURE OUTPUT lazy_functions.inc CONTENT "${lazy_functions}")
 
-add_library(fast_start OBJECT fast_start.c lazy_calls.S)
-target_include_directories(fast_start PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
+add_library(lazy_calls OBJECT lazy_calls.S lazy_resolve.c)
+target_include_directories(lazy_calls PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
+
+add_library(fast_start OBJECT fast_start.c)
 target_compile_options(fast_start PRIVATE -fno-sanitize=all) # it runs before their runtime
-target_sources(winnow PRIVATE $<TARGET_OBJECTS:fast_start>)
-# ASan looks for the C++ runtime only when it starts, and needs it when XGBoost throws.
-target_link_options(winnow PRIVATE
-  "LINKER:--wrap=__asan_init,--no-as-needed,-l:libstdc++.so.6,--as-needed")
+
+if(WINNOW_SANITIZE MATCHES "address")
+  target_sources(winnow PRIVATE $<TARGET_OBJECTS:fast_start> $<TARGET_OBJECTS:lazy_calls>)
+  # ASan looks for the C++ runtime only when it starts, and needs it when XGBoost throws.
+  target_link_options(winnow PRIVATE
+    "LINKER:--wrap=__asan_init,--no-as-needed,-l:libstdc++.so.6,--as-needed")
+elseif(TARGET winnow-observer)
+  target_link_libraries(winnow-observer PRIVATE lazy_calls)
+  target_link_options(winnow-observer PRIVATE "LINKER:-z,lazy,--as-needed")
+endif()

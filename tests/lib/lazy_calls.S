@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lazy_calls.S – a stub for each function of the libraries that are loaded on first use (x86-64).
- * A stub jumps through its struct lazy_function, which lazy_resolve in fast_start.c completes. */
+ * A stub jumps through its struct lazy_function, which lazy_resolve.c completes. */
 
 .macro lazy_library label, path
     .section .rodata
