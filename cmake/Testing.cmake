@@ -7,6 +7,9 @@ set(WINNOW_TEST_ENVIRONMENT
   "UBSAN_OPTIONS=print_stacktrace=1:halt_on_error=1"
   "TSAN_OPTIONS=halt_on_error=1:suppressions=${PROJECT_SOURCE_DIR}/tests/lib/tsan.supp"
   "LSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/lib/lsan.supp:print_suppressions=0")
+# For SKIP_REGULAR_EXPRESSION, which overrides a failure. winnow's own messages also contain the
+# word, but never at the start of a line.
+set(WINNOW_SKIPPED "(^|\n)skipped: ")
 
 function(add_unit_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "LIBS")
@@ -22,6 +25,7 @@ function(add_unit_test name)
   set_target_properties(test_${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin")
   add_test(NAME test_${name} COMMAND test_${name})
-  set_tests_properties(test_${name} PROPERTIES
+  # Unit tests are short and rarely wait, so they start last and keep the cores busy to the end.
+  set_tests_properties(test_${name} PROPERTIES COST -1
     TIMEOUT ${arg_TIMEOUT} ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}" LABELS unit)
 endfunction()

@@ -10,6 +10,10 @@ say() { printf '== %s\n' "$*"; }
 missing=
 for group in "$@"; do
     for package in $(sed -n "s/^$group //p" "$here/packages"); do
+        # Node.js from another source includes npm, and conflicts with Debian's package.
+        if [ "$package" = npm ] && command -v npm >/dev/null 2>&1; then
+            continue
+        fi
         status=$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null || true)
         [ "$status" = installed ] || missing="$missing $package"
     done

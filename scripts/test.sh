@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs what is missing, then builds and runs all tests, in the release build or with the
 # address and undefined-behaviour sanitizers. With CI=true a skipped test is a failure, unless
-# the machine lacks the privileges for it.
+# no package could make it run.
 set -eu
 cd "$(dirname "$0")/.."
 scripts/bootstrap.sh build test
@@ -9,17 +9,18 @@ scripts/bootstrap.sh build test
 # A failure in one build does not keep the other from being tested.
 status=0
 run_tests() {
-    preset=$1 directory=$2
-    shift 2
+    preset=$1 excluded=$2
     printf '== testing %s\n' "$preset"
     # Many tests wait more than they compute.
-    ctest --preset "$preset" -j "$((2 * $(nproc) + 1))" "$@" || status=$?
-    [ "${CI-}" = true ] || return 0
-    if grep -a '^skipped: ' "$directory/Testing/Temporary/LastTest.log" |
-        grep -v 'only root\|no [a-z]* namespaces\|control groups\|one CPU'; then
-        echo "with CI=true these tests must run: install what they need" >&2
-        status=1
-    fi
+    ctest --preset "$preset" -j "$((3 * $(nproc)))" -E "^($(joined '|' "$excluded"))$" || status=$?
+}
+list_tests() { ctest --preset "$1" -N 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'; }
+joined() { echo "$2" | paste -s -d "$1"; }
+
+# Containers often have a /dev/shm that is too small, or from which programs cannot run.
+shm_is_usable() {
+    [ -w /dev/shm ] && ! grep -q ' /dev/shm .*noexec' /proc/mounts &&
+        [ "$(df -m --output=avail /dev/shm | tail -n 1)" -ge 4096 ]
 }
 
 # These tests gain little from sanitizers. They check the source,
@@ -38,19 +39,31 @@ both='^t(2010_kill|3000_chaos)$|^sim$'
 # The other tests run only with sanitizers, if that build has them. grep selects them, because
 # CTest ignores an expression with more than nine groups, and still succeeds.
 cmake --preset dev -DWINNOW_TESTS=ON >/dev/null
-tests=$(ctest --preset dev -N | sed -n 's/^ *Test *#[0-9]*: //p')
-plain_only=$(echo "$tests" | grep -E "$plain")
-sanitized_only=$(echo "$tests" | grep -v -E "$plain|$both")
-joined() { echo "$2" | paste -s -d "$1"; }
+dev_tests=$(list_tests dev)
+plain_only=$(echo "$dev_tests" | grep -E "$plain")
+sanitized_only=$(echo "$dev_tests" | grep -v -E "$plain|$both")
 
 # The sanitized build uses the CPU time that the release build and its tests leave.
 log=$(mktemp)
 nice -n 19 scripts/build.sh dev >"$log" 2>&1 &
 build=$!
 trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
-WINNOW_UNBUILT_TESTS=$(joined ';' "$sanitized_only") scripts/build.sh release
-run_tests release build -E "^($(joined '|' "$sanitized_only"))$"
+# Some warnings appear only with full optimisation.
+WINNOW_WERROR=ON WINNOW_UNBUILT_TESTS=$(joined ';' "$sanitized_only") scripts/build.sh release
+release_tests=$(list_tests release)
+# The tests write no bytecode, so each Python process would compile the modules that it imports.
+python3 -m compileall -q python tests/lib tests/integration
+export WINNOW_OBSERVER="$PWD/build/winnow-observer" # see tests/integration/lab.py
+run_tests release "$sanitized_only"
+
 wait "$build" || { cat "$log"; exit 1; }
-export WINNOW_OBSERVER="$PWD/build/winnow" # see tests/integration/lab.py
-run_tests dev build-dev -E "^($(joined '|' "$plain_only"))$"
+# The tests above, among them those of kills and failing system calls, have used a real disk.
+if [ -z "${TMPDIR-}" ] && shm_is_usable; then
+    export TMPDIR=/dev/shm
+fi
+run_tests dev "$plain_only"
+
+set -- build/Testing/Temporary/LastTest.log build-dev/Testing/Temporary/LastTest.log
+[ "${CI-}" != true ] || set -- --strict "$@"
+echo "$release_tests" "$dev_tests" | scripts/check_test_logs.py "$@" || status=$?
 exit "$status"

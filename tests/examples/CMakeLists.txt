@@ -6,6 +6,6 @@ foreach(kind pytorch keras r cpp xgboost)
   set_tests_properties(first_sweep_${kind} PROPERTIES
     TIMEOUT 600 # where PyTorch is installed, it takes seconds to import
     LABELS "integration"
-    SKIP_REGULAR_EXPRESSION "skipped: "
+    SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
     ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib:${PROJECT_SOURCE_DIR}/tests/integration")
 endforeach()

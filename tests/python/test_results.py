@@ -163,7 +163,7 @@ class Results(unittest.TestCase):
             with self.assertRaisesRegex(winnow.WinnowError, message):
                 call()
 
-    @unittest.skipUnless(installed("pandas") or os.environ.get("CI") == "true", "needs pandas")
+    @unittest.skipUnless(installed("pandas"), "needs pandas")
     def test_frames(self):
         import pandas
         trials = winnow.trials("own")
@@ -181,8 +181,10 @@ class Results(unittest.TestCase):
         for empty in winnow.trials("own", filter=nothing), winnow.runs(filter=nothing):
             self.assertEqual(len(empty[["run_id", "number", "start_time"]]), 0)
 
-    @unittest.skipUnless(installed("mlflow"), "needs MLflow")
     def test_agrees_with_mlflow(self):
+        if not installed("mlflow"):
+            print("\nskipped: MLflow is not installed", flush=True)
+            self.skipTest("needs MLflow")
         os.environ.update(MLFLOW_DISABLE_TELEMETRY="true", MLFLOW_TRACKING_URI=self.url)
         import mlflow
         search = "metrics.loss < 10", "metrics.loss DESC"

@@ -12,6 +12,8 @@ add_test(NAME tidy_links COMMAND Python3::Interpreter
   "${CMAKE_CURRENT_SOURCE_DIR}/links.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME tidy_links_self_test COMMAND Python3::Interpreter
   "${CMAKE_CURRENT_SOURCE_DIR}/links.py" --self-test)
+add_test(NAME tidy_test_logs COMMAND Python3::Interpreter
+  "${CMAKE_CURRENT_SOURCE_DIR}/test_check_test_logs.py" "${CMAKE_CTEST_COMMAND}" "${WINNOW_SKIPPED}")
 add_test(NAME tidy_format COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/format.sh" "${PROJECT_SOURCE_DIR}")
 set_tests_properties(tidy_format PROPERTIES SKIP_RETURN_CODE 77)
@@ -63,6 +65,6 @@ set_tests_properties(tidy_symbol_clash_self_test PROPERTIES
   PASS_REGULAR_EXPRESSION "yaml_free .* exports")
 
 set_tests_properties(
-  tidy_tree tidy_self_test tidy_format tidy_pure_symbols tidy_symbol_clash
+  tidy_tree tidy_self_test tidy_format tidy_pure_symbols tidy_symbol_clash tidy_test_logs
   tidy_pure_symbols_self_test tidy_symbol_clash_self_test tidy_links tidy_links_self_test
   PROPERTIES LABELS tidy)

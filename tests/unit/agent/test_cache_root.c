@@ -121,7 +121,8 @@ static void test_users_have_one_each(void **state)
     assert_false(fsx_exists(tmpdir_path(&dir, "a"))); /* nothing is made yet */
     assert_ok(fsx_mkdirs(root, 0777, &err), &err);
     if (chown(root, 12345, (gid_t)-1) != 0) {
-        skip(); /* not root */
+        print_message("skipped: only root can change the owner\n");
+        skip();
     }
     AUTO_FREE char *none = NULL;
     assert_code(cache_root_choose(root, "/", &none, &err), ERR_DENIED);

@@ -94,7 +94,7 @@ static void test_full_file_system(void **state)
     AUTO_FREE char *ballast = mem_printf("%s/ballast", disk);
     assert_int_equal(mkdir(disk, 0700), 0);
     if (mount("tmpfs", disk, "tmpfs", 0, "size=16m") != 0) {
-        print_message("mounting a tmpfs is not permitted: skipped\n");
+        print_message("skipped: only root can mount a tmpfs\n");
         skip();
     }
     check_full_and_retry(home, ballast);

@@ -69,7 +69,8 @@ static void test_other_user(void **state)
     struct sockaddr_in address;
     AUTO_FD int listening = listener(&address);
     if (geteuid() != 0) {
-        skip(); /* only root can play another user */
+        print_message("skipped: only root can act as another user\n");
+        skip();
     }
     pid_t child = fork();
     if (child == 0) {
