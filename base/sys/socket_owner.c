@@ -53,21 +53,21 @@ static bool diag_ask(int fd, const struct end *peer, const struct end *here)
 {
     struct {
         struct nlmsghdr head;
-        struct inet_diag_req_v2 question;
+        struct inet_diag_req_v2 body;
     } request = {
         .head = { .nlmsg_len = sizeof request,
                   .nlmsg_type = SOCK_DIAG_BY_FAMILY,
                   .nlmsg_flags = NLM_F_REQUEST },
-        .question = { .sdiag_family = AF_INET6,
-                      .sdiag_protocol = IPPROTO_TCP,
-                      .idiag_states = UINT32_MAX,
-                      .id = { .idiag_sport = peer->port,
-                              .idiag_dport = here->port,
-                              .idiag_cookie = { INET_DIAG_NOCOOKIE,
-                                                INET_DIAG_NOCOOKIE } } },
+        .body = { .sdiag_family = AF_INET6,
+                  .sdiag_protocol = IPPROTO_TCP,
+                  .idiag_states = UINT32_MAX,
+                  .id = { .idiag_sport = peer->port,
+                          .idiag_dport = here->port,
+                          .idiag_cookie = { INET_DIAG_NOCOOKIE,
+                                            INET_DIAG_NOCOOKIE } } },
     };
-    memcpy(request.question.id.idiag_src, peer->address, sizeof peer->address);
-    memcpy(request.question.id.idiag_dst, here->address, sizeof here->address);
+    memcpy(request.body.id.idiag_src, peer->address, sizeof peer->address);
+    memcpy(request.body.id.idiag_dst, here->address, sizeof here->address);
     return send(fd, &request, sizeof request, 0) == (ssize_t)sizeof request;
 }
 

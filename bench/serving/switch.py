@@ -25,7 +25,7 @@ import servers
 MLMODEL = """flavors:
   command: {run: python3 -S model.py, rows: json}
 """
-# Says which question it was asked and which version it is, and writes it down.
+# Responds with the number of the request and its own version, and logs the request.
 MODEL = """import json, sys
 with open("ASKED", "a", 1) as asked:
     for line in sys.stdin:
@@ -68,7 +68,7 @@ class Clients:
                     raise ValueError(f"the answer to {said}")
             except (OSError, http.client.HTTPException, ValueError) as error:
                 with self.lock:
-                    self.faults.append(f"question {number}: {error!r}")
+                    self.faults.append(f"request {number}: {error!r}")
                 connection.close()
                 continue
             with self.lock:
@@ -194,7 +194,7 @@ def main() -> int:
     print(f"{args.moves} moves, {lab.killed} processes killed, "
           f"{sum(clients.seen.values())} requests answered, "
           f"{len(clients.faults)} failed or with another's answer\n"
-          f"{again} questions were asked again after their model was killed\n"
+          f"{again} requests were retried after their model was killed\n"
           f"slowest request {clients.slowest:.2f} s; a new version answers after "
           f"{sorted(delays)[len(delays) // 2]:.2f} s in the median, {max(delays):.2f} s at most")
     print("\n".join(clients.faults[:10]))

@@ -36,12 +36,6 @@ void lines_undo(struct lines *lines)
     strbuf_truncate(&lines->text, begin_of(lines, lines->ends.len));
 }
 
-struct str lines_open(const struct lines *lines)
-{
-    size_t begin = begin_of(lines, lines->ends.len);
-    return str_sub(strbuf_str(&lines->text), begin, lines->text.len);
-}
-
 struct str lines_between(const struct lines *lines, size_t from, size_t to)
 {
     size_t begin = begin_of(lines, from);

@@ -25,8 +25,6 @@ void lines_fini(struct lines *lines);
 void lines_end(struct lines *lines);
 /* Takes away what was added since the last one. */
 void lines_undo(struct lines *lines);
-/* The unfinished line; borrowed. */
-struct str lines_open(const struct lines *lines);
 /* Lines [from, to) together; borrowed. */
 struct str lines_between(const struct lines *lines, size_t from, size_t to);
 

@@ -108,7 +108,7 @@ char *example_make(const struct signature *signature)
     }
     for (size_t i = 0; i < signature->tensors_len; i++) {
         if (!is_short(&signature->tensors[i])) {
-            return mem_strdup("@QUESTION.json");
+            return mem_strdup("@REQUEST.json");
         }
     }
     AUTO_JSON json_t *body = json_object();

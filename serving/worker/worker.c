@@ -26,7 +26,7 @@
 #include "serving/worker/program.h"
 
 /* The worker exits after this long without a dispatcher. */
-#define AWAY_MS 30000
+#define OFFLINE_TIMEOUT_MS 30000
 /* Between two counts. */
 #define COUNT_MS 10000
 /* Before a program that has ended starts again. */
@@ -36,7 +36,7 @@
 
 enum timer {
     TIMER_BEAT,
-    TIMER_AWAY,
+    TIMER_OFFLINE,
     TIMER_COUNT,
     TIMER_PAUSE,
     TIMER_NR
@@ -336,7 +336,7 @@ static void on_term(uv_signal_t *signal, int number)
     finish(signal->data);
 }
 
-static void on_away(uv_timer_t *timer)
+static void on_offline_timeout(uv_timer_t *timer)
 {
     finish(timer->data);
 }
@@ -349,7 +349,7 @@ static void on_up(void *ctx)
     char host[256] = "";
     worker->is_connected = true;
     worker->was_connected = true;
-    uv_timer_stop(&worker->timers[TIMER_AWAY]);
+    uv_timer_stop(&worker->timers[TIMER_OFFLINE]);
     IGNORE_ERR(gethostname(host, sizeof host - 1), "then it has no name");
     AUTO_FREE char *where = mem_printf("%s, process %ld", host, (long)getpid());
     say(worker, &(struct link_frame){ .kind = LINK_HELLO,
@@ -363,7 +363,8 @@ static void on_down(void *ctx)
     struct worker *worker = ctx;
     worker->is_connected = false;
     forget_batches(worker);
-    uv_timer_start(&worker->timers[TIMER_AWAY], on_away, AWAY_MS, 0);
+    uv_timer_start(&worker->timers[TIMER_OFFLINE], on_offline_timeout,
+                   OFFLINE_TIMEOUT_MS, 0);
 }
 
 static void on_recv(void *ctx, const uint8_t *data, size_t len)
@@ -421,7 +422,7 @@ static void start_timers(struct worker *worker)
 {
     uv_timer_t *timers = worker->timers;
     uv_timer_start(&timers[TIMER_BEAT], on_beat, LINK_BEAT_MS, LINK_BEAT_MS);
-    uv_timer_start(&timers[TIMER_AWAY], on_away, AWAY_MS, 0);
+    uv_timer_start(&timers[TIMER_OFFLINE], on_offline_timeout, OFFLINE_TIMEOUT_MS, 0);
     uv_timer_start(&timers[TIMER_COUNT], on_count, COUNT_MS, COUNT_MS);
 }
 

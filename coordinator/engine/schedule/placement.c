@@ -544,10 +544,10 @@ static bool needs_less(const struct resources *a, const struct resources *b)
            || a->nodes < b->nodes;
 }
 
-static void offer_keeper(struct choice *best,
-                         const struct engine *engine,
-                         struct agent *agent,
-                         const struct sweep *sweep)
+static void offer_to_reserve(struct choice *best,
+                             const struct engine *engine,
+                             struct agent *agent,
+                             const struct sweep *sweep)
 {
     if (agent_could(agent, sweep_next_needs(sweep)) && agent->keeps_for == NULL
         && !agent->quarantined && !agent_rests(engine, agent, sweep)) {
@@ -557,14 +557,15 @@ static void offer_keeper(struct choice *best,
 
 /* Of the agents that could run it if they had fewer attempts, the one with the fewest;
  * NULL: none. */
-static struct agent *find_keeper(const struct engine *engine, const struct sweep *sweep)
+static struct agent *find_agent_to_reserve(const struct engine *engine,
+                                           const struct sweep *sweep)
 {
     struct choice best = { .agent = NULL };
     if (sweep->spec->secrets_len > 0) {
         size_t pos = 0;
         void *agent = NULL;
         while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
-            offer_keeper(&best, engine, agent, sweep);
+            offer_to_reserve(&best, engine, agent, sweep);
         }
         return best.agent;
     }
@@ -572,8 +573,8 @@ static struct agent *find_keeper(const struct engine *engine, const struct sweep
     best.agent = priority_set_first(ranking_for(engine, query));
     best.key = best.agent != NULL ? best.agent->used_slots : 0;
     LIST_FOREACH (node, &engine->index->special) {
-        offer_keeper(&best, engine,
-                     container_of(node, struct agent, entry.special_node), sweep);
+        offer_to_reserve(&best, engine,
+                         container_of(node, struct agent, entry.special_node), sweep);
     }
     return best.agent;
 }
@@ -605,7 +606,7 @@ room_keep(struct engine *engine, struct sweep *sweep, bool wants, bool crowded)
     if (sweep->keeper != NULL) {
         return;
     }
-    struct agent *agent = find_keeper(engine, sweep);
+    struct agent *agent = find_agent_to_reserve(engine, sweep);
     if (agent == NULL) {
         sweep->is_short = false;
         return;
@@ -652,7 +653,7 @@ kind_changes(struct engine *engine, uint32_t kind, const struct resources *least
     bool was_short = needs->is_short;
     needs->is_short = like != NULL && needs_less(least, &needs->next)
                       && engine_room(engine, like) == 0
-                      && find_keeper(engine, like) != NULL;
+                      && find_agent_to_reserve(engine, like) != NULL;
     const struct heap_node *first = heap_min(&needs->shorts);
     return needs->is_short
                ? !was_short || (first != NULL && first->key <= engine->now.ns)

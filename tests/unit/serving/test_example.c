@@ -30,7 +30,7 @@ static void each_signature_has_one(void **unused)
           "{\"inputs\":[[0,0,0]]}" },
         { "[{\"type\": \"tensor\", \"tensor-spec\": {\"dtype\": \"float64\", "
           "\"shape\": [-1, 4000000000, 4000000000]}}]",
-          "@QUESTION.json" },
+          "@REQUEST.json" },
     };
     UNUSED(unused);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
