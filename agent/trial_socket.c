@@ -19,6 +19,7 @@
 #include "agent/agent_internal.h"
 
 #include "agent/helper/protocol.h"
+#include "agent/metrics/state/chars.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
@@ -71,8 +72,7 @@ log_metric(struct trial *trial, const struct request *r, struct strbuf *reply)
     int64_t step = 0;
     if (!metric_name_is_valid(name)) {
         reply_error(reply, "invalid metric name:", name);
-    } else if (num_parse_f64_ext(r->field[HELPER_FIELD_VALUE], &point.value)
-               != ERR_OK) {
+    } else if (!metric_parse_value(r->field[HELPER_FIELD_VALUE], &point.value)) {
         reply_error(reply, "not a number:", r->field[HELPER_FIELD_VALUE]);
     } else if (step_text.len > 0 && num_parse_i64(step_text, &step) != ERR_OK) {
         reply_error(reply, "not a step:", step_text);

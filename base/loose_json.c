@@ -14,15 +14,11 @@ struct word {
 };
 
 static const struct word words[] = {
-    { "NaN", "\"NaN\"" },
-    { "nan", "\"NaN\"" },
-    { "Infinity", "\"Infinity\"" },
-    { "inf", "\"Infinity\"" },
-    { "-Infinity", "\"-Infinity\"" },
-    { "-inf", "\"-Infinity\"" },
-    { "True", "true" },
-    { "False", "false" },
-    { "None", "null" },
+    { "NaN", "\"NaN\"" },        { "nan", "\"NaN\"" },
+    { "-nan", "\"NaN\"" },       { "Infinity", "\"Infinity\"" },
+    { "inf", "\"Infinity\"" },   { "-Infinity", "\"-Infinity\"" },
+    { "-inf", "\"-Infinity\"" }, { "True", "true" },
+    { "False", "false" },        { "None", "null" },
 };
 
 static bool is_word_char(char c)

@@ -6,6 +6,7 @@
 #include "agent/metrics/emit/emit.h"
 #include "agent/metrics/state/wanted.h"
 #include "agent/metrics/tokenize/number.h"
+#include "agent/metrics/tokenize/unreadable.h"
 #include "base/num.h"
 #include "base/pattern.h"
 
@@ -28,6 +29,22 @@ static bool read_group(struct str line, struct str group, double *value_out)
     return parsed;
 }
 
+/* Without a warning, an earlier value would pass for the trial's result. */
+static void warn_unparsed(struct line_scan *scan, struct str name, struct str group)
+{
+    struct metric_names *names = scan->names;
+    if (names->has_unparsed_group || scan->partial || !looks_numeric(group)
+        || !metric_is_wanted(names, &(struct metric_pair){ .name = name })) {
+        return;
+    }
+    names->has_unparsed_group = true;
+    char *text = mem_printf("warning: the pattern for '%.*s' matched a value that "
+                            "could not be parsed as a number; such values are skipped",
+                            STR_ARG(name));
+    struct metric_note note = { .text = text, .key = str_hash64(str_from(text)) };
+    vec_push(&names->notes, note);
+}
+
 /* The points of one match of a sweep's own pattern: each group is a metric, `step` the
  * step. */
 static void scan_match(struct line_scan *scan,
@@ -38,11 +55,12 @@ static void scan_match(struct line_scan *scan,
     for (size_t i = 0; i < pattern_groups_len(rule->pattern); i++) {
         struct str name = str_from(pattern_group_name(rule->pattern, i));
         double value = 0;
-        if (match->groups[i].ptr == NULL
-            || !read_group(scan->line, match->groups[i], &value)) {
+        if (match->groups[i].len == 0) {
             continue;
         }
-        if (str_eq_c(name, "step")) {
+        if (!read_group(scan->line, match->groups[i], &value)) {
+            warn_unparsed(scan, name, match->groups[i]);
+        } else if (str_eq_c(name, "step")) {
             scan_set_position(scan, value, match->groups[i]);
         } else {
             scan_point(scan, wanted_spelling(scan->names, name), value * rule->scale);

@@ -113,7 +113,7 @@ static void add_pair(struct reading *reading,
     struct preset_memory *memory = reading->memory;
     struct str before = { 0 };
     double value = 0;
-    if (num_parse_f64_ext(text, &value) != ERR_OK) {
+    if (!metric_parse_value(text, &value)) {
         return;
     }
     char *name = first.len > 0 && second.len > 0

@@ -4,8 +4,8 @@
 
 #include <ctype.h>
 #include <math.h>
-#include <strings.h>
 
+#include "agent/metrics/state/chars.h"
 #include "base/num.h"
 
 /* Length of a number at `at` that JSON has no sign for: NaN, -nan, Infinity, inf;
@@ -18,12 +18,7 @@ static size_t odd_number_len(struct str line, size_t at, double *value_out)
         end++;
     }
     struct str word = str_sub(line, at, end - at);
-    bool is_nan = has_sign && end - at == 4 && strncasecmp(word.ptr + 1, "nan", 3) == 0;
-    *value_out = (double)NAN;
-    bool odd =
-        is_nan
-        || (num_parse_f64_ext(word, value_out) == ERR_OK && !isfinite(*value_out));
-    return odd ? word.len : 0;
+    return metric_parse_value(word, value_out) && !isfinite(*value_out) ? word.len : 0;
 }
 
 /* Python and others write such numbers into what they call JSON. As texts they are

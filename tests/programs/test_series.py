@@ -12,6 +12,8 @@ TRAIN_AND_VALID = """\
 | epoch 002 | loss 3.1 | lr 0.0005
 | epoch 002 | valid on 'valid' subset | loss 4.4
 """
+PRINT_JSON = r"""printf '{"epoch": %s, "loss": %s}\n' $1 $2"""
+PATTERN = "{pattern: 'got (?<loss>[^ ]+)'}"
 
 # Prints quarter epochs in the format of its first argument.
 QUARTERS = """\
@@ -135,6 +137,39 @@ def skipped_lines_draw_a_warning(lab):
     assert "the output came too fast for patterns" in done.err, done
 
 
-main(the_choice_is_reported_once, a_late_validation_line_draws_a_warning,
+def run_two_epochs(lab, name, line, last_value, sources):
+    lab.write("train.sh", f"report() {{ {line}; }}\nreport 1 0.5\nreport 2 '{last_value}'\n")
+    file = write_sweep(lab, name, "sh train.sh {x}", "{metric: loss}", f"metrics: [{sources}]")
+    return lab.winnow("run", file, "--http", "none", status=None)
+
+
+def a_diverged_trial_does_not_win(lab):
+    """glibc prints the NaN of 0.0 / 0.0 with a sign."""
+    for n, (line, sources) in enumerate([
+            ("echo epoch=$1 loss=$2", "output"),
+            ("echo Epoch $1 loss $2", "output"),
+            ('[ $1 = 2 ] || echo "epoch  loss"; echo "    $1  $2"', "output"),
+            (r"printf '[%s]\tloss:%s\n' $1 $2", "output"),
+            (PRINT_JSON, "output"),
+            (PRINT_JSON + " >>$WINNOW_TMP/log", "{file: $WINNOW_TMP/log}"),
+            ("echo got $2", PATTERN),
+            ("winnow log metric loss $2", "output")]):
+        run_two_epochs(lab, f"s{n}", line, "-nan", sources)
+        equal({trial["state"] for trial in lab.json("trials", f"s{n}")}, {"failed"}, line)
+        points = lab.json("metrics", f"s{n}/0", "loss")
+        equal([point["value"] for point in points], [0.5, "NaN"], line)
+
+
+def a_missing_value_draws_a_warning(lab):
+    for n, case in enumerate([("echo epoch=$1 loss=$2", "NA", "output"),
+                              ('echo "epoch=$1 loss= $2"', "******", "output"),
+                              (PRINT_JSON, "null", "output"),
+                              ("echo got $2", "NA", PATTERN)]):
+        done = run_two_epochs(lab, f"s{n}", *case)
+        assert "could not be parsed" in done.err, (case, done.err)
+
+
+main(a_diverged_trial_does_not_win, a_missing_value_draws_a_warning,
+     the_choice_is_reported_once, a_late_validation_line_draws_a_warning,
      a_table_with_a_split_column, a_pattern_reads_the_whole_number, evaluations_within_an_epoch,
      skipped_lines_draw_a_warning)

@@ -10,7 +10,6 @@
 #include <math.h>
 
 #include "agent/metrics/state/wanted.h"
-#include "base/num.h"
 #include "base/text.h"
 
 #define COUNTER_DIGITS_MAX 15u
@@ -64,7 +63,7 @@ static bool second_number(struct str line, const struct metric_pair *pair, doubl
     }
     struct str number = str_sub(line, begin, at - begin);
     return str_starts(str_sub(line, at, 2), percent ? STR_LIT("%)") : STR_LIT(")"))
-           && num_parse_f64_ext(number, out) == ERR_OK
+           && metric_parse_value(number, out)
            && (str_chr(number, '.') < number.len || !isfinite(*out));
 }
 

@@ -11,6 +11,7 @@
 #include "base/ascii.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/num.h"
 #include "base/text.h"
 
 /* Marks, symbols, spaces and pictures; in order. */
@@ -47,4 +48,10 @@ char *metric_json_name(struct str quoted)
         return NULL;
     }
     return mem_strdup(json_string_value(json_array_get(said, 0)));
+}
+
+bool metric_parse_value(struct str text, double *out)
+{
+    bool is_signed_nan = str_eq_nocase_c(text, "-nan") || str_eq_nocase_c(text, "+nan");
+    return num_parse_f64_ext(is_signed_nan ? STR_LIT("nan") : text, out) == ERR_OK;
 }

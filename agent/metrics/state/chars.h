@@ -23,5 +23,7 @@ static inline bool metric_is_name_char(char c)
 size_t metric_word_char(struct str text);
 /* Decodes the contents of a JSON string (mem_free); NULL: they are invalid. */
 char *metric_json_name(struct str quoted) MUST_USE;
+/* Parses a plain number, infinity or NaN. C prints the NaN of 0.0 / 0.0 as "-nan". */
+bool metric_parse_value(struct str text, double *out) MUST_USE;
 
 #endif

@@ -185,6 +185,7 @@ struct metric_names {
     struct strbuf series_name;
     struct printed_table table;
     VEC(struct metric_note) notes;
+    bool has_unparsed_group;       /* a note about a pattern has been added */
     VEC(struct metric_pair) pairs; /* of the line being looked at */
     struct strbuf phrase;          /* a name of several words */
     struct strbuf header;          /* the last line without pairs; names of columns? */

@@ -4,6 +4,7 @@
 #include "agent/metrics/tokenize/json_line.h"
 
 #include "agent/metrics/tokenize/number.h"
+#include "agent/metrics/tokenize/unreadable.h"
 #include "base/ascii.h"
 #include "base/num.h"
 
@@ -115,9 +116,13 @@ static bool json_value(struct json_scan *json,
         *text_out = word;
         return true;
     }
+    if (!quoted && str_eq_c(word, "null")) {
+        *text_out = word;
+        return true;
+    }
     *is_number_out = !quoted && num_parse_f64_ext(word, value_out) == ERR_OK;
-    return quoted || *is_number_out || str_eq_c(word, "true") || str_eq_c(word, "false")
-           || str_eq_c(word, "null");
+    return quoted || *is_number_out || str_eq_c(word, "true")
+           || str_eq_c(word, "false");
 }
 
 /* Python writes names that are not ASCII with escapes. */
@@ -153,6 +158,11 @@ bool tokenize_json(struct line_scan *scan, struct str line)
         }
         if (is_number) {
             take_member(scan, key, value, number);
+        } else if (number.len
+                   > 0) { /* null, which JavaScript and pandas write for NaN */
+            push_unreadable(scan, (struct metric_pair){ .name = key,
+                                                        .syntax = SYNTAX_JSON,
+                                                        .digits = number });
         }
     } while (json_take(&json, ','));
     return json_take(&json, '}');

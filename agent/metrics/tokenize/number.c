@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "agent/metrics/state/chars.h"
 #include "base/ascii.h"
 #include "base/num.h"
 #include "base/text.h"
@@ -210,7 +211,7 @@ static enum number_is read_word(struct str text, size_t sign, struct number *out
     /* Julia's NaN32 and Inf32 */
     out->len = end + (str_eq(str_sub(text, end, 2), STR_LIT("32")) ? 2 : 0);
     bool read = end > sign && is_end(text, out->len)
-                && num_parse_f64_ext(str_sub(text, 0, end), &out->value) == ERR_OK;
+                && metric_parse_value(str_sub(text, 0, end), &out->value);
     return read ? NUMBER_READ : NUMBER_NONE;
 }
 

@@ -241,7 +241,7 @@ static bool read_number(struct line_scan *scan,
 
 static bool may_begin_number(char c)
 {
-    return (c >= '0' && c <= '9') || strchr("+-.nNiI'[tTaADfFjS", c) != NULL;
+    return (c >= '0' && c <= '9') || strchr("+-.*nNiI'[tTaADfFjS", c) != NULL;
 }
 
 /* ---- pairs ------------------------------------------------------------------------

@@ -13,6 +13,12 @@ bool looks_numeric(struct str text)
         || str_starts(text, STR_LIT("N/A"))) {
         return true;
     }
+    /* R's missing value, and a number that does not fit into Fortran's format */
+    struct str word = str_sub(text, 0, str_chr(text, ' '));
+    if (str_eq_c(word, "NA") || str_eq_c(word, "NA,")
+        || str_starts(word, STR_LIT("****"))) {
+        return true;
+    }
     size_t at = str_at(text, 0) == '[' ? 1 : 0;
     at += str_at(text, at) == '-' || str_at(text, at) == '+' ? 1u : 0u;
     at += str_at(text, at) == '.' ? 1u : 0u;
