@@ -35,6 +35,7 @@
 #include "coordinator/launch/local_pool.h"
 #include "coordinator/launch/pool_setup.h"
 #include "coordinator/local_cluster/local_cluster.h"
+#include "coordinator/local_cluster/resumed_sweeps.h"
 #include "coordinator/local_cluster/takeover.h"
 #include "coordinator/reports/live_warnings.h"
 #include "coordinator/reports/stop_warning.h"
@@ -217,7 +218,8 @@ static bool is_running(const struct local *local)
 static bool serves_another(const struct local *local)
 {
     return local->config->serves_later_sweeps
-           && coordinator_runs_later_sweep(local->cluster.coordinator, local->sweep);
+           && coordinator_next_running_sweep(local->cluster.coordinator, local->sweep)
+                  > 0;
 }
 
 /* A sweep may have come to rest before this coordinator started, or before another one.
@@ -239,10 +241,9 @@ static void check_unattended(struct local *local)
     }
 }
 
-static void report_warnings(struct local *local)
+static void print_warnings(struct local *local, json_t *owned_texts)
 {
-    AUTO_JSON json_t *texts = live_warnings_poll(&local->warnings, local->config->home,
-                                                 local->sweep_id, clock_mono());
+    AUTO_JSON json_t *texts = owned_texts;
     for (size_t i = 0; i < json_array_size(texts); i++) {
         progress_clear(&local->progress);
         output_say("%s", json_string_value(json_array_get(texts, i)));
@@ -273,7 +274,8 @@ static void on_tick(uv_timer_t *timer)
         close_coordinator(local);
     }
     if (is_running(local) && !local->config->once) {
-        report_warnings(local);
+        print_warnings(local, live_warnings_poll(&local->warnings, local->config->home,
+                                                 local->sweep_id, clock_mono()));
     }
     if (is_running(local)) {
         show(local);
@@ -451,15 +453,11 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
         return;
     }
     if (strcmp(status, "created") != 0 && warn_changed_project(local, false)) {
-        const struct rec_note tag = { .kind = NOTE_TAG,
-                                      .name = "winnow.project.changed",
-                                      .value = "true" };
-        struct ev_steer steer = { .verb = STEER_PROJECT,
-                                  .sweep = local->sweep_id,
-                                  .cause = "its files have changed",
-                                  .origin = { .tags = &tag, .tags_len = 1 } };
-        coordinator_steer(local->cluster.coordinator, &steer, NULL, NULL);
+        resumed_sweep_tag_changed(local->cluster.coordinator, local->sweep_id);
     }
+    print_warnings(local,
+                   resumed_sweeps_check_others(local->cluster.coordinator, local->sweep,
+                                               local->config->home, !local->has_pool));
     local->did_run = true;
     sweep_started(local, summary.name);
 }

@@ -38,4 +38,4 @@ target_compile_definitions(doctor PRIVATE _DEFAULT_SOURCE)
 # A coordinator and an agent in one process.
 add_module(local_cluster local_cluster)
 target_compile_definitions(local_cluster PRIVATE WINNOW_VERSION="${PROJECT_VERSION}")
-target_link_libraries(local_cluster PUBLIC client agent PRIVATE samplers pruners)
+target_link_libraries(local_cluster PUBLIC client agent PRIVATE project samplers pruners)

@@ -147,8 +147,8 @@ enum err_code coordinator_find_sweep(const struct coordinator *c,
 void coordinator_summary(const struct coordinator *c,
                          uint32_t sweep,
                          struct sweep_summary *summary_out);
-/* As engine_runs_later_sweep. */
-bool coordinator_runs_later_sweep(const struct coordinator *c, uint32_t sweep);
+/* As engine_next_running_sweep. */
+uint32_t coordinator_next_running_sweep(const struct coordinator *c, uint32_t sweep);
 size_t coordinator_agents_connected(const struct coordinator *c);
 size_t coordinator_attempts_live(const struct coordinator *c);
 

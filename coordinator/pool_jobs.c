@@ -63,9 +63,9 @@ size_t coordinator_jobs(const struct coordinator *c)
     return jobs;
 }
 
-bool coordinator_runs_later_sweep(const struct coordinator *c, uint32_t sweep)
+uint32_t coordinator_next_running_sweep(const struct coordinator *c, uint32_t sweep)
 {
-    return engine_runs_later_sweep(c->engine, sweep);
+    return engine_next_running_sweep(c->engine, sweep);
 }
 
 const char *coordinator_pools_stuck(const struct coordinator *c)

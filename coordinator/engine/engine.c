@@ -34,6 +34,7 @@
 #include "coordinator/engine/trials/engine_posted.h"
 #include "coordinator/engine/trials/engine_promote.h"
 #include "coordinator/engine/trials/engine_trial.h"
+#include "core/internal_sweep.h"
 
 /* The two clocks are read one after the other, so a smaller change is not a jump. */
 #define CLOCK_JUMP_MS_MIN 1000
@@ -485,6 +486,7 @@ void engine_summary(const struct engine *engine,
         .has_best = sweep->best != NULL && trial_missed(sweep->best) == 0.0,
         .elapsed_ms = sweep_elapsed_ms(engine, sweep),
         .registers = sweep_registers(sweep),
+        .is_internal = internal_sweep_matches(sweep->spec->name, sweep->spec->text),
     };
     if (engine->disk_full && sweep->state == SWEEP_RUNNING) {
         summary_out->cause = "disk full";

@@ -83,6 +83,7 @@ struct sweep_summary {
     bool infeasible;     /* there are results, but none meets the constraints */
     int64_t elapsed_ms;  /* time a coordinator ran it */
     bool registers;      /* it has ended, but its model is still on its way */
+    bool is_internal;    /* see core/internal_sweep.h */
 };
 
 /* ERR_NOTFOUND when there is no such sweep. ref as in ev_steer.sweep. */
@@ -91,8 +92,9 @@ enum err_code engine_find_sweep(const struct engine *engine,
                                 const char *ref,
                                 uint32_t *sweep_out,
                                 struct err *err);
-/* A sweep that was submitted after that one is running and has trials for agents. */
-bool engine_runs_later_sweep(const struct engine *engine, uint32_t sweep);
+/* The key of the first sweep after that one (0: of all) that is running and has trials
+ * for agents; 0: there is none. */
+uint32_t engine_next_running_sweep(const struct engine *engine, uint32_t sweep);
 /* The sweep whose run, or whose trial's run, that is; false: none. */
 bool engine_find_run(const struct engine *engine,
                      const char *run_id,

@@ -58,4 +58,22 @@ def resume_verb(lab):
     lab.fails("resume", "last", status=1, says="finished")
 
 
-main(kill_and_run_again, resume_verb)
+def another_run_reports_the_interrupted_sweep(lab):
+    def sweep(name, trials):
+        return lab.write(f"{name}.yaml", grid(name, trials, 1, "sh train.sh {x}",
+                                              "project: {path: project}\n"))
+
+    lab.write("project/train.sh", "echo value=$1; [ $1 = 1 ] || exec sleep 600\n")
+    first = lab.start("run", sweep("a", 5000), "--slots", "1", "--http", "none")
+    wait_for("a result and the package", lambda: lab.counts().get("finished")
+             and "winnow.project.hash" in lab.json("show", "a")["tags"])
+    first.end()
+    lab.write("project/train.sh", "echo value=-$1\n")
+    err = lab.winnow("run", sweep("b", 1), "--http", "none").err
+    assert "sweep a also continues, and its project has changed" in err and "'train.sh'" in err, err
+    equal(lab.json("show", "a")["tags"]["winnow.project.changed"], "true")
+    lab.winnow("pause", err.split("winnow pause ")[1].split()[0])
+    assert "also continues" not in lab.winnow("run", sweep("c", 1), "--http", "none").err
+
+
+main(kill_and_run_again, resume_verb, another_run_reports_the_interrupted_sweep)
