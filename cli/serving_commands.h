@@ -82,7 +82,7 @@
 
 #define ALERT_OPTIONS OPT_REQUIRE, OPT_NOTIFY_URL, OPT_NOTIFY_COMMAND, OPT_ON_DRIFT
 #define ALERT_REQUIRE_HELP \
-    { OPT_REQUIRE, "a column also drifts unless this holds, such as 'missing < 0.01'" }
+    { OPT_REQUIRE, "report drift for columns that fail EXPR, such as 'missing < 0.01'" }
 
 #define SERVE_COMMAND \
     { .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1, \
