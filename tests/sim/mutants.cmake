@@ -126,12 +126,14 @@ mutant(slots_ignored agent/engine/core_start.c
 
 mutant(mark_without_seq store/query/replay.c
   [==[record.seq = stmt_u64(row);]==]
-  [==[record.seq = stmt_u64(row) == 0;]==])
+  [==[record.seq = stmt_u64(row) == 0;]==]
+  --seeds 39..1038)
 
 # With synchronous = OFF a reply leaves before the fsync: a loss of power shows it.
 mutant(reply_before_fsync store/store.c
   [==[PRAGMA synchronous = FULL;]==]
-  [==[PRAGMA synchronous = OFF;]==])
+  [==[PRAGMA synchronous = OFF;]==]
+  --seeds 39..1038)
 
 mutant(full_is_done store/apply.c
   [==[    enum err_code code = db_end(db, err);]==]
@@ -142,7 +144,8 @@ mutant(full_is_done store/apply.c
 # In runs whose messages cross the network as bytes.
 mutant(ack_read_wrongly proto/wire/attempt.c
   [==[    *out = (struct msg_ack){ .seq = from->seq,]==]
-  [==[    *out = (struct msg_ack){ .seq = from->seq + (from->seq % 7 == 6),]==])
+  [==[    *out = (struct msg_ack){ .seq = from->seq + (from->seq % 7 == 6),]==]
+  --seeds 43..1042)
 
 # Found by deriving every decision again at the end.
 mutant(sampler_remembers samplers/fresh.c
@@ -188,15 +191,18 @@ mutant(joined_ignored coordinator/engine/trials/engine_trial.c
 
 mutant(joined_beyond_first_step coordinator/engine/trials/joined.c
   [==[size_t below = walk->limited ? best_at(part, walk->limit) : part->best.len;]==]
-  [==[size_t below = part->best.len;]==])
+  [==[size_t below = part->best.len;]==]
+  --seeds 49..1048)
 
 mutant(joined_over_fresh_start coordinator/engine/trials/joined.c
   [==[    if (!resumed) {]==]
-  [==[    if (!resumed && attempt == 0) {]==])
+  [==[    if (!resumed && attempt == 0) {]==]
+  --seeds 28..1027)
 
 mutant(joined_not_replayed store/query/replay.c
   [==[if (!live->over || live->joined) {]==]
-  [==[if (!live->over) {]==])
+  [==[if (!live->over) {]==]
+  --seeds 49..1048)
 
 mutant(late_points_not_joined coordinator/engine/apply/apply_attempt.c
   [==[if (record->kind == REC_POINTS && trial != NULL && trial->joined != NULL) {]==]
@@ -283,7 +289,8 @@ mutant(excluded_gets_work coordinator/engine/agents/quarantine.c
 
 mutant(old_curve_judged coordinator/engine/trials/engine_stop.c
   [==[|| trial->curve_old || trial->curve == NULL) {]==]
-  [==[|| trial->curve == NULL) {]==])
+  [==[|| trial->curve == NULL) {]==]
+  --seeds 53..1052)
 
 mutant(posted_answered_early coordinator/engine/trials/engine_posted.c
   [==[    vec_push(&engine->posted, posted);]==]
@@ -362,10 +369,12 @@ mutant(runs_judged_by_first coordinator/engine/trials/repeats.c
 
 mutant(assigned_while_collecting coordinator/engine/engine.c
   [==[engine->collecting = event->as.collecting;]==]
-  [==[engine->collecting = false;]==])
+  [==[engine->collecting = false;]==]
+  --seeds 46..1045)
 
 mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (attempt->suspect) {
         adopt(engine, attempt, false,]==]
   [==[    if (false) {
-        adopt(engine, attempt, false,]==])
+        adopt(engine, attempt, false,]==]
+  --seeds 30..1029)
