@@ -54,13 +54,13 @@ release_tests=$(list_tests release)
 # The tests write no bytecode, so each Python process would compile the modules that it imports.
 python3 -m compileall -q python tests/lib tests/integration
 export WINNOW_OBSERVER="$PWD/build/winnow-observer" # see tests/integration/lab.py
-run_tests release "$sanitized_only"
-
-wait "$build" || { cat "$log"; exit 1; }
-# The tests above, among them those of kills and failing system calls, have used a real disk.
+# Syncing to a disk adds a tenth to the CPU time. tests/schedule/disk_tests.cmake has exceptions.
 if [ -z "${TMPDIR-}" ] && shm_is_usable; then
     export TMPDIR=/dev/shm
 fi
+run_tests release "$sanitized_only"
+
+wait "$build" || { cat "$log"; exit 1; }
 run_tests dev "$plain_only"
 
 set -- build/Testing/Temporary/LastTest.log build-dev/Testing/Temporary/LastTest.log

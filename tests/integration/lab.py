@@ -16,9 +16,12 @@ import time
 
 WINNOW = os.environ["WINNOW_UNDER_TEST"]
 # A sanitized program starts slowly, so a plain build of the same sources may run the commands that
-# wait_for repeats, and the replay after each test. That also shows that the two builds agree.
+# wait_for repeats, repeated queries, and the replay after each test. That also shows that the two
+# builds agree.
 OBSERVER = os.environ.get("WINNOW_OBSERVER", WINNOW)
 PROGRAM = contextvars.ContextVar("program", default=WINNOW)
+QUERIES = {"ls", "show", "trials", "best", "metrics", "logs", "runs", "agents"}
+QUERIES_SEEN = set()
 # Generous: a machine under load and sanitizers; a test that passes does not wait for it.
 DEADLINE_S = 60.0
 
@@ -37,6 +40,18 @@ def observe(function, *args):
         PROGRAM.reset(token)
 
 
+def program_for(args, status):
+    """The program under test runs each query once with each set of options, and whenever it
+    should fail. Tests repeat queries mostly to check the results of other commands."""
+    if PROGRAM.get() == WINNOW and status == 0 and args and args[0] in QUERIES:
+        form = tuple(word if word.startswith("-") or previous in ("", "-o") else "/" in word
+                     for previous, word in zip(("", *args), map(str, args)))
+        if form in QUERIES_SEEN:
+            return OBSERVER
+        QUERIES_SEEN.add(form)
+    return PROGRAM.get()
+
+
 def wait_for(what, condition, deadline_s=DEADLINE_S):
     """Asks condition() until it gives something true, and gives that."""
     end = time.monotonic() + deadline_s
@@ -50,7 +65,7 @@ def wait_for(what, condition, deadline_s=DEADLINE_S):
         if now > end:
             raise AssertionError(f"waited {deadline_s:.0f} s for {what}")
         # A condition that starts a process would otherwise keep a whole core busy.
-        pause = max(0.01, min(2 * pause, 6 * (now - start), 0.4))
+        pause = min(2 * pause, max(0.05, 6 * (now - start)), 0.4)
         time.sleep(pause)
 
 
@@ -166,7 +181,7 @@ class Lab:
 
     def winnow(self, *args, status=0, env=None):
         """Runs to the end and checks the exit status (None: any)."""
-        done = subprocess.run([PROGRAM.get(), *args], capture_output=True, text=True,
+        done = subprocess.run([program_for(args, status), *args], capture_output=True, text=True,
                               stdin=subprocess.DEVNULL, cwd=self.folder,
                               env={**self.env, **(env or {})}, timeout=DEADLINE_S)
         result = Result(args, done.returncode, done.stdout, done.stderr)

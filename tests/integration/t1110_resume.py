@@ -10,7 +10,7 @@ def kill_and_run_again(lab):
     # Each trial leaves its mark when it has ended; in the first life they are slow.
     slow = lab.write("slow", "")
     script = (f"echo pid $$; echo value={{x}}{{y}}; "
-              f"while [ -e {slow} ] && [ {{x}}{{y}} -gt 15 ]; do sleep 0.02; done; "
+              f"while [ -e {slow} ] && [ {{x}}{{y}} -gt 15 ]; do sleep 0.1; done; "
               f"echo {{x}}{{y}} >>{lab.path('ended')}")
     path = lab.write("sweep.yaml", grid("g", 6, 5, script))
     first = lab.start("run", path, "--slots", "2")
@@ -46,7 +46,7 @@ def kill_and_run_again(lab):
 
 def resume_verb(lab):
     hold = lab.write("hold", "")
-    script = f"echo value={{x}}{{y}}; while [ -e {hold} ]; do sleep 0.02; done"
+    script = f"echo value={{x}}{{y}}; while [ -e {hold} ]; do sleep 0.1; done"
     path = lab.write("sweep.yaml", grid("g", 2, 3, script))
     first = lab.start("run", path, "--slots", "2")
     wait_for("trials to run", lambda: lab.executing() == 2)

@@ -53,7 +53,7 @@ def more_to_do(lab):
 
 def unfinished(lab):
     hold = lab.write("hold", "")
-    script = f"echo value={{x}}; while [ -e {hold} ]; do sleep 0.02; done"
+    script = f"echo value={{x}}; while [ -e {hold} ]; do sleep 0.1; done"
     path = lab.write("sweep.yaml", grid("g", 2, 2, script))
     first = lab.start("run", path)
     wait_for("trials to run", lambda: lab.executing())

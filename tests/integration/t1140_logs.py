@@ -8,7 +8,7 @@ from lab import equal, grid, main, wait_for
 
 def follow(lab):
     go = lab.path("go")
-    script = (f"echo first; echo oops >&2; while [ ! -e {go} ]; do sleep 0.02; done; "
+    script = (f"echo first; echo oops >&2; while [ ! -e {go} ]; do sleep 0.1; done; "
               "echo value={x}; echo last")
     run = lab.start("run", lab.write("sweep.yaml", grid("g", 1, 1, script)))
     wait_for("the trial", lambda: lab.executing() == 1)

@@ -52,7 +52,7 @@ def search(lab):
 def follow(lab):
     """Ends when the sweep ends, and has shown all of it."""
     go = lab.path("go")
-    script = f"echo first {{x}}; while [ ! -e {go} ]; do sleep 0.02; done; echo value={{x}}"
+    script = f"echo first {{x}}; while [ ! -e {go} ]; do sleep 0.1; done; echo value={{x}}"
     run = lab.start("run", lab.write("sweep.yaml", grid("g", 4, 1, script).replace(
         "run: {grace: 1s}", "run: {grace: 1s, parallel: 2}")))
     wait_for("two trials", lambda: lab.executing() == 2)

@@ -9,7 +9,7 @@ from lab import all_cells, cells, equal, grid, main, process_alive, wait_for
 
 def drain(lab):
     hold = lab.write("hold", "")
-    script = f"echo value={{x}}{{y}}; while [ -e {hold} ]; do sleep 0.02; done"
+    script = f"echo value={{x}}{{y}}; while [ -e {hold} ]; do sleep 0.1; done"
     path = lab.write("sweep.yaml", grid("g", 3, 3, script))
     run = lab.start("run", path, "--slots", "2")
     wait_for("two running", lambda: lab.executing() == 2)

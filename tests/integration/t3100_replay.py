@@ -91,7 +91,7 @@ enqueue: [{x: 3, y: 3}]
 
 def killed_and_resumed(lab):
     hold = lab.write("hold", "")
-    script = f"echo value={{C}}; while [ -e {hold} ]; do sleep 0.02; done"
+    script = f"echo value={{C}}; while [ -e {hold} ]; do sleep 0.1; done"
     path = lab.write("sweep.yaml", random_sweep(script, trials=12))
     for _ in range(3):
         run = lab.start("run", path, "--slots", "2")

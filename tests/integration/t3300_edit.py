@@ -12,7 +12,7 @@ from lab import WINNOW, equal, grid, main, wait_for
 SWEEP = """# tune it
 sweep: 1
 name: s
-command: [sh, -c, 'while [ ! -e {go} ]; do sleep 0.02; done; echo value={{x}} run={run}']
+command: [sh, -c, 'while [ ! -e {go} ]; do sleep 0.1; done; echo value={{x}} run={run}']
 objective: {{metric: value, goal: max}}
 space: # where to look
   x: {{float: [0, 1]}}

@@ -47,7 +47,7 @@ def imported(lab):
     lab.winnow("run", path, "-q")
     wide = SWEEP.replace("name: s", "name: wide").replace("[0, 1000]", "[0, 100000]")
     hold = lab.write("hold", "")
-    wide = wide.replace("echo v={n}", f"while [ -e {hold} ]; do sleep 0.02; done; echo v={{n}}")
+    wide = wide.replace("echo v={n}", f"while [ -e {hold} ]; do sleep 0.1; done; echo v={{n}}")
     coordinator, _ = lab.coordinator()
     lab.winnow("submit", lab.write("wide.yaml", wide + "search: {sampler: tpe}\n"))
     equal(lab.winnow("import", "wide", "--from", "s").out,

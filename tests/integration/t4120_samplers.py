@@ -85,7 +85,7 @@ def killed_and_resumed(lab):
     for i, sampler in enumerate(SAMPLERS):
         name = f"k{i}"
         lab.write("hold", "")
-        script = f"while [ -e {hold} ] && [ {{a}} -gt 0 ]; do sleep 0.02; done; echo {VALUE}"
+        script = f"while [ -e {hold} ] && [ {{a}} -gt 0 ]; do sleep 0.1; done; echo {VALUE}"
         path = sweep(lab, name, sampler, MIXED, 8, script)
         run = lab.start("run", path, "--slots", "1")
         wait_for("a trial to run", lambda: lab.executing(name) == 1)

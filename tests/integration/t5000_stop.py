@@ -143,7 +143,7 @@ def killed_and_resumed(lab):
 for s in 1 2 3; do
   echo step=$s value=$((50 + (n < 2) * 10 * (n + 1)));
   [ $n != 1 ] || echo $s >>{lab.path("held")};
-  while [ $n = 1 ] && [ -e {hold} ]; do sleep 0.02; done
+  while [ $n = 1 ] && [ -e {hold} ]; do sleep 0.1; done
 done
 if [ $n = 2 ]; then {HANG}; fi"""
     path = lab.write("sweep.yaml", sweep(script, 3, "{pruner: asha, min: 1, eta: 2}"))
@@ -168,7 +168,7 @@ def a_rule_without_rungs(lab):
     hold = lab.write("hold", "")
     script = f"""
 v=$((100 - n + 5 * (n == 1))); echo step=1 value=$v; echo step=2 value=$v
-while [ $n = 1 ] && [ -e {hold} ]; do sleep 0.02; done
+while [ $n = 1 ] && [ -e {hold} ]; do sleep 0.1; done
 if [ $n -ge 2 ]; then {HANG}; fi"""
     stop = "{pruner: median, startup_trials: 1, warmup: 1}"
     path = lab.write("sweep.yaml", sweep(script, 3, stop))

@@ -16,7 +16,7 @@ here=$(dirname "$0")
 [ "$1" = list ] && { echo "tool 1.0 0 local"; exit 0; }
 echo "$$" >>"$here/builds"
 echo "solving $6"
-while [ -e "$here/hold" ]; do sleep 0.02; done
+while [ -e "$here/hold" ]; do sleep 0.1; done
 [ -e "$here/broken" ] && { echo "PackagesNotFoundError: tool" >&2; exit 3; }
 mkdir -p "$4/bin"
 head -c 1000000 /dev/zero >"$4/data"

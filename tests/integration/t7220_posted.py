@@ -10,7 +10,7 @@ from mlflow_http import Client
 
 SWEEP = """sweep: 1
 name: posted
-command: [sh, -c, 'touch on-$WINNOW_TRIAL; until [ -e go-$WINNOW_TRIAL ]; do sleep 0.02; done; echo extra=1']
+command: [sh, -c, 'touch on-$WINNOW_TRIAL; until [ -e go-$WINNOW_TRIAL ]; do sleep 0.1; done; echo extra=1']
 project: {package: false}
 objective: {metric: acc, goal: max}
 space: {x: {int: [1, 9]}}

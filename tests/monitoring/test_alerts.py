@@ -72,7 +72,7 @@ def scored_files(lab):
     err = score(0.05, "--require", "gap < 0.03")
     assert "have drifted" in err and "alert:" not in err, err
     # The detached command can finish only after `score` has exited.
-    detached = 'until [ -e go ]; do sleep 0.02; done; { cat; echo " $WINNOW_COLUMN"; } >>started'
+    detached = 'until [ -e go ]; do sleep 0.1; done; { cat; echo " $WINNOW_COLUMN"; } >>started'
     err = score(0.18, "--on-drift", f"timeout 60 sh -c '{detached}'",
                 "--notify-command", "cat >>notified")
     assert "alert: m/1: drift in @all" in err, err

@@ -16,7 +16,7 @@ space: {x: {int: [1, 3]}}
 search: {sampler: grid}
 """
 WAIT = """echo $1 >> {here}/begun
-until [ -e {here}/go ]; do sleep 0.02; done
+until [ -e {here}/go ]; do sleep 0.1; done
 """
 
 

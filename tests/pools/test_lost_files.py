@@ -15,7 +15,7 @@ case $WINNOW_ATTEMPT in
    echo 2 | tee "$WINNOW_ARTIFACTS/plot" >"$WINNOW_ARTIFACTS/last"; touch {here}/saved
    exec sleep 600 ;;
 *) echo epoch=3 loss=5; winnow log artifact {here}/three --as last
-   until [ -e {here}/go ]; do sleep 0.02; done ;;
+   until [ -e {here}/go ]; do sleep 0.1; done ;;
 esac
 """
 SWEEP = """sweep: 1

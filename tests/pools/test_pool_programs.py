@@ -25,7 +25,7 @@ esac
 printf '%s\n' "$PWD" "$WINNOW_JOB" "$WINNOW_CONNECT" "$TOLD" "$@" >FOLDER/started
 echo "cannot start: reason of $WINNOW_JOB"
 trap 'exit 0' TERM
-while test -e FOLDER/stay; do sleep 0.02; done
+while test -e FOLDER/stay; do sleep 0.1; done
 exit 3
 """
 

@@ -13,7 +13,7 @@ from lab import equal, main, wait_for
 
 TRAIN = """echo begun >> {here}/begun
 echo loss=3
-until [ -e {here}/go ]; do sleep 0.02; done
+until [ -e {here}/go ]; do sleep 0.1; done
 sleep 0.15 # long enough for its usage to be reported with its end
 echo loss=2
 echo loss=1

@@ -14,7 +14,7 @@ from winnow._sweep_driver import SweepDriver  # noqa: E402
 
 OPTIONS = ["--http", "none", "--quiet", "--slots", "1"]
 # Trials after the first run until the file `go` exists.
-HELD = ("echo $$ >pid{x}; while [ {x} != 1 -a ! -e go ]; do sleep 0.02; done; echo value={x}")
+HELD = ("echo $$ >pid{x}; while [ {x} != 1 -a ! -e go ]; do sleep 0.1; done; echo value={x}")
 SCRIPT = f"""
 import sys
 from winnow._sweep_driver import SweepDriver

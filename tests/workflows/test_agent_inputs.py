@@ -20,7 +20,7 @@ def attempts(lab, number):
 
 
 def until(path):
-    return f"until [ -e {path} ]; do sleep 0.02; done"
+    return f"until [ -e {path} ]; do sleep 0.1; done"
 
 
 def two_agents_fetch_once(lab):

@@ -92,7 +92,7 @@ def best_trial_provides_them(lab):
 
 def first_to_finish_wins_a_tie(lab):
     done = lab.path("done")
-    search(lab, f"[ $WINNOW_TRIAL != 0 ] || until [ -e {done} ]; do sleep 0.02; done;"
+    search(lab, f"[ $WINNOW_TRIAL != 0 ] || until [ -e {done} ]; do sleep 0.1; done;"
                 f"[ $WINNOW_TRIAL != 1 ] || echo {{x}} >{lab.path('first')};"
                 f"[ $WINNOW_TRIAL != 2 ] || touch {done}; echo v=1",
            "objective: {metric: v}")

@@ -27,7 +27,7 @@ CHAIN = """
 """
 # `slow` waits for the file `go`.
 SLOW = """
-  slow: {command: "sh step.sh slow 'until [ -e $LAB/go ]; do sleep 0.02; done; echo 1 >a'",
+  slow: {command: "sh step.sh slow 'until [ -e $LAB/go ]; do sleep 0.1; done; echo 1 >a'",
          outputs: [a]}
   after: {command: "sh step.sh after true {slow/a}"}
 """
@@ -132,7 +132,7 @@ def failures(lab):
 
 
 def in_parallel_with_two_callers(lab):
-    meet = "touch $LAB/%s; until [ -e $LAB/%s ]; do sleep 0.02; done; echo >out"
+    meet = "touch $LAB/%s; until [ -e $LAB/%s ]; do sleep 0.1; done; echo >out"
     write(lab, f"""
   a: {{command: "sh step.sh a '{meet % ("a", "b")}'", outputs: [out]}}
   b: {{command: "sh step.sh b '{meet % ("b", "a")}'", outputs: [out]}}
@@ -209,7 +209,7 @@ def a_lower_budget_joins(lab):
     """Meanwhile the code and a later step's input change, and a trial fails."""
     write(lab, """
   slow:
-    command: sh step.sh slow 'until [ -e $LAB/go ]; do sleep 0.02; done; echo loss=$((9/$0))' {x}
+    command: sh step.sh slow 'until [ -e $LAB/go ]; do sleep 0.1; done; echo loss=$((9/$0))' {x}
     objective: {metric: loss}
     space: {x: [1, 0, 3, 9]}
     search: {sampler: grid}
