@@ -20,8 +20,11 @@ endif()
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g1")
 set(CMAKE_C_FLAGS_DEBUG "-O1 -g -fno-omit-frame-pointer")
 # ar writes the index itself, so ranlib need not copy each library again.
-set(CMAKE_C_ARCHIVE_CREATE "<CMAKE_AR> qcs <TARGET> <OBJECTS>")
-set(CMAKE_C_ARCHIVE_APPEND "<CMAKE_AR> qs <TARGET> <OBJECTS>")
+if(WINNOW_SANITIZE)
+  set(thin_archive T) # refers to the objects instead of copying them; such libraries are not installed
+endif()
+set(CMAKE_C_ARCHIVE_CREATE "<CMAKE_AR> qcs${thin_archive} <TARGET> <OBJECTS>")
+set(CMAKE_C_ARCHIVE_APPEND "<CMAKE_AR> qs${thin_archive} <TARGET> <OBJECTS>")
 set(CMAKE_C_ARCHIVE_FINISH "")
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")

@@ -7,6 +7,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 say() { printf '== %s\n' "$*"; }
 
+installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' 2>/dev/null || true)
 missing=
 for group in "$@"; do
     for package in $(sed -n "s/^$group //p" "$here/packages"); do
@@ -14,8 +15,7 @@ for group in "$@"; do
         if [ "$package" = npm ] && command -v npm >/dev/null 2>&1; then
             continue
         fi
-        status=$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null || true)
-        [ "$status" = installed ] || missing="$missing $package"
+        echo "$installed" | grep -qxF "installed $package" || missing="$missing $package"
     done
 done
 if [ -z "$missing" ]; then

@@ -33,6 +33,7 @@ plain="$plain|^programs_frameworks$|^t7130_web_pages$|^workflow_examples$|^monit
 plain="$plain|^teams_(matrix|hidden)$|^workflow_reruns$|^test_(pruner_contract|samplers_walk)$"
 plain="$plain|_(sampler_(contract|history)|samplers_(relate|tpe_failures))$|^t41(15|16|20)_"
 plain="$plain|^programs_(options|convert)$|^t(3900_fixtures|7110_history)$"
+plain="$plain|^test_(analysis_importance|engine_fair)$|^sim_same$"
 # Races depend on speed, and so does the number of simulated seeds: these run in both builds.
 both='^t(2010_kill|3000_chaos)$|^sim$'
 

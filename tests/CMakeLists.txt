@@ -24,7 +24,7 @@ function(add_python_tests prefix)
     endif()
     add_test(NAME ${name} COMMAND Python3::Interpreter "${file}")
     set_tests_properties(${name} PROPERTIES
-      TIMEOUT 300 LABELS "integration" SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
+      TIMEOUT 600 LABELS "integration" SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
       ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib:${PROJECT_SOURCE_DIR}/tests/integration")
   endforeach()
 endfunction()

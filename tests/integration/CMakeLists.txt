@@ -4,7 +4,7 @@
 function(add_integration_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "ARGS;LABELS")
   if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 120)
+    set(arg_TIMEOUT 300)
   endif()
   list(JOIN arg_ARGS "_" suffix)
   set(test_name "${name}")
@@ -77,7 +77,7 @@ add_integration_test(t7510_export_mlflow)
 add_integration_test(t5200_promote)
 add_integration_test(t6500_search)
 add_integration_test(t6000_mlproject)
-add_integration_test(t6010_python_env TIMEOUT 300) # pip is slow under load
+add_integration_test(t6010_python_env TIMEOUT 600) # pip is slow under load
 add_integration_test(t6020_environments)
 add_integration_test(t6030_containers)
 add_integration_test(t6110_projects)

@@ -11,5 +11,6 @@ set_tests_properties(
   test_sampler_contract test_sampler_history test_samplers_relate teams_approvals teams_hidden
   teams_users workflow_check_step workflow_outputs workflow_reruns first_sweep_xgboost models_check
   monitoring_alerts programs_config programs_init programs_options python_optuna_scripts python_study
-  serving_lifecycle test_samplers_tpe_failures web_monitoring web_teams
+  serving_lifecycle test_samplers_tpe_failures web_monitoring web_teams tidy_headers_alone
+  test_store_search test_transport monitoring_retraining
   PROPERTIES COST 500)

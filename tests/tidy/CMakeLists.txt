@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # Checks of the tree itself; `ctest -L tidy` runs them all.
-if(NOT WINNOW_SANITIZE) # once is enough
-  include(headers_alone.cmake)
-endif()
+set(header_directories ${WINNOW_FOLDERS})
+list(REMOVE_ITEM header_directories bench)
+list(JOIN header_directories " " header_directories)
+get_directory_property(warnings COMPILE_OPTIONS)
+list(FILTER warnings INCLUDE REGEX "^-W")
+add_test(NAME tidy_headers_alone WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" COMMAND
+  "${CMAKE_CURRENT_SOURCE_DIR}/headers_alone.sh" "${PROJECT_BINARY_DIR}/gen" "${header_directories}"
+  "${CMAKE_C_COMPILER}" -std=c17 -D_POSIX_C_SOURCE=200809L ${warnings} -Werror)
 
 add_test(NAME tidy_tree COMMAND Python3::Interpreter
   "${CMAKE_CURRENT_SOURCE_DIR}/tree.py" "${PROJECT_SOURCE_DIR}")
@@ -67,4 +72,5 @@ set_tests_properties(tidy_symbol_clash_self_test PROPERTIES
 set_tests_properties(
   tidy_tree tidy_self_test tidy_format tidy_pure_symbols tidy_symbol_clash tidy_test_logs
   tidy_pure_symbols_self_test tidy_symbol_clash_self_test tidy_links tidy_links_self_test
+  tidy_headers_alone
   PROPERTIES LABELS tidy)
