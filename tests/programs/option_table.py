@@ -332,7 +332,7 @@ MODELS = [
     Effect(f"{CHECK} [--data rows.csv]", "accuracy|rmse"),
     Effect(f"{CHECK} --data labels.csv [--label z]", "accuracy|rmse"),
     Effect(f"{CHECK} --data rows.csv [--against champion] [--require 'accuracy > 0'] [--quiet]",
-           "^metric .*m/1", "^passed", "!^check: "),
+           "^metric .*m/1", "^passed", "!^winnow: runtime: "),
     Effect(f"{CHECK} --data rows.csv --require 'accuracy > 0' [--alias best]", "is now m@best"),
     Effect(f"{CHECK} --data rows.csv [--task regression]", "^rmse"),
     Effect(f"{CHECK} --data rows.csv [--pos-label 0]", "^positive class: 0"),
