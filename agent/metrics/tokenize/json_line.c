@@ -158,8 +158,8 @@ bool tokenize_json(struct line_scan *scan, struct str line)
         }
         if (is_number) {
             take_member(scan, key, value, number);
-        } else if (number.len
-                   > 0) { /* null, which JavaScript and pandas write for NaN */
+        } else if (number.len > 0) {
+            /* null, which JavaScript and pandas write for NaN */
             push_unreadable(scan, (struct metric_pair){ .name = key,
                                                         .syntax = SYNTAX_JSON,
                                                         .digits = number });
