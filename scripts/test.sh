@@ -55,7 +55,7 @@ release_tests=$(list_tests release)
 # The tests write no bytecode, so each Python process would compile the modules that it imports.
 python3 -m compileall -q python tests/lib tests/integration
 export WINNOW_OBSERVER="$PWD/build/winnow-observer" # see tests/integration/lab.py
-# Syncing to a disk adds a tenth to the CPU time. tests/schedule/disk_tests.cmake has exceptions.
+# Syncing to a disk also takes CPU time. tests/schedule/disk_tests.cmake has exceptions.
 if [ -z "${TMPDIR-}" ] && shm_is_usable; then
     export TMPDIR=/dev/shm
 fi
