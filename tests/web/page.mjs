@@ -6,8 +6,8 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, request as ask } from "node:http";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { assertAccessible, browser, directory, HOSTILE, logRun, open, page, saved, setUp, start,
-  startAgent, track, url, winnow } from "./harness.mjs";
+import { assertAccessible, browser, directory, HOSTILE, logRun, open, page, saved, settled, setUp,
+  start, startAgent, track, url, winnow } from "./harness.mjs";
 
 const TRAIN = `import math, os, sys, time
 lr, depth, name = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
@@ -122,6 +122,9 @@ test("a drag selects everywhere", async () => {
   await page.mouse.move(plot.x + plot.width * 0.6, plot.y + 120, { steps: 5 });
   await page.mouse.up();
   await page.waitForFunction(() => /range\.number=/.test(location.hash));
+  // The count arrives later and moves the button, which can make a click miss it.
+  await page.locator(".selection-bar").getByText(/ selected$/).waitFor();
+  await settled();
   await page.getByRole("button", { name: /number .*✕/ }).click();
   await page.waitForFunction(() => !/range/.test(location.hash));
 });
