@@ -18,6 +18,11 @@ from pathlib import Path
 from typing import Dict, List, Optional
 
 CLANG_TIDY = "clang-tidy-22"  # its analyzer takes half the time of Debian's default, 14
+# The analyzer's budget for one function. This takes a fifth of the time of its default, 225000,
+# and finds nearly as much.
+MAX_NODES = os.environ.get("WINNOW_LINT_MAX_NODES", "15000")
+# -H lists the included headers on stderr, each behind dots for its depth.
+COMPILER_ARGS = ["-H", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={MAX_NODES}"]
 ROOT = str(Path(__file__).resolve().parent.parent)
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "winnow-lint"
 
@@ -40,7 +45,8 @@ class Linter:
 
     def cache_entry(self, path: str) -> Path:
         configs = [file_hash(str(parent / ".clang-tidy")) for parent in Path(path).parents]
-        key = [self.version, configs, self.commands.get(f"{ROOT}/{path}"), path, file_hash(path)]
+        commands = self.commands.get(f"{ROOT}/{path}")
+        key = [self.version, COMPILER_ARGS, configs, commands, path, file_hash(path)]
         return CACHE / hashlib.sha256(json.dumps(key).encode()).hexdigest()
 
     def passed_before(self, path: str) -> bool:
@@ -51,8 +57,8 @@ class Linter:
         return all(file_hash(header) == digest for header, digest in headers.items())
 
     def passes(self, path: str) -> bool:
-        # -H lists the included headers on stderr, each behind dots for its depth.
-        done = subprocess.run([CLANG_TIDY, "-p", self.build, "--quiet", "--extra-arg=-H", path],
+        extra = [f"--extra-arg={arg}" for arg in COMPILER_ARGS]
+        done = subprocess.run([CLANG_TIDY, "-p", self.build, "--quiet", *extra, path],
                               capture_output=True, text=True, cwd=ROOT)
         if done.returncode != 0:
             print(done.stdout or f"{path}: {done.stderr[-2000:]}", flush=True)
