@@ -178,7 +178,7 @@ def folders_removed(lab):
     coordinator, endpoint = lab.coordinator()
     cache = lab.path("scratch")
     agent = lab.agent(endpoint, "a", "--slots", "1", "--cache", cache)
-    lab.write("p/train.sh", "winnow log value=$1; echo kept >$WINNOW_ARTIFACTS_DIR/out.txt\n")
+    lab.write("p/train.sh", "winnow log value=$1; echo kept >${WINNOW_ARTIFACTS:?}/out.txt\n")
     path = lab.write("p/s.yaml", """sweep: 1
 name: s
 command: bash train.sh {x}

@@ -16,7 +16,8 @@ def enter():
     if os.environ.get(MARK):
         return
     words = ["unshare", "--user", "--map-root-user", "--mount", "--net"]
-    for program in ("unshare", "nsenter", "ip"):
+    os.environ["PATH"] += ":/usr/sbin:/sbin"  # an ordinary user's PATH does not have tc
+    for program in ("unshare", "nsenter", "ip", "tc"):
         if shutil.which(program) is None:
             print("skipped: no program", program)
             sys.exit(0)
@@ -45,7 +46,9 @@ class Host:
              "sh", "-c", "ip link set lo up && echo ready && exec cat"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.holder.stdout.readline() == b"ready\n"
-        self.within = ["nsenter", "-t", str(self.holder.pid), "--mount", "--net", "--"]
+        # Entering a mount namespace would otherwise change the working directory to /.
+        self.within = ["sh", "-c", 'exec nsenter -t "$0" --mount --net -- env -C "$PWD" "$@"',
+                       str(self.holder.pid)]
 
     def run(self, *words):
         run(*self.within, *words)
