@@ -29,3 +29,17 @@ function(add_unit_test name)
   set_tests_properties(test_${name} PROPERTIES COST -1
     TIMEOUT ${arg_TIMEOUT} ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}" LABELS unit)
 endfunction()
+
+# label_tests(LABEL test...)
+# Declares a need of tests of the calling directory. scripts/test.sh selects tests by these labels,
+# which docs/internals/development.md describes.
+function(label_tests label)
+  if(NOT label MATCHES "^(root|system|no_sanitizers|both_builds|disk)$")
+    message(FATAL_ERROR "label_tests: unknown label ${label}")
+  endif()
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${label})
+  if(label STREQUAL "disk")
+    # scripts/test.sh points TMPDIR to a file system in memory.
+    set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT_MODIFICATION "TMPDIR=unset:")
+  endif()
+endfunction()

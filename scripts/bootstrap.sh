@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the Debian packages of the named groups of scripts/packages, those that are
 # missing, and says before how much that is. Needs root or sudo only if something is missing.
-#   scripts/bootstrap.sh build [demo|test|lint]
+#   scripts/bootstrap.sh build [demo|test|system|lint]
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 

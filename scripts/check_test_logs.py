@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import Iterator, List, Tuple
 
 # No Debian package can remove these reasons.
-ALLOWED_REASONS = re.compile(
-    r"only root|no [a-z]+ namespaces|no control groups|one CPU|MLflow is not installed")
+ALLOWED_REASONS = re.compile(r"one CPU|MLflow is not installed")
+# Allowed only in the tests that the gate also runs as root, or these cases would never run.
+MISSING_PRIVILEGES = re.compile(r"only root|no [a-z]+ namespaces|no control groups")
 # The summaries of cmocka, unittest and node.
 SKIP_COUNT = re.compile(r"^(?:\[  SKIPPED \] (?:\w+: )?|OK \(skipped=|[#ℹ] skipped )(\d+)", re.M)
 
@@ -35,6 +36,8 @@ def main() -> int:
     parser.add_argument("logs", nargs="+", type=Path, help="the LastTest.log of each build")
     parser.add_argument("--strict", action="store_true",
                         help="fail if installing a package could have avoided a skip")
+    parser.add_argument("--root-tests", type=str.split, default=[], metavar="NAMES",
+                        help="the tests that may skip cases for lack of privileges")
     args = parser.parse_args()
     expected = set(sys.stdin.read().split())
     if not expected:
@@ -43,7 +46,8 @@ def main() -> int:
     errors = [f"{name} ran in no build" for name in sorted(expected - dict(outputs).keys())]
     for name, output in outputs:
         for reason in skip_reasons(output):
-            if args.strict and not ALLOWED_REASONS.search(reason):
+            needs_root = name in args.root_tests and MISSING_PRIVILEGES.search(reason)
+            if args.strict and not needs_root and not ALLOWED_REASONS.search(reason):
                 errors.append(f"{name} must not be skipped: {reason}")
             else:
                 print(f"{name} skipped: {reason}")

@@ -1,21 +1,49 @@
 #!/bin/sh
-# Installs what is missing, then builds and runs all tests, in the release build or with the
+# Installs what is missing, then builds and runs the tests, in the release build or with the
 # address and undefined-behaviour sanitizers. With CI=true a skipped test is a failure, unless
 # no package could make it run.
+#   scripts/test.sh            all tests but those that need sshd or Slurm
+#   scripts/test.sh --system   as root: installs sshd and Slurm, and runs the tests that need them
+#                              or root
 set -eu
 cd "$(dirname "$0")/.."
-scripts/bootstrap.sh build test
+
+fail() {
+    echo "$*" >&2
+    exit 2
+}
+
+as_root='^(root|system)$'
+case "$*" in
+'')
+    select_by=--label-exclude labels='^system$'
+    scripts/bootstrap.sh build test
+    ;;
+--system)
+    [ "$(id -u)" = 0 ] || fail "scripts/test.sh --system must run as root"
+    select_by=--label-regex labels=$as_root
+    scripts/bootstrap.sh build test system
+    ;;
+*) fail "usage: scripts/test.sh [--system]" ;;
+esac
+
+list_tests() { ctest -N --preset "$@" 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'; }
+joined() { echo "$2" | paste -s -d "$1"; }
 
 # A failure in one build does not keep the other from being tested.
 status=0
-run_tests() {
+run_tests() (
     preset=$1 excluded=$2
     printf '== testing %s\n' "$preset"
+    # Browsers, shells and npm write to the home directory. npm still needs the user's registry.
+    export XDG_CACHE_HOME="${XDG_CACHE_HOME:-$HOME/.cache}"
+    export NPM_CONFIG_USERCONFIG="${NPM_CONFIG_USERCONFIG:-$HOME/.npmrc}"
+    export HOME="$scratch"
+    unset XDG_CONFIG_HOME XDG_DATA_HOME XDG_STATE_HOME
     # Many tests wait more than they compute.
-    ctest --preset "$preset" -j "$((3 * $(nproc)))" -E "^($(joined '|' "$excluded"))$" || status=$?
-}
-list_tests() { ctest --preset "$1" -N 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'; }
-joined() { echo "$2" | paste -s -d "$1"; }
+    ctest --preset "$preset" -j "$((3 * $(nproc)))" "$select_by" "$labels" \
+        -E "^($(joined '|' "$excluded"))$"
+)
 
 # Containers often have a /dev/shm that is too small, or from which programs cannot run.
 shm_is_usable() {
@@ -23,48 +51,35 @@ shm_is_usable() {
         [ "$(df -m --output=avail /dev/shm | tail -n 1)" -ge 4096 ]
 }
 
-# These tests gain little from sanitizers. They check the source,
-plain='^tidy_|_docs$|_help$'
-# mostly run other programs or wait for them,
-plain="$plain|^first_sweep_|^pool_(programs|slurm|ssh)$|_(python_env|sklearn|containers|git)$"
-plain="$plain|^python_|^import_optuna$|^answer_bucket_profiles$|^serving_differential$|_image$"
-plain="$plain|^programs_frameworks$|^t7130_web_pages$|^workflow_examples$|^monitoring_retraining$"
-# or repeat many times what other tests do under sanitizers.
-plain="$plain|^teams_(matrix|hidden)$|^workflow_reruns$|^test_(pruner_contract|samplers_walk)$"
-plain="$plain|_(sampler_(contract|history)|samplers_(relate|tpe_failures))$|^t41(15|16|20)_"
-plain="$plain|^programs_(options|convert)$|^t(3900_fixtures|7110_history)$"
-plain="$plain|^test_(analysis_importance|engine_fair)$|^sim_same$"
-# Races depend on speed, and so does the number of simulated seeds: these run in both builds.
-both='^t(2010_kill|3000_chaos)$|^sim$'
-
-# The other tests run only with sanitizers, if that build has them. grep selects them, because
-# CTest ignores an expression with more than nine groups, and still succeeds.
+# Without a label, a test runs only with sanitizers, if that build has it.
 cmake --preset dev -DWINNOW_TESTS=ON >/dev/null
-dev_tests=$(list_tests dev)
-plain_only=$(echo "$dev_tests" | grep -E "$plain")
-sanitized_only=$(echo "$dev_tests" | grep -v -E "$plain|$both")
+release_only=$(list_tests dev --label-regex '^no_sanitizers$')
+sanitized_only=$(list_tests dev --label-exclude '^(no_sanitizers|both_builds)$')
 
 # The sanitized build uses the CPU time that the release build and its tests leave.
-log=$(mktemp)
-nice -n 19 scripts/build.sh dev >"$log" 2>&1 &
+scratch=$(mktemp -d)
+nice -n 19 scripts/build.sh dev >"$scratch/build.log" 2>&1 &
 build=$!
-trap 'kill "$build" 2>/dev/null || true; rm -f "$log"' EXIT
+trap 'kill "$build" 2>/dev/null || true; rm -rf "$scratch"' EXIT
 # Some warnings appear only with full optimisation.
 WINNOW_WERROR=ON WINNOW_UNBUILT_TESTS=$(joined ';' "$sanitized_only") scripts/build.sh release
-release_tests=$(list_tests release)
+# Listing tests replaces CTest's log, so it must precede the run.
+release_tests=$(list_tests release "$select_by" "$labels")
+root_tests=$(list_tests release --label-regex "$as_root")
 # The tests write no bytecode, so each Python process would compile the modules that it imports.
 python3 -m compileall -q python tests/lib tests/integration
 export WINNOW_OBSERVER="$PWD/build/winnow-observer" # see tests/integration/lab.py
-# Syncing to a disk also takes CPU time. tests/schedule/disk_tests.cmake has exceptions.
+# Syncing to a disk also takes CPU time. Tests with the label `disk` unset TMPDIR.
 if [ -z "${TMPDIR-}" ] && shm_is_usable; then
     export TMPDIR=/dev/shm
 fi
-run_tests release "$sanitized_only"
+run_tests release "$sanitized_only" || status=$?
 
-wait "$build" || { cat "$log"; exit 1; }
-run_tests dev "$plain_only"
+wait "$build" || { cat "$scratch/build.log"; exit 1; }
+dev_tests=$(list_tests dev "$select_by" "$labels")
+run_tests dev "$release_only" || status=$?
 
 set -- build/Testing/Temporary/LastTest.log build-dev/Testing/Temporary/LastTest.log
-[ "${CI-}" != true ] || set -- --strict "$@"
+[ "${CI-}" != true ] || set -- --strict --root-tests "$root_tests" "$@"
 echo "$release_tests" "$dev_tests" | scripts/check_test_logs.py "$@" || status=$?
 exit "$status"

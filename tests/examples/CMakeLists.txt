@@ -9,3 +9,6 @@ foreach(kind pytorch keras r cpp xgboost)
     SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
     ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib:${PROJECT_SOURCE_DIR}/tests/integration")
 endforeach()
+
+get_directory_property(tests TESTS)
+label_tests(no_sanitizers ${tests})

@@ -37,3 +37,5 @@ add_fault_test(takeover takeover)
 add_unit_test(frames test_frames.c LIBS agent coordinator proto base_sys)
 target_compile_definitions(test_frames PRIVATE
   "CORPUS=\"${CMAKE_CURRENT_SOURCE_DIR}/../fuzz/corpora/codec\"")
+
+label_tests(disk fault_takeover)

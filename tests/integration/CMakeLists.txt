@@ -91,3 +91,11 @@ add_integration_test(t6510_on_log)
 add_integration_test(t6520_output)
 add_integration_test(t6530_sklearn)
 set_tests_properties(t6530_sklearn PROPERTIES SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}")
+
+label_tests(no_sanitizers t1000_help t1001_docs t3900_fixtures t4115_tables t4116_round_trip
+  t4120_samplers t6010_python_env t6030_containers t6210_git t6530_sklearn t7110_history
+  t7130_web_pages)
+label_tests(both_builds t2010_kill t3000_chaos)
+label_tests(disk t1110_resume t2010_kill t3000_chaos t3600_restarts t7010_tracking_kill)
+label_tests(root t2050_other_users t3800_full_disk t6110_projects t6210_git t6400_resources
+  t6410_usage t7140_other_users)

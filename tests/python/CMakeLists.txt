@@ -11,3 +11,6 @@ add_test(NAME python_results
 set_tests_properties(python_results PROPERTIES TIMEOUT 300 LABELS "integration"
   ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/python:${PROJECT_SOURCE_DIR}/tests/integration")
 add_python_tests(python_)
+
+get_directory_property(tests TESTS)
+label_tests(no_sanitizers ${tests})

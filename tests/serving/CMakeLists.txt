@@ -6,3 +6,6 @@ set_target_properties(test_serving_local_cluster PROPERTIES RUNTIME_OUTPUT_DIREC
 add_dependencies(test_serving_local_cluster winnow-trial)
 
 add_python_tests("serving_")
+
+label_tests(no_sanitizers serving_differential)
+label_tests(root serving_remote_workers)

@@ -18,6 +18,8 @@ add_test(NAME sim_same COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/same.sh" $<TARGET_FILE:winnow-sim>)
 set_tests_properties(sim sim_same PROPERTIES
   TIMEOUT 180 LABELS sim ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
+label_tests(both_builds sim)
+label_tests(no_sanitizers sim_same)
 
 # The test of the test: the object of the changed file takes the place of the library's.
 # Sanitizers have nothing to find in programs that are wrong on purpose.

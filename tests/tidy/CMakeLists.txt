@@ -74,3 +74,6 @@ set_tests_properties(
   tidy_pure_symbols_self_test tidy_symbol_clash_self_test tidy_links tidy_links_self_test
   tidy_headers_alone
   PROPERTIES LABELS tidy)
+
+get_directory_property(tests TESTS)
+label_tests(no_sanitizers ${tests})

@@ -41,8 +41,11 @@ class Skips(unittest.TestCase):
 
     def test_missing_privileges(self):
         script = "echo 'skipped: only root can mount'; echo '[  SKIPPED ] %d test(s), listed below'"
-        self.assertTrue(passes(script % 1))
-        self.assertFalse(passes(script % 2))
+        labelled = "--strict", "--root-tests", "other\none"
+        self.assertTrue(passes(script % 1, options=labelled))
+        self.assertFalse(passes(script % 2, options=labelled))
+        self.assertFalse(passes(script % 1))
+        self.assertFalse(passes("echo 'skipped: no program sshd'", options=labelled))
 
     def test_cases_without_a_reason(self):
         for script in SKIPPING_UNITTEST, "echo '# skipped 1'":

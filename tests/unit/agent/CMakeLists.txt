@@ -62,3 +62,5 @@ add_unit_test(agent_no_locks test_no_locks.c LIBS agent)
 add_unit_test(task test_task.c LIBS agent testlib)
 add_unit_test(gpu_claim test_gpu_claim.c LIBS agent testlib)
 add_unit_test(secret_mask test_secret_mask.c LIBS agent testlib)
+
+label_tests(root test_agent_cache_root test_groups)

@@ -15,3 +15,5 @@ add_unit_test(analysis_ped test_ped.c LIBS analysis_golden)
 add_unit_test(analysis_related test_related.c LIBS spec_rig analysis m)
 add_unit_test(analysis_shares test_shares.c LIBS analysis_golden)
 add_unit_test(analysis_spread test_spread.c LIBS analysis_golden)
+
+label_tests(no_sanitizers test_analysis_importance)

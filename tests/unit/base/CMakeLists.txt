@@ -25,3 +25,5 @@ add_unit_test(base_mpsc sys/test_mpsc.c LIBS base_sys)
 add_unit_test(base_log sys/test_log.c LIBS base_sys)
 add_unit_test(base_secret_file sys/test_secret_file.c LIBS base_sys)
 add_unit_test(base_socket_owner sys/test_socket_owner.c LIBS base_sys)
+
+label_tests(root test_base_socket_owner)

@@ -28,3 +28,6 @@ add_executable(make_store_fixture EXCLUDE_FROM_ALL make_fixture.c)
 target_link_libraries(make_store_fixture PRIVATE store_testlib)
 
 add_subdirectory(s3)
+
+label_tests(root test_store_full)
+label_tests(disk test_store_crash)
