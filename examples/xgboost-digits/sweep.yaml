@@ -6,16 +6,15 @@ command: >-
   xgboost digits.conf eta={eta} max_depth={max_depth} min_child_weight={min_child_weight}
   subsample={subsample} colsample_bytree={colsample_bytree} lambda={lambda}
 objective: {metric: val-mlogloss, goal: min, read: best}
-space:
-  eta:              {float: [0.02, 0.6], scale: log}
-  max_depth:        {int: [2, 8]}
-  min_child_weight: {float: [0.5, 8], scale: log}
-  subsample:        {float: [0.5, 1], step: 0.05}
-  colsample_bytree: {float: [0.3, 1], step: 0.1}
-  lambda:           {float: [0.1, 10], scale: log}
-search: {seed: 9}
-stop: {pruner: asha, min: 3, eta: 3}   # a third of the trials continue at rounds 3, 9, 27 and 81
-budget: {trials: 48}
+space:                         # the guesses are XGBoost's defaults
+  eta:              {float: [0.02, 1], scale: log, guess: 0.3}
+  max_depth:        {int: [1, 10], guess: 6}
+  min_child_weight: {float: [0.001, 10], scale: log, guess: 1}
+  subsample:        {float: [0.1, 1], step: 0.05, guess: 1}
+  colsample_bytree: {float: [0.05, 1], step: 0.05, guess: 1}
+  lambda:           {float: [0.001, 100], scale: log, guess: 1}
+stop: {pruner: auto}
+budget: {trials: 80}
 metrics:
   - {preset: xgboost}          # one line per round: val-merror and val-mlogloss
 tags: {data: digits, program: xgboost}
