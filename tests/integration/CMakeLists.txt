@@ -98,4 +98,4 @@ label_tests(no_sanitizers t1000_help t1001_docs t3900_fixtures t4115_tables t411
 label_tests(both_builds t2010_kill t3000_chaos)
 label_tests(disk t1110_resume t2010_kill t3000_chaos t3600_restarts t7010_tracking_kill)
 label_tests(root t2050_other_users t3800_full_disk t6110_projects t6210_git t6400_resources
-  t6410_usage t7140_other_users)
+  t7140_other_users)
