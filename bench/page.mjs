@@ -559,7 +559,7 @@ async function tasks(browser) {
 }
 
 const program = process.env.CHROMIUM ??
-  execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
+  execFileSync("sh", ["-c", "command -v chromium || command -v chromium-headless-shell"], { encoding: "utf8" }).trim();
 const browser = await chromium.launch({ executablePath: program });
 try {
   const only = options.only.split(",");
