@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/num.h"
 #include "base/str.h"
+#include "cli/io/abbreviations.h"
 #include "cli/term/print.h"
 
 struct opt_row {
@@ -190,6 +191,40 @@ static void warn_of_replaced(const struct opts *opts, const bool replaced[OPT_NR
     }
 }
 
+/* The number of words that getopt has just read, if they may start with an abbreviation
+ * from an earlier release; otherwise 0. `--keep` became an option of its own, so only
+ * its value tells it from `--keep-going`. */
+static int words_to_reread(int code, char **argv)
+{
+    if (code == OPT_CODE_BASE + OPT_KEEP && optarg == argv[optind - 1]) {
+        return strcmp(optarg, "rows") == 0 || strcmp(optarg, "profile") == 0 ? 0 : 2;
+    }
+    return code == ':' || (code == '?' && optopt == 0) ? 1 : 0;
+}
+
+/* The only caller of getopt, before any thread exists. */
+/* NOLINTBEGIN(concurrency-mt-unsafe) */
+static int next_option(const struct verb *verb,
+                       int argc,
+                       char **argv,
+                       const char *letters,
+                       const struct option *longs)
+{
+    int code = getopt_long(argc, argv, letters, longs, NULL);
+    int words = words_to_reread(code, argv);
+    const char *name =
+        words > 0 ? abbreviation_expand(verb->name, argv[optind - words]) : NULL;
+    for (; name != NULL && longs->name != NULL; longs++) {
+        if (strcmp(longs->name, name + 2) == 0) {
+            const struct option only[] = { *longs, { .name = NULL } };
+            optind -= words;
+            return getopt_long(argc, argv, letters, only, NULL);
+        }
+    }
+    return code;
+}
+/* NOLINTEND(concurrency-mt-unsafe) */
+
 enum err_code opt_parse(
     const struct verb *verb, int argc, char **argv, struct opts *out, struct err *err)
 {
@@ -199,12 +234,10 @@ enum err_code opt_parse(
     struct opts opts = { .raw_argc = argc - 1, .raw_argv = argv + 1 };
     bool replaced[OPT_NR] = { false };
     getopt_tables(verb, letters, longs);
-    optind = 1;
+    optind = 0; /* unlike 1, this also resets the state of an earlier parse */
     opterr = 0;
     for (;;) {
-        /* The only caller, before any thread exists. */
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        int code = getopt_long(argc, argv, letters, longs, NULL);
+        int code = next_option(verb, argc, argv, letters, longs);
         if (code == -1) {
             break;
         }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/commands.h"
 #include "cli/io/opt.h"
 
 static const struct verb verb = {
@@ -24,12 +25,15 @@ struct line {
     char *argv[16];
 };
 
-/* Parses "look" and the words of text. */
-static enum err_code
-parse(struct line *line, const char *text, struct opts *opts, struct err *err)
+/* Parses the command's name and the words of text. */
+static enum err_code parse_command(const struct verb *command,
+                                   struct line *line,
+                                   const char *text,
+                                   struct opts *opts,
+                                   struct err *err)
 {
     int argc = 0;
-    int n = snprintf(line->text, sizeof line->text, "look %s", text);
+    int n = snprintf(line->text, sizeof line->text, "%s %s", command->name, text);
     assert_in_range(n, 1, sizeof line->text - 1);
     for (char *at = line->text; at != NULL; argc++) {
         char *space = strchr(at, ' ');
@@ -40,7 +44,52 @@ parse(struct line *line, const char *text, struct opts *opts, struct err *err)
         }
     }
     line->argv[argc] = NULL;
-    return opt_parse(&verb, argc, line->argv, opts, err);
+    return opt_parse(command, argc, line->argv, opts, err);
+}
+
+static enum err_code
+parse(struct line *line, const char *text, struct opts *opts, struct err *err)
+{
+    return parse_command(&verb, line, text, opts, err);
+}
+
+static void test_released_abbreviations(void **state)
+{
+    static const struct {
+        const char *command, *text;
+        enum opt_id id;
+        const char *value; /* NULL: the line is refused */
+    } cases[] = {
+        { "run", "a --max 3 -q b", OPT_MAX_JOBS, "3" },
+        { "run", "--max=3 a b", OPT_MAX_JOBS, "3" },
+        { "run", "a -q b --m 1GiB", OPT_MEMORY, "1GiB" },
+        { "run", "a b --max", OPT_MAX_JOBS, NULL },
+        { "run", "a b --h x", OPT_HOME, NULL },
+        { "models", "a b --lab y", OPT_LABEL, "y" },
+        { "models", "a b --labels y", OPT_LABELS, "y" },
+        { "score", "a b --keep", OPT_KEEP_GOING, "" },
+        { "score", "a --keep b", OPT_KEEP_GOING, "" },
+        { "score", "a b --keep -o out", OPT_OUTPUT, "out" },
+        { "score", "a --keep profile b", OPT_KEEP, "profile" },
+        { "score", "a b --keep=other", OPT_KEEP, "other" },
+    };
+    UNUSED(state);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct line line;
+        struct opts opts;
+        struct err err = { 0 };
+        const struct verb *command = commands_find(cases[i].command);
+        enum err_code code = parse_command(command, &line, cases[i].text, &opts, &err);
+        if (cases[i].value == NULL) {
+            assert_int_equal(code, ERR_USAGE);
+            continue;
+        }
+        assert_ok(code, &err);
+        assert_string_equal(opts.values[cases[i].id], cases[i].value);
+        assert_int_equal(opts.args_len, 2);
+        assert_string_equal(opts.args[0], "a");
+        assert_string_equal(opts.args[1], "b");
+    }
 }
 
 static void test_takes(void **state)
@@ -145,9 +194,8 @@ static void test_help(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_takes),
-        TEST(test_refuses),
-        TEST(test_values),
+        TEST(test_takes),   TEST(test_released_abbreviations),
+        TEST(test_refuses), TEST(test_values),
         TEST(test_help),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
