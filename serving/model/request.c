@@ -92,6 +92,7 @@ static enum err_code read_type(const char *type, enum body_type *out, struct err
 struct params {
     char **values;
     size_t len;
+    bool any_ignored;
     bool any_given; /* not all are defaults */
 };
 
@@ -145,11 +146,11 @@ unknown_param(const struct signature *signature, struct str name, struct err *er
                    known.toobig ? " …" : "");
 }
 
-/* Finds those that are given; of equal names the last counts. In a chat, parameters
- * appear among the other fields; elsewhere an unknown name is an error. */
+/* Finds those that are given; of equal names the last counts. ignored: set if a name is
+ * unknown; NULL: that is an error. */
 static enum err_code find_params(const struct signature *signature,
                                  struct str given,
-                                 bool chat,
+                                 bool *ignored,
                                  struct str *values,
                                  struct err *err)
 {
@@ -159,7 +160,7 @@ static enum err_code find_params(const struct signature *signature,
     struct str item = { .len = 0 };
     while (json_items_next(&items, &key, &item)) {
         struct str name = json_view_string(key, &room);
-        bool known = chat;
+        bool known = false;
         for (size_t i = 0; signature != NULL && i < signature->params_len; i++) {
             if (str_eq_c(name, signature->params[i].name)) {
                 values[i] = item;
@@ -167,16 +168,19 @@ static enum err_code find_params(const struct signature *signature,
             }
         }
         if (!known) {
-            return unknown_param(signature, name, err);
+            if (ignored == NULL) {
+                return unknown_param(signature, name, err);
+            }
+            *ignored = true;
         }
     }
     return ERR_OK;
 }
 
-/* given: an object, or nothing. */
+/* given: an object, or nothing. In a chat, parameters appear among the other fields. */
 static enum err_code read_params(const struct signature *signature,
                                  struct str given,
-                                 bool chat,
+                                 bool allows_unknown,
                                  struct params *out,
                                  struct err *err)
 {
@@ -190,8 +194,9 @@ static enum err_code read_params(const struct signature *signature,
     }
     AUTO_FREE struct str *values = mem_alloc_array(len + 1, sizeof *values);
     out->values = mem_alloc_array(len + 1, sizeof *out->values);
+    bool *ignored = allows_unknown ? &out->any_ignored : NULL;
     enum err_code code =
-        any ? find_params(signature, given, chat, values, err) : ERR_OK;
+        any ? find_params(signature, given, ignored, values, err) : ERR_OK;
     for (; out->len < len && code == ERR_OK; out->len++) {
         const struct field *field = &signature->params[out->len];
         struct str value = values[out->len];
@@ -283,17 +288,21 @@ static enum err_code read_json(struct request_context *context,
     find_keys(body, values);
     bool chat =
         values[KEY_MESSAGES].len + values[KEY_PROMPT].len + values[KEY_INPUT].len > 0;
+    const struct signature *signature = context->model->signature;
+    /* As in MLflow, so that a client can send the same params to every model. */
+    bool takes_none = signature == NULL || signature->params_len == 0;
     CLEANUP(params_fini) struct params params = { .len = 0 };
-    enum err_code code =
-        read_params(context->model->signature, chat ? body : values[KEY_PARAMS], chat,
-                    &params, err);
+    enum err_code code = read_params(signature, chat ? body : values[KEY_PARAMS],
+                                     chat || takes_none, &params, err);
     if (code != ERR_OK) {
         return code;
     }
     context->params = (const char *const *)params.values;
     context->has_params = params.any_given;
     if (!chat) {
-        return read_rows(context, values, out, err);
+        code = read_rows(context, values, out, err);
+        out->ignores_params = code == ERR_OK && params.any_ignored;
+        return code;
     }
     code = rows_whole(context, body, out, err);
     out->bare = code == ERR_OK;

@@ -61,6 +61,8 @@ struct work {
     uint32_t count;  /* lines */
     bool alone;      /* never batch it with others */
     bool bare;       /* clients expect the response without "predictions" around it */
+
+    bool ignores_params; /* the request has some, and the model declares none */
 };
 
 /* Appends a JSON value as a line of `ids`. */

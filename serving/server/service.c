@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "base/strbuf.h"
+#include "base/sys/log.h"
 #include "base/sys/socket_owner.h"
 #include "core/tracking/mlflow_words.h"
 #include "http/access.h"
@@ -132,6 +133,16 @@ record(struct service *service, const struct work *work, struct str response)
     }
 }
 
+static void warn_of_params(struct served_version *served, const struct work *work)
+{
+    if (work->ignores_params && !served->warned_of_params) {
+        served->warned_of_params = true;
+        log_warn("serve.params_ignored",
+                 "model=\"%s\" reason=\"its signature declares no params\"",
+                 served->label);
+    }
+}
+
 /* Takes work. */
 static void submit(struct service *service, uint64_t id, struct work *work)
 {
@@ -217,6 +228,7 @@ static void reading_done(uv_work_t *job, int status)
     service->reading--;
     reading->served->readers--;
     if (reading->code == ERR_OK) {
+        warn_of_params(reading->served, &reading->work);
         submit(service, reading->id, &reading->work);
     } else {
         reject(service, reading->id, reading->code, reading->err.msg);
@@ -259,6 +271,7 @@ static void on_invocations(struct service *service, struct http_request *request
     enum err_code code =
         request_read(&served->folder.model, served->kind, type, body, &work, &err);
     if (code == ERR_OK) {
+        warn_of_params(served, &work);
         submit(service, id, &work);
     } else {
         reject(service, id, code, err.msg);

@@ -38,6 +38,7 @@ struct served_version {
     struct model_folder folder;
     enum model_kind kind;
     uint32_t readers; /* threads that still use the directory */
+    bool warned_of_params;
     /* Private to the version manager. */
     uint64_t reported;     /* requests that were written down */
     uint32_t quiet_until;  /* no warnings about it before this tick */

@@ -147,6 +147,21 @@ static void fail_on_line(struct command *command,
     kill_child(command, command->stray);
 }
 
+static void log_line(struct str line)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_add_str(&text, line);
+    strbuf_addc(&text, '\n');
+    IGNORE_ERR(fsx_write_all(STDERR_FILENO, text.ptr, text.len, NULL),
+               "nobody reads it");
+}
+
+/* value: the result of response_add_line, which quotes a line that is not JSON. */
+static bool is_json_line(struct str line, const char *value)
+{
+    return value[0] != '"' || str_starts(line, STR_LIT("\""));
+}
+
 /* Appends the line as a JSON value. */
 static void add_value(struct command *command, struct str line, struct strbuf *out)
 {
@@ -154,17 +169,25 @@ static void add_value(struct command *command, struct str line, struct strbuf *o
     response_add_line(line, out);
     line = str_trim(line);
     if (out->len > from) {
-        line_shapes_add(&command->shapes, line,
-                        out->ptr[from] != '"' || str_starts(line, STR_LIT("\"")));
+        line_shapes_add(&command->shapes, line, is_json_line(line, out->ptr + from));
     }
 }
 
-static void fail_on_surplus(struct command *command, struct str line)
+/* A line without a row is an error, except for a message after the end of the input. */
+static void check_surplus(struct command *command, struct str line)
 {
-    AUTO_STRBUF struct strbuf unused = STRBUF_INIT(SIZE_MAX / 2);
-    add_value(command, line, &unused);
+    AUTO_STRBUF struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
+    response_add_line(line, &value);
+    line = str_trim(line);
+    bool is_json = is_json_line(line, strbuf_cstr(&value));
+    if (command->state == STATE_FINISHING
+        && line_shapes_is_message(&command->shapes, line, is_json)) {
+        log_line(line);
+        return;
+    }
+    line_shapes_add(&command->shapes, line, is_json);
     struct str oddest = line_shapes_oddest(&command->shapes);
-    bool is_same = str_eq(str_sub(str_trim(line), 0, LINE_QUOTE_BYTES), oddest);
+    bool is_same = str_eq(str_sub(line, 0, LINE_QUOTE_BYTES), oddest);
     fail_on_line(command,
                  command->head == NULL ? "a line before it received a row"
                                        : "more lines than it received rows",
@@ -176,7 +199,7 @@ static void check_partial_line(struct command *command)
 {
     struct str text = str_trim(child_partial_line(command->child));
     if (command->state != STATE_ENDING && !model_of(command)->row_ids && text.len > 0) {
-        fail_on_surplus(command, text);
+        check_surplus(command, text);
     }
 }
 
@@ -303,11 +326,7 @@ static void on_no_ids(uv_timer_t *timer)
 
 static void log_ignored(struct command *command, struct str line)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-    strbuf_add_str(&text, line);
-    strbuf_addc(&text, '\n');
-    IGNORE_ERR(fsx_write_all(STDERR_FILENO, text.ptr, text.len, NULL),
-               "nobody reads it");
+    log_line(line);
     if (command->state == STATE_PREDICTING && command->ids_received == 0
         && ++command->ignored >= command->ids_sent) {
         line_shapes_add(&command->shapes, line, false);
@@ -384,7 +403,7 @@ static void on_line(void *ctx, struct str line)
         return;
     }
     if (command->state != STATE_PREDICTING) {
-        fail_on_surplus(command, line);
+        check_surplus(command, line);
     } else if (model->outputs != NULL && !output_fits(model->outputs, line)) {
         fail_on_line(command, "a line that contradicts the signature's outputs", line,
                      (struct str){ 0 });

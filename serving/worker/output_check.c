@@ -174,6 +174,19 @@ void line_shapes_add(struct line_shapes *shapes, struct str line, bool is_json)
     memcpy(shapes->of[shape].latest, line.ptr, len);
 }
 
+bool line_shapes_is_message(const struct line_shapes *shapes,
+                            struct str line,
+                            bool is_json)
+{
+    enum line_shape shape = shape_of(line, is_json);
+    for (size_t i = 0; i <= shape; i++) {
+        if (shapes->of[i].count > 0) {
+            return false;
+        }
+    }
+    return shape <= LINE_EMPTY;
+}
+
 struct str line_shapes_oddest(const struct line_shapes *shapes)
 {
     size_t best = 0;

@@ -39,6 +39,11 @@ struct line_shapes {
 };
 
 void line_shapes_add(struct line_shapes *shapes, struct str line, bool is_json);
+/* Whether the line is plain text that is more suspicious than every line so far, and so
+ * is no prediction that one of them has displaced. */
+bool line_shapes_is_message(const struct line_shapes *shapes,
+                            struct str line,
+                            bool is_json);
 /* The start of the latest line of the rarest shape; borrowed. */
 struct str line_shapes_oddest(const struct line_shapes *shapes);
 

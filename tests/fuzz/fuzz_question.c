@@ -57,7 +57,7 @@ static void check_rows(const struct work *work, bool csv)
     ASSERT(code == ERR_OK);
 }
 
-/* `score --params` checks them first; a request must then agree. */
+/* `score --params` checks them first; a request must then agree, or cause a warning. */
 static void check_params(const struct mlmodel *model, struct str json)
 {
     struct err err = { 0 };
@@ -72,7 +72,8 @@ static void check_params(const struct mlmodel *model, struct str json)
         mem_printf("{\"inputs\":{\"a\":[1]},\"params\":%.*s}", STR_ARG(value));
     enum err_code code = request_read(model, MODEL_PYTHON, "application/json",
                                       str_from(body), &work, &err);
-    ASSERT(code != ERR_OK);
+    ASSERT(code != ERR_OK || work.ignores_params);
+    work_fini(&work);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -16,6 +16,7 @@ signature:
 DOUBLE = "read -r header; while read -r x; do BEFORE; echo $((2 * x)); done"
 WARNS = DOUBLE.replace("BEFORE", "[ $x != 13 ] || { echo unlucky row; sleep 0.02; }")
 FAREWELL = DOUBLE.replace("BEFORE", ":") + "; echo all done"
+SURPLUS = FAREWELL + "; echo 123"
 CHATTY = """echo hello; read -r header
 while IFS=, read -r id x; do echo 0; echo "$id $((2 * x))"; done; echo bye"""
 # Subtracts the smallest x of the rows that arrive together.
@@ -51,13 +52,13 @@ def check_fails(lab, says):
     assert result.status != 0 and says in result.err, str(result)
 
 
-def serve(lab, *args):
+def serve(lab, *args, **fields):
     process = lab.start("serve", "./m", "--http", "127.0.0.1:0", "--web", "none", *args)
     port = int(process.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
 
     def predict(x):
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
-        connection.request("POST", "/invocations", json.dumps({"inputs": {"x": [x]}}),
+        connection.request("POST", "/invocations", json.dumps({"inputs": {"x": [x]}, **fields}),
                            {"Content-Type": "application/json"})
         response = connection.getresponse()
         return json.load(response).get("predictions", response.status)
@@ -70,10 +71,27 @@ def serve(lab, *args):
 
 
 def stray_lines_fail_score_and_check(lab):
-    for script, line in (WARNS, "'unlucky row'"), (FAREWELL, "'all done'"):
+    for script, line in (WARNS, "'unlucky row'"), (SURPLUS, "'123'"):
         prepare(lab, script)
         score_fails(lab, line)
-    check_fails(lab, "'all done'")
+    check_fails(lab, "'123'")
+
+
+def closing_message_is_allowed(lab):
+    prepare(lab, FAREWELL)
+    lab.winnow(*SCORE)
+    equal(predictions(lab), list(range(0, 80, 2)))
+    lab.winnow("models", "add", "m", lab.path("m"))
+    lab.winnow(*CHECK)
+
+
+def params_are_ignored_if_none_are_declared(lab):
+    prepare(lab, FAREWELL)
+    for params, warnings in ({}, 0), ({"verbose": False}, 1):
+        process, predict_all = serve(lab, params=params)
+        equal(predict_all([1, 2, 3]), [[2], [4], [6]])
+        process.end()
+        equal(process.err().count("declares no params"), warnings)
 
 
 def stray_line_fails_only_its_request(lab):
@@ -112,4 +130,5 @@ def dependent_rows_are_served_alone(lab):
 
 
 main(stray_lines_fail_score_and_check, stray_line_fails_only_its_request, row_ids,
+     closing_message_is_allowed, params_are_ignored_if_none_are_declared,
      dependent_rows_fail_score_and_check, dependent_rows_are_served_alone)

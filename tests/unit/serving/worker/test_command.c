@@ -127,15 +127,31 @@ static void stray_lines_end_it(void **unused)
     }
 }
 
-static void a_line_at_the_end_of_input_is_found(void **unused)
+static void only_messages_may_follow_the_end_of_input(void **unused)
 {
-    struct asked asked;
+    static const char *const cases[][2] = {
+        { "cat; printf bye", "exit status 0" },
+        { "cat; echo; echo scored 1 row; echo bye", "exit status 0" },
+        { "read -r x; echo dog; cat; echo scored 1 row", "exit status 0" },
+        /* These may be predictions that an earlier line has displaced. */
+        { "cat; printf 2", "'2'" },
+        { "cat; echo bye; echo 2", "'2'" },
+        { "cat; echo '[2]'", "'[2]'" },
+        { "read -r x; echo loading; cat; echo dog", "'dog'" },
+        { "read -r x; echo so slow; cat; echo dog", "'so slow' or 'dog'" },
+    };
     UNUSED(unused);
-    open_command(&asked, "cat; printf bye");
-    assert_string_equal(asked_ask(&asked, LINES, "1\n", one), "[1]\n");
-    program_finish(asked.program);
-    assert_non_null(strstr(asked_wait_end(&asked), "'bye'"));
-    close_command(&asked);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct asked asked;
+        open_command(&asked, cases[i][0]);
+        assert_string_not_equal(asked_ask(&asked, LINES, "1\n", one), "");
+        program_finish(asked.program);
+        const char *why = asked_wait_end(&asked);
+        if (strstr(why, cases[i][1]) == NULL) {
+            fail_msg("%s: %s", cases[i][0], why);
+        }
+        close_command(&asked);
+    }
 }
 
 static void a_program_may_exit_after_its_last_line(void **unused)
@@ -213,7 +229,7 @@ int main(void)
         TEST(long_batches_pass),
         TEST(says_how_it_ended),
         TEST(stray_lines_end_it),
-        TEST(a_line_at_the_end_of_input_is_found),
+        TEST(only_messages_may_follow_the_end_of_input),
         TEST(a_program_may_exit_after_its_last_line),
         TEST(row_ids_make_other_lines_harmless),
         TEST(lines_are_compared_with_the_outputs),
