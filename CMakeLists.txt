@@ -4,6 +4,7 @@ project(winnow VERSION 0.1.0 LANGUAGES C)
 
 option(WINNOW_WERROR "Treat warnings as errors" OFF)
 option(WINNOW_TESTS "Build the tests, which need cmocka and Python" ON)
+set(WINNOW_UNBUILT_TESTS "" CACHE STRING "Tests whose programs are built only on request")
 option(WINNOW_FUZZ "Build the fuzz targets with libFuzzer (clang)" OFF)
 option(WINNOW_COVERAGE "Instrument for gcov" OFF)
 set(WINNOW_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize= (empty: none)")

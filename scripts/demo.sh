@@ -12,7 +12,7 @@ cat <<'END'
 == next steps
 build/winnow trials               list the trials with their parameters and results
 build/winnow show last/17         show one trial and its attempts
-build/winnow metrics last/17 val-mlogloss
+build/winnow metrics last/17 val-mlogloss    print its learning curve
 build/winnow logs last/17         print a trial's output
 build/winnow runs --tree          show the sweep and its trials as nested runs
 build/winnow init ./train         write a sweep file for your own program

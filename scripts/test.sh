@@ -2,11 +2,12 @@
 # Installs what is missing, then builds and runs the tests, in the release build or with the
 # address and undefined-behaviour sanitizers. With CI=true a skipped test is a failure, unless
 # no package could make it run.
-#   scripts/test.sh            all tests but those that need sshd or Slurm
-#   scripts/test.sh --system   as root: installs sshd and Slurm, and runs the tests that need them
-#                              or root
 set -eu
 cd "$(dirname "$0")/.."
+
+usage="usage: scripts/test.sh            run all tests but those that need sshd or Slurm
+       scripts/test.sh --system   as root: install sshd and Slurm, and run the tests that need
+                                  them or root"
 
 fail() {
     echo "$*" >&2
@@ -24,7 +25,8 @@ case "$*" in
     select_by=--label-regex labels=$as_root
     scripts/bootstrap.sh build test system
     ;;
-*) fail "usage: scripts/test.sh [--system]" ;;
+-h | --help) exec echo "$usage" ;;
+*) fail "$usage" ;;
 esac
 
 list_tests() { ctest -N --preset "$@" 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'; }
