@@ -272,6 +272,7 @@ enum open_warning {
     OPEN_NOT_WIDENED,
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist */
 struct sweep {
     uint32_t key;
     struct user *user; /* the submitter */
@@ -461,6 +462,7 @@ struct posted {
     struct attempt_key key;
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist */
 struct engine {
     int64_t lease_ms;
     const struct sampler_registry *samplers;

@@ -93,18 +93,18 @@ struct metric_pair {
     struct str before; /* the line up to the name, right before it; or empty */
     char *owned;       /* the name's text, if it does not stand there like that */
     double value;
-    bool unclear; /* the number may mean two things; the value is NaN */
+    enum data_phase phase; /* by its position in "loss (train/val): 0.3/0.6" */
     enum number_syntax syntax;
     struct str number; /* where it stands; empty: more than its digits may matter */
     struct str digits; /* the number in line_scan.line; empty: it is not from there */
     size_t suffix_len; /* bytes of " (L)" right after the name */
+    bool unclear;      /* the number may mean two things; the value is NaN */
     bool loose;        /* it was found in a line of no regular format */
     bool in_row;       /* `before` is the label of a table row */
     bool running;      /* the value is a running mean */
     bool has_second;   /* another number follows in parentheses or after a slash */
     bool is_count;     /* the 470 of "470/1000" */
     bool unreadable;   /* it should have a value, but that could not be parsed */
-    enum data_phase phase; /* by its position in "loss (train/val): 0.3/0.6" */
 };
 
 /* How the words before a name qualify it. If the sweep file has the bare name, later
@@ -166,6 +166,7 @@ struct mean_check {
 /* In metric_names.fractions: the group `step` of a pattern. */
 #define FRACTIONAL_PATTERN (1u << STEP_NONE)
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist */
 struct metric_names {
     struct mean_check mean_check;
     bool
