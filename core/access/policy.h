@@ -55,9 +55,9 @@ enum policy_action {
 
 /* What an action applies to. Zeroed, it is the home. */
 struct policy_target {
-    enum policy_scope scope;
     int64_t id;        /* experiments.id or models.id */
     const char *owner; /* for a sweep or its trials: principal_sweep_owner; else NULL */
+    enum policy_scope scope;
     /* The caller is an agent and this is an assigned sweep, or the caller is a trial
      * and this is its own run or something that was logged below it. */
     bool own;

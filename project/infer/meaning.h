@@ -28,6 +28,7 @@ enum shape {
     SHAPE_NR
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the columns of a table */
 struct meaning {
     const char *names; /* patterns, separated by spaces */
     enum shape shape;
