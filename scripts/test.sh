@@ -29,6 +29,9 @@ case "$*" in
 *) fail "$usage" ;;
 esac
 
+export XDG_CACHE_HOME="${XDG_CACHE_HOME:-$HOME/.cache}"
+export NPM_CONFIG_CACHE="${NPM_CONFIG_CACHE:-$XDG_CACHE_HOME/npm}" # instead of ~/.npm
+
 list_tests() { ctest -N --preset "$@" 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'; }
 joined() { echo "$2" | paste -s -d "$1"; }
 
@@ -37,8 +40,7 @@ status=0
 run_tests() (
     preset=$1 excluded=$2
     printf '== testing %s\n' "$preset"
-    # Browsers, shells and npm write to the home directory. npm still needs the user's registry.
-    export XDG_CACHE_HOME="${XDG_CACHE_HOME:-$HOME/.cache}"
+    # Browsers and shells write to the home directory. npm still needs the user's registry.
     export NPM_CONFIG_USERCONFIG="${NPM_CONFIG_USERCONFIG:-$HOME/.npmrc}"
     export HOME="$scratch"
     unset XDG_CONFIG_HOME XDG_DATA_HOME XDG_STATE_HOME
