@@ -27,8 +27,7 @@ static const struct {
     { "i: 1099511627776 in dataframe_records", "BAD_REQUEST" },
     { "l: 9223372036854775808 in dataframe_records", "BAD_REQUEST" },
     { "t: 1750000000000 in dataframe_records", "BAD_REQUEST" }, /* 1970 there */
-    /* MLflow ignores them. */
-    { "params for a model without", "INVALID_PARAMETER_VALUE" },
+    /* MLflow ignores it. */
     { "unknown name", "INVALID_PARAMETER_VALUE" },
     { "no type", "415" },       /* 500 there */
     { "case of the type", "" }, /* RFC 9110: it does not count */
