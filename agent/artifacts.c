@@ -44,6 +44,7 @@ struct taking {
     json_t *pins; /* of the declared outputs; NULL: they were not taken */
     struct err outputs_err;
     struct work_files work_files;
+    struct write_scan scan; /* of the directory that trials share; zeroed: none */
 };
 
 /* ---- taking, on the pool ----------------------------------------------------------
@@ -126,6 +127,9 @@ static void taking_run(uv_work_t *work)
     } else if (taking->fd >= 0) {
         capture_open(&taking->capture, taking->fd, taking->as);
     } else {
+        if (taking->scan.trials > 0) {
+            write_scan_run(&taking->scan, taking->trial->prepared->shared_dir);
+        }
         take_outputs(taking);
         take_what_is_left(taking->trial, &taking->capture);
         if (keeps_work_files(taking->trial)
@@ -288,6 +292,7 @@ static void taking_free(struct taking *taking)
         unlink(taking->body); /* it was not moved */
     }
     json_decref(taking->pins);
+    write_scan_fini(&taking->scan);
     mem_free(taking->work_files.discarded);
     mem_free(taking->body);
     mem_free(taking->run);
@@ -306,6 +311,9 @@ static void taking_done(uv_work_t *work, int status)
     if (!trial->abandoned) {
         hand_over(taking);
         report_work_files(trial, &taking->work_files);
+        if (taking->scan.trials > 0) {
+            work_files_report_shared(trial, &taking->scan);
+        }
         if (taking->pins != NULL) {
             report_outputs(taking);
         }
@@ -418,6 +426,7 @@ void artifacts_from_now(struct trial *trial)
 {
     notify_observer(trial, false);
     trial->since = file_clock();
+    write_watch_trial_started(&trial->prepared->shared, trial->since);
     if (trial->checkpoint_dir != NULL) {
         recovery_mark(trial);
     }
@@ -429,8 +438,10 @@ void artifacts_end(struct trial *trial)
         return; /* comes again when they are done */
     }
     notify_observer(trial, true);
+    struct write_scan scan = { .trials = 0 };
     if (trial->scratch == NULL
-        || (!scratch_has_artifacts(trial->scratch)
+        || (!work_files_need_scan(trial, &scan)
+            && !scratch_has_artifacts(trial->scratch)
             && trial->sweep->spec->artifacts_len == 0
             && (!keeps_work_files(trial)
                 || work_copy_is_plainly_unchanged(trial->project)))) {
@@ -440,5 +451,6 @@ void artifacts_end(struct trial *trial)
     struct taking *taking = mem_alloc(sizeof *taking);
     taking->trial = trial;
     taking->fd = -1;
+    taking->scan = scan;
     taking_start(taking);
 }

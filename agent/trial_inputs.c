@@ -10,14 +10,13 @@
 
 #include "agent/agent_internal.h"
 #include "agent/process/overlay.h"
-#include "agent/process/write_watch.h"
 #include "base/limits.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "base/text.h"
 #include "core/config/trial_config.h"
-#include "core/work_files.h"
+#include "project/package/entry_kind.h"
 #include "project/package/ignore.h"
 #include "project/package/ignored_data.h"
 #include "project/package/show.h"
@@ -29,17 +28,10 @@ struct trial_inputs {
     struct strbuf merged, wandb, json;
     /* Paths; NULL: not needed. */
     char *config_path, *wandb_path, *json_path, *checkpoint_dir;
-    struct read_watch watch;   /* of the config file */
-    struct write_watch shared; /* what the trial reaches through links */
+    struct read_watch watch; /* of the config file */
 };
 
 /* ---- the working directory ---- */
-
-static bool has_entry(const char *dir, const char *name)
-{
-    AUTO_FREE char *path = fsx_path_join(dir, name);
-    return fsx_exists(path);
-}
 
 static bool holds(const char *dir, const char *path)
 {
@@ -50,15 +42,9 @@ static bool holds(const char *dir, const char *path)
            && (text_has_head(inner, outer, '/') || strcmp(inner, outer) == 0);
 }
 
-static bool is_environment(const char *dir)
-{
-    return has_entry(dir, "pyvenv.cfg") || has_entry(dir, "conda-meta");
-}
-
 static bool is_home(const struct agent *agent, const char *dir)
 {
-    return (has_entry(dir, "store.db") && has_entry(dir, "lock"))
-           || holds(dir, agent->work_dir);
+    return entry_is_home(dir) || holds(dir, agent->work_dir);
 }
 
 static struct ignore *read_ignore(const char *project)
@@ -88,7 +74,8 @@ static void link_large_directories(const struct trial *trial)
         if (is_own || !fsx_is_dir(path)) {
             continue;
         }
-        bool is_large = is_environment(path) || ignore_matches(ignore, dir.name, true);
+        bool is_large =
+            entry_is_environment(path) || ignore_matches(ignore, dir.name, true);
         if ((implied && is_large) || is_home(trial->agent, path)) {
             work_copies_link(prepared->copies, dir.name);
         }
@@ -107,7 +94,6 @@ static void add_left_out(const struct trial *trial)
                                           show_path(list->directory).text);
         agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
     }
-    write_watch_fini(&prepared->shared);
     for (size_t i = 0; i < list->entries.len; i++) {
         const struct left_out_entry *entry = &list->entries.ptr[i];
         AUTO_FREE char *source = fsx_path_join(list->directory, entry->path);
@@ -116,8 +102,8 @@ static void add_left_out(const struct trial *trial)
                          && !holds(source, trial->sweep->checkpoint_path)
                          && ignored_data_is_small(list->directory, entry->path);
         work_copies_add(prepared->copies, entry->path, source, is_copied);
-        if (entry->kind == LEFT_OUT_LARGE) {
-            write_watch_add_fixed(&prepared->shared, source);
+        if (!is_copied && entry->kind != LEFT_OUT_LINKED) {
+            prepared->shared_dir = list->directory;
         }
     }
 }
@@ -129,6 +115,10 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     struct prepared *prepared = trial->prepared;
     bool packaged = prepared->project.fd >= 0;
     *dir_out = prepared->directory;
+    if (!packaged && trial->sweep->spec->config != NULL
+        && project->copying != PROJECT_COPYING_ON) {
+        prepared->shared_dir = prepared->directory;
+    }
     if (!project_copies(project, packaged)) {
         return ERR_OK;
     }
@@ -204,39 +194,6 @@ struct trial_inputs *trial_inputs_create(struct trial_words *words)
     return needed ? mem_dup(&inputs, sizeof inputs) : NULL;
 }
 
-/* The trial seems to have a place of its own, but parts of it are links into the user's
- * directory. */
-static void watch_shared(const struct trial *trial)
-{
-    const struct sweep_spec *spec = trial->sweep->spec;
-    const char *project = trial->prepared->directory;
-    const char *slash = strrchr(spec->config->path, '/');
-    if (trial->prepared->project.fd >= 0
-        || spec->project.copying == PROJECT_COPYING_ON) {
-        return;
-    }
-    if (!spec->project.needs_copy) {
-        if (slash != NULL && str_is_inner_path(str_from(spec->config->path))) {
-            AUTO_FREE char *dir =
-                mem_printf("%s/%.*s", project, (int)(slash - spec->config->path),
-                           spec->config->path);
-            write_watch_add(&trial->inputs->shared, dir);
-        }
-        return;
-    }
-    struct ignore *ignore = read_ignore(project);
-    AUTO_DIR struct dir dir = dir_open(project);
-    while (ignore != NULL && dir_next(&dir)) {
-        AUTO_FREE char *path = fsx_path_join(project, dir.name);
-        if (!ignore_matches(NULL, dir.name, true)
-            && ignore_matches(ignore, dir.name, true) && !is_environment(path)
-            && !is_home(trial->agent, path)) {
-            write_watch_add(&trial->inputs->shared, path);
-        }
-    }
-    ignore_destroy(ignore);
-}
-
 static enum err_code write_config(struct trial *trial, struct err *err)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
@@ -258,7 +215,6 @@ static enum err_code write_config(struct trial *trial, struct err *err)
         AUTO_FREE char *dir = fsx_path_join(trial->scratch->dir, "config");
         code = overlay_create(dir, from, inner, bytes, err);
     }
-    watch_shared(trial);
     /* Another node's reads may not show here. */
     if (code == ERR_OK && spec->run.resources.nodes == 1) {
         read_watch_begin(&inputs->watch, inputs->config_path);
@@ -307,41 +263,7 @@ void trial_inputs_keep(struct trial *trial)
     artifacts_log(trial, &nobody, fsx_fd_take(&fd), str_from(name));
 }
 
-static void check_shared(struct trial *trial)
-{
-    const char *path = trial->inputs != NULL && !trial->prepared->sharing_told
-                           ? write_watch_find(&trial->inputs->shared)
-                           : NULL;
-    if (path == NULL) {
-        return;
-    }
-    AUTO_FREE char *text = mem_printf(
-        "'%s' was overwritten while a trial ran, and all trials share it, so they may "
-        "read each other's results; add project: {copy: true}, or write to {artifacts}",
-        show_path(path).text);
-    trial->prepared->sharing_told = true;
-    agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
-}
-
-/* The log of a pool's agent is rarely read, so this warning goes to the sweep. */
-static void check_left_out(struct trial *trial)
-{
-    struct prepared *prepared = trial->prepared;
-    const char *path = write_watch_find(&prepared->shared);
-    if (path == NULL) {
-        return;
-    }
-    AUTO_FREE char *text = mem_printf("'%s' was overwritten while a trial ran; it is "
-                                      "among large ignored files, which all "
-                                      "trials share, so they may read each other's "
-                                      "results. List it in 'artifacts', or "
-                                      "write to {artifacts}",
-                                      show_path(path).text);
-    trial_set_tag(trial, TAG_FILES_SHARED, text);
-    write_watch_fini(&prepared->shared);
-}
-
-static void check_read(struct trial *trial)
+void trial_inputs_check(struct trial *trial)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
     bool succeeded = trial->end.outcome == HELPER_OUTCOME_ENDED
@@ -372,20 +294,12 @@ static void check_read(struct trial *trial)
     }
 }
 
-void trial_inputs_check(struct trial *trial)
-{
-    check_shared(trial);
-    check_left_out(trial);
-    check_read(trial);
-}
-
 void trial_inputs_destroy(struct trial_inputs *inputs)
 {
     if (inputs == NULL) {
         return;
     }
     config_changes_fini(&inputs->changes);
-    write_watch_fini(&inputs->shared);
     strbuf_fini(&inputs->merged);
     strbuf_fini(&inputs->wandb);
     strbuf_fini(&inputs->json);

@@ -13,11 +13,12 @@
 #include "base/glob.h"
 #include "base/num.h"
 #include "base/owned.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "base/text.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
+#include "project/package/entry_kind.h"
 #include "project/package/show.h"
 
 #define NAMES_SHOWN_MAX 3
@@ -29,23 +30,10 @@ struct found {
 
 struct search {
     const struct trial *trial;
-    VEC(char *) dirs; /* relative; "" is the copy itself */
     VEC(struct found) files;
 };
 
 /* ---- finding ---- */
-
-static bool is_cache(const char *dir)
-{
-    static const char *const names[] = { "__pycache__", "node_modules" };
-    static const char *const marks[] = { "CACHEDIR.TAG", "pyvenv.cfg", "conda-meta" };
-    bool found = text_is_one_of(text_base_name(dir), names, ARRAY_LEN(names));
-    for (size_t i = 0; i < ARRAY_LEN(marks) && !found; i++) {
-        AUTO_FREE char *mark = fsx_path_join(dir, marks[i]);
-        found = fsx_exists(mark);
-    }
-    return found;
-}
 
 /* Whether another key of the sweep file decides what becomes of it. */
 static bool is_declared(const struct sweep_spec *spec, const char *path, bool is_dir)
@@ -60,27 +48,19 @@ static bool is_declared(const struct sweep_spec *spec, const char *path, bool is
     return found;
 }
 
-static void search_dir(struct search *search, const char *below)
+static void find_files(struct search *search)
 {
     const struct trial *trial = search->trial;
-    AUTO_FREE char *full = fsx_path_join(trial->launch.work_dir, below);
-    if (below[0] != '\0' && is_cache(full)) {
-        return;
-    }
-    AUTO_DIR struct dir dir = dir_open(full);
-    while (dir_next(&dir)) {
-        AUTO_FREE char *path = fsx_path_join(below, dir.name);
-        struct stat status;
-        if (dir.name[0] == '.'
-            || fstatat(dir.fd, dir.name, &status, AT_SYMLINK_NOFOLLOW) != 0
-            || is_declared(trial->sweep->spec, path, S_ISDIR(status.st_mode))) {
-            continue;
-        }
-        if (S_ISDIR(status.st_mode)) {
-            vec_push(&search->dirs, mem_take(&path));
-        } else if (S_ISREG(status.st_mode)
-                   && !work_copy_has_original(trial->project, path)) {
-            vec_push(&search->files, ((struct found){ mem_take(&path), status }));
+    AUTO_WALK struct walk walk = walk_open(trial->launch.work_dir);
+    while (walk_next(&walk)) {
+        bool is_dir = S_ISDIR(walk.status.st_mode);
+        if (entry_is_incidental(walk.path, is_dir)
+            || is_declared(trial->sweep->spec, walk.relative, is_dir)) {
+            walk_prune(&walk);
+        } else if (S_ISREG(walk.status.st_mode)
+                   && !work_copy_has_original(trial->project, walk.relative)) {
+            struct found file = { mem_strdup(walk.relative), walk.status };
+            vec_push(&search->files, file);
         }
     }
 }
@@ -157,16 +137,40 @@ struct work_files work_files_take(const struct trial *trial, struct capture *cap
 {
     struct search search = { .trial = trial };
     struct work_files result = { .written = 0 };
-    vec_push(&search.dirs, mem_strdup(""));
-    for (size_t i = 0; i < search.dirs.len; i++) {
-        search_dir(&search, search.dirs.ptr[i]);
-    }
+    find_files(&search);
     if (search.files.len > 0) {
         qsort(search.files.ptr, search.files.len, sizeof *search.files.ptr,
               newest_first);
         result = (struct work_files){ search.files.len, take_all(&search, capture) };
     }
-    vec_destroy_all(&search.dirs, mem_free);
     vec_free_members(&search.files, path);
     return result;
+}
+
+/* ---- files outside the copy ---- */
+
+bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out)
+{
+    /* Other attempts may have written nothing, or to the paths of their first run. */
+    bool counts = trial->end.outcome == HELPER_OUTCOME_ENDED
+                  && trial->end.exit_code == 0 && !trial->stopping
+                  && run_of_number(trial->key.trial).run == 1;
+    return counts && trial->prepared->shared_dir != NULL
+           && trial->sweep->spec->keep_files.best > 0
+           && write_watch_trial_finished(&trial->prepared->shared, scan_out);
+}
+
+/* An agent's log is rarely read, so the warning goes to the sweep. */
+void work_files_report_shared(struct trial *trial, struct write_scan *scan)
+{
+    AUTO_FREE char *path = write_watch_compare(&trial->prepared->shared, scan);
+    if (path == NULL) {
+        return;
+    }
+    AUTO_FREE char *text = mem_printf(
+        "'%s' was overwritten by several trials, so it is not the best trial's, and "
+        "concurrent trials may read each other's; write to {artifacts}, or add "
+        "`project: {copy: true}`",
+        show_path(path).text);
+    trial_set_tag(trial, TAG_FILES_SHARED, text);
 }

@@ -5,6 +5,7 @@
 #ifndef AGENT_WORK_FILES_H
 #define AGENT_WORK_FILES_H
 
+#include "agent/process/write_watch.h"
 #include <stddef.h>
 
 struct capture;
@@ -17,5 +18,10 @@ struct work_files {
 
 /* Moves files out of the copy, so it comes after everything else that reads them. */
 struct work_files work_files_take(const struct trial *trial, struct capture *capture);
+
+/* After an attempt: whether to scan the directory that trials share. */
+bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out);
+/* Warns if the scan shows that trials overwrite each other's file. */
+void work_files_report_shared(struct trial *trial, struct write_scan *scan);
 
 #endif

@@ -13,8 +13,8 @@
 #include "agent/prepare/sweep_file.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "base/text.h"
 #include "core/spec/sweep_spec.h"
 
@@ -58,42 +58,20 @@ add_link_target(const char *project, const char *link, struct env_texts *out)
     }
 }
 
-/* Adds the targets of its links, and its subdirectories that may have more. */
-static void search_directory(const char *project,
-                             const char *path,
-                             struct env_texts *directories,
-                             struct env_texts *out)
-{
-    AUTO_DIR struct dir dir = dir_open(path);
-    while (dir_next(&dir)) {
-        AUTO_FREE char *entry = fsx_path_join(path, dir.name);
-        struct stat status;
-        if (lstat(entry, &status) != 0) {
-            continue;
-        }
-        if (S_ISLNK(status.st_mode)) {
-            add_link_target(project, entry, out);
-        } else if (S_ISDIR(status.st_mode) && dir.name[0] != '.') {
-            env_texts_add(directories, entry);
-        }
-    }
-}
-
 static void find_link_targets(const char *project, struct env_texts *out)
 {
     AUTO_FREE char *root = NULL;
-    struct env_texts directories = { 0 };
     if (fsx_real_path(project, &root, NULL) != ERR_OK) {
         return;
     }
-    env_texts_add(&directories, root);
-    size_t next = 0;
-    for (int depth = 0; depth < LINK_DEPTH_MAX; depth++) {
-        for (size_t end = directories.len; next < end; next++) {
-            search_directory(root, directories.items[next], &directories, out);
+    AUTO_WALK struct walk walk = walk_open(root);
+    while (walk_next(&walk) && walk.depth < LINK_DEPTH_MAX) {
+        if (S_ISLNK(walk.status.st_mode)) {
+            add_link_target(root, walk.path, out);
+        } else if (walk.name[0] == '.') {
+            walk_prune(&walk);
         }
     }
-    env_texts_fini(&directories);
 }
 
 /* A package leaves out links and large ignored files. Working copies link to those in

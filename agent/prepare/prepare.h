@@ -50,13 +50,13 @@ struct prepared {
     char *directory; /* absolute: where they work, or which they get a copy of */
     struct cache_entry project; /* holds it, if it is in the cache */
     struct left_out left_out;   /* of the package */
-    struct write_watch shared;  /* its large entries, which trials share */
+    const char *shared_dir;    /* where all trials can write; borrowed; NULL: nowhere */
+    struct write_watch shared; /* of shared_dir */
     struct work_copies *copies; /* of directory; NULL: none was needed */
     struct environment *env;    /* NULL: the agent's own */
     struct prepared_inputs inputs;
     struct strbuf config;    /* the bytes of the sweep's base config file */
     bool config_unread_told; /* the user was warned that trials do not read it */
-    bool sharing_told;       /* … or that they overwrite a file they share */
 };
 struct prepared *prepared_ref(struct prepared *prepared) MUST_USE;
 /* NULL allowed. */

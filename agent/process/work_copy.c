@@ -21,9 +21,9 @@
 #include "base/owned.h"
 #include "base/sys/beneath.h"
 #include "base/sys/clock.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/remove_later.h"
+#include "base/sys/walk.h"
 #include "base/text.h"
 #include "base/vec.h"
 
@@ -85,21 +85,6 @@ static bool entry_add(struct work_copy *copy, int root, const char *path)
     return true;
 }
 
-/* What lies in the folder, whose own entry is there already. */
-static bool folder_add(struct work_copy *copy, int root, const char *folder)
-{
-    int fd = openat(root, folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    AUTO_DIR struct dir dir = dir_from_fd(fd);
-    bool added = true;
-    while (added && dir_next(&dir)) {
-        AUTO_FREE char *path = strcmp(folder, ".") == 0
-                                   ? mem_strdup(dir.name)
-                                   : fsx_path_join(folder, dir.name);
-        added = entry_add(copy, root, path);
-    }
-    return added && dir.error == 0;
-}
-
 static int by_path(const void *a, const void *b)
 {
     return strcmp(((const struct entry *)a)->path, ((const struct entry *)b)->path);
@@ -110,12 +95,12 @@ static void stamp_all(struct work_copy *copy)
     AUTO_FD int root = open(copy->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     bool added = root >= 0 && entry_add(copy, root, ".");
     int64_t bytes = 0;
-    for (size_t i = 0; added && i < copy->entries.len; i++) {
-        const struct entry *entry = &copy->entries.ptr[i];
-        bytes += entry->stamp.was.st_size;
-        added =
-            !S_ISDIR(entry->stamp.was.st_mode) || folder_add(copy, root, entry->path);
+    AUTO_WALK struct walk walk = walk_open(copy->dir);
+    while (added && walk_next(&walk)) {
+        bytes += walk.status.st_size;
+        added = entry_add(copy, root, walk.relative);
     }
+    added = added && walk.error == 0;
     if (copy->entries.len > 0) {
         qsort(copy->entries.ptr, copy->entries.len, sizeof *copy->entries.ptr, by_path);
     }
@@ -222,26 +207,16 @@ static void repoint_link(const char *link, const char *original, const char *roo
 static void repoint_links(const struct work_copy *copy)
 {
     AUTO_FREE char *root = NULL;
-    VEC(char *) dirs = { 0 };
-    if (fsx_real_path(copy->copies->from, &root, NULL) == ERR_OK) {
-        vec_push(&dirs, mem_strdup(copy->dir));
+    if (fsx_real_path(copy->copies->from, &root, NULL) != ERR_OK) {
+        return;
     }
-    for (size_t i = 0; i < dirs.len; i++) {
-        AUTO_DIR struct dir entries = dir_open(dirs.ptr[i]);
-        while (dir_next(&entries)) {
-            AUTO_FREE char *path = fsx_path_join(dirs.ptr[i], entries.name);
-            struct stat status;
-            mode_t mode = lstat(path, &status) == 0 ? status.st_mode : 0;
-            if (S_ISDIR(mode)) {
-                vec_push(&dirs, mem_take(&path));
-            } else if (S_ISLNK(mode)) {
-                AUTO_FREE char *original =
-                    mem_printf("%s%s", root, path + strlen(copy->dir));
-                repoint_link(path, original, root);
-            }
+    AUTO_WALK struct walk walk = walk_open(copy->dir);
+    while (walk_next(&walk)) {
+        if (S_ISLNK(walk.status.st_mode)) {
+            AUTO_FREE char *original = fsx_path_join(root, walk.relative);
+            repoint_link(walk.path, original, root);
         }
     }
-    vec_destroy_all(&dirs, mem_free);
 }
 
 /* What is gone from the user's directory is missing, as it would be there. */

@@ -1,78 +1,154 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* write_watch.c – records and compares the modification times of files. */
+/* write_watch.c – scans a directory for written files, and compares two scans. */
 #include "agent/process/write_watch.h"
 
-#include <string.h>
-#include <sys/stat.h>
+#include <fcntl.h>
+#include <unistd.h>
 
-#include "base/mem.h"
 #include "base/owned.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
+#include "base/text.h"
+#include "project/package/entry_kind.h"
 
-/* Per directory tree. Each costs two calls of stat in every attempt. */
-#define ENTRIES_MAX 128
+/* These bound the cost for a whole sweep, whatever the directory holds. */
+#define SCANS_MAX    8
+#define ENTRIES_MAX  4096
+#define SIBLINGS_MAX 256
+#define FILES_MAX    512
+#define HEAD_BYTES   4096
 
-static void
-add_tree(struct write_watch *watch, const char *dir, const char *skipped_characters)
+struct written_file {
+    char *path;
+    size_t depth;
+    off_t size;
+    struct timespec modified;
+    size_t head_len;
+    char head[HEAD_BYTES];
+};
+
+static bool is_before(struct timespec a, struct timespec b)
 {
-    VEC(char *) dirs = { 0 };
-    size_t seen = 0;
-    vec_push(&dirs, mem_strdup(dir));
-    for (size_t i = 0; i < dirs.len && seen < ENTRIES_MAX; i++) {
-        AUTO_DIR struct dir entries = dir_open(dirs.ptr[i]);
-        for (; seen < ENTRIES_MAX && dir_next(&entries); seen++) {
-            AUTO_FREE char *path = fsx_path_join(dirs.ptr[i], entries.name);
-            struct stat status;
-            if (strpbrk(entries.name, skipped_characters) != NULL
-                || lstat(path, &status) != 0) {
-                continue;
-            }
-            if (S_ISDIR(status.st_mode)) {
-                vec_push(&dirs, mem_take(&path));
-            } else if (S_ISREG(status.st_mode)) {
-                struct watched_file file = { mem_take(&path), status.st_mtim };
-                vec_push(&watch->files, file);
-            }
+    return a.tv_sec != b.tv_sec ? a.tv_sec < b.tv_sec : a.tv_nsec < b.tv_nsec;
+}
+
+/* "" for "lr0.01". */
+static const char *extension(const char *path)
+{
+    const char *dot = strrchr(text_base_name(path), '.');
+    return dot != NULL && (dot[1] < '0' || dot[1] > '9') ? dot : "";
+}
+
+/* Users edit sources during a sweep, and databases and logs are made to be shared. */
+static bool may_be_result(const char *name)
+{
+    return !str_list_has(
+        STR_LIT(".py .ipynb .R .sh .md .yaml .yml .log .lock .db .db-wal "
+                ".db-shm .db-journal .sqlite .sqlite3"),
+        ' ', extension(name));
+}
+
+static void add_file(struct write_scan *scan, const struct walk *walk)
+{
+    struct written_file file = { .depth = walk->depth,
+                                 .size = walk->status.st_size,
+                                 .modified = walk->status.st_mtim };
+    AUTO_FD int fd = open(walk->path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    size_t wanted = file.size < HEAD_BYTES ? (size_t)file.size : HEAD_BYTES;
+    ssize_t len = fd >= 0 ? read(fd, file.head, wanted) : -1;
+    if (len >= 0) {
+        file.head_len = (size_t)len;
+        file.path = mem_strdup(walk->relative);
+        vec_push(&scan->files, file);
+    }
+}
+
+void write_scan_run(struct write_scan *scan, const char *dir)
+{
+    AUTO_WALK struct walk walk = walk_open(dir);
+    for (size_t seen = 0;
+         seen < ENTRIES_MAX && scan->files.len < FILES_MAX && walk_next(&walk);
+         seen++) {
+        const struct stat *status = &walk.status;
+        if (walk.depth > 0 && walk.index == SIBLINGS_MAX) {
+            walk_skip_siblings(&walk);
+        }
+        if (entry_is_incidental(walk.path, S_ISDIR(status->st_mode))) {
+            walk_prune(&walk);
+        } else if (S_ISREG(status->st_mode) && !is_before(status->st_mtim, scan->since)
+                   && may_be_result(walk.name)) {
+            add_file(scan, &walk);
         }
     }
-    vec_destroy_all(&dirs, mem_free);
 }
 
-void write_watch_add(struct write_watch *watch, const char *dir)
+static bool was_replaced(const struct written_file *file, const struct write_scan *last)
 {
-    add_tree(watch, dir, "");
-}
-
-void write_watch_add_fixed(struct write_watch *watch, const char *path)
-{
-    struct stat status;
-    if (watch->files.len >= ENTRIES_MAX || lstat(path, &status) != 0) {
-        return;
-    }
-    if (S_ISDIR(status.st_mode)) {
-        add_tree(watch, path, "0123456789");
-    } else {
-        vec_push(&watch->files,
-                 ((struct watched_file){ mem_strdup(path), status.st_mtim }));
-    }
-}
-
-const char *write_watch_find(const struct write_watch *watch)
-{
-    for (size_t i = 0; i < watch->files.len; i++) {
-        const struct watched_file *file = &watch->files.ptr[i];
-        struct stat now;
-        if (lstat(file->path, &now) == 0
-            && (now.st_mtim.tv_sec != file->modified.tv_sec
-                || now.st_mtim.tv_nsec != file->modified.tv_nsec)) {
-            return file->path;
+    for (size_t i = 0; i < last->files.len; i++) {
+        const struct written_file *old = &last->files.ptr[i];
+        if (strcmp(old->path, file->path) == 0) {
+            bool has_old_bytes = file->head_len >= old->head_len
+                                 && memcmp(file->head, old->head, old->head_len) == 0
+                                 && (file->size > old->size || old->size <= HEAD_BYTES);
+            return is_before(old->modified, file->modified) && !has_old_bytes;
         }
     }
-    return NULL;
+    return false;
+}
+
+/* Names may be random, but the files of two trials agree in depth and extension. */
+static size_t count_alike(const struct written_file *file,
+                          const struct write_scan *scan)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < scan->files.len; i++) {
+        const struct written_file *other = &scan->files.ptr[i];
+        count += other->depth == file->depth
+                 && strcmp(extension(other->path), extension(file->path)) == 0;
+    }
+    return count;
+}
+
+void write_watch_trial_started(struct write_watch *watch, struct timespec now)
+{
+    if (watch->since.tv_sec == 0) {
+        watch->since = now;
+    }
+}
+
+bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out)
+{
+    if (watch->has_reported || watch->trials == SCANS_MAX) {
+        return false;
+    }
+    *scan_out = (struct write_scan){ .trials = ++watch->trials, .since = watch->since };
+    return true;
+}
+
+char *write_watch_compare(struct write_watch *watch, struct write_scan *scan)
+{
+    const struct written_file *largest = NULL;
+    for (size_t i = 0; i < scan->files.len && !watch->has_reported; i++) {
+        const struct written_file *file = &scan->files.ptr[i];
+        if ((largest == NULL || file->size > largest->size)
+            && was_replaced(file, &watch->last)
+            && count_alike(file, scan) < scan->trials) {
+            largest = file;
+        }
+    }
+    watch->has_reported |= largest != NULL;
+    write_scan_fini(&watch->last);
+    watch->last = *scan;
+    *scan = (struct write_scan){ .trials = 0 };
+    return largest != NULL ? mem_strdup(largest->path) : NULL;
+}
+
+void write_scan_fini(struct write_scan *scan)
+{
+    vec_free_members(&scan->files, path);
 }
 
 void write_watch_fini(struct write_watch *watch)
 {
-    vec_free_members(&watch->files, path);
+    write_scan_fini(&watch->last);
 }

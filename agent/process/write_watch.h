@@ -1,30 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* write_watch.h – detects that a file in a directory which trials share is overwritten.
- * Only the files nearest to the top are watched, so that large data costs little.
- * Blocking; any thread. */
+/* write_watch.h – detects that trials which share a directory write the same path.
+ *
+ * The directory is scanned after each of the first trials. A file is shared if it was
+ * replaced between two scans, and there are too few files like it for each trial to
+ * have its own. So a download, a log that grows and the checkpoint of a trial that is
+ * still running are not reported. */
 #ifndef AGENT_PROCESS_WRITE_WATCH_H
 #define AGENT_PROCESS_WRITE_WATCH_H
 
+#include <stdbool.h>
 #include <time.h>
 
 #include "base/vec.h"
 
-struct watched_file {
-    char *path;
-    struct timespec modified;
+/* The files of a directory that were written since some time. */
+struct write_scan {
+    VEC(struct written_file) files;
+    size_t trials; /* that had finished */
+    struct timespec since;
 };
 
-/* Zeroed: watches nothing. */
+/* Zeroed: no trial has started. */
 struct write_watch {
-    VEC(struct watched_file) files;
+    struct timespec since;
+    size_t trials;
+    struct write_scan last;
+    bool has_reported;
 };
 
-void write_watch_add(struct write_watch *watch, const char *dir);
-/* Watches a file, or those files of a directory whose names are the same for all
- * trials: one with a digit below `path` is taken to belong to a single trial. */
-void write_watch_add_fixed(struct write_watch *watch, const char *path);
-/* The path of a file that was written since; borrowed. NULL: none. */
-const char *write_watch_find(const struct write_watch *watch);
+void write_watch_trial_started(struct write_watch *watch, struct timespec now);
+/* True if the caller is to run the scan and pass it to write_watch_compare. */
+bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out);
+/* Reads a bounded number of entries, nearest to the top. Blocking; any thread. */
+void write_scan_run(struct write_scan *scan, const char *dir);
+/* Empties the scan. Returns the relative path of the largest shared file, at most once
+ * (owned); NULL: none. */
+char *write_watch_compare(struct write_watch *watch, struct write_scan *scan) MUST_USE;
+
+void write_scan_fini(struct write_scan *scan);
 void write_watch_fini(struct write_watch *watch);
 
 #endif

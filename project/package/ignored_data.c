@@ -10,14 +10,18 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/owned.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "base/text.h"
+#include "project/package/entry_kind.h"
 #include "project/package/ignore.h"
 
 /* A weight is a size plus ENTRY_WEIGHT for each file, so this is also 1,024 files. */
 #define SMALL_WEIGHT_MAX ((uint64_t)16 * 1024 * 1024)
 #define ENTRY_WEIGHT     ((uint64_t)16 * 1024)
+/* Trials are likely to write where a model was saved before, and through a link they
+ * would overwrite it and each other's. So up to 1 GiB of models is copied. */
+#define MODEL_DISCOUNT 64
 
 /* ---- git's rules ---- */
 
@@ -77,44 +81,50 @@ bool ignored_data_git_ignores(const struct ignored_data *data,
 
 /* ---- weights ---- */
 
-/* Stops counting once the entry is large. What cannot be copied is large. */
-static uint64_t weigh(const char *root, const char *path)
+/* What cannot be copied is large. */
+static void add_weight(struct weight *sum, const char *path, const struct stat *status)
 {
-    VEC(char *) found = { 0 };
-    uint64_t weight = 0;
-    vec_push(&found, fsx_path_join(root, path));
-    for (size_t i = 0; i < found.len && weight <= SMALL_WEIGHT_MAX; i++) {
-        struct stat status;
-        if (lstat(found.ptr[i], &status) != 0 || S_ISLNK(status.st_mode)) {
-            continue;
-        }
-        if (!S_ISDIR(status.st_mode)) {
-            weight +=
-                S_ISREG(status.st_mode) ? (uint64_t)status.st_size : SMALL_WEIGHT_MAX;
-            continue;
-        }
-        AUTO_DIR struct dir dir = dir_open(found.ptr[i]);
-        for (; weight <= SMALL_WEIGHT_MAX && dir_next(&dir); weight += ENTRY_WEIGHT) {
-            char *inner = fsx_path_join(found.ptr[i], dir.name);
-            vec_push(&found, inner);
-        }
+    mode_t mode = status->st_mode;
+    bool is_model = S_ISREG(mode) && entry_is_saved_model(path);
+    sum->has_model |= is_model;
+    sum->value += ENTRY_WEIGHT;
+    if (S_ISREG(mode)) {
+        sum->value += (uint64_t)status->st_size / (is_model ? MODEL_DISCOUNT : 1);
+    } else if (!S_ISDIR(mode) && !S_ISLNK(mode)) {
+        sum->value += SMALL_WEIGHT_MAX;
     }
-    vec_destroy_all(&found, mem_free);
-    return weight + ENTRY_WEIGHT;
+}
+
+/* Stops counting once the entry is large. */
+static struct weight weigh(const char *root, const char *path)
+{
+    AUTO_FREE char *full = fsx_path_join(root, path);
+    struct weight sum = { .value = 0 };
+    struct stat status;
+    if (lstat(full, &status) != 0) {
+        return sum;
+    }
+    add_weight(&sum, path, &status);
+    AUTO_WALK struct walk walk = walk_open(full);
+    while (S_ISDIR(status.st_mode) && sum.value <= SMALL_WEIGHT_MAX
+           && walk_next(&walk)) {
+        add_weight(&sum, walk.path + strlen(root), &walk.status);
+    }
+    return sum;
 }
 
 bool ignored_data_is_small(const char *root, const char *path)
 {
-    return weigh(root, path) <= SMALL_WEIGHT_MAX;
+    return weigh(root, path).value <= SMALL_WEIGHT_MAX;
 }
 
 static int lightest_first(const void *a, const void *b)
 {
     const struct ignored_entry *x = a;
     const struct ignored_entry *y = b;
-    return x->weight == y->weight  ? strcmp(x->path, y->path)
-           : x->weight < y->weight ? -1
-                                   : 1;
+    return x->weight.value == y->weight.value  ? strcmp(x->path, y->path)
+           : x->weight.value < y->weight.value ? -1
+                                               : 1;
 }
 
 void ignored_data_weigh(struct ignored_data *data, size_t from)
@@ -126,8 +136,8 @@ void ignored_data_weigh(struct ignored_data *data, size_t from)
     qsort(entries + from, data->entries.len - from, sizeof *entries, lightest_first);
     for (size_t i = from; i < data->entries.len; i++) {
         entries[i].is_small =
-            data->small_weight + entries[i].weight <= SMALL_WEIGHT_MAX;
-        data->small_weight += entries[i].is_small ? entries[i].weight : 0;
+            data->small_weight + entries[i].weight.value <= SMALL_WEIGHT_MAX;
+        data->small_weight += entries[i].is_small ? entries[i].weight.value : 0;
     }
 }
 

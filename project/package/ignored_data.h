@@ -14,11 +14,17 @@ struct gitignore_file {
     struct ignore *rules;
 };
 
+/* The cost of copying an entry. */
+struct weight {
+    uint64_t value;
+    bool has_model;
+};
+
 struct ignored_entry {
     char *path;  /* relative to the project */
     bool by_git; /* else by .winnowignore */
     bool is_small;
-    uint64_t weight;
+    struct weight weight;
 };
 
 struct ignored_data {

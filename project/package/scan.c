@@ -20,6 +20,7 @@
 #include "project/package/show.h"
 #include "project/package/weigh.h"
 
+#include "project/package/entry_kind.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -162,22 +163,6 @@ static enum err_code check_path(struct scanner *s, const char *path)
     return ERR_OK;
 }
 
-static bool has(int folder, const char *name)
-{
-    struct stat st;
-    return fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
-}
-
-/* A home or an agent's work-dir that bears another name than .winnow. Nobody means to
- * pack one, and it changes while it is read. */
-static bool is_winnows_own(int folder)
-{
-    return (has(folder, "lock")
-            && (has(folder, "store.db") || has(folder, "identity")
-                || has(folder, "winnow.key")))
-           || (has(folder, "journal/lease") && has(folder, "store.db"));
-}
-
 static bool is_unshared(const struct package_filter *filter, const char *path)
 {
     bool found = false;
@@ -194,11 +179,9 @@ static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignor
 {
     const char *path = entry->path;
     mode_t mode = entry->stat.st_mode;
-    AUTO_FD int dir =
-        S_ISDIR(mode) ? openat(s->scan->root, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-                      : -1;
+    AUTO_FREE char *full = fsx_path_join(s->ignored.root, path);
     if (ignore_matches(NULL, path, S_ISDIR(mode))
-        || (dir >= 0 && is_winnows_own(dir))) {
+        || (S_ISDIR(mode) && entry_is_home(full))) {
         return false;
     }
     if (S_ISLNK(mode) && (is_ignored || !link_stays(s->scan->root, path))) {
@@ -206,13 +189,13 @@ static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignor
         left_out_add(&s->scan->left_out, LEFT_OUT_LINKED, path, entry->target);
         return true;
     }
-    if (dir >= 0 && (has(dir, "pyvenv.cfg") || has(dir, "conda-meta"))) {
+    if (S_ISDIR(mode) && entry_is_environment(full)) {
         left_out_add(&s->scan->left_out, LEFT_OUT_LINKED, path, NULL);
         return true;
     }
     bool by_git = !is_ignored && s->sharing == SHARE_GIT_IGNORED
                   && ignored_data_git_ignores(&s->ignored, path, S_ISDIR(mode));
-    if ((!is_ignored && !by_git) || (dir < 0 && !S_ISREG(mode))
+    if ((!is_ignored && !by_git) || (!S_ISDIR(mode) && !S_ISREG(mode))
         || is_unshared(s->filter, path)) {
         return false;
     }
@@ -289,7 +272,8 @@ static enum err_code read_folder(struct scanner *s, size_t at)
         return err_set_errno(s->err, errno, "cannot read folder '%s'",
                              show_path(path).text);
     }
-    if (fd < 0 || is_winnows_own(fd)) {
+    AUTO_FREE char *full = fsx_path_join(s->ignored.root, path);
+    if (fd < 0 || entry_is_home(full)) { /* it changes while it is read */
         fsx_fd_cleanup(&fd);
         mem_free(mem_take(&entry->path));
         return ERR_OK;
@@ -353,7 +337,7 @@ static enum err_code read_ignore(struct scanner *s)
 }
 
 /* Of the ignored entries from this index on, the small ones that only git ignores are
- * packaged after all. */
+ * packaged after all, except saved models. */
 static enum err_code place_ignored(struct scanner *s, size_t from)
 {
     enum err_code code = ERR_OK;
@@ -361,7 +345,7 @@ static enum err_code place_ignored(struct scanner *s, size_t from)
     s->sharing = SHARE_IGNORED;
     for (size_t i = from; code == ERR_OK && i < s->ignored.entries.len; i++) {
         const struct ignored_entry *entry = &s->ignored.entries.ptr[i];
-        if (entry->by_git && entry->is_small) {
+        if (entry->by_git && entry->is_small && !entry->weight.has_model) {
             code = add_entry(s, mem_strdup(entry->path));
         } else {
             left_out_add(&s->scan->left_out,

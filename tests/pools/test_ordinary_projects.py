@@ -210,8 +210,23 @@ def test_large_ignored_data(lab):
     assert "data" not in again.out and "artifacts s-0-again/0" in again.err, again
 
     lab.write("p/data/result", "")
-    write_project(lab, "p", f"{PYTHON} train.py", "factor = 1\nopen('data/result', 'w').write('1')")
+    write_project(lab, "p", f"{PYTHON} train.py",
+                  "factor = 1\nopen('data/result', 'w').write(str(x))")
     equal(run(lab, "p", "--new", site=site).count("data/result' was overwritten"), 1)
+    assert "data/result' was overwritten" in lab.winnow("best", "s").err
+
+
+def test_ignored_models_of_an_earlier_run(lab):
+    lab.write("p/.gitignore", "out/\n*.pth\n")
+    earlier = [lab.write(path, "") for path in ("p/out/model.pt", "p/last.pth")]
+    for path in earlier:
+        os.truncate(path, LARGE)
+    code = f"factor = os.path.getsize('last.pth') // {LARGE}\nopen('last.pth', 'w').write(str(x))"
+    write_project(lab, "p", f"{PYTHON} train.py", code)
+    assert "overwritten" not in run(lab, "p", site=Site(lab.path("site")).build())
+    equal(values(lab), {4: 4, 1: 1, 3: 3})
+    equal(files(lab), {x: ["last.pth", "out/model.pt"] for x in (4, 1, 3)})
+    equal([os.path.getsize(path) for path in earlier], [LARGE, LARGE])
 
 
 def test_checkpoints_are_not_copied(lab):
@@ -247,6 +262,7 @@ def test_copies_keep_the_group(lab):
 
 
 TESTS = (*map(the_same_everywhere, PROJECTS), test_which_files_are_kept, test_large_ignored_data,
+         test_ignored_models_of_an_earlier_run,
          test_checkpoints_are_not_copied, test_workflow_with_a_link, test_copies_keep_the_group)
 with ThreadPoolExecutor(4) as threads:  # they mostly wait for jobs
     list(threads.map(main, TESTS))

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_write_watch.c – which writes of trials to one directory are reported. */
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "agent/process/write_watch.h"
+#include "base/bits.h"
+#include "base/text.h"
+#include "tests/lib/test.h"
+
+#define TRIALS 3
+
+static const struct {
+    const char *writes[TRIALS]; /* NAME=CONTENT… before the end of each trial */
+    const char *reported;
+} cases[] = {
+    { { "model.pkl=a", "model.pkl=b", "model.pkl=c" }, "model.pkl" },
+    { { "net18.pt=aa s.pt=a", "net18.pt=bb s.pt=b", "net18.pt=cc s.pt=c" },
+      "net18.pt" },
+    { { "0.pt=a", "1.pt=b", "2.pt=c" }, "" },
+    { { "red.pt=a slow.pt=1", "blue.pt=b slow.pt=2", "slow.pt=3" }, "" },
+    { { "download.gz=a", "", "" }, "" },
+    { { "rows.csv=a", "rows.csv=ab", "rows.csv=abc" }, "" },
+    { { "classes.txt=a", "classes.txt=a", "classes.txt=a" }, "" },
+    { { "train.py=a .swp=a runs.db=a", "train.py=b .swp=b runs.db=b", "" }, "" },
+};
+
+static void write_files(struct tmpdir *dir, struct str writes, time_t now)
+{
+    const struct timespec times[] = { { now, 0 }, { now, 0 } };
+    struct str one;
+    while (writes.len > 0 && str_split_next(&writes, ' ', &one)) {
+        AUTO_FREE char *name = mem_strndup(one.ptr, one.len);
+        size_t len = strcspn(name, "=");
+        name[len] = '\0';
+        const char *path = tmpdir_write(dir, name, name + len + 1);
+        assert_int_equal(utimensat(AT_FDCWD, path, times, 0), 0);
+    }
+}
+
+static void test_cases(void **state)
+{
+    UNUSED(state);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AUTO_TMPDIR struct tmpdir dir;
+        tmpdir_init(&dir);
+        AUTO_STRBUF struct strbuf reported = STRBUF_INIT(1024);
+        struct write_watch watch = { .trials = 0 };
+        for (time_t k = 0; k < TRIALS; k++) {
+            struct write_scan scan;
+            write_watch_trial_started(&watch, (struct timespec){ 100 + k, 0 });
+            write_files(&dir, str_from(cases[i].writes[k]), 100 + k);
+            if (write_watch_trial_finished(&watch, &scan)) {
+                write_scan_run(&scan, dir.path);
+                AUTO_FREE char *path = write_watch_compare(&watch, &scan);
+                strbuf_adds(&reported, text_or(path, ""));
+            }
+        }
+        write_watch_fini(&watch);
+        assert_string_equal(strbuf_cstr(&reported), cases[i].reported);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = { TEST(test_cases) };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
