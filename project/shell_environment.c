@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/sweep_spec.h"
+#include "store/home_place.h"
 
 #define RECORDS_DIR "environments"
 
@@ -29,12 +30,13 @@ static const char *active_prefix(void)
     return environ_nonempty(prefix_variable());
 }
 
-/* Conda activates its base environment at every login. */
+/* Conda activates its base environment at every login, and the `activate` script of a
+ * moved venv still names its old directory. */
 static bool is_chosen_by_user(void)
 {
-    return environ_nonempty("VIRTUAL_ENV") != NULL
-           || (active_prefix() != NULL
-               && strcmp(environ_or("CONDA_DEFAULT_ENV", ""), "base") != 0);
+    return active_prefix() != NULL && fsx_is_dir(active_prefix())
+           && (environ_nonempty("VIRTUAL_ENV") != NULL
+               || strcmp(environ_or("CONDA_DEFAULT_ENV", ""), "base") != 0);
 }
 
 /* Owned; NULL unless the word is found in PATH. */
@@ -52,15 +54,40 @@ static char *record_path(const char *home, const char *key)
     return mem_printf("%s/" RECORDS_DIR "/%s", home, key);
 }
 
+/* Replaces the field's paths, separated by colons, that have moved with the project. */
+static void follow_project(json_t *record, const char *field, const char *root)
+{
+    AUTO_STRBUF struct strbuf paths = STRBUF_INIT(JSON_BYTES_MAX);
+    const char *former = json_str(record, "root");
+    if (former == NULL || root == NULL || json_str(record, field) == NULL) {
+        return;
+    }
+    struct str rest = str_from(json_str(record, field));
+    for (struct str part; str_split_next(&rest, ':', &part);) {
+        AUTO_FREE char *path = mem_strndup(part.ptr, part.len);
+        bool is_inside = strcmp(path, former) == 0 || text_has_head(path, former, '/');
+        bool has_moved = is_inside && !fsx_exists(path);
+        strbuf_addf(&paths, "%s%s%s", has_moved ? root : "",
+                    has_moved ? path + strlen(former) : path,
+                    rest.ptr != NULL ? ":" : "");
+    }
+    json_put_str(record, field, strbuf_cstr(&paths));
+}
+
 static json_t *read_record(const char *home, const char *key)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     AUTO_FREE char *path = record_path(home, key);
+    AUTO_FREE char *root = home_project_root(home);
     json_t *record = NULL;
-    return fsx_read_file(path, &text, NULL) == ERR_OK
-                   && json_parse(strbuf_cstr(&text), text.len, &record, NULL) == ERR_OK
-               ? record
-               : NULL;
+    if (fsx_read_file(path, &text, NULL) != ERR_OK
+        || json_parse(strbuf_cstr(&text), text.len, &record, NULL) != ERR_OK) {
+        return NULL;
+    }
+    follow_project(record, "prefix", root);
+    follow_project(record, "program", root);
+    follow_project(record, "python_path", root);
+    return record;
 }
 
 static bool sets_up_environment(const struct sweep_spec *spec, const char *pool_text)
@@ -86,22 +113,23 @@ void shell_environment_record(const char *home,
 {
     AUTO_FREE char *dir = fsx_path_join(home, RECORDS_DIR);
     AUTO_FREE char *path = record_path(home, key);
-    if (fsx_exists(path) || sets_up_environment(spec, pool)) {
+    if (fsx_exists(path) || sets_up_environment(spec, pool)
+        || fsx_mkdirs(dir, 0700, NULL) != ERR_OK) {
         return;
     }
     const char *word =
         spec != NULL && spec->command != NULL ? command_word(spec->command, 0) : NULL;
     AUTO_FREE char *program = resolve_program(word);
+    AUTO_FREE char *root = home_project_root(home);
     AUTO_JSON json_t *record = json_object_with("variable", prefix_variable());
+    json_put_optional(record, "root", root);
     json_put_optional(record, "prefix", active_prefix());
     json_put_optional(record, "word", word);
     json_put_optional(record, "program", program);
     json_put_optional(record, "python_path", environ_nonempty("PYTHONPATH"));
     AUTO_FREE char *text = json_dump_line(record);
-    if (fsx_mkdirs(dir, 0700, NULL) == ERR_OK) {
-        IGNORE_ERR(fsx_write_atomic(path, text, strlen(text), 0600, NULL),
-                   "then nothing is compared");
-    }
+    IGNORE_ERR(fsx_write_atomic(path, text, strlen(text), 0600, NULL),
+               "then nothing is compared");
 }
 
 void shell_environment_forget(const char *home, const char *key)

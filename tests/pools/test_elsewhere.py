@@ -158,6 +158,25 @@ def resume_keeps_the_environment(lab):
     equal(lab.lines("used"), [lab.path(name) for name in ("first", "first", "first", "other")])
 
 
+def moved_project_keeps_its_environment(lab):
+    for name in ("VIRTUAL_ENV", "CONDA_PREFIX", "PYTHONPATH"):
+        lab.env.pop(name, None)
+    lab.write("a/src/own.py", "")
+    lab.write("a/train.py", "import sys, own; print('value=1')\n"
+                            f"print(sys.prefix, file=open({lab.path('used')!r}, 'a'))\n")
+    lab.write("a/s.yaml", SWEEP.replace("sh train.sh", "python3 train.py"))
+    active = activated(lab, "a/.venv")
+    lab.winnow("run", enter(lab, "a"), "--http", "none",
+               env={**active, "PYTHONPATH": lab.path("a-lib:") + lab.path("a/src")})
+    for trials, (old, new, env) in enumerate([("a", "b", None), ("b", "c", active)], 2):
+        os.rename(lab.path(old), lab.path(new))
+        enter(lab, new)
+        lab.winnow("edit", "s", "--set", f"budget.trials={trials}")
+        err = lab.winnow("resume", "s", env=env).err
+        assert lab.path("a-lib:") in err and "later ones" not in err, err
+    equal(lab.lines("used"), [lab.path(name, ".venv") for name in "abc"])
+
+
 def edits_of_a_snapshot_are_named(lab):
     lab.write("p/train.sh", "echo value=1\n")
     sweep = lab.write("p/s.yaml", SWEEP)
@@ -180,4 +199,5 @@ def edits_of_a_snapshot_are_named(lab):
 
 main(moved_project_keeps_its_checkpoints, copy_continues_in_its_own_directory,
      copy_leaves_shared_checkpoints_alone, copy_leaves_coordinator_and_jobs_alone,
-     purge_spares_a_home_in_use, resume_keeps_the_environment, edits_of_a_snapshot_are_named)
+     purge_spares_a_home_in_use, resume_keeps_the_environment, moved_project_keeps_its_environment,
+     edits_of_a_snapshot_are_named)
