@@ -4,13 +4,14 @@
 #include "cli/run/start.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/mem.h"
+#include "base/owned.h"
 #include "base/shell_word.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"
-#include "cli/background.h"
 #include "cli/commands.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
@@ -20,7 +21,9 @@
 #include "coordinator/launch/detached_command.h"
 #include "coordinator/local_cluster/takeover.h"
 #include "core/spec/pool_spec.h"
+#include "store/move_home.h"
 #include "store/shared_home.h"
+#include "store/store.h"
 
 /* After this long in the queue, the coordinator's job is no longer waited for. */
 #define QUEUE_WAIT_MS   60000
@@ -28,19 +31,11 @@
 #define STATUS_EVERY_MS 2000
 #define LIMIT_RETRY_MS  10000
 
-struct start {
-    struct local_run_config *config;
-    const struct launch *earlier; /* that is being continued; NULL: none */
-    bool detach;
-    char *first_pool; /* as in struct launch */
-    char *job_pool;   /* NULL: the coordinator runs on this machine */
-    char *directory;
-    struct background background;
-    bool started; /* the sweep has work to do, and its launch is recorded */
-};
-
-static void start_fini(struct start *start)
+void start_fini(struct start *start)
 {
+    json_cleanup(&start->command);
+    mem_free(start->id);
+    mem_free(start->name);
     mem_free(start->first_pool);
     mem_free(start->job_pool);
     mem_free(start->directory);
@@ -75,28 +70,26 @@ static char *first_pool(const struct local_run_config *config,
     return strbuf_take(&text);
 }
 
-static enum err_code read_options(struct start *start,
-                                  const struct opts *opts,
-                                  const struct launch *earlier,
-                                  struct err *err)
+static enum err_code choose_job_pool(struct start *start, struct err *err)
 {
+    const struct opts *opts = start->opts;
+    const struct launch *earlier = start->earlier;
     AUTO_POOL_SPEC struct pool_spec *pool = NULL;
-    start->first_pool = first_pool(start->config, earlier);
     if (start->first_pool != NULL
         && pool_spec_parse(start->first_pool, "pool", &pool, err) != ERR_OK) {
         return err->code;
     }
     const char *place = opts->values[OPT_COORDINATOR];
     const char *args = opts->values[OPT_COORDINATOR_ARGS];
-    start->detach = opt_given(opts, OPT_DETACH);
+    bool detach = opt_given(opts, OPT_DETACH);
     if (place != NULL && strcmp(place, "here") != 0 && strcmp(place, "job") != 0) {
         return err_set(err, ERR_USAGE, "--coordinator is '%s', expected here or job",
                        place);
     }
     bool is_job = place != NULL
                       ? strcmp(place, "job") == 0
-                      : start->detach && pool != NULL && coordinator_job_is_usual(pool);
-    if ((place != NULL || args != NULL) && !start->detach) {
+                      : detach && pool != NULL && coordinator_job_is_usual(pool);
+    if ((place != NULL || args != NULL) && !detach) {
         return err_set(err, ERR_USAGE,
                        "--coordinator and --coordinator-args need --detach");
     }
@@ -121,60 +114,46 @@ static enum err_code read_options(struct start *start,
     return coordinator_job_describe(pool, args, &start->job_pool, err);
 }
 
-static enum err_code record_launch(const struct start *start,
-                                   const char *id,
-                                   const char *name,
-                                   struct err *err)
+/* Borrows from `start`. */
+static struct launch describe_launch(const struct start *start)
 {
     const struct local_run_config *config = start->config;
-    AUTO_LAUNCH struct launch last = { .json = NULL };
-    if (!config->has_pool && !start->detach && !launch_is_any(config->home)) {
-        return ERR_OK;
-    }
+    AUTO_LAUNCH struct launch last;
     IGNORE_ERR(launch_read(config->home, &last), "then jobs are numbered from 1");
+    bool detach = opt_given(start->opts, OPT_DETACH);
     /* A sweep that was submitted to another one's coordinator continues along with it.
      */
     bool is_inherited =
-        start->earlier != NULL && start->earlier->command == NULL && start->detach;
-    struct launch launch = { .sweep_id = is_inherited ? start->earlier->sweep_id : id,
-                             .sweep_name = name,
-                             .directory = start->directory,
-                             .first_pool = start->first_pool,
-                             .pool = config->pool,
-                             .listen = config->listen,
-                             .http = config->http,
-                             .artifact_quota_bytes =
-                                 (int64_t)config->artifact_quota_bytes,
-                             .log_limit_bytes = (int64_t)config->log_limit_bytes,
-                             .log_age_ms = config->log_age_ms,
-                             .detached = start->detach,
-                             .job_pool = start->job_pool,
-                             .job_number = last.job_number };
-    return launch_record(config->home, id, &launch, err);
+        start->earlier != NULL && start->earlier->command == NULL && detach;
+    return (struct launch){
+        .sweep_id = is_inherited ? start->earlier->sweep_id : start->id,
+        .sweep_name = start->name,
+        .command = start->command,
+        .directory = start->directory,
+        .first_pool = start->first_pool,
+        .pool = config->pool,
+        .listen = config->listen,
+        .http = config->http,
+        .artifact_quota_bytes = (int64_t)config->artifact_quota_bytes,
+        .log_limit_bytes = (int64_t)config->log_limit_bytes,
+        .log_age_ms = config->log_age_ms,
+        .detached = detach,
+        .job_pool = start->job_pool,
+        .job_number = last.job_number,
+    };
 }
 
-static enum err_code
-on_started(void *ctx, const char *id, const char *name, struct err *err)
+enum err_code start_leave_terminal(struct start *start, struct err *err)
 {
-    struct start *start = ctx;
-    enum err_code code = record_launch(start, id, name, err);
-    start->started = code == ERR_OK;
-    if (code != ERR_OK || !start->detach || start->job_pool != NULL) {
-        return code;
-    }
     AUTO_FREE char *log = fsx_path_join(start->config->home, COORDINATOR_LOG_FILE);
     AUTO_FREE char *process = process_describe_self();
-    output_say("the coordinator continues in the background as %s", process);
-    attach_print_help(start->config->home, name, false);
+    output_say("%s continues in the background as %s", start->name, process);
+    if (start->script != NULL) { /* `winnow stop` knows its name only in a job */
+        output_say("its output is in %s; winnow ls lists its sweeps", log);
+    } else {
+        attach_print_help(start->config->home, start->name, start->command != NULL);
+    }
     return background_leave_terminal(&start->background, log, err);
-}
-
-static int run_in_background(struct start *start)
-{
-    int status = 0;
-    start->config->serves_later_sweeps = true;
-    return background_fork(&start->background, &status) ? local_run(start->config)
-                                                        : status;
 }
 
 /* ---- as a job ---- */
@@ -185,20 +164,42 @@ static bool is_local_home(const char *home)
     return !home_is_shared(home) && fsx_exists(db);
 }
 
+/* Compute nodes must mount the working directory. A local home elsewhere is probably on
+ * this machine's own disk, where converting it would not help. */
+static enum err_code check_home_is_reachable(const char *home, struct err *err)
+{
+    struct stat here;
+    struct stat there;
+    if (is_local_home(home) && stat(".", &here) == 0 && stat(home, &there) == 0
+        && here.st_dev != there.st_dev) {
+        return err_set(err, ERR_STATE,
+                       "a coordinator in a job cannot use the local home '%s': run "
+                       "winnow move-home first, or pass --coordinator here",
+                       home);
+    }
+    return ERR_OK;
+}
+
 enum err_code start_share_home(const char *home, struct err *err)
 {
+    AUTO_FREE char *unused = NULL;
     if (home_is_shared(home)) {
         return ERR_OK;
     }
     if (is_local_home(home)) {
-        return err_set(
-            err, ERR_STATE,
-            "a coordinator in a job cannot use the local home '%s': run winnow "
-            "move-home first, or pass --coordinator here",
-            home);
+        if (home_move(home, home, &unused, err) != ERR_OK) {
+            return err_wrap(err, "cannot convert '%s' to a shared home", home);
+        }
+        output_say("converted '%s' to a shared home, so that jobs can use it", home);
+        return ERR_OK;
     }
+    /* It cannot be read until it has been opened for writing. */
+    struct store *store = NULL;
     enum err_code code = fsx_mkdirs(home, 0700, err);
-    return code == ERR_OK ? home_make_shared(home, NULL, err) : code;
+    code = code == ERR_OK ? home_make_shared(home, NULL, err) : code;
+    code = code == ERR_OK ? store_open(home, &store, err) : code;
+    store_close(store);
+    return code;
 }
 
 static enum err_code
@@ -206,6 +207,9 @@ submit_first_job(const char *home, struct launch *launch, struct err *err)
 {
     AUTO_FREE char *real = NULL;
     enum err_code code = fsx_real_path(home, &real, err);
+    if (code == ERR_OK && launch->command != NULL) {
+        code = detached_command_prepare(home, err);
+    }
     code = code == ERR_OK ? coordinator_job_submit(real, launch, err) : code;
     if (code == ERR_AGAIN) {
         output_say("waiting for a submit limit to allow the coordinator's job: %s",
@@ -218,8 +222,9 @@ submit_first_job(const char *home, struct launch *launch, struct err *err)
     if (code == ERR_STATE) {
         output_say("the batch system refused the coordinator's job: %s", err->msg);
         return err_set(err, code,
-                       "it has one CPU and no GPU; give it other arguments with "
-                       "--coordinator-args, or pass --coordinator here");
+                       "after an outage, run the same command again; otherwise change "
+                       "the job (one CPU, no GPU) with --coordinator-args, or pass "
+                       "--coordinator here");
     }
     return code;
 }
@@ -280,45 +285,61 @@ static void print_job_arguments(const struct launch *launch)
                strbuf_cstr(&text));
 }
 
-static int start_first_job(const char *home, struct launch *launch, bool quiet)
+int start_submit_job(const struct start *start)
 {
+    const char *home = start->config->home;
+    struct launch launch = describe_launch(start);
     struct coordinator_job_status job;
     struct err err = { 0 };
-    print_job_arguments(launch);
-    if (submit_first_job(home, launch, &err) != ERR_OK) {
+    print_job_arguments(&launch);
+    if (submit_first_job(home, &launch, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    await_job(home, launch, &job);
+    await_job(home, &launch, &job);
     AUTO_FREE char *text = coordinator_job_status_text(&job);
     output_say("%s", text);
     if (!job.exists) {
-        return report_ended_job(home, launch, quiet);
+        return report_ended_job(home, &launch, start->config->quiet);
     }
-    attach_print_help(home, launch->sweep_name, launch->command != NULL);
+    attach_print_help(home, start->name, start->command != NULL);
     return 0;
 }
 
-static int run_as_job(struct start *start)
+/* ---- sweeps ---- */
+
+static enum err_code
+on_started(void *ctx, const char *id, const char *name, struct err *err)
 {
-    struct local_run_config *config = start->config;
-    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    struct start *start = ctx;
+    const char *home = start->config->home;
+    start->id = mem_strdup(id);
+    start->name = mem_strdup(name);
+    const struct launch launch = describe_launch(start);
+    if ((start->config->has_pool || launch.detached || launch_is_any(home))
+        && launch_record(home, id, &launch, err) != ERR_OK) {
+        return err->code;
+    }
+    return launch.detached && launch.job_pool == NULL ? start_leave_terminal(start, err)
+                                                      : ERR_OK;
+}
+
+static int detach_sweep(struct start *start, struct local_run_config *config)
+{
     struct err err = { 0 };
-    if (start_share_home(config->home, &err) != ERR_OK) {
+    int status = 0;
+    if (start->job_pool == NULL) {
+        config->serves_later_sweeps = true;
+        return background_fork(&start->background, &status) ? local_run(config)
+                                                            : status;
+    }
+    if (check_home_is_reachable(config->home, &err) != ERR_OK
+        || start_share_home(config->home, &err) != ERR_OK) {
         return output_fail(&err);
     }
     config->mode = LOCAL_RUN_SUBMIT_ONLY;
-    int status = local_run(config);
-    if (status != 0 || !start->started) {
-        return status;
-    }
-    if (!launch_read(config->home, &launch)) {
-        err_set(&err, ERR_IO, "cannot read the launch record in '%s'", config->home);
-        return output_fail(&err);
-    }
-    return start_first_job(config->home, &launch, config->quiet);
+    status = local_run(config);
+    return status == 0 && start->id != NULL ? start_submit_job(start) : status;
 }
-
-/* ---- sweeps ---- */
 
 static enum err_code
 on_started_in_command(void *ctx, const char *id, const char *name, struct err *err)
@@ -333,17 +354,18 @@ int start_sweep(const struct opts *opts,
                 const struct launch *earlier,
                 struct local_run_config *config)
 {
-    CLEANUP(start_fini) struct start start = { .config = config, .earlier = earlier };
+    CLEANUP(start_fini)
+    struct start start = { .opts = opts, .config = config, .earlier = earlier };
     struct err err = { 0 };
     int status = 0;
-    if (read_options(&start, opts, earlier, &err) != ERR_OK
+    start.first_pool = first_pool(config, earlier);
+    if (choose_job_pool(&start, &err) != ERR_OK
         || fsx_real_path(".", &start.directory, &err) != ERR_OK) {
         return output_fail(&err);
     }
     AUTO_LAUNCH struct launch own;
     AUTO_FREE char *job_lines = job_command_configure(config, &own);
-    if (job_lines
-        != NULL) { /* a sweep of a detached script, which reports the result */
+    if (job_lines != NULL) { /* in a detached script, which reports the result */
         AUTO_FREE char *unused = NULL;
         struct local_run_config in_command = *config;
         in_command.sweep_id_out = &unused;
@@ -360,171 +382,131 @@ int start_sweep(const struct opts *opts,
                    "machine");
     }
     config->hooks = (struct local_run_hooks){ .started = on_started, .ctx = &start };
-    return start.job_pool != NULL ? run_as_job(&start)
-           : start.detach         ? run_in_background(&start)
-                                  : local_run(config);
+    return opt_given(opts, OPT_DETACH) ? detach_sweep(&start, config)
+                                       : local_run(config);
 }
 
 /* ---- commands ---- */
 
-static void push_word(json_t *words, char *owned_word)
+void start_add_options(const struct opts *opts,
+                       const uint8_t *except,
+                       start_words *words)
 {
-    json_push(words, json_utf8(owned_word));
-    mem_free(owned_word);
-}
-
-/* Without the options that apply only to this start. */
-static json_t *command_words(const struct start_command *self)
-{
-    const struct opts *opts = self->opts;
-    json_t *words = json_array();
-    json_push(words, json_utf8(self->script != NULL ? "optuna" : "run"));
     for (size_t i = 0; i < OPT_NR; i++) {
         enum opt_id id = (enum opt_id)i;
-        size_t before = json_array_size(words);
+        size_t before = words->len;
         struct opt_about about;
         if (!opt_given(opts, id) || !opt_about(commands_find("run"), id, &about)
-            || opts_have(OPTS(START_OPTIONS, OPT_HOME, OPT_NEW, OPT_OUTPUT), id)) {
+            || opts_have(except, id)) {
             continue;
         }
         for (size_t k = 0; k < opts->repeats_len; k++) {
             if (opts->repeats[k].id == id) {
-                push_word(words,
-                          mem_printf("%s=%s", about.name, opts->repeats[k].value));
+                vec_push(words,
+                         mem_printf("%s=%s", about.name, opts->repeats[k].value));
             }
         }
-        if (json_array_size(words) == before) {
-            push_word(words, about.value != NULL
-                                 ? mem_printf("%s=%s", about.name, opts->values[id])
-                                 : mem_strdup(about.name));
+        if (words->len == before) {
+            vec_push(words, about.value != NULL
+                                ? mem_printf("%s=%s", about.name, opts->values[id])
+                                : mem_strdup(about.name));
         }
     }
+}
+
+/* Without the options that apply only to this start. */
+static json_t *command_words(const struct opts *opts, char **script)
+{
+    json_t *words = json_array();
+    start_words options = { 0 };
+    json_push(words, json_utf8(script != NULL ? "optuna" : "run"));
+    start_add_options(opts, OPTS(START_OPTIONS, OPT_HOME, OPT_NEW, OPT_OUTPUT),
+                      &options);
+    for (size_t i = 0; i < options.len; i++) {
+        json_push(words, json_utf8(options.ptr[i]));
+    }
+    vec_destroy_all(&options, mem_free);
     if (opts->args_len > 0) {
         json_push(words, json_utf8("--"));
     }
     for (size_t i = 0; i < opts->args_len; i++) {
         json_push(words, json_utf8(opts->args[i]));
     }
-    for (char **word = self->script; word != NULL && *word != NULL; word++) {
+    for (char **word = script; word != NULL && *word != NULL; word++) {
         json_push(words, json_utf8(*word));
     }
     return words;
 }
 
-static bool is_same_command(const struct start_command *self,
-                            const struct launch *launch)
-{
-    AUTO_JSON json_t *words = command_words(self);
-    return json_equal(words, launch->command)
-           && strcmp(self->directory, launch->directory) == 0
-           && !opt_given(self->opts, OPT_NEW);
-}
-
 /* ERR_LOCKED: the home has another coordinator, or a job that will start one. */
-static enum err_code check_home_is_free(struct start_command *self, struct err *err)
+static enum err_code check_home_is_free(struct start *start, struct err *err)
 {
-    const struct where where = { .home = self->home };
+    const char *home = start->config->home;
+    const struct where where = { .home = home };
     AUTO_LAUNCH struct launch launch;
     struct coordinator_job_status job;
-    bool detach = opt_given(self->opts, OPT_DETACH);
-    IGNORE_ERR(launch_read(self->home, &launch), "then it has no job");
+    bool detach = opt_given(start->opts, OPT_DETACH);
+    IGNORE_ERR(launch_read(home, &launch), "then it has no job");
     if (!detach
-        && (launch.command == NULL || self->script == NULL
-            || detached_command_is_self(self->home, &launch))) {
+        && (launch.command == NULL || start->script == NULL
+            || detached_command_is_self(home, &launch))) {
         return ERR_OK;
     }
-    if (attach_find_job(self->home, &launch, &job, err) != ERR_OK) {
+    if (attach_find_job(home, &launch, &job, err) != ERR_OK) {
         return err->code;
     }
     bool is_active =
         job.exists
-        || (launch.command != NULL && !detached_command_has_ended(self->home, &launch)
-            && detached_command_is_running(self->home));
-    if (is_active && detach && is_same_command(self, &launch)) {
+        || (launch.command != NULL && !detached_command_has_ended(home, &launch)
+            && detached_command_is_running(home));
+    if (is_active && detach && json_equal(start->command, launch.command)
+        && strcmp(start->directory, launch.directory) == 0
+        && !opt_given(start->opts, OPT_NEW)) {
         AUTO_FREE char *text = coordinator_job_status_text(&job);
-        output_say("%s has been started already%s%s", self->name,
+        output_say("%s has been started already%s%s", start->name,
                    job.exists ? "; " : "", job.exists ? text : "");
-        attach_print_help(self->home, self->name, true);
-        self->running_id = mem_strdup(launch.sweep_id);
+        attach_print_help(home, start->name, true);
+        start->id = mem_strdup(launch.sweep_id);
+        start->is_running = true;
         return ERR_OK;
     }
     if (is_active) {
         return err_set(err, ERR_LOCKED,
                        "%s is detached in the home '%s': end it with winnow stop %s, "
                        "or use another --home",
-                       launch.sweep_name, self->home, launch.sweep_name);
+                       launch.sweep_name, home, launch.sweep_name);
     }
-    return detach && !takeover_is_active(self->home)
+    return detach && !takeover_is_active(home)
                    && where_request(&where, "ping", NULL, NULL, NULL) == ERR_OK
                ? err_set(err, ERR_LOCKED, "a coordinator is running in the home '%s'",
-                         self->home)
+                         home)
                : ERR_OK;
 }
 
-enum err_code start_command_place(struct start_command *self, struct err *err)
+enum err_code start_place_command(struct start *start, struct err *err)
 {
-    struct local_run_config config = { .pool = self->pool };
-    CLEANUP(start_fini) struct start start = { .config = &config };
-    bool is_explicit = opt_given(self->opts, OPT_COORDINATOR)
-                       || opt_given(self->opts, OPT_COORDINATOR_ARGS);
-    struct err why = { 0 };
-    enum err_code code = read_options(&start, self->opts, NULL, &why);
-    bool wants_job = code != ERR_OK || start.job_pool != NULL;
-    if (fsx_real_path(".", &self->directory, err) != ERR_OK) {
+    bool is_explicit = opt_given(start->opts, OPT_COORDINATOR)
+                       || opt_given(start->opts, OPT_COORDINATOR_ARGS);
+    start->command = command_words(start->opts, start->script);
+    if (fsx_real_path(".", &start->directory, err) != ERR_OK) {
         return err->code;
     }
-    if (code == ERR_OK || !is_explicit) {
-        enum err_code in_use = check_home_is_free(self, &why);
-        if (in_use != ERR_OK
-            && self->script != NULL) { /* it cannot share a coordinator */
-            return err_set(err, in_use, "%s", why.msg);
-        }
-        code = code != ERR_OK ? code : in_use;
+    enum err_code in_use = check_home_is_free(start, err);
+    if (start->is_running || (in_use != ERR_OK && start->script != NULL)) {
+        return in_use; /* a script cannot share a coordinator */
     }
-    if (!wants_job || self->running_id != NULL) {
-        return ERR_OK;
+    enum err_code code = choose_job_pool(start, err);
+    if (start->job_pool != NULL && in_use != ERR_OK && in_use != ERR_LOCKED) {
+        return in_use; /* a job may be running this command already */
     }
-    if (code == ERR_OK && is_local_home(self->home)) {
-        code = err_set(&why, ERR_STATE,
-                       "a coordinator in a job cannot use the local home '%s' before "
-                       "winnow move-home",
-                       self->home);
+    if (start->job_pool != NULL) {
+        code = in_use != ERR_OK ? in_use
+                                : check_home_is_reachable(start->config->home, err);
     }
-    if (code == ERR_OK) {
-        self->job_pool = mem_take(&start.job_pool);
-    } else if (is_explicit) {
-        return err_set(err, code, "%s", why.msg);
-    } else {
-        output_say("staying on this machine: %s", why.msg);
+    if (code == ERR_OK || is_explicit) {
+        return code;
     }
+    output_say("staying on this machine: %s", err->msg);
+    mem_free(mem_take(&start->job_pool));
     return ERR_OK;
-}
-
-int start_command_submit(const struct start_command *self, const char *id)
-{
-    AUTO_JSON json_t *words = command_words(self);
-    AUTO_LAUNCH struct launch last;
-    struct err err = { 0 };
-    IGNORE_ERR(launch_read(self->home, &last), "then jobs are numbered from 1");
-    struct launch launch = { .sweep_id = id,
-                             .sweep_name = self->name,
-                             .command = words,
-                             .directory = self->directory,
-                             .first_pool = self->pool,
-                             .pool = self->pool,
-                             .detached = true,
-                             .job_pool = self->job_pool,
-                             .job_number = last.job_number };
-    if (start_share_home(self->home, &err) != ERR_OK
-        || detached_command_prepare(self->home, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    return start_first_job(self->home, &launch, false);
-}
-
-void start_command_fini(struct start_command *self)
-{
-    mem_free(self->directory);
-    mem_free(self->job_pool);
-    mem_free(self->running_id);
 }

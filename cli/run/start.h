@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* start.h – where the coordinator of `winnow run` and `winnow resume` runs: in the
- * foreground, in the background, as a batch job, or nowhere because one is running
- * already. */
+/* start.h – where a sweep, a workflow or an Optuna script runs: in the foreground, in
+ * the background, in batch jobs, or nowhere because it is running already. */
 #ifndef CLI_RUN_START_H
 #define CLI_RUN_START_H
 
 #include "base/err.h"
+#include "base/vec.h"
+#include "cli/background.h"
 #include "cli/io/opt.h"
 #include "cli/local_run.h"
 #include "coordinator/launch/launch.h"
@@ -20,30 +21,38 @@ int start_sweep(const struct opts *opts,
  * `config` leaves open. Borrows. */
 void start_config_from(const struct launch *launch, struct local_run_config *config);
 
-/* A workflow or an Optuna script. Both resume when they are run again, so with --detach
- * the coordinator's jobs do just that (job_command.h). */
-struct start_command {
+struct start {
     /* Set by the caller; borrowed. */
-    const struct opts *opts; /* those of `winnow run` */
-    char **script;           /* the rest of `winnow optuna`; NULL: it is a workflow */
-    const char *home;
-    const char *name; /* for `winnow stop` */
-    const char *pool; /* its first one; NULL: none */
-    /* Set by start_command_place. */
-    char *directory;
-    char *job_pool;   /* NULL: it runs on this machine */
-    char *running_id; /* of its launch, if it is detached already, which has been
-                         printed */
+    const struct opts *opts;
+    const struct local_run_config *config;
+    const struct launch *earlier; /* that a sweep continues; NULL: none */
+    char **script;                /* the rest of `winnow optuna`; else NULL */
+    /* Owned. */
+    char *id, *name;
+    char *first_pool, *job_pool, *directory; /* as in struct launch */
+    json_t *command;
+    bool is_running; /* the same command is detached already, as `id` */
+    struct background background;
 };
 
-/* Checks the options and the home. Where a job is only the default and is not possible,
- * the command stays on this machine. */
-enum err_code start_command_place(struct start_command *self, struct err *err) MUST_USE;
-/* With job_pool: submits the first job and waits for it; gives the exit status. */
-int start_command_submit(const struct start_command *self, const char *id);
-void start_command_fini(struct start_command *self);
-
-/* Creates a home that jobs can use, unless it exists. */
+/* For a workflow or a script, once `name` and `first_pool` are set. Both resume when
+ * they are run again, so the coordinator's jobs do just that (job_command.h). Where a
+ * job is only the default and is not possible, the command stays on this machine. */
+enum err_code start_place_command(struct start *start, struct err *err) MUST_USE;
+/* Creates a home that jobs can use, or converts a local one, which must be closed. */
 enum err_code start_share_home(const char *home, struct err *err) MUST_USE;
+/* With job_pool and `id`: submits the first job and waits for it; gives the exit
+ * status. */
+int start_submit_job(const struct start *start);
+/* Without job_pool, in the child of `background`. */
+enum err_code start_leave_terminal(struct start *start, struct err *err) MUST_USE;
+void start_fini(struct start *start);
+
+typedef VEC(char *) start_words; /* owned */
+/* Appends the given options of `winnow run` as "--name" or "--name=value". `except` is
+ * made by OPTS. */
+void start_add_options(const struct opts *opts,
+                       const uint8_t *except,
+                       start_words *words);
 
 #endif

@@ -12,17 +12,13 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "base/sys/fsx.h"
-#include "base/sys/process.h"
 #include "base/text.h"
-#include "cli/background.h"
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/job_command.h"
 #include "cli/run/start.h"
 #include "cli/workflow/host.h"
 #include "cli/workflow/view.h"
-#include "coordinator/launch/coordinator_job.h"
 #include "coordinator/launch/pool_setup.h"
 #include "coordinator/local_cluster/takeover.h"
 #include "core/spec/pool_spec.h"
@@ -41,13 +37,11 @@ struct runner {
     struct progress progress;
     bool may_host;
     struct local_run_config config; /* of the host */
-    char *pool;                     /* the file's first one; NULL: none */
     struct host *host;              /* NULL: another process has the coordinator */
     bool was_connected;
     bool is_lost;     /* … and that has been reported */
     bool must_detach; /* as soon as a step runs */
-    struct background background;
-    struct start_command start;
+    struct start start;
     bool needs_job; /* a step must run, and start.job_pool is set */
 };
 
@@ -98,9 +92,9 @@ static enum err_code choose_pools(struct runner *self, struct err *err)
         }
     }
     self->config.has_pool = self->config.pool != NULL || first.len > 0;
-    if (self->config.pool == NULL && self->pool == NULL && first.len > 0) {
-        self->pool = strbuf_take(&first);
-        self->config.pool = all_have_pools ? NULL : self->pool;
+    if (self->config.pool == NULL && self->start.first_pool == NULL && first.len > 0) {
+        self->start.first_pool = strbuf_take(&first);
+        self->config.pool = all_have_pools ? NULL : self->start.first_pool;
     }
     return ERR_OK;
 }
@@ -133,16 +127,15 @@ static enum err_code start_host(struct runner *self, struct err *err)
         || choose_pools(self, err) != ERR_OK) {
         return err->code;
     }
-    if (self->start.job_pool != NULL
-        && start_share_home(self->where->home, err) != ERR_OK) {
-        return err->code;
-    }
     check_environment(self);
     if (self->call.run.continued == NULL) { /* a pause would cancel pending jobs */
         step_sweeps_pause(self->call.run.resolver, self->where->home);
     }
     resolver_disconnect(self->call.run.resolver);
     if (self->start.job_pool != NULL) {
+        if (start_share_home(self->where->home, err) != ERR_OK) {
+            return err->code;
+        }
         self->needs_job = true;
         return err_set(err, ERR_STATE, "the call continues in a job");
     }
@@ -191,21 +184,14 @@ static enum err_code on_connect(void *ctx, struct err *err)
 
 static enum err_code leave_terminal(struct runner *self, struct err *err)
 {
-    AUTO_FREE char *log = fsx_path_join(self->where->home, COORDINATOR_LOG_FILE);
-    AUTO_FREE char *process = process_describe_self();
     self->must_detach = false;
     self->progress.tty = false;
     if (call_run_flush(&self->call.run, err) != ERR_OK) {
         return err->code;
     }
-    output_say(
-        "the workflow continues in the background as %s, with its output in %s; "
-        "follow it with the same command without --detach, or end it with winnow "
-        "stop %.8s",
-        process, log, self->call.run.id);
     IGNORE_ERR(view_result(&self->call, "running", NULL, self->format),
                "it continues anyway");
-    return background_leave_terminal(&self->background, log, err);
+    return start_leave_terminal(&self->start, err);
 }
 
 static enum err_code on_tick(void *ctx, struct err *err)
@@ -244,9 +230,9 @@ static int submit_job(struct runner *self)
     struct call *call = &self->call;
     struct err err = { 0 };
     offer_warn_of_pool(self->opts, true);
-    int status = call_run_end(&call->run, "SCHEDULED", &err) == ERR_OK
-                     ? start_command_submit(&self->start, call->run.id)
-                     : output_fail(&err);
+    enum err_code code = call_run_end(&call->run, "SCHEDULED", &err);
+    self->start.id = mem_strdup(call->run.id);
+    int status = code == ERR_OK ? start_submit_job(&self->start) : output_fail(&err);
     const char *state = status == 0              ? "running"
                         : status == EXIT_REFUSED ? "refused"
                                                  : "failed";
@@ -302,31 +288,21 @@ static enum err_code read_options(struct runner *self, struct err *err)
     return output_format_get(opts, &self->format, err);
 }
 
-static enum err_code choose_place(struct runner *self, struct err *err)
-{
-    if (self->must_detach && choose_pools(self, err) != ERR_OK) {
-        return err->code;
-    }
-    self->start = (struct start_command){
-        .opts = self->opts,
-        .home = self->where->home,
-        .name = resolver_file(self->call.run.resolver)->workflow->name,
-        .pool = self->config.pool != NULL ? self->config.pool : self->pool,
-    };
-    return start_command_place(&self->start, err);
-}
-
 static int run_file(struct runner *self)
 {
     struct err err = { 0 };
     if (self->may_host) {
         pool_warn_idle_gpus(NULL, self->config.pool, output_say);
-        if (choose_place(self, &err) != ERR_OK) {
+        self->start.name =
+            mem_strdup(resolver_file(self->call.run.resolver)->workflow->name);
+        self->start.first_pool = mem_strdup(self->config.pool);
+        if ((self->must_detach && choose_pools(self, &err) != ERR_OK)
+            || start_place_command(&self->start, &err) != ERR_OK) {
             return output_fail(&err);
         }
     }
-    if (self->start.running_id != NULL) {
-        self->call.run.id = mem_take(&self->start.running_id);
+    if (self->start.is_running) {
+        self->call.run.id = mem_take(&self->start.id);
         return view_result(&self->call, "running", NULL, self->format);
     }
     int status = run_call(self);
@@ -347,6 +323,7 @@ int workflow_run(const struct opts *opts,
     AUTO_FREE char *job_lines = NULL;
     struct runner self = { .opts = opts,
                            .where = where,
+                           .start = { .opts = opts, .config = &self.config },
                            .may_host = local != NULL,
                            .must_detach = opt_given(opts, OPT_DETACH) };
     struct err err = { 0 };
@@ -354,7 +331,7 @@ int workflow_run(const struct opts *opts,
     if (read_options(&self, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    if (self.must_detach && !background_fork(&self.background, &status)) {
+    if (self.must_detach && !background_fork(&self.start.background, &status)) {
         return status;
     }
     if (local != NULL) {
@@ -379,8 +356,7 @@ int workflow_run(const struct opts *opts,
     call_init(&self.call);
     status = run_file(&self);
     call_fini(&self.call);
-    start_command_fini(&self.start);
-    mem_free(self.pool);
+    start_fini(&self.start);
     return status;
 }
 

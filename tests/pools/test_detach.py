@@ -4,6 +4,7 @@
 import os
 import re
 import signal
+import tempfile
 
 from lab import equal, grid, main, process_alive, wait_for
 
@@ -71,7 +72,34 @@ def errors_reach_the_terminal(lab):
         lab.fails("run", "s.yaml", "--pool", kind, "--set", f"{key}=[a-b]",
                   says="must list names of environment variables")
     lab.fails("run", "s.yaml", "--detach", "--pool", "pbs", says="pass --time")
-    lab.fails("run", "s.yaml", "--detach", "--pool", "slurm", status=1, says="winnow move-home")
+
+
+def refused_job(lab):
+    os.chmod(lab.write("down", '#!/bin/sh\n[ "$1" != ask ]\n'), 0o755)
+    return ["--detach", "--coordinator", "job", "--pool", lab.path("down"), "--time", "1h"]
+
+
+def local_home_is_converted_for_a_job(lab):
+    run = ["run", lab.write("s.yaml", grid("s", 2, 1)), "--http", "none"]
+    lab.winnow(*run)
+    before = lab.json("trials", "s")
+    lab.write("s.yaml", grid("t", 1, 1))
+    for notices in (1, 0):
+        err = lab.winnow(*run, *refused_job(lab), status=1).err
+        assert "refused the coordinator's job" in err, err
+        equal(err.count("to a shared home"), notices)
+    equal(lab.json("trials", "s"), before)
+    parent = "/var/tmp" if lab.folder.startswith("/dev/shm") else "/dev/shm"
+    with tempfile.TemporaryDirectory(dir=parent) as other:
+        if os.stat(other).st_dev != os.stat(lab.folder).st_dev:
+            lab.winnow(*run, "--home", other)
+            lab.fails(*run, "--home", other, *refused_job(lab), status=1, says="winnow move-home")
+
+
+def home_is_readable_before_a_script_starts(lab):
+    lab.env["WINNOW_PYTHON"] = "true"
+    assert "refused" in lab.winnow("optuna", *refused_job(lab), "tune.py", status=1).err
+    equal(lab.json("ls"), [])
 
 
 def start_with_pool(lab):
@@ -144,4 +172,5 @@ def running_locally_cancels_the_jobs(lab):
 main(each_sweep_remembers_its_pool, running_locally_cancels_the_jobs,
      returns_attaches_and_finishes, stays_for_a_later_sweep, errors_reach_the_terminal,
      jobs_outlive_the_terminal, stop_cancels_jobs_without_a_coordinator,
-     a_backup_remembers_the_pool)
+     a_backup_remembers_the_pool,
+     local_home_is_converted_for_a_job, home_is_readable_before_a_script_starts)
