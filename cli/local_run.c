@@ -292,7 +292,7 @@ static void on_tick(uv_timer_t *timer)
         show(local);
     }
     if (is_running(local)
-        && (local->config->serves_later_sweeps
+        && (local->config->serves_later_sweeps || local->config->keeps_pool
             || local->config->mode == LOCAL_RUN_CONTINUE)) {
         check_unattended(local);
     }
