@@ -74,7 +74,7 @@ static void batch_system_destroy(struct batch_system *batch_system)
 static char *last_line(struct str text)
 {
     struct str line = { 0 };
-    struct str last = STR_LIT("it said nothing");
+    struct str last = STR_LIT("");
     while (str_split_next(&text, '\n', &line)) {
         line = str_trim(line);
         last = line.len > 0 ? line : last;
@@ -103,7 +103,13 @@ static char *describe_failure(struct run *run, const struct subprocess_result *r
         return mem_printf("'%s %s' took longer than %d s", run->call->program,
                           run->call->words.ptr[0], CALL_MS / 1000);
     }
-    return last_line(strbuf_str(&run->err));
+    if (str_trim(strbuf_str(&run->err)).len > 0) {
+        return last_line(strbuf_str(&run->err));
+    }
+    return mem_printf("'%s %s' ended with %s %d", run->call->program,
+                      run->call->words.ptr[0],
+                      result->signal != 0 ? "signal" : "exit status",
+                      result->signal != 0 ? result->signal : (int)result->status);
 }
 
 static void tell(struct run *run, const struct subprocess_result *result)
@@ -112,12 +118,15 @@ static void tell(struct run *run, const struct subprocess_result *result)
     bool exited =
         result->start_error == NULL && !result->timed_out && result->signal == 0;
     bool ok = exited && result->status == 0;
+    bool terminated = !result->timed_out
+                      && (result->signal == SIGTERM || result->status == 128 + SIGTERM);
     AUTO_FREE char *failure = ok ? NULL : describe_failure(run, result);
     struct pool_answer answer = { .pool = run->call->pool,
                                   .call = run->call->call,
                                   .jobs = run->call->jobs.ptr,
                                   .jobs_len = run->call->jobs.len,
                                   .ok = ok,
+                                  .terminated = terminated,
                                   .limited =
                                       exited && result->status == POOL_EXIT_LIMIT,
                                   .text = ok ? strbuf_cstr(&run->out) : failure };

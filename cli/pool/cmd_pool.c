@@ -103,6 +103,9 @@ static int list_pools(const struct opts *opts)
         || request(opts, "pools", NULL, &pools, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    if (format == OUTPUT_TABLE) {
+        wait_reasons_warn(pools, output_say);
+    }
     AUTO_JSON json_t *rows =
         format == OUTPUT_JSON ? json_incref(pools) : rows_of(pools, format);
     output_rows(rows, columns, ARRAY_LEN(columns), format, output_width(), &out);

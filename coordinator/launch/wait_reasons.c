@@ -49,6 +49,18 @@ static char *pool_reason(const json_t *pool)
                                      why[0] != '\0' ? ": " : "", why);
 }
 
+void wait_reasons_warn(const json_t *pools, warn_fn *warn)
+{
+    for (size_t i = 0; i < json_array_size(pools); i++) {
+        const json_t *pool = json_array_get(pools, i);
+        const char *error =
+            json_str(pool, json_int(pool, "fails") > 0 ? "last" : "cause");
+        if (error != NULL && json_str(pool, "last") != NULL) {
+            warn("pool '%s': %s", json_text(pool, "name"), error);
+        }
+    }
+}
+
 static void set_cause(json_t *sweep, const json_t *pool, const char *reason)
 {
     const char *of = json_text(pool, "sweep");
@@ -74,7 +86,7 @@ char *wait_reason_coordinator_job(const struct where *where)
     AUTO_LAUNCH struct launch launch = { .json = NULL };
     struct coordinator_job_status job;
     return where->connect == NULL && launch_read(where->home, &launch)
-                   && launch.job_pool != NULL
+                   && launch.job_pool != NULL && launch.halted == NULL
                    && coordinator_job_status(&launch, &job, NULL) == ERR_OK
                    && job.exists
                ? coordinator_job_status_text(&job)
@@ -95,8 +107,10 @@ static void set_coordinator_cause(const struct where *where, json_t *sweep)
                 && launch.detached))) {
         AUTO_FREE char *command = launch_resume_command(is_of_command ? &last : &launch,
                                                         json_text(sweep, "name"));
-        cause = mem_printf("continue with %s%s%s", command, is_halted ? "; " : "",
-                           is_halted ? last.halted : "");
+        cause = mem_printf("continue with %s", command);
+        if (is_halted) {
+            where->warn("%s: %s", json_text(sweep, "name"), last.halted);
+        }
     }
     json_put_optional(sweep, "cause", cause);
 }
@@ -114,6 +128,7 @@ void wait_reasons_add(const struct where *where, json_t *sweeps)
         || where_request(where, "pools", NULL, &pools, NULL) != ERR_OK) {
         return;
     }
+    wait_reasons_warn(pools, where->warn);
     for (size_t i = 0; i < json_array_size(pools); i++) {
         const json_t *pool = json_array_get(pools, i);
         AUTO_FREE char *reason = pool_reason(pool);

@@ -98,6 +98,17 @@ static void note_numbers(struct pools *pools, uint32_t pool, uint32_t job)
     pools->next_job = job >= pools->next_job ? job + 1 : pools->next_job;
 }
 
+/* Jobs that were queued with faulty setup commands would stop the corrected pool. */
+static void cancel_outdated_jobs(struct pool *pool, const struct pool_spec *spec)
+{
+    const char *former = pool->spec->before != NULL ? pool->spec->before : "";
+    bool differs = strcmp(former, spec->before != NULL ? spec->before : "") != 0;
+    for (size_t i = 0; differs && i < pool->jobs.len; i++) {
+        struct pool_job *job = pool->jobs.ptr[i];
+        job->leaving = job->leaving || !job->spoke;
+    }
+}
+
 static enum err_code
 apply_pool(struct pools *pools, const struct record *record, struct err *err)
 {
@@ -118,6 +129,8 @@ apply_pool(struct pools *pools, const struct record *record, struct err *err)
         pool->key = said->pool;
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&pools->list, pool);
+    } else {
+        cancel_outdated_jobs(pool, spec);
     }
     pool_spec_destroy(pool->spec);
     mem_free(pool->text);

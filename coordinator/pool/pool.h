@@ -183,6 +183,7 @@ struct pool_answer {
     size_t jobs_len;
     bool ok;
     bool limited;     /* it failed at a submit limit: the job was not submitted */
+    bool terminated;  /* by SIGTERM, as all processes are when a job ends */
     const char *text; /* the pool program's output, or why it failed */
 };
 

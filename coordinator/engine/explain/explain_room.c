@@ -37,6 +37,18 @@ job_is_awaited(const struct pool *pool, const struct pool_job *job, struct mono 
     return !job->connected && !job->leaving && !refused && !pool_job_is_lost(job, now);
 }
 
+static bool has_usable_agent(const struct engine *engine)
+{
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
+        if (agent_is_usable(item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* One reason for each pool that might bring agents. */
 static void tell_pool(const struct asking *ask, const struct pool *pool)
 {
@@ -75,6 +87,9 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
                     "pool '%s' will submit another job soon; the last one failed: %s",
                     pool->spec->name, pool->last_words),
                 NULL);
+    } else if (!pool->leaving && !pool->unused && !has_usable_agent(ask->engine)) {
+        because(ask, EXPLAIN_JOBS,
+                mem_printf("pool '%s' will submit a job soon", pool->spec->name), NULL);
     }
 }
 
@@ -94,12 +109,8 @@ bool why_jobs(const struct asking *ask)
 bool why_no_agent(const struct asking *ask)
 {
     size_t connected = map_u64_len(&ask->engine->peers);
-    size_t pos = 0;
-    void *item = NULL;
-    while (map_u64_next(&ask->engine->peers, &pos, NULL, &item)) {
-        if (agent_is_usable(item)) {
-            return false;
-        }
+    if (has_usable_agent(ask->engine)) {
+        return false;
     }
     size_t before = ask->out->reasons.len;
     tell_drained(ask, &(struct resources){ 0 });

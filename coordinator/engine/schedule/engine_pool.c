@@ -371,7 +371,7 @@ void engine_on_pool_response(struct engine *engine,
         pool->limit_warned = true;
         engine_warn(effects, mem_printf("pool '%s' has reached a submit limit: %s",
                                         pool->spec->name, response->text));
-    } else if (pool != NULL && !limited && !response->ok) {
+    } else if (pool != NULL && !limited && !response->ok && !response->terminated) {
         engine_warn(effects,
                     mem_printf("pool '%s': %s", pool->spec->name, response->text));
     } else if (was_healthy && pool->fails > 0 && pool->last_words != NULL) {

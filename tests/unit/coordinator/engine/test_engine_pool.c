@@ -288,6 +288,33 @@ static void test_why_a_trial_waits(void **state)
     rig_fini(&rig);
 }
 
+static void test_waiting_before_the_first_job(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    pool(&rig, POOL_VERB_ADD, NULL, "{kind: slurm}");
+    rig_submit(&rig, SWEEP);
+    EXPECT(&rig, "s", OF_SWEEP, { EXPLAIN_JOBS, "will submit a job soon", NULL });
+    rig_fini(&rig);
+}
+
+static void test_changed_setup_replaces_pending_jobs(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    size_t answered = 0;
+    begin(&rig, "{kind: slurm, before: a}", SWEEP);
+    serve(&rig, &answered, 5000);
+    pool(&rig, POOL_VERB_ADD, NULL, "{kind: slurm, before: a, max_jobs: 99}");
+    serve(&rig, &answered, 5000);
+    assert_int_equal(count_calls(&rig, POOL_BACK), 0);
+    pool(&rig, POOL_VERB_ADD, NULL, "{kind: slurm, before: b, max_jobs: 99}");
+    serve(&rig, &answered, 5000);
+    assert_int_equal(count_calls(&rig, POOL_BACK), 1);
+    rig_fini(&rig);
+}
+
 /* Job 1 is preempted and runs again at b, while job 2 starts at a. */
 static void test_jobs_change_places(void **state)
 {
@@ -549,6 +576,8 @@ int main(void)
         TEST(test_nothing_stays_when_sweeps_are_over),
         TEST(test_refusals_are_told),
         TEST(test_why_a_trial_waits),
+        TEST(test_waiting_before_the_first_job),
+        TEST(test_changed_setup_replaces_pending_jobs),
         TEST(test_jobs_change_places),
         TEST(test_a_files_pool_follows_it),
         TEST(test_a_pool_taken_out_of_the_file),
