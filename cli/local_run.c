@@ -163,6 +163,7 @@ static void local_end(struct local *local, int status)
     local->phase = LOCAL_ENDING;
     local->status = status;
     progress_clear(&local->progress);
+    coordinator_refuse_work(local->cluster.coordinator);
     local_cluster_shutdown(&local->cluster);
     if (local->has_pool) {
         pool_end(local);
@@ -479,6 +480,7 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
         if (local->config->mode != LOCAL_RUN_CONTINUE) {
             warn_changed_project(local, true);
         }
+        announce_end(local, NULL);
         local_end(local, 0);
         return;
     }

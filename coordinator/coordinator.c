@@ -745,6 +745,11 @@ void coordinator_shutdown(struct coordinator *c, bool drain)
     coordinator_wake(c);
 }
 
+void coordinator_refuse_work(struct coordinator *c)
+{
+    c->is_exiting = true;
+}
+
 const char *coordinator_http_address(const struct coordinator *c)
 {
     return c->http != NULL ? c->http_ops->address(c->http) : NULL;

@@ -167,6 +167,9 @@ size_t coordinator_attempts_live(const struct coordinator *c);
  * keep their state and go on with the next coordinator. May be called again with drain
  * false. */
 void coordinator_shutdown(struct coordinator *c, bool drain);
+/* For one that has decided to exit, but may take a while: requests to submit or resume
+ * a sweep fail with ERR_CLOSED from now on, as they would a moment later. */
+void coordinator_refuse_work(struct coordinator *c);
 
 /* Ends it: writes what was decided (unless the store failed or is full), closes
  * sockets, threads and store, removes winnow.sock; `closed` (may be NULL) once when the

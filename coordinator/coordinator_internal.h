@@ -165,6 +165,7 @@ struct coordinator {
     struct s3_reads *s3_reads;   /* … as here */
     unsigned works;              /* suggestions and the collector on the pool */
     bool drained;                /* on_drained was called */
+    bool is_exiting;             /* see coordinator_refuse_work */
 
     enum coordinator_phase phase;
     unsigned links_open;

@@ -7,6 +7,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/shell_word.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
@@ -15,7 +16,12 @@
 #include "coordinator/launch/coordinator_job.h"
 #include "coordinator/launch/detached_command.h"
 #include "coordinator/local_cluster/takeover.h"
+#include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
+
+#define EXIT_POLL_MS 100
+/* From a coordinator's last response until it has released the home. */
+#define RELEASE_MS_MAX 30000
 
 void attach_print_help(const char *home, const char *name, bool is_command)
 {
@@ -32,6 +38,36 @@ void attach_print_help(const char *home, const char *name, bool is_command)
                 is_command ? "" : strbuf_cstr(&word), strbuf_cstr(&options),
                 strbuf_cstr(&word), strbuf_cstr(&options), log);
     output_chatter(strbuf_cstr(&out));
+}
+
+static bool is_exiting(const struct where *where)
+{
+    AUTO_JSON json_t *response = NULL;
+    return where_request(where, "ping", NULL, &response, NULL) == ERR_OK
+           && json_flag(response, "exiting");
+}
+
+static bool is_closing(const struct where *where)
+{
+    AUTO_LOOK struct look *look = NULL;
+    return where_request(where, "ping", NULL, NULL, NULL) != ERR_OK
+           && look_open(where, &look, NULL) == ERR_OK && look_is_held(look);
+}
+
+void attach_await_exit(const char *home)
+{
+    const struct where where = { .home = home };
+    if (!is_exiting(&where)) {
+        return;
+    }
+    output_say("waiting for the previous coordinator to exit");
+    while (is_exiting(&where)) {
+        clock_sleep_ms(EXIT_POLL_MS);
+    }
+    struct mono deadline = mono_add_ms(clock_mono(), RELEASE_MS_MAX);
+    while (is_closing(&where) && mono_before(clock_mono(), deadline)) {
+        clock_sleep_ms(EXIT_POLL_MS);
+    }
 }
 
 /* The unfinished sweep that the command means; NULL: there is none. */
@@ -55,9 +91,10 @@ static json_t *find_sweep(const struct local_run_config *config,
 }
 
 /* As when starting: a file that differs from the sweep's is refused, and a pause ends.
- */
+ * `pool` replaces the pool with its name; may be NULL. */
 static int submit_again(const struct local_run_config *config,
                         const struct where *where,
+                        const char *pool,
                         bool is_held)
 {
     AUTO_FREE char *id = NULL;
@@ -66,7 +103,7 @@ static int submit_again(const struct local_run_config *config,
         struct local_run_config submitting = *config;
         submitting.mode = LOCAL_RUN_SUBMIT_ONLY;
         submitting.has_pool = true;
-        submitting.pool = NULL;
+        submitting.pool = pool;
         submitting.quiet = true;
         submitting.sweep_id_out = &id;
         return local_run(&submitting);
@@ -76,24 +113,71 @@ static int submit_again(const struct local_run_config *config,
     }
     struct ev_submit submit = spec_file_submit(config->file, false);
     submit.text = config->spec->text;
-    return where_submit(where, &submit, NULL, &err) == ERR_OK ? 0 : output_fail(&err);
+    enum err_code code = where_submit(where, &submit, NULL, &err);
+    if (code == ERR_OK && pool != NULL) {
+        AUTO_JSON json_t *args = json_object_with("do", "add");
+        json_put_str(args, "text", pool);
+        code = where_request(where, "pool", args, NULL, &err);
+    }
+    return code == ERR_OK ? 0 : output_fail(&err);
+}
+
+static bool is_same(const char *given, const char *stored)
+{
+    return given != NULL && stored != NULL && strcmp(given, stored) == 0;
+}
+
+/* The command's pool if it is the launch's with other options; else NULL. */
+static const char *
+changed_pool(const struct opts *opts, const char *pool, const struct launch *launch)
+{
+    AUTO_POOL_SPEC struct pool_spec *given = NULL;
+    AUTO_POOL_SPEC struct pool_spec *stored = NULL;
+    if (!opt_given(opts, OPT_POOL) || is_same(pool, launch->pool)) {
+        return NULL;
+    }
+    if (launch->pool != NULL && launch->command == NULL
+        && pool_spec_parse(pool, "pool", &given, NULL) == ERR_OK
+        && pool_spec_parse(launch->pool, "pool", &stored, NULL) == ERR_OK
+        && is_same(given->name, stored->name)) {
+        return pool;
+    }
+    output_say("the sweep keeps its pools; winnow pool add changes or adds one");
+    return NULL;
+}
+
+/* For later coordinators. The launch is read again, because its jobs also write it. */
+static int record_pool(const char *home, const char *sweep_id, const char *pool)
+{
+    AUTO_LAUNCH struct launch launch;
+    struct err err = { 0 };
+    output_say("the pool's new jobs use the changed options");
+    if (!launch_read(home, &launch)) {
+        return 0;
+    }
+    launch.first_pool = pool;
+    launch.pool = pool;
+    return launch_record(home, sweep_id, &launch, &err) == ERR_OK ? 0
+                                                                  : output_fail(&err);
 }
 
 static void warn_of_other_options(const struct opts *opts,
                                   const struct local_run_config *config,
                                   const struct launch *launch)
 {
+    const char *in_effect[OPT_NR] = {
+        [OPT_LISTEN] = launch->listen,
+        [OPT_HTTP] = launch->http,
+        [OPT_COORDINATOR] = launch->job_pool != NULL ? "job" : "here",
+        [OPT_SLOTS] = config->pool != NULL ? opts->values[OPT_SLOTS] : NULL,
+    };
     struct opts unused = *opts;
-    if (config->pool != NULL) {
-        unused.values[OPT_SLOTS] = NULL; /* it is compared as a part of the pool */
+    for (size_t i = 0; i < OPT_NR; i++) {
+        if (is_same(opts->values[i], in_effect[i])) {
+            unused.values[i] = NULL;
+        }
     }
     offer_warn_unused(&unused, OPT_HTTP);
-    if (config->pool != NULL
-        && (launch->pool == NULL || strcmp(launch->pool, config->pool) != 0)) {
-        output_say(
-            "the sweep keeps the pool options that it was started with; winnow pool "
-            "add changes them");
-    }
 }
 
 static int follow_to_end(const struct local_run_config *config,
@@ -115,8 +199,9 @@ enum err_code attach_find_job(const char *home,
                               struct err *err)
 {
     *job = (struct coordinator_job_status){ .exists = false };
-    if (launch->job_pool == NULL || !fsx_is_dir(launch->directory)
-        || detached_command_has_ended(home, launch)) {
+    /* The job of a halted launch may still be listed, but runs no sweep any more. */
+    if (launch->job_pool == NULL || launch->halted != NULL
+        || !fsx_is_dir(launch->directory) || detached_command_has_ended(home, launch)) {
         return ERR_OK;
     }
     return coordinator_job_status(launch, job, err) == ERR_OK
@@ -133,6 +218,7 @@ bool attach(const struct opts *opts,
     AUTO_LAUNCH struct launch launch;
     struct coordinator_job_status job = { .exists = false };
     struct err err = { 0 };
+    attach_await_exit(config->home);
     bool is_detached = launch_read(config->home, &launch) && launch.detached;
     if (!detach && !is_detached && !home_is_shared(config->home)) {
         return false;
@@ -157,7 +243,11 @@ bool attach(const struct opts *opts,
         return false;
     }
     AUTO_FREE char *text = coordinator_job_status_text(&job);
-    *status_out = submit_again(config, &where, is_held);
+    const char *pool = changed_pool(opts, config->pool, &launch);
+    *status_out = submit_again(config, &where, pool, is_held);
+    if (*status_out == 0 && pool != NULL) {
+        *status_out = record_pool(config->home, json_text(sweep, "id"), pool);
+    }
     if (*status_out != 0) {
         return true;
     }

@@ -25,4 +25,7 @@ enum err_code attach_find_job(const char *home,
 /* Prints how to watch and stop a detached sweep, or a command with several sweeps. */
 void attach_print_help(const char *home, const char *name, bool is_command);
 
+/* If the home's coordinator is exiting, waits until another one can start. */
+void attach_await_exit(const char *home);
+
 #endif

@@ -59,6 +59,7 @@
 #define SUBMIT_RETRY_MS 10000
 
 #define KEEPS_FAILING "the coordinator keeps failing, see " COORDINATOR_LOG_FILE
+#define NO_WORK       "the coordinator exited when no sweep was running"
 
 struct job {
     const char *home;
@@ -90,9 +91,15 @@ static bool read_launch(struct job *job)
     return true;
 }
 
-static void save_launch(const struct job *job)
+/* A repeated `winnow run` may have changed the rest of the launch. */
+static void save_counters(const struct job *job)
 {
-    IGNORE_ERR(launch_write(job->home, &job->launch, NULL), "it only limits restarts");
+    AUTO_LAUNCH struct launch launch;
+    if (launch_read(job->home, &launch)) {
+        launch.job_starts = job->launch.job_starts;
+        launch.job_yields = job->launch.job_yields;
+        IGNORE_ERR(launch_write(job->home, &launch, NULL), "they only limit restarts");
+    }
 }
 
 /* Until `winnow resume`, no job becomes the coordinator. */
@@ -148,7 +155,7 @@ static void note_progress(struct job *job)
 {
     if (job->launch.job_starts > 0) {
         job->launch.job_starts = 0;
-        save_launch(job);
+        save_counters(job);
     }
 }
 
@@ -167,7 +174,7 @@ static bool should_yield(struct job *job, struct pool_activity activity)
     output_say(
         "making room for the pool's pending jobs; the first one to start takes over");
     job->launch.job_yields++;
-    save_launch(job);
+    save_counters(job);
     return true;
 }
 
@@ -201,9 +208,7 @@ static int64_t hand_over_ms(const struct launch *launch)
 static void on_ending(void *ctx, const char *failure)
 {
     const struct job *job = ctx;
-    if (failure != NULL) {
-        halt(job->home, failure);
-    }
+    halt(job->home, failure != NULL ? failure : NO_WORK);
 }
 
 /* False: a standby or a command still holds it when this job's time is up. */
@@ -325,9 +330,7 @@ static void on_standby_ending(void *ctx, const char *failure)
 {
     const struct standby_run *self = ctx;
     AUTO_LAUNCH struct launch launch;
-    if (failure != NULL) {
-        halt(self->home, failure);
-    }
+    halt(self->home, failure != NULL ? failure : NO_WORK);
     if (launch_read(self->home, &launch) && launch.job_pool != NULL) {
         coordinator_job_withdraw(&launch);
     }

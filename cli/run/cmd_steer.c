@@ -10,6 +10,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
+#include "cli/run/attach.h"
 #include "cli/run/resume.h"
 #include "coordinator/launch/detached_command.h"
 #include "project/inputs/inputs.h"
@@ -184,6 +185,7 @@ int cmd_resume(const struct opts *opts)
     json_put_str(args, "cause", "resumed from the command line");
     enum err_code code = where_request(&where, "resume", args, &answer, &err);
     if (code == ERR_CLOSED && where.connect == NULL) {
+        attach_await_exit(where.home);
         opt_warn_unused(
             opts, OPTS(OPT_OUTPUT),
             "when resume starts a coordinator; use winnow best -o afterwards");

@@ -86,6 +86,13 @@ enum err_code requests_submit_check(const struct coordinator *c,
     return sweep_experiments_check(c->home, submit->text, err);
 }
 
+static void check_not_exiting(struct json_reader *r, const struct coordinator *c)
+{
+    if (c->is_exiting) {
+        json_reader_fail(r, ERR_CLOSED, "the coordinator is exiting");
+    }
+}
+
 enum err_code on_submit(const struct request *request, struct err *err)
 {
     AUTO_ORIGIN_ARGS struct origin_args held = { .tags = NULL };
@@ -102,6 +109,7 @@ enum err_code on_submit(const struct request *request, struct err *err)
     json_read_opt_str(&r, "imports_error", &submit.imports_error);
     const struct home_caller caller = request_caller(request);
     origin_read(&r, &caller, &held, &submit.origin);
+    check_not_exiting(&r, request->c);
     enum err_code code = json_reader_end(&r);
     if (code == ERR_OK) {
         code = requests_submit_check(request->c, &submit, err);
@@ -155,6 +163,9 @@ steer(const struct request *request, enum steer_verb verb, struct err *err)
     json_read_opt_bool(&r, "drain", &ev.drain);
     if (ev.drain && verb != STEER_STOP) {
         json_reader_fail(&r, ERR_INVALID, "drain: only valid with 'stop'");
+    }
+    if (verb == STEER_RESUME) {
+        check_not_exiting(&r, request->c);
     }
     return steer_read(request, &r, &ev);
 }

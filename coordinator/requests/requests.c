@@ -74,6 +74,9 @@ enum err_code on_ping(const struct request *request, struct err *err)
         json_put_str(value, "listen", coordinator_endpoint(c));
         json_put_bool(value, "keys", c->links[LINK_TCP].has_keys);
     }
+    if (c->is_exiting) {
+        json_put_bool(value, "exiting", true);
+    }
     return reply_plain(request, value, err);
 }
 

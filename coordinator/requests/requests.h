@@ -2,6 +2,7 @@
 /* requests.h – what clients may ask a coordinator, as verb and JSON arguments.
  *
  *   ping     {}                     {"home_id", "agents": connected, "attempts": live,
+ *                                   "exiting"?: it accepts no more work,
  *                                   "listen"?: endpoint on TCP, "keys"?: it asks for
  * them} version  {}                     {"program", "protocol": "1.1"} submit {"text":
  * the sweep file, "source"?: its name for messages, "mlproject"?: text of the project's
