@@ -20,6 +20,7 @@
 #include "coordinator/requests/removals.h"
 #include "coordinator/wiring.h"
 #include "store/access/snapshot.h"
+#include "store/home_place.h"
 #include "store/store.h"
 
 #define REPLY_TOKEN 1
@@ -64,9 +65,13 @@ static enum err_code reply_find(struct outbox *outbox, char **json_out, struct e
     return code;
 }
 
+/* Agents that are not worth waiting for get the shortest lease. */
+#define ABSENT_LEASE_MS 1
+
 static enum err_code steer_store(struct store *store,
                                  struct engine *engine,
                                  const struct ev_steer *steer,
+                                 bool expires_agents,
                                  char **json_out,
                                  struct err *err)
 {
@@ -84,6 +89,12 @@ static enum err_code steer_store(struct store *store,
                                 .who = store_owner(),
                                 .time_ms = event.wall.ms };
     audit->request = control_audit_step(engine, &event, &audit->who, &effects);
+    if (expires_agents) {
+        struct event tick = { .kind = EV_TICK,
+                              .now = mono_add_ms(event.now, ABSENT_LEASE_MS),
+                              .wall = event.wall };
+        engine_step(engine, &tick, &effects);
+    }
     outbox_add(outbox, &effects);
     enum err_code code = commit_all(store, outbox, audit, err);
     track_op_destroy(audit);
@@ -111,7 +122,11 @@ enum err_code coordinator_offline_steer(const char *home,
 {
     struct store *store = NULL;
     struct engine *engine = NULL;
-    struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT,
+    /* The agents report to the original, so a copy's trials would never end. */
+    bool expires_agents = steer->verb == STEER_STOP && home_is_unadopted_copy(home);
+    struct wiring_options options = { .lease_ms = expires_agents
+                                                      ? ABSENT_LEASE_MS
+                                                      : COORDINATOR_LEASE_MS_DEFAULT,
                                       .no_jobs = true };
     bool dry_run = (steer->verb == STEER_RETRY && steer->retry.dry_run)
                    || (steer->verb == STEER_EDIT && steer->edit.dry_run);
@@ -121,7 +136,7 @@ enum err_code coordinator_offline_steer(const char *home,
     }
     code = wiring_engine(store, &options, &engine, err);
     if (code == ERR_OK) {
-        code = steer_store(store, engine, steer, json_out, err);
+        code = steer_store(store, engine, steer, expires_agents, json_out, err);
         engine_destroy(engine);
     }
     store_close(store);

@@ -103,6 +103,7 @@ def copy_leaves_coordinator_and_jobs_alone(lab):
     run = start_project(lab, lab.path("scratch"), *pool(lab))
     wait_for("a complete copy", lambda: copy_is_readable(lab))
     lab.winnow("stop", "s")
+    equal((lab.counts("s")["running"], lab.counts("s")["cancelled"]), (0, 1))
     lab.winnow("run", "first.yaml", "--new", "--http", "none")
     equal(lab.state("s"), "stopped")
     enter(lab, "a")
