@@ -446,6 +446,7 @@ static enum err_code check_home_is_free(struct start *start, struct err *err)
     AUTO_LAUNCH struct launch launch;
     struct coordinator_job_status job;
     bool detach = opt_given(start->opts, OPT_DETACH);
+    attach_await_exit(home);
     IGNORE_ERR(launch_read(home, &launch), "then it has no job");
     if (!detach
         && (launch.command == NULL || start->script == NULL
