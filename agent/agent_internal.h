@@ -18,6 +18,7 @@
 #include "agent/machine/node_usage.h"
 #include "agent/machine/nodes.h"
 #include "agent/machine/resources.h"
+#include "agent/metrics/duplicates.h"
 #include "agent/metrics/metric_line.h"
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/sweep_file.h"
@@ -122,6 +123,7 @@ struct trial {
     uint64_t cpu_ms;       /* … and what it had used then */
     struct helper_attempt process;
     struct output outputs[2];
+    struct duplicates duplicates;
     struct metric_names *names;
     struct metric_points points;
     struct follow *follow;  /* its metrics files; NULL: none */
@@ -398,6 +400,11 @@ enum err_code output_open(struct output *output,
 void output_finish(struct output *output);
 /* Tells the core the points that were found, and the log what was remarked on them. */
 void trial_tell_found(struct trial *trial);
+/* Passes points to the core, without those that the other source has reported. */
+void trial_record_points(struct trial *trial,
+                         enum point_source source,
+                         const struct agent_point *points,
+                         size_t len);
 /* Both outputs have finished: tells the metrics that waited for a line to come. */
 void outputs_end(struct trial *trial);
 /* Before its program starts: continues the steps and series of the earlier attempt. */

@@ -282,16 +282,41 @@ static void tell_hits(struct trial *trial)
     }
 }
 
+static void feed_points(struct trial *trial, struct metric_points *points, bool flush)
+{
+    struct agent_event event = { .kind = AGENT_EV_POINTS, .serial = trial->serial };
+    event.as.points = (struct agent_ev_points){ .points = points->items.ptr,
+                                                .len = points->items.len,
+                                                .flush = flush };
+    if (points->items.len > 0 || flush) {
+        agent_feed(trial->agent, &event);
+    }
+    vec_fini(&points->items);
+}
+
+void trial_record_points(struct trial *trial,
+                         enum point_source source,
+                         const struct agent_point *points,
+                         size_t len)
+{
+    struct metric_points kept = { 0 };
+    vec_reserve(&kept.items, len);
+    for (size_t i = 0; i < len; i++) {
+        if (trial->sweep->spec->rules >= 5) {
+            duplicates_add(&trial->duplicates, source, &points[i], &kept);
+        } else {
+            vec_push(&kept.items, points[i]);
+        }
+    }
+    feed_points(trial, &kept, source == POINT_LOGGED && len > 0);
+}
+
 /* Tells the core the points that were found. */
 static void tell_points(struct trial *trial)
 {
-    if (trial->points.items.len > 0) {
-        struct agent_event event = { .kind = AGENT_EV_POINTS, .serial = trial->serial };
-        event.as.points.points = trial->points.items.ptr;
-        event.as.points.len = trial->points.items.len;
-        agent_feed(trial->agent, &event);
-        vec_reset(&trial->points.items);
-    }
+    trial_record_points(trial, POINT_PRINTED, trial->points.items.ptr,
+                        trial->points.items.len);
+    vec_reset(&trial->points.items);
     tell_hits(trial);
 }
 
@@ -380,6 +405,9 @@ void trial_metrics_end(struct trial *trial)
     uint64_t before = trial->log.size;
     struct metric_note note;
     size_t next = 0;
+    struct metric_points waiting = { 0 };
+    duplicates_finish(&trial->duplicates, &waiting);
+    feed_points(trial, &waiting, false);
     while (trial->resumed && keeps_state(trial)
            && metric_names_resume_warning(trial->names, &next, &note)) {
         report_note(trial, &note);

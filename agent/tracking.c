@@ -189,6 +189,9 @@ static bool has_room(const struct trial *trial, const struct mirror_answer *said
 static void record_points(struct trial *trial, const struct mirror_answer *said)
 {
     VEC(struct agent_point) points = { 0 };
+    if (said->points.len > 0) {
+        outputs_catch_up(trial); /* so that all trials see both in the same order */
+    }
     for (size_t i = 0; i < said->points.len; i++) {
         const struct mirror_point *from = &said->points.ptr[i];
         struct agent_point point = { 0 };
@@ -199,13 +202,7 @@ static void record_points(struct trial *trial, const struct mirror_answer *said)
             vec_push(&points, point);
         }
     }
-    if (points.len > 0) {
-        struct agent_event event = { .kind = AGENT_EV_POINTS, .serial = trial->serial };
-        event.as.points = (struct agent_ev_points){ .points = points.ptr,
-                                                    .len = points.len,
-                                                    .flush = true };
-        agent_feed(trial->agent, &event);
-    }
+    trial_record_points(trial, POINT_LOGGED, points.ptr, points.len);
     vec_fini(&points);
 }
 

@@ -74,6 +74,7 @@ static void trial_free(struct trial *trial)
     process_close(trial);
     prepare_leave(&trial->wait);
     trial_log_fini(&trial->log);
+    duplicates_fini(&trial->duplicates);
     metric_names_destroy(trial->names);
     mirror_destroy(trial->mirror);
     run_files_destroy(trial->files);

@@ -60,9 +60,10 @@ static struct ignore *read_ignore(const char *project)
 }
 
 /* The user's own directory often has more than the program. A home cannot be copied,
- * and environments and data are not worth it for a copy that only holds a config file.
+ * and environments and data are not worth it for a copy that the user has not asked
+ * for.
  */
-static void link_large_directories(const struct trial *trial)
+static void link_large_entries(const struct trial *trial)
 {
     const struct prepared *prepared = trial->prepared;
     bool implied = trial->sweep->spec->project.copying == PROJECT_COPYING_AUTO;
@@ -71,11 +72,15 @@ static void link_large_directories(const struct trial *trial)
     while (dir_next(&dir)) {
         AUTO_FREE char *path = fsx_path_join(prepared->directory, dir.name);
         bool is_own = ignore_matches(NULL, dir.name, true); /* .git, __pycache__ */
-        if (is_own || !fsx_is_dir(path)) {
+        bool weighs = !trial->sweep->spec->project.needs_copy;
+        if (is_own || (!weighs && !fsx_is_dir(path))) {
             continue;
         }
         bool is_large =
-            entry_is_environment(path) || ignore_matches(ignore, dir.name, true);
+            entry_is_environment(path)
+            || (weighs ? !ignored_data_is_small(prepared->directory, dir.name)
+                             || holds(path, trial->sweep->checkpoint_path)
+                       : ignore_matches(ignore, dir.name, true));
         if ((implied && is_large) || is_home(trial->agent, path)) {
             work_copies_link(prepared->copies, dir.name);
         }
@@ -115,11 +120,11 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     struct prepared *prepared = trial->prepared;
     bool packaged = prepared->project.fd >= 0;
     *dir_out = prepared->directory;
-    if (!packaged && trial->sweep->spec->config != NULL
-        && project->copying != PROJECT_COPYING_ON) {
+    if (!packaged && project->copying != PROJECT_COPYING_ON) {
         prepared->shared_dir = prepared->directory;
     }
-    if (!project_copies(project, packaged)) {
+    /* Agents get the effect of `keep_files`, not the key. */
+    if (!project_copies(project, packaged) && trial->sweep->kept_bytes == 0) {
         return ERR_OK;
     }
     if (prepared->copies == NULL) {
@@ -132,7 +137,7 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
         work_copies_inherit_group(prepared->copies, trial->sweep->directory);
         add_left_out(trial);
         if (!packaged) {
-            link_large_directories(trial);
+            link_large_entries(trial);
             work_copies_keep_outer_links(prepared->copies);
         }
     }

@@ -81,10 +81,7 @@ log_metric(struct trial *trial, const struct request *r, struct strbuf *reply)
         strbuf_addf(reply, "error: more than %d metric names in one attempt",
                     METRIC_NAMES_LOGGED_MAX);
     } else {
-        struct agent_event event = { .kind = AGENT_EV_POINTS, .serial = trial->serial };
-        event.as.points =
-            (struct agent_ev_points){ .points = &point, .len = 1, .flush = true };
-        agent_feed(trial->agent, &event);
+        trial_record_points(trial, POINT_LOGGED, &point, 1);
         strbuf_adds(reply, "ok");
     }
 }

@@ -160,17 +160,29 @@ bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out
            && write_watch_trial_finished(&trial->prepared->shared, scan_out);
 }
 
+static const char *remedy(const struct trial *trial)
+{
+    const struct command_template *command = trial->sweep->spec->command;
+    for (size_t i = 0; i < command_words_len(command); i++) {
+        if (strcmp(command_word(command, i), "winnow.optuna_runner") == 0) {
+            return "put trial.number in its name, or pass --slots 1";
+        }
+    }
+    return trial->project == NULL
+               ? "write to {artifacts}, or add `keep_files: true` to run trials in "
+                 "copies"
+               : "write to {artifacts}, or add `project: {copy: true}`";
+}
+
 /* An agent's log is rarely read, so the warning goes to the sweep. */
 void work_files_report_shared(struct trial *trial, struct write_scan *scan)
 {
     AUTO_FREE char *path = write_watch_compare(&trial->prepared->shared, scan);
-    if (path == NULL) {
-        return;
+    if (path != NULL) {
+        AUTO_FREE char *text =
+            mem_printf("'%s' was overwritten by several trials, so it may not be the "
+                       "best trial's, and concurrent trials may read each other's; %s",
+                       show_path(path).text, remedy(trial));
+        trial_set_tag(trial, TAG_FILES_SHARED, text);
     }
-    AUTO_FREE char *text = mem_printf(
-        "'%s' was overwritten by several trials, so it is not the best trial's, and "
-        "concurrent trials may read each other's; write to {artifacts}, or add "
-        "`project: {copy: true}`",
-        show_path(path).text);
-    trial_set_tag(trial, TAG_FILES_SHARED, text);
 }

@@ -289,6 +289,7 @@ struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
     struct metric_names *names = metric_names_create();
     unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
     names->legacy = spec->rules < 4;
+    names->ignores_global_step = spec->rules < 5;
     names->splits_epochs = sweep_spec_splits_epochs(spec);
     for (size_t i = 0; i < (names->legacy ? 1 : results_len(spec)); i++) {
         const struct objective *result = results_at(spec, i);

@@ -94,7 +94,7 @@ void kept_files_locate(struct look *look,
 
 void kept_files_warn(struct look *look, const json_t *sweep)
 {
-    static const char *const warnings[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED,
+    static const char *const warnings[] = { TAG_FILES_DISCARDED,
                                             TAG_FILES_OUTDATED_AGENT };
     for (size_t i = 0; i < ARRAY_LEN(warnings); i++) {
         const char *text = json_str(json_object_get(sweep, "tags"), warnings[i]);
@@ -120,14 +120,7 @@ void kept_files_warn_gone(struct look *look, const json_t *best, const char *nam
     AUTO_JSON json_t *files =
         written > 0 ? list_files(look, json_text(best, "run_id"), false) : NULL;
     long long number = json_int(best, "number");
-    AUTO_JSON json_t *sweep = NULL;
-    IGNORE_ERR(look_ask(look, "show", "ref", name, &sweep, NULL),
-               "then it has no tags");
-    const char *shared = json_str(json_object_get(sweep, "tags"), TAG_FILES_SHARED);
-    if (shared != NULL) {
-        output_say("%s. `winnow reproduce %s/%lld` writes the best trial's again",
-                   shared, name, number);
-    } else if (json_array_size(files) < written) {
+    if (json_array_size(files) < written) {
         output_say("%s files that trial %lld wrote were not kept; `winnow reproduce "
                    "%s/%lld` writes them again",
                    json_array_size(files) > 0 ? "some" : "the", number, name, number);

@@ -108,6 +108,7 @@ void spec_read_keep_files(struct spec_item item, struct sweep_spec *spec)
         spec_map_end(&map);
     }
     keep->best = is_on && keep->bytes > 0 ? keep->best : 0;
+    spec->project.keeps_files = keep->given && keep->best > 0;
 }
 
 uint64_t sweep_spec_kept_bytes(const struct sweep_spec *spec)

@@ -152,7 +152,7 @@ void project_fini(struct project *project)
 bool project_copies(const struct project *project, bool packaged)
 {
     return project->copying == PROJECT_COPYING_AUTO
-               ? packaged || project->needs_copy
+               ? packaged || project->needs_copy || project->keeps_files
                : project->copying == PROJECT_COPYING_ON;
 }
 

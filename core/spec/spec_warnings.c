@@ -13,6 +13,7 @@
 #include "core/spec/spec_param.h"
 #include "core/spec/spec_space.h"
 
+#include "core/metric_name.h"
 #include <string.h>
 
 enum {
@@ -357,6 +358,19 @@ look_at_space(struct spec_item slip, struct spec_item hint, bool python, bool ty
     }
 }
 
+static void look_at_goal(struct spec_item objective)
+{
+    const struct yaml_node *metric = spec_get(objective, "metric").node;
+    bool known = false;
+    if (metric != NULL && !spec_has_value(spec_get(objective, "goal"))
+        && metric_is_max(str_from(metric->text), &known) && known) {
+        spec_fail(objective,
+                  "'%.*s' is minimised, because the objective has no goal; add 'goal: "
+                  "max' if higher is better, or else 'goal: min'",
+                  QUOTE_BYTES_MAX, metric->text);
+    }
+}
+
 void spec_find_warnings(const char *text,
                         size_t len,
                         const char *source,
@@ -380,6 +394,11 @@ void spec_find_warnings(const char *text,
     look_at_space(spec_get(slip, "space"), spec_get(hint, "space"), uses_wandb(hint),
                   spec_keeps_spelling(spec_get(hint, "spelling")));
     look_at_bools(hint);
+    look_at_goal(spec_get(hint, "objective"));
+    struct spec_item several = spec_get(hint, "objectives");
+    for (size_t i = 0; several.node != NULL && i < several.node->len; i++) {
+        look_at_goal(spec_at(several, several.node->items[i]));
+    }
 }
 
 bool spec_lacks_spelling_key(const char *text, size_t len)

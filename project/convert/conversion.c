@@ -236,7 +236,6 @@ void conversion_write_objectives(struct conversion *c)
     } else if (request->goals_len > len) {
         conversion_refuse(c, "--goal", "there are more goals than objectives");
     }
-    bool has_read = false;
     for (size_t i = 0; i < len && !c->refused; i++) {
         const char *own = i < c->objectives.len ? c->objectives.ptr[i].metric : NULL;
         c->draft.metric =
@@ -245,18 +244,14 @@ void conversion_write_objectives(struct conversion *c)
         const char *read = own != NULL && strcmp(own, c->draft.metric) == 0
                                ? c->objectives.ptr[i].read
                                : NULL;
-        has_read = has_read || read != NULL;
-        strbuf_addf(&list, ", {metric: %s, goal: %s%s%s}",
+        c->draft.read = text_or(read, "last");
+        strbuf_addf(&list, ", {metric: %s, goal: %s, read: %s}",
                     draft_text(&c->draft, c->draft.metric), c->draft.goal,
-                    read != NULL ? ", read: " : "", text_or(read, ""));
+                    c->draft.read);
     }
     if (len > 1 && !c->refused) {
         c->draft.metric = NULL;
         draft_add_key(&c->draft, "objectives",
                       draft_keep(&c->draft, "[%s]", strbuf_cstr(&list) + 2), "");
-    } else if (has_read && !c->refused) {
-        c->draft.metric = NULL;
-        draft_add_key(&c->draft, "objective",
-                      draft_keep(&c->draft, "%s", strbuf_cstr(&list) + 2), "");
     }
 }

@@ -23,7 +23,9 @@ enum {
 
 void draft_init(struct draft *draft)
 {
-    *draft = (struct draft){ .name = "sweep", .metric = "loss", .goal = "min" };
+    *draft = (struct draft){
+        .name = "sweep", .metric = "loss", .goal = "min", .read = "last"
+    };
     arena_init(&draft->texts, SIZE_MAX); /* the inputs are bounded */
 }
 
@@ -351,7 +353,7 @@ void draft_print(const struct draft *draft, struct strbuf *out)
     if (draft->metric != NULL) {
         strbuf_adds(out, "objective: {metric: ");
         spec_print_text(draft->metric, out);
-        strbuf_addf(out, ", goal: %s}\n\n", draft->goal);
+        strbuf_addf(out, ", goal: %s, read: %s}\n\n", draft->goal, draft->read);
     }
     strbuf_adds(out, "space:\n");
     print_rows(draft->space.ptr, draft->space.len, "  ", out);

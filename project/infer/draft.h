@@ -27,6 +27,7 @@ struct draft {
     const char *name;                /* of the sweep */
     const char *metric;              /* the objective; NULL: a key has `objectives` */
     const char *goal;                /* min or max */
+    const char *read;                /* objective.read */
     VEC(const char *) title;         /* paragraphs of the comment at the top */
     VEC(const char *) command_notes; /* paragraphs above the command */
     VEC(const char *) words; /* of the command, quoted; none: it has no command */

@@ -167,6 +167,17 @@ static void write_sources(struct inference *init)
     }
 }
 
+/* A program that keeps its best epoch ends with worse ones by design. */
+static const char *choose_read(const struct inference *init)
+{
+    return contains_any(
+               strbuf_str(&init->source),
+               "restore_best_weights=True|load_best_model_at_end=True|save_best_only="
+               "True|early_stopping_rounds=|.early_stopping(|load_state_dict(best")
+               ? "best"
+               : "last";
+}
+
 void objective_draft(struct inference *init)
 {
     const struct inferred_objective *objective = &init->objective;
@@ -180,6 +191,7 @@ void objective_draft(struct inference *init)
     }
     draft->metric = draft_keep(draft, "%s", objective->metric);
     draft->goal = objective->max ? "max" : "min";
+    draft->read = choose_read(init);
     const char *note = draft_keep(
         draft, "%s%s%s%s",
         objective->sure ? "" : DRAFT_CHECK "is this the metric to optimise? ",

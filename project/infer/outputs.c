@@ -17,6 +17,7 @@
 #include "project/infer/meaning.h"
 #include "project/infer/python.h"
 #include "project/infer/source_path.h"
+#include "project/package/entry_kind.h"
 #include "project/package/ignore.h"
 
 /* A larger project takes too long to copy for each trial. */
@@ -316,14 +317,43 @@ static bool is_linked(const char *path)
     return linked;
 }
 
+static bool is_inside(const char *path)
+{
+    return path[0] != '/' && path[0] != '~' && strstr(path, "..") == NULL;
+}
+
+static bool leaves_project(struct inference *init)
+{
+    return str_contains(strbuf_str(&init->source), "../")
+           || strstr(inference_command(init), "../") != NULL;
+}
+
+/* Each trial would overwrite a model that the program saves under a fixed name. */
+static void keep_saved_model(struct inference *init)
+{
+    struct access accesses[ACCESSES_MAX];
+    size_t len = find_accesses(init, accesses);
+    const char *note = NULL;
+    for (size_t i = 0; i < len; i++) {
+        char *path = accesses[i].path;
+        if (accesses[i].is_write && strpbrk(path, "{*") == NULL && is_inside(path)
+            && entry_is_saved_model(path)) {
+            note =
+                draft_keep(&init->draft,
+                           "trials run in copies; the best five keep their %s", path);
+        }
+        mem_free(path);
+    }
+    if (note != NULL && !leaves_project(init)) {
+        draft_add_key(&init->draft, "keep_files", "true", note);
+    }
+}
+
 static void protect_shared_file(struct inference *init, const char *path)
 {
     struct draft *draft = &init->draft;
-    bool is_inside = path[0] != '/' && path[0] != '~' && strstr(path, "..") == NULL;
-    bool leaves_project = str_contains(strbuf_str(&init->source), "../")
-                          || strstr(inference_command(init), "../") != NULL;
-    if (is_inside
-        && (init->config_in_place || (!leaves_project && is_small_project()))) {
+    if (is_inside(path)
+        && (init->config_in_place || (!leaves_project(init) && is_small_project()))) {
         init->copy_project = !init->config_in_place || is_linked(path);
         vec_push(
             &draft->command_notes,
@@ -372,10 +402,6 @@ static void keep_outputs(struct inference *init)
     if (list.len > 0) {
         draft_add_key(draft, "artifacts", draft_keep(draft, "[%s]", strbuf_cstr(&list)),
                       "kept from each trial's temporary copy of the project");
-    } else if (contains_any(strbuf_str(&init->source), "save|dump(")) {
-        vec_push(&draft->command_notes, "Files that a trial saves in its copy of the "
-                                        "project are deleted afterwards. "
-                                        "To keep them, list them in `artifacts`.");
     }
 }
 
@@ -426,6 +452,8 @@ void outputs_separate(struct inference *init)
     const char *shared = uses_run_directory ? NULL : find_shared_file(init);
     if (shared != NULL) {
         protect_shared_file(init, shared);
+    } else if (!uses_run_directory && !init->config_in_place) {
+        keep_saved_model(init);
     }
     if (init->config_in_place || init->copy_project) {
         keep_outputs(init);

@@ -14,6 +14,7 @@
 #include "core/logged_param.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/states.h"
+#include "core/work_files.h"
 
 /* Trials that are read from each end of the sweep. */
 #define WINDOW_TRIALS 50
@@ -258,6 +259,8 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_tags(reader, run, sweep);
     put_first(warnings, "values",
               json_str(json_object_get(run, "tags"), "winnow.other_values"));
+    put_first(warnings, "files",
+              json_str(json_object_get(run, "tags"), TAG_FILES_SHARED));
     sample.since_ms = program_edit_time(reader, sweep);
     AUTO_JSON json_t *trials = read_trials(&sample, false);
     size_t len = json_array_size(trials);

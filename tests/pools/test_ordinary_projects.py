@@ -154,6 +154,8 @@ def the_same_everywhere(make):
             equal(values(lab), {4: 28, 1: 7, 3: 21}, case)
             fetch = re.search(r"^  winnow (artifacts .*)", printed, re.M)
             equal(bool(fetch), bool(where), f"a command for the files of {case}")
+            if not interrupt:
+                equal("'out/model.pt' was overwritten" in printed, not where, case)
             if where:
                 equal(files(lab), {x: ["out/model.pt"] for x in (4, 1, 3)}, case)
                 lab.winnow(*shlex.split(fetch.group(1)))
@@ -212,7 +214,7 @@ def test_large_ignored_data(lab):
     lab.write("p/data/result", "")
     write_project(lab, "p", f"{PYTHON} train.py",
                   "factor = 1\nopen('data/result', 'w').write(str(x))")
-    equal(run(lab, "p", "--new", site=site).count("data/result' was overwritten"), 1)
+    assert "data/result' was overwritten" in run(lab, "p", "--new", site=site)
     assert "data/result' was overwritten" in lab.winnow("best", "s").err
 
 
@@ -227,6 +229,15 @@ def test_ignored_models_of_an_earlier_run(lab):
     equal(values(lab), {4: 4, 1: 1, 3: 3})
     equal(files(lab), {x: ["last.pth", "out/model.pt"] for x in (4, 1, 3)})
     equal([os.path.getsize(path) for path in earlier], [LARGE, LARGE])
+
+
+def test_local_trials_keep_files_on_request(lab):
+    os.truncate(lab.write("p/rows.csv", ""), LARGE)
+    write_project(lab, "p", f"{PYTHON} train.py", "factor = int(os.path.islink('rows.csv'))",
+                  "keep_files: true")
+    assert "overwritten" not in run(lab, "p")
+    equal(values(lab), {4: 4, 1: 1, 3: 3})
+    equal(files(lab), {x: ["out/model.pt"] for x in (4, 1, 3)})
 
 
 def test_checkpoints_are_not_copied(lab):
@@ -262,7 +273,7 @@ def test_copies_keep_the_group(lab):
 
 
 TESTS = (*map(the_same_everywhere, PROJECTS), test_which_files_are_kept, test_large_ignored_data,
-         test_ignored_models_of_an_earlier_run,
+         test_ignored_models_of_an_earlier_run, test_local_trials_keep_files_on_request,
          test_checkpoints_are_not_copied, test_workflow_with_a_link, test_copies_keep_the_group)
 with ThreadPoolExecutor(4) as threads:  # they mostly wait for jobs
     list(threads.map(main, TESTS))

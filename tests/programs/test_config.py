@@ -237,8 +237,9 @@ def test_links_and_shared_files(lab):
 
     lab.write("p q/.winnowignore", "outputs/\n")
     os.utime(lab.write("p q/outputs/best", ""), (1, 1))
-    shared = run(lab, project(lab, "sh -c 'echo $$ > outputs/best; sleep 0.02; sh train.sh base.yaml'"))
-    equal(shared.err.count("outputs/best' was overwritten"), 1, shared.err)
+    command = "sh -c 'echo $$ > outputs/best; sleep 0.02; sh train.sh base.yaml'"
+    shared = run(lab, project(lab, command))
+    equal(shared.out.count("outputs/best' was overwritten"), 1, shared)
 
 
 def test_yaml_1_1_values_and_integer_keys(lab):

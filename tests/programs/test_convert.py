@@ -149,9 +149,9 @@ def wandb_settings(lab):
     lab.write("fit.py", 'print(f"val_acc={acc}")')
     lab.write("below.yaml", f"seed: 1\nsweep: {sweep}")
     out = convert(lab, "below.yaml", "python3", "fit.py").out
-    assert "python3 fit.py --x={x}" in out and "{metric: val_acc, goal: max}" in out, out
+    assert "python3 fit.py --x={x}" in out and "{metric: val_acc, goal: max," in out, out
     out = convert(lab, "--metric=a", "below.yaml", "--goal", "max", "--metric", "loss").out
-    assert "[{metric: a, goal: max}, {metric: loss, goal: min}]" in out, out
+    assert "[{metric: a, goal: max, read: last}, {metric: loss, goal: min, read: last}]" in out, out
     lab.fails("convert", lab.write("two.yaml", f"a: {sweep}\nb: {sweep}"), says=["'a'", "'b'"])
     lab.fails("convert", "--goal", "up", "below.yaml", says="min or max")
     lab.fails("convert", "below.yaml", "--goal=min", "--goal=min", says="more goals")
@@ -280,7 +280,7 @@ def hydra_sweeper_config(lab):
               "hydra.mode=RUN hydra.run.dir=outputs/{trial}-{run_id}-{attempt}")
         for line in ("lr: {float: [0.0001, 1.0], scale: log}", "width: {int: [16, 64], step: 16}",
                      "depth: {int: [1, 4]}", "drop: {float: [0.0, 0.2], step: 0.1}",
-                     "model: [big, small]", "{metric: val_acc, goal: max}", "{trials: 12}",
+                     "model: [big, small]", "{metric: val_acc, goal: max,", "{trials: 12}",
                      "{sampler: random, seed: 7}", "{parallel: 3}"):
             assert line in result.out, (line, result)
         assert "hydra.sweeper.storage: ignored" in result.err, result
@@ -369,7 +369,7 @@ def hydra_return_value(lab):
     lab.fails("convert", "--metric", "a", *command, says="2 objectives")
     # The direction belongs to the return value, not to a metric that is merely printed.
     hydra_project(lab, "-val_loss")
-    assert "{metric: return_value, goal: max}" in convert(lab, "conf/search/optuna.yaml").out
+    assert "{metric: return_value, goal: max," in convert(lab, "conf/search/optuna.yaml").out
 
 
 def hydra_printed_value_may_differ(lab):

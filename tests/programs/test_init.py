@@ -309,10 +309,12 @@ def objectives(lab):
             ("m = {'accuracy': f}\nprint(f'loss={x}')\nprint(f'{k}: {v}')\n", "{metric: accuracy,"),
             ("x.backward()\nprint(f'Reward: {x}')\n", "CHECK: is this the metric"),
             ("logs['eval_return'] = x\nwandb.log({'speed': 1, **logs})\n",
-             "{metric: eval_return, goal: max}", "metrics: [wandb]"),
+             "{metric: eval_return, goal: max, read: last}", "metrics: [wandb]"),
             ("w = SummaryWriter('tb')\nstats = {'return': x}\nw.add_scalar(f'eval/mean_{k}s', v)\n",
              "eval/mean_returns", "goal: max", "{tensorboard: tb}"),
-            ("log = {'loss': x}\nlog.update({'val_' + k: v})\n", "{metric: val_loss, goal: min}"),
+            ("log = {'loss': x}\nlog.update({'val_' + k: v})\n", "{metric: val_loss, goal: min,"),
+            ("Stop(restore_best_weights=True)\nprint(f'val_loss={x}')\n", "read: best}"),
+            ("joblib.dump(m, 'm.pkl')\nprint(f'val_loss={x}')\n", "keep_files: true"),
             ("print(self)\nself.r['test_auc'] = x\nprint(f'Test set AUC: {x}')\n",
              "{metric: Test set AUC,")):
         script(lab, options(LR) + text)
@@ -322,7 +324,7 @@ n, avg_reward = 10, -a.lr
 print(f"Reward: {n}")
 print(f"Evaluation over {n} episodes: {avg_reward}")
 """)
-    Draft(lab).has("{metric: avg_reward, goal: max}")
+    Draft(lab).has("{metric: avg_reward, goal: max, read: last}")
     for trial in run_and_compare(lab):
         equal(trial["value"], -trial["params"]["lr"])
 
@@ -351,7 +353,7 @@ with open(os.path.join(args.log_dir, "log.csv"), "w") as file:
     writer.writerow(["epoch", "val_acc"])
     writer.writerow([1, args.lr])
 """)
-    Draft(lab).has("{metric: val_acc, goal: max}")
+    Draft(lab).has("{metric: val_acc, goal: max, read: last}")
     for trial in run_and_compare(lab):
         equal(trial["value"], trial["params"]["lr"])
 
@@ -394,7 +396,8 @@ model:
     equal(draft.arguments, "fit --config c.yaml --model.dropout={model.dropout} "
           f"--trainer.default_root_dir=outputs/{ATTEMPT} "
           "--model.init_args.lr={model.init_args.lr}")
-    draft.has("guess: 0.0003", "{metric: val/acc, goal: max}", f"outputs/{ATTEMPT}/*/*/metrics.csv")
+    draft.has("guess: 0.0003", "{metric: val/acc, goal: max, read: last}",
+              f"outputs/{ATTEMPT}/*/*/metrics.csv")
     assert "CHECK" not in draft.text, draft.text
     prints_help(lab, fixture("lightning-cli.txt"),
                 config + "optimizer:\n  class_path: torch.optim.SGD\n  init_args: {lr: 0.1}\n")
@@ -441,10 +444,10 @@ def hugging_face(lab):
     draft = Draft(lab, "--output_dir", "out", "--num_train_epochs", "1")
     equal(draft.searched, ["per_device_train_batch_size", "learning_rate", "weight_decay"])
     draft.has(f"--output_dir out/{ATTEMPT}", "--eval_strategy=steps --eval_steps=0.1",
-              "--do_eval=true", "{metric: eval_loss, goal: min}")
+              "--do_eval=true", "{metric: eval_loss, goal: min, read: last}")
     Draft(lab).has(f"--output_dir=outputs/{ATTEMPT}", "--eval_strategy=epoch")
     draft = Draft(lab, "--evaluation_strategy", "steps", "--metric_for_best_model", "spearman")
-    draft.has("{metric: eval_spearman, goal: max}")
+    draft.has("{metric: eval_spearman, goal: max, read: last}")
     assert "--eval_strategy" not in draft.arguments, draft.text
     lab.write("a.json", '{"learning_rate": 2e-4, "per_device_train_batch_size": 4}')
     script(lab, "import no_such_module\np = HfArgumentParser(TrainingArguments)\n"

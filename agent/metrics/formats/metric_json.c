@@ -162,7 +162,7 @@ static struct members look_at(const json_t *object)
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
     json_object_foreach((json_t *)(uintptr_t)object, name, value)
     {
-        bool step = metric_rows_is_step(str_from(name));
+        bool step = metric_is_step(str_from(name));
         double number = 0;
         struct str text;
         enum cell_kind is = classify_value(value, &number, &text);
@@ -225,7 +225,7 @@ static void add_scalars(struct metric_json *json,
     json_object_foreach((json_t *)(uintptr_t)part.value, name, value)
     {
         if (!json_is_array(value) && !json_is_object(value)
-            && !(beside && metric_rows_is_step(str_from(name)))) {
+            && !(beside && metric_is_step(str_from(name)))) {
             add_cell(json, name, value);
         }
     }

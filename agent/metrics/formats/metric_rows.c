@@ -100,14 +100,6 @@ static bool is_one_of(struct str name, const char *const *words, size_t len)
     return false;
 }
 
-bool metric_rows_is_step(struct str name)
-{
-    static const char *const others[] = { "global_step", "trainer/global_step",
-                                          "training_iteration" };
-    return metric_step_rank(name) < STEP_NONE
-           || is_one_of(name, others, ARRAY_LEN(others));
-}
-
 bool metric_rows_is_fold(struct str name)
 {
     static const char *const folds[] = { "fold",    "cv",      "kfold",   "k_fold",
@@ -118,7 +110,7 @@ bool metric_rows_is_fold(struct str name)
 static void classify(struct row_column *column, struct str name)
 {
     column->rank = metric_step_rank(name);
-    if (metric_rows_is_step(name)) {
+    if (metric_is_step(name)) {
         column->kind = COLUMN_STEP;
     } else if (metric_rows_is_fold(name)) {
         column->kind = COLUMN_FOLD;

@@ -20,8 +20,6 @@ void metric_rows_of_fold(struct metric_rows *rows,
 /* NULL allowed. */
 void metric_rows_destroy(struct metric_rows *rows);
 
-/* Whether a column of that name tells steps, or folds. */
-bool metric_rows_is_step(struct str name);
 bool metric_rows_is_fold(struct str name);
 /* The column of that name; NULL: there are too many. */
 struct row_column *metric_rows_column(struct metric_rows *rows, struct str name);

@@ -150,7 +150,7 @@ static const struct wandb_curve *row_axis(const struct wandb_curves *curves)
         const struct wandb_curve *curve = curves->row.ptr[i];
         struct str name = str_from(curve->name);
         size_t rank = metric_step_rank(name) + (curve->varies ? 0 : STEP_NONE + 1);
-        if (metric_rows_is_step(name) && rank < best) {
+        if (metric_is_step(name) && rank < best) {
             best = rank;
             axis = curve;
         }

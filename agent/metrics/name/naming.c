@@ -18,6 +18,7 @@
 #include "agent/metrics/name/shape_learn.h"
 #include "agent/metrics/state/wanted.h"
 #include "base/ascii.h"
+#include "base/num.h"
 #include "base/text.h"
 
 /* Preceding words that may be added to a duplicate name. */
@@ -294,6 +295,23 @@ learn(struct line_scan *scan, const struct metric_pair *pair, struct shape_slot 
     shape_add(scan->names, fixed ? pair->number : (struct str){ 0 }, slot);
 }
 
+/* global_step and the like are also metrics, which a shape's slot cannot express. */
+static void take_fallback_step(struct line_scan *scan)
+{
+    struct metric_names *names = scan->names;
+    for (size_t i = 0; !names->ignores_global_step && i < names->pairs.len
+                       && scan->step_rank == STEP_NONE;
+         i++) {
+        const struct metric_pair *pair = &names->pairs.ptr[i];
+        int64_t step = 0;
+        if (metric_step_rank(pair->name) == STEP_NONE && metric_is_step(pair->name)
+            && i64_from_f64(pair->value, &step) == ERR_OK) {
+            scan_step(scan, STEP_NONE - 1, step);
+            names->learning = false;
+        }
+    }
+}
+
 static void
 take_step(struct line_scan *scan, const struct metric_pair *pair, size_t rank)
 {
@@ -412,6 +430,7 @@ void name_pairs(struct line_scan *scan)
     if (scan->step_rank == STEP_NONE && !names->pairs.ptr[0].in_row) {
         step_before(scan, names->pairs.ptr[0].before);
     }
+    take_fallback_step(scan);
     scan_accumulate_step(scan);
     metric_pairs_reset(names);
 }

@@ -171,7 +171,8 @@ struct metric_names {
     struct mean_check mean_check;
     bool
         legacy; /* the sweep began before SWEEP_RULES 4, so series are not told apart */
-    bool splits_epochs; /* fractional epochs are steps, see epoch_steps.h */
+    bool splits_epochs;       /* fractional epochs are steps, see epoch_steps.h */
+    bool ignores_global_step; /* in lines, as before SWEEP_RULES 5 */
     bool split_noted;
     bool had_whole_epochs; /* as steps, before the first fraction */
     struct epoch_clock clock;

@@ -14,5 +14,7 @@
 /* The rank of the name; the lowest on a line gives the step. STEP_NONE: it is not a
  * step name. */
 size_t metric_step_rank(struct str name);
+/* Also true for names such as global_step, which give the step if no other does. */
+bool metric_is_step(struct str name);
 
 #endif

@@ -328,7 +328,7 @@ void keep_forward_warnings(struct engine *engine,
 {
     static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED };
     struct sweep *sweep = trial->sweep;
-    for (size_t i = 0; i < notes->len; i++) {
+    for (size_t i = 0; i < notes->len && sweep->spec->keep_files.best > 0; i++) {
         const struct rec_note *note = &notes->notes[i];
         for (size_t k = 0; note->kind == NOTE_TAG && k < ARRAY_LEN(names); k++) {
             if (strcmp(note->name, names[k]) != 0

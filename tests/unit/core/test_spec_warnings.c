@@ -95,12 +95,23 @@ static void capitalised_booleans(void **state)
     check("wandb: true\nspace: {a: [True, False]}\n", NULL, NULL);
 }
 
+static void missing_goals(void **state)
+{
+    UNUSED(state);
+    check("objective: {metric: accuracy}\n", NULL, "'accuracy' is minimised");
+    check("objectives: [{metric: loss}, {metric: val/f1}]\n", NULL,
+          "'val/f1' is minimised");
+    check("objective: {metric: accuracy, goal: min}\n", NULL, NULL);
+    check("objective: {metric: accuracy_drop}\n", NULL, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(commands),
         TEST(braces),
         TEST(choices),
+        TEST(missing_goals),
         TEST(capitalised_booleans),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
