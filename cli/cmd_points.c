@@ -83,7 +83,8 @@ static enum err_code points_of_file(const struct where *where,
     code = code == ERR_OK ? stored_sweep_read(where, opts->args[0], &spec, &id, err)
                           : code;
     if (code == ERR_OK) {
-        const struct study_choice study = { opts->values[OPT_STUDY], output_say };
+        const struct study_choice study = { opts->values[OPT_STUDY], output_say,
+                                            false };
         code = points_for_load(spec, opts->values[OPT_FILE], study, &options, &points,
                                err);
     }

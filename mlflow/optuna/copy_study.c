@@ -133,7 +133,7 @@ enum err_code copy_study(const struct mlflow_import_config *config,
 {
     AUTO_POINTS_FILE struct points_file file = { .study = NULL };
     const struct map_str known = { 0 };
-    const struct study_choice choice = { name, config->warn };
+    const struct study_choice choice = { name, config->warn, false };
     enum err_code code =
         points_file_read(config->source, choice, &known, NULL, &file, err);
     if (code != ERR_OK) {

@@ -488,7 +488,7 @@ enum err_code curves_file_read(const char *path,
     AUTO_POINTS_FILE struct points_file file = { .is_json = false };
     struct map_str known = { 0 };
     add_known(spec, &known);
-    enum err_code code = points_file_read(path, (struct study_choice){ NULL, NULL },
+    enum err_code code = points_file_read(path, (struct study_choice){ .name = NULL },
                                           &known, NULL, &file, err);
     map_str_fini(&known);
     if (code != ERR_OK) {

@@ -3,6 +3,7 @@
  * enqueue. The engine makes the final check against the search space. */
 #include "project/points/import.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/json_reader.h"
@@ -402,10 +403,15 @@ static enum err_code read_file(const struct import_target *target,
         view->more_len = 0;
         view->constraints_len = 0;
     }
-    const struct study_choice study = { source->study, target->where->warn };
+    const struct study_choice study = { source->study, target->where->warn,
+                                        target->may_sample };
     enum err_code code =
         points_for_load(view, reading->path, study, target->options, points, err);
     points->path = reading->shown;
+    double share = json_num(points->file.study, "sample_share");
+    if (share > 0) {
+        json_put_f64(report, "sample_share", share);
+    }
     if (code == ERR_OK && points->file.study != NULL
         && map_study(target, source, reading, report, err) != ERR_OK) {
         return err_wrap(err, "%s", reading->shown);
@@ -464,6 +470,37 @@ enum err_code import_read(const struct import_target *target,
     return code;
 }
 
+/* Reading a large study is slow, so a sample first shows whether its results can fit.
+ */
+static enum err_code read_within_limit(const struct import_target *target,
+                                       const struct import_source *source,
+                                       json_t *items,
+                                       json_t *report,
+                                       struct err *err)
+{
+    struct import_target sampling = *target;
+    sampling.may_sample = !source->related;
+    AUTO_JSON json_t *found = json_array();
+    enum err_code code = import_read(&sampling, source, found, report, err);
+    double share = json_num(report, "sample_share");
+    if (!(share > 0)) {
+        json_array_extend(items, found);
+        return code;
+    }
+    AUTO_FREE char *text = json_dump_line(found);
+    double count = (double)json_array_size(found);
+    /* Two standard errors less: the exact check decides close cases. */
+    double bytes = (double)strlen(text) / share * (1 - 2 / sqrt(count + 1));
+    if (code == ERR_OK && bytes > (double)IMPORT_BYTES_MAX) {
+        return err_set(err, ERR_TOOBIG,
+                       "the study has about %.0f results, more than fit into one "
+                       "request: use winnow import instead",
+                       count / share);
+    }
+    json_object_clear(report);
+    return import_read(target, source, items, report, err);
+}
+
 enum err_code import_read_all(const struct import_target *target,
                               json_t *items,
                               json_t *lines,
@@ -481,7 +518,7 @@ enum err_code import_read_all(const struct import_target *target,
                                    : optuna_display_path(source->file);
         strbuf_addf(&line, "import of %s '%s'",
                     source->sweep != NULL ? "sweep" : "file", name);
-        enum err_code code = import_read(&current, source, items, report, err);
+        enum err_code code = read_within_limit(&current, source, items, report, err);
         import_report_add(report, "imported",
                           (long long)(json_array_size(items) - before));
         /* In a chain of follow-up sweeps the ranges may have left the oldest behind. */

@@ -16,6 +16,7 @@ struct import_target {
     const char *id;        /* NULL: it does not exist yet */
     const char *directory; /* that paths are relative to; NULL: the working directory */
     const struct table_options *options; /* for a table; NULL: none */
+    bool may_sample; /* as in optuna_study.h; the report then has "sample_share" */
 };
 
 /* Appends what STEER_IMPORT takes (coordinator/engine/event.h) to the array `items`,

@@ -201,15 +201,17 @@ explain_choice(const json_t *names, struct study_choice choice, struct err *err)
 /* The response is the last line, because Python's startup files may print too. */
 static enum err_code run_python(const char *python,
                                 const struct storage *storage,
-                                const char *name,
+                                struct study_choice choice,
                                 json_t **out,
                                 struct err *err)
 {
     AUTO_FREE char *winnow = NULL;
     AUTO_STRBUF struct strbuf output = STRBUF_INIT(STUDY_BYTES_MAX);
     enum err_code code = fsx_real_path("/proc/self/exe", &winnow, err);
-    const char *const argv[] = { winnow,    "with-python", python, "-c",
-                                 bootstrap, storage->kind, name,   NULL };
+    const char *extent = choice.may_sample ? "sample" : "all";
+    const char *const argv[] = { winnow, "with-python", python,
+                                 "-c",   bootstrap,     storage->kind,
+                                 extent, choice.name,   NULL };
     const struct command command = { .argv = argv,
                                      .input = storage->source,
                                      .timeout_ms = READ_TIMEOUT_MS };
@@ -231,7 +233,7 @@ static enum err_code run_python(const char *python,
 
 /* Tries each Python until one has Optuna. The error is about the first. */
 static enum err_code ask_optuna(const struct storage *storage,
-                                const char *name,
+                                struct study_choice choice,
                                 json_t **out,
                                 struct err *err)
 {
@@ -240,7 +242,7 @@ static enum err_code ask_optuna(const struct storage *storage,
     for (size_t i = 0; i < (chosen != NULL ? 1 : ARRAY_LEN(pythons)); i++) {
         AUTO_JSON json_t *response = NULL;
         struct err cause = { 0 };
-        enum err_code code = run_python(pythons[i], storage, name, &response, &cause);
+        enum err_code code = run_python(pythons[i], storage, choice, &response, &cause);
         const char *missing = json_str(response, "missing");
         if (code == ERR_OK && missing == NULL) {
             *out = mem_take(&response);
@@ -267,7 +269,7 @@ static enum err_code read_storage(const struct storage *storage,
                                   struct err *err)
 {
     AUTO_JSON json_t *response = NULL;
-    enum err_code code = ask_optuna(storage, choice.name, &response, err);
+    enum err_code code = ask_optuna(storage, choice, &response, err);
     if (code != ERR_OK) {
         return code;
     }

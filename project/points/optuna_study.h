@@ -26,6 +26,9 @@
 struct study_choice {
     const char *name; /* NULL: the only study of the storage */
     warn_fn *warn;    /* lists the studies if an error is too short for that; or NULL */
+    /* Of a large database, read only a random sample; the study then has
+     * "sample_share". */
+    bool may_sample;
 };
 
 /* A path may be the URL of a database, such as sqlite:///optuna.db. */

@@ -13,6 +13,7 @@ import json
 import math
 import os
 import pathlib
+import random
 import re
 import shutil
 import sqlite3
@@ -26,6 +27,9 @@ from ._names import builtin_value, encode_choices, escape_name
 
 LOCK_TIMEOUT_S = 30
 STEP_DIGITS_MAX = 15
+# Smaller studies are read about as fast as a sample.
+SAMPLED_STUDY_MIN = 5000
+SAMPLE_TRIALS = 300
 _STATES = {"COMPLETE": "finished", "PRUNED": "pruned", "FAIL": "failed", "RUNNING": "running",
            "WAITING": "waiting"}
 _TABLES = {"studies", "trials", "trial_params"}
@@ -341,26 +345,41 @@ def _open_storage(kind: str, source: str, notes: list[str]) -> Iterator[Any]:
             yield _open_sqlite(source, directory)
 
 
-def _read_study(storage: Any, wanted: str | None) -> dict[str, Any]:
+def _trial_ids(storage: Any, study_id: int) -> list[int]:
+    """Empty unless it is a database. Optuna's own count would read every trial."""
+    if not hasattr(storage, "engine"):
+        return []
+    import sqlalchemy
+    query = sqlalchemy.text("SELECT trial_id FROM trials WHERE study_id = :id ORDER BY trial_id")
+    with storage.engine.connect() as connection:
+        return [row[0] for row in connection.execute(query, {"id": study_id})]
+
+
+def _read_study(storage: Any, wanted: str | None, may_sample: bool) -> dict[str, Any]:
     """Without a unique match, returns the names of the studies instead."""
     studies = storage.get_all_studies()
     matches = [study for study in studies if wanted in (None, study.study_name)]
     if len(matches) != 1:
         return {"studies": [_text(study.study_name) for study in studies]}
     study = matches[0]
-    trials = storage.get_all_trials(storage.get_study_id_from_name(study.study_name),
-                                    deepcopy=False)
+    study_id = storage.get_study_id_from_name(study.study_name)
+    ids = _trial_ids(storage, study_id) if may_sample else []
+    sample = random.Random(0).sample(ids, SAMPLE_TRIALS) if len(ids) >= SAMPLED_STUDY_MIN else []
+    trials = ([storage.get_trial(one) for one in sorted(sample)]
+              or storage.get_all_trials(study_id, deepcopy=False))
     result = study_json(study.study_name, study.directions, trials,
                         study.system_attrs.get("study:metric_names"))
     result["attributes"] = _attributes(study.user_attrs)
+    if sample:
+        result["sample_share"] = len(sample) / len(ids)
     return result
 
 
-def _respond(kind: str, source: str, wanted: str | None) -> dict[str, Any]:
+def _respond(kind: str, source: str, wanted: str | None, may_sample: bool) -> dict[str, Any]:
     notes: list[str] = []
     try:
         with _open_storage(kind, source, notes) as storage:
-            study = _read_study(storage, wanted)
+            study = _read_study(storage, wanted, may_sample)
             return {**study, "notes": notes + study.get("notes", [])}
     except StorageError as error:
         return {"error": _text(str(error))}
@@ -373,9 +392,9 @@ def _respond(kind: str, source: str, wanted: str | None) -> dict[str, Any]:
         return {"error": _text(f"cannot read the {noun}: {type(cause).__name__}: {reason}")}
 
 
-def main(kind: str, wanted: str | None = None) -> None:
+def main(kind: str, extent: str, wanted: str | None = None) -> None:
     """Reads a path, a URL or the text of a journal from stdin, and prints one line of JSON."""
     warnings.simplefilter("ignore")
     data = sys.stdin.buffer.read()
     source = os.fsdecode(data) if kind == "sqlite" else data.decode("utf-8", "replace")
-    print("\n" + json.dumps(_respond(kind, source, wanted), allow_nan=False))
+    print("\n" + json.dumps(_respond(kind, source, wanted, extent == "sample"), allow_nan=False))
