@@ -14,6 +14,7 @@ from collections.abc import Callable, Hashable, Iterator
 from typing import Any
 
 from winnow._digest import Digester, attributes
+from winnow._inspection import guarded
 
 FUNCTIONS_MAX = 300
 VARIABLES_MAX = 2000
@@ -149,17 +150,14 @@ class Dependencies:
         is_users = self._digester.is_user_class
         is_plain = kind.__name__.endswith("Namespace") or (is_users(kind) and all(
             is_users(base) or base.__module__ in ("abc", "typing") for base in kind.__mro__[:-1]))
-        try:
-            return attributes(value) if is_plain else {}
-        except Exception:  # The user's classes may raise anything.
-            return {}
+        return attributes(value) if is_plain else {}
 
     def _add(self, name: str, value: Any, place: Hashable, depth: int = 0) -> None:
         if place in self._names or len(self._names) >= VARIABLES_MAX:
             return
         name = self._names[place] = _unused(name, self.values)
         kind = type(value)
-        fields = self._fields(value) if depth < ATTRIBUTE_DEPTH_MAX else {}
+        fields = guarded(self._fields, value, default={}) if depth < ATTRIBUTE_DEPTH_MAX else {}
         if not 0 < len(fields) <= ATTRIBUTES_MAX:
             self.values[name] = value
             self._digester.digest(value)
@@ -176,14 +174,16 @@ class Dependencies:
             for one in batch:
                 if id(one) not in self._visited:
                     self._visited[id(one)] = one
-                    with contextlib.suppress(Exception):  # The user's objects may raise anything.
-                        self._visit(one)
+                    guarded(self._visit, one, default=None)
             # A module can be passed around, so any name in the code may be its attribute.
             for module in self._modules:
-                scope = vars(module)
-                for word in sorted(self.words.intersection(scope)):
-                    if not word.startswith("__"):
-                        self._add(f"{module.__name__}.{word}", scope[word], (id(scope), word, ""))
+                guarded(self._add_module_variables, module, default=None)
+
+    def _add_module_variables(self, module: types.ModuleType) -> None:
+        scope = vars(module)
+        for word in sorted(self.words.intersection(scope)):
+            if not word.startswith("__"):
+                self._add(f"{module.__name__}.{word}", scope[word], (id(scope), word, ""))
 
     def _visit(self, one: Any) -> None:
         if isinstance(one, types.ModuleType):
@@ -237,7 +237,8 @@ class Dependencies:
                 self._add(name, value, (holder, name, ""))
                 self.assigned.add(self._names.get((holder, name, ""), name))
             elif name in uses or self._ranges:
-                parts = _parts_used(value, self._fields(value), uses.get(name, []))
+                fields = guarded(self._fields, value, default={})
+                parts = _parts_used(value, fields, uses.get(name, []))
                 for part, one in parts.items():
                     self._add(name + part, one, (holder, name, part))
             else:

@@ -18,6 +18,8 @@ import zlib
 from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
 
+from winnow._inspection import guarded, instance_dict
+
 _T = TypeVar("_T")
 
 # Larger values are sampled evenly.
@@ -50,14 +52,6 @@ _WRAPPERS: dict[type, tuple[str, ...]] = {
 
 def text_hash(text: str) -> str:
     return hashlib.sha256(text.encode("utf-8", "surrogatepass")).hexdigest()[:16]
-
-
-def instance_dict(value: Any) -> dict[str, Any]:
-    """Bypasses __getattr__, with which lazy objects load things."""
-    try:
-        return dict(object.__getattribute__(value, "__dict__"))
-    except Exception:
-        return {}
 
 
 def _cached(function: Callable[[type], _T]) -> Callable[[type], _T]:
@@ -165,7 +159,7 @@ class Digester:
 
     def digest(self, value: Any) -> str:
         self._nodes = 0
-        return text_hash(self._describe(value))
+        return text_hash(guarded(self._describe, value, default=""))
 
     def _describe(self, value: Any) -> str:
         kind = type(value)

@@ -21,6 +21,7 @@ from typing import Any
 
 from winnow._dependencies import Dependencies, imported_names, instructions
 from winnow._digest import Digester, text_hash
+from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
 
 TAG_CHARS_MAX = 8000
@@ -102,7 +103,7 @@ class Fingerprint:
         for name, objects in choices.items():
             _add_choices(used, name, objects)
         self.words = used.words
-        self.name, root = _unwrap(function)
+        self.name, root = guarded(_unwrap, function, default=("function", None))
         is_function = type(root) is types.FunctionType  # noqa: E721
         self.root = _code_hash(root.__code__, ranges) if is_function else ""
         self.code = {name: _code_hash(one.__code__, ranges)

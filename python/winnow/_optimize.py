@@ -7,6 +7,7 @@ import dataclasses
 import gc
 import math
 import os
+import sys
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
@@ -189,6 +190,14 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
         warn(message)
 
 
+def _attach_trials(error: BaseException, study: Study) -> None:
+    """Without a home, the trials would be lost with the study."""
+    trials = [trial for trial in study.trials if trial.state == "finished"]
+    if vars(error).setdefault("trials", trials) is trials and trials:
+        print(f"winnow: the finished trials ({len(trials)}) are only in the exception's `trials` "
+              'attribute; pass home="DIRECTORY" to store and resume a search', file=sys.stderr)
+
+
 def _search(function: Objective, space: Space | None, trials: int | None, options: Options,
             arguments: dict[str, Any]) -> Trial:
     """Makes `trials` the study's budget, so that it is shared by all processes and by calls with
@@ -201,7 +210,13 @@ def _search(function: Objective, space: Space | None, trials: int | None, option
         options.budget = budget.get("trials")
     options.resumes = True
     with Study(space, **{**arguments, "budget": budget}) as study:
-        optimize(study, function, options)
+        try:
+            optimize(study, function, options)
+        except BaseException as error:
+            if arguments.get("home") is None:
+                with contextlib.suppress(Exception):  # do not hide the first error
+                    _attach_trials(error, study)
+            raise
         return study.best_trial
 
 

@@ -46,6 +46,12 @@ def basics(lab):
         data = [random.random(), np.random.rand(), np.random.default_rng().random(),
                 list({"a", "b", "c", "d", "e"})]
         lock = threading.Lock()
+        class Unhashable(type):
+            __hash__ = None
+        class Opaque(metaclass=Unhashable):
+            __slots__ = ()
+            __class__ = property(lambda self: 1 / 0)
+        opaque = sys.modules["opaque"] = Opaque()
         CHOICES = [None, (1, 2), float("inf"), dict, lambda x: x, "a b"]
         def objective(trial):
             with lock:
@@ -55,7 +61,7 @@ def basics(lab):
             trial.suggest_float("third", 0, 1, step=1 / 3)
             trial.suggest_int("one", 7, 7)
             choice = trial.suggest_categorical("c", CHOICES)
-            assert choice in CHOICES
+            assert choice in CHOICES and opaque is not None
             if trial.number == 0:  # It ends after later ones.
                 wait_until(lambda: os.path.exists("called"))
             trial.set_user_attr("seen", (trial.number, data, np.random.rand()))

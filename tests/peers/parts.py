@@ -64,6 +64,7 @@ PARTS = {
     "lightning-ranks": Part(LIGHTNING, "in_a_pool.check_lightning"),
     "apptainer": Part("apptainer", "in_a_pool.check_apptainer"),
     "optuna": Part("optuna numpy", "optuna_runner.check"),
+    "optuna-mlflow": Part("optuna mlflow", "optuna_mlflow.check"),
     "optuna-import": Part("optuna", "import_optuna.check_all"),
     "datasets": Part("mlflow", "mlflow_datasets.check"),
     "teams": Part("mlflow openssl", "mlflow_teams.check"),

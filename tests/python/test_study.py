@@ -10,6 +10,7 @@ import math
 import multiprocessing
 import os
 import pathlib
+import pickle
 import random
 import signal
 import subprocess
@@ -233,6 +234,19 @@ class Failures(Case):
         study.ask()
         with self.assertRaises(winnow.StudyWaiting):
             study.optimize(take_x)
+
+    def test_interruption_without_a_home(self):
+        def train(trial):
+            if trial.number == 3:
+                raise KeyboardInterrupt
+            return trial.number
+
+        with self.assertRaises(KeyboardInterrupt) as caught, mock.patch("sys.stderr") as stderr:
+            winnow.minimize(train, UNIT, progress=False)
+        self.assertIn("home=", str(stderr.write.call_args_list))
+        # Process pools pickle exceptions.
+        for error in caught.exception, pickle.loads(pickle.dumps(caught.exception)):
+            self.assertEqual([trial.value for trial in error.trials], [0, 1, 2])
 
     def test_interruptions(self):
         def train(trial):

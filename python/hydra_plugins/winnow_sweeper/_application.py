@@ -7,6 +7,8 @@ import sys
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from winnow._inspection import module_files
+
 from ._settings import SettingsError
 
 INSTALL_DIRECTORIES = {"site-packages", "dist-packages"}
@@ -53,17 +55,15 @@ def source_files(configs: Any, directory: str) -> list[str]:
     """The user's modules that are imported by now, or that a `_target_` in `configs` names."""
     script = getattr(sys.modules["__main__"], "__file__", None) or directory + os.sep
     roots = {os.path.realpath(directory), os.path.realpath(os.path.dirname(script))}
-    # Not getattr, which would make lazy modules load.
-    paths = [object.__getattribute__(module, "__dict__").get("__file__")
-             for name, module in list(sys.modules.items()) if isinstance(module, type(sys))
-             and name.partition(".")[0] not in ("winnow", "hydra_plugins")]
+    paths = [path for name, path in module_files().items()
+             if name.partition(".")[0] not in ("winnow", "hydra_plugins")]
     for parts in (target.split(".") for target in set(_targets(configs))):
         paths += [os.path.join(root, *parts[:count]) + ending
                   for root in {*roots, *sys.path} for count in range(1, len(parts))
                   for ending in (".py", "/__init__.py")]
     library = os.path.realpath(os.path.dirname(os.__file__)) + os.sep
-    files = {os.path.realpath(path) for path in paths if isinstance(path, str)
-             and path.endswith(".py") and INSTALL_DIRECTORIES.isdisjoint(path.split(os.sep))}
+    files = {os.path.realpath(path) for path in paths
+             if path.endswith(".py") and INSTALL_DIRECTORIES.isdisjoint(path.split(os.sep))}
     inside = tuple(os.path.join(root, "") for root in roots)
     return sorted(path for path in files
                   if path.startswith(inside) and not path.startswith(library)

@@ -16,6 +16,7 @@ from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
 from winnow.optuna_runner import seeds
 from winnow.optuna_runner.codec import Codec
+from winnow.optuna_runner.mlflow_runs import RunRecorder
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, Refused, after_import, notify,
                                          optimize_arguments, replace_function, run_script,
                                          user_traceback)
@@ -41,6 +42,7 @@ class Driver:
         self.next_call = 0  # The position in the run's calls.
         self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
         self.open_files = OpenFiles()
+        self.mlflow = RunRecorder()
         self.active: Any = None  # The running call of optimize.
         self._resumed = False
         self._depth = 0
@@ -162,7 +164,8 @@ class Driver:
                               "in parallel")
         self.active = OptimizeCall(self, study, arguments)
         try:
-            with seeds.preserved_state(), self.open_files.shared_with_trials():
+            with seeds.preserved_state(), self.open_files.shared_with_trials(), \
+                    self.mlflow.paused():
                 self.active.run()
         finally:
             self.active = None
@@ -209,6 +212,7 @@ class Driver:
         """Runs the script and returns its exit status."""
         seeds.seed_libraries(self.run.record["seed"])
         self.open_files.install()
+        after_import("mlflow", self.mlflow.patch)
         after_import("optuna", self.patch)
         status: Any = 0
         try:

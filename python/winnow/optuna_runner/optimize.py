@@ -228,6 +228,13 @@ class OptimizeCall:
 
     # ---- creating a sweep ----
 
+    def _mlflow_snapshot(self) -> dict[str, Any]:
+        if self._options.shares_directory or not self._driver.mlflow.uses_local_store():
+            return self._driver.mlflow.snapshot()
+        self._driver.warn_once("mlflow", "trials on other hosts cannot reach the script's MLflow "
+                               "runs, and start their own; pass a server to set_tracking_uri")
+        return {}
+
     def _job(self) -> dict[str, Any]:
         """Everything that a trial needs apart from its parameters."""
         driver, study = self._driver, self._study
@@ -248,7 +255,7 @@ class OptimizeCall:
             "files": dict(list(self._run.record["files"].items())[1:]),
             "host": os.uname().nodename, "first_number": len(trials),
             "waiting": [(trial.number, self._codec.pack_trial(trial)) for trial in waiting],
-            "cells": cells,
+            "cells": cells, "mlflow": self._mlflow_snapshot(),
         }
 
     def _create_sweep(self) -> None:

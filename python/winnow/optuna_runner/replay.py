@@ -15,6 +15,7 @@ from typing import Any, NoReturn
 
 from winnow.optuna_runner import agent, seeds, variables
 from winnow.optuna_runner.codec import Codec
+from winnow.optuna_runner.mlflow_runs import RunReplay
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, TrialTraceback, after_import,
                                          optimize_arguments, replace_function, run_script,
                                          user_traceback)
@@ -28,6 +29,7 @@ class Replay:
         self.job = read_pickle(files.path("job"))
         self._script_files = ProtectedFiles(os.environ["WINNOW_TMP"],
                                             self.job["host"] == os.uname().nodename)
+        self._mlflow = RunReplay(self.job.get("mlflow", {}))
         self._next_event = 0
         self._next_call = 0
         self._in_objective = False
@@ -92,6 +94,7 @@ class Replay:
         if index == len(calls) - 1:
             from winnow.optuna_runner.objective import run_objective
             self._in_objective = True
+            self._mlflow.release()
             changed = variables.differences(calls[index]["inputs"], signature["inputs"])
             run_objective(study, arguments, self.job, self.files, self._script_files, changed)
         if calls[index]["error"] is not None:
@@ -134,6 +137,7 @@ class Replay:
     def run(self) -> NoReturn:
         seeds.seed_libraries(self.job["seed"])
         self._script_files.install()
+        self._mlflow.install()
         after_import("optuna", self.patch)
         try:
             run_script(self.job["source"], self.job["argv"])

@@ -17,11 +17,11 @@ import json
 import os
 import pickle
 import re
-import sys
 import time
 from collections.abc import Iterator
 from typing import IO, Any
 
+from winnow._inspection import module_files
 from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file
 
@@ -139,11 +139,8 @@ class Run:
                 os.unlink(self._path)
 
     def note_modules(self) -> None:
-        for module in list(sys.modules.values()):
-            # Lazy modules import themselves when an attribute is read.
-            path = object.__getattribute__(module, "__dict__").get("__file__") if isinstance(
-                module, type(sys)) else None
-            if isinstance(path, str) and path not in self.record["files"] and is_user_file(path):
+        for path in module_files().values():
+            if path not in self.record["files"] and is_user_file(path):
                 self.record["files"][path] = file_hash(path)
 
     def next_sweep_name(self) -> str:

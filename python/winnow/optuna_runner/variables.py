@@ -6,11 +6,12 @@ import itertools
 import os
 import sys
 import types
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from winnow._dependencies import VARIABLES_MAX, Dependencies
 from winnow._digest import Digester
+from winnow._inspection import guarded
 from winnow.optuna_runner.script import is_user_file
 
 ITEMS_MAX = 256
@@ -28,8 +29,14 @@ def _dependencies(objective: Any) -> Dependencies:
 def variables(objective: Any) -> dict[str, Any]:
     """What the objective and the user's code that it refers to can read. The names are the same
     in every process."""
-    name = objective.__qualname__ if isinstance(objective, types.FunctionType) else None
+    name = objective.__qualname__ if issubclass(type(objective), types.FunctionType) else None
     return {**_dependencies(objective).values, "objective": name}
+
+
+def _items(value: Any) -> list[Any]:
+    if not isinstance(value, (list, tuple, dict)) or len(value) > ITEMS_MAX:
+        return []
+    return [*value, *value.values()] if isinstance(value, dict) else list(value)
 
 
 def references(objective: Any) -> dict[str, Any]:
@@ -42,9 +49,7 @@ def references(objective: Any) -> dict[str, Any]:
     for _ in range(DEPTH_MAX):
         level = {f"{name}[{index}]": item
                  for name, value in itertools.islice(level.items(), VARIABLES_MAX)
-                 if isinstance(value, (list, tuple, dict)) and len(value) <= ITEMS_MAX
-                 for index, item in enumerate(
-                     [*value, *value.values()] if isinstance(value, dict) else value)}
+                 for index, item in enumerate(guarded(_items, value, default=[]))}
         found.update(level)
     return found
 
@@ -58,18 +63,28 @@ def differences(first: Mapping[str, str], second: Mapping[str, str]) -> list[str
     return sorted(name for name in {*first, *second} if first.get(name) != second.get(name))
 
 
+def _user_frames() -> Iterator[types.FrameType]:
+    frame: types.FrameType | None = sys._getframe()
+    while frame is not None:
+        if is_user_file(frame.f_code.co_filename):
+            yield frame
+        frame = frame.f_back
+
+
+def call_site() -> list[str]:
+    """The lines of the user's code that are running, innermost first."""
+    return [f"{os.path.basename(frame.f_code.co_filename)}:{frame.f_lineno}"
+            for frame in _user_frames()]
+
+
 def call_signature(study: Any, objective: Any) -> Signature:
     """Identifies a call of optimize: where it is, what its objective uses (`inputs`), and the
     study's name and the callers' simple variables, such as those of loops (`context`)."""
-    site = []
+    site = call_site()
     context = {} if study.study_name.startswith("no-name-") else {"study": study.study_name}
-    frame: types.FrameType | None = sys._getframe(1)
-    while frame is not None:
-        if is_user_file(frame.f_code.co_filename):
-            site.append(f"{os.path.basename(frame.f_code.co_filename)}:{frame.f_lineno}")
-            context.update((f"{len(site)} {name}", value) for name, value in frame.f_locals.items()
-                           if type(value) in (str, int, bool) and not name.startswith("__"))
-        frame = frame.f_back
+    for depth, frame in enumerate(_user_frames(), 1):
+        context.update((f"{depth} {name}", value) for name, value in frame.f_locals.items()
+                       if type(value) in (str, int, bool) and not name.startswith("__"))
     return {"site": site, "inputs": digests(variables(objective)), "context": digests(context)}
 
 
