@@ -62,6 +62,8 @@
 /* The trials do not rule out a large effect if one draw in twenty has effects with this
  * part of their variance. */
 #define LARGE_EFFECT 0.5
+/* The same bound must be below this part to say that there is no effect. */
+#define SMALL_EFFECT 0.25
 
 /* Prior probabilities that an effect is present. */
 #define PRIOR_EFFECT 0.5
@@ -616,9 +618,14 @@ static void run_chain(struct chain *chain,
 /* A share is the mean variance of an effect over the mean total. The mean of the draws'
  * shares would give a small but certain effect 100 % from every draw that lacks a large
  * but uncertain one. Sorts the draws; the first `trusted` are not sceptical. */
-static void
-summarize(struct anova *anova, struct draws *draws, size_t trusted, size_t trials)
+static void summarize(struct anova *anova,
+                      struct draws *draws,
+                      size_t trusted,
+                      const struct design *design)
 {
+    size_t trials = design->values;
+    /* A few extreme values must not make every effect among the others look small. */
+    double variance = fmin(design->scatter / (double)trials, 1);
     size_t all = draws->len;
     size_t tail = (size_t)(INTERVAL_TAIL * (double)all);
     double total = 0;
@@ -629,8 +636,9 @@ summarize(struct anova *anova, struct draws *draws, size_t trusted, size_t trial
     sort_doubles(draws->totals, trusted);
     anova->seen =
         draws->explained[all / 4] > EXPLAINED_MIN + OVERFIT_TRIALS / (double)trials
-        && draws->totals[3 * trusted / 4] > EXPLAINED_MIN;
+        && draws->totals[3 * trusted / 4] > EXPLAINED_MIN * variance;
     anova->may_be_large = draws->totals[19 * trusted / 20] > LARGE_EFFECT;
+    anova->is_small = draws->totals[19 * trusted / 20] < SMALL_EFFECT * variance;
     for (size_t f = 0; f < anova->len; f++) {
         struct share *share = &anova->shares[f];
         double *sorted = draws->shares + f * all;
@@ -682,7 +690,7 @@ static void sample_posterior(struct anova *anova,
         run_chain(&chain, anova, model, design, len, &draws);
     }
     chain_fini(&chain);
-    summarize(anova, &draws, trusted, design->values);
+    summarize(anova, &draws, trusted, design);
     /* One trial cannot show that an effect lasts, though a short chain may never doubt
      * it. */
     for (size_t f = 0; f < anova->len && design->stopped; f++) {

@@ -39,6 +39,7 @@ struct anova {
     size_t pairs_len;
     bool seen;         /* the effects are more than chance */
     bool may_be_large; /* the trials do not rule out large effects */
+    bool is_small;     /* they rule out all but small ones */
     /* private: */
     struct basis *bases;
     double mean;

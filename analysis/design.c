@@ -37,11 +37,6 @@ static size_t sampled_trial(size_t k, size_t all, struct rng *rng)
     return first + begin + (size_t)rng_below(rng, end - begin);
 }
 
-static double revision_of(const struct trials_table *table, size_t i)
-{
-    return table->stopped[table->trials[i]].revision / table->scale;
-}
-
 static void add_row(struct design *design, size_t trial, double y, double remaining)
 {
     design->trial[design->rows] = trial;
@@ -57,8 +52,7 @@ static void add_values(struct design *design, bool paired)
     struct rng rng = rng_stream(0, table->rows.len, str_from("sample"), RNG_ORDER);
     for (size_t k = 0; k < design->values; k++) {
         size_t i = sampled_trial(k, table->rows.len, &rng);
-        if (paired
-            == (design->stopped && fabs(revision_of(table, i)) <= REVISION_MAX)) {
+        if (paired == (design->stopped && fabs(table->revisions[i]) <= REVISION_MAX)) {
             add_row(design, i, table->rows.y[i], remaining_of(table, i));
         }
     }
@@ -94,7 +88,7 @@ void design_init(struct design *design, const struct trials_table *table)
     add_values(design, false);
     for (size_t k = 0; k < design->paired; k++) {
         size_t i = design->trial[k];
-        add_row(design, i, table->rows.y[i] - revision_of(table, i), 1);
+        add_row(design, i, table->rows.y[i] - table->revisions[i], 1);
     }
     measure_scatter(design);
 }

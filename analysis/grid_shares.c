@@ -39,6 +39,12 @@ struct grid {
     size_t axes;
 };
 
+static double result_at(const struct grid *grid, size_t i)
+{
+    return clip_value(&grid->counted->clip,
+                      grid->trials->values[grid->counted->rows[i]]);
+}
+
 /* Adds a parameter as an axis, and returns the sum of squares of its effect; NaN: the
  * trials form no grid. */
 static double add_axis(struct grid *grid, size_t param)
@@ -53,7 +59,7 @@ static double add_axis(struct grid *grid, size_t param)
         if (isnan(x) || level == LEVELS_MAX || grid->size * levels.len > len) {
             return (double)NAN;
         }
-        levels.sums[level] += trials->values[row] - grid->mean;
+        levels.sums[level] += result_at(grid, i) - grid->mean;
         grid->cells[i] += grid->size * level;
     }
     grid->size *= levels.len;
@@ -84,17 +90,17 @@ bool grid_shares(const struct trials *trials,
 {
     AUTO_FREE size_t *cells = mem_alloc_array(counted->len + 1, sizeof *cells);
     struct grid grid = { trials, counted, .cells = cells, .size = 1 };
-    double first = counted->len > 0 ? trials->values[counted->rows[0]] : 0;
+    double first = counted->len > 0 ? result_at(&grid, 0) : 0;
     double total = 0;
     for (size_t i = 0; i < counted->len; i++) {
         if (trials->states[counted->rows[i]] != TRIAL_FINISHED) {
             return false;
         }
-        grid.mean += (trials->values[counted->rows[i]] - first) / (double)counted->len;
+        grid.mean += (result_at(&grid, i) - first) / (double)counted->len;
     }
     grid.mean += first; /* exact if all results are equal */
     for (size_t i = 0; i < counted->len; i++) {
-        double deviation = trials->values[counted->rows[i]] - grid.mean;
+        double deviation = result_at(&grid, i) - grid.mean;
         total += deviation * deviation;
     }
     bool valid = total > 0 && isfinite(total);

@@ -31,6 +31,7 @@
 const char *verdict_name(enum verdict verdict)
 {
     static const char *const names[] = { [VERDICT_SEEN] = "seen",
+                                         [VERDICT_UNCLEAR] = "effect unclear",
                                          [VERDICT_UNSEEN] = "no effect seen",
                                          [VERDICT_FIXED] = "one value only",
                                          [VERDICT_FEW] = "too few trials",
@@ -42,7 +43,8 @@ enum verdict verdict_of_anova(const struct anova *anova)
 {
     return anova->seen           ? VERDICT_SEEN
            : anova->may_be_large ? VERDICT_FEW
-                                 : VERDICT_UNSEEN;
+           : anova->is_small     ? VERDICT_UNSEEN
+                                 : VERDICT_UNCLEAR;
 }
 
 /* Whether a counted trial has the parameter. */
@@ -408,7 +410,7 @@ judge_fast(struct importance *importance, const struct trials *trials, size_t p)
         }
         ped_top(table.rows.y, len, trials->maximize, top);
         struct ped ped = ped_of(grid, cells, top, len, param->name);
-        weight->verdict = ped.beaten >= PED_BEATEN ? VERDICT_SEEN : VERDICT_UNSEEN;
+        weight->verdict = ped.beaten >= PED_BEATEN ? VERDICT_SEEN : VERDICT_UNCLEAR;
         weight->share.mean = ped.beaten >= PED_BEATEN ? ped.importance : 0;
     }
     trials_table_fini(&table);
@@ -476,6 +478,7 @@ void importance_find(struct importance *importance,
     size_t len = trials->space->len;
     *importance = (struct importance){ .counted = count_trials(trials), .len = len };
     counted_thin(&importance->counted, trials);
+    importance->counted.clip = clip_find(trials, &importance->counted);
     importance->weights = mem_alloc_array(len + 1, sizeof *importance->weights);
     for (size_t p = 0; p < len; p++) {
         importance->weights[p] = (struct weight){

@@ -17,9 +17,10 @@
 #define IMPORTANCE_TRIALS_MIN 5
 
 enum verdict {
-    VERDICT_SEEN,   /* it has a share */
-    VERDICT_UNSEEN, /* no effect seen: as good as chance */
-    VERDICT_FIXED,  /* all trials have the same value */
+    VERDICT_SEEN,    /* it has a share */
+    VERDICT_UNCLEAR, /* an effect is neither seen nor ruled out */
+    VERDICT_UNSEEN,  /* no effect seen: at most a small one is possible */
+    VERDICT_FIXED,   /* all trials have the same value */
     VERDICT_FEW, /* too few trials have it, or too few to tell an effect from chance */
     VERDICT_EQUAL, /* all trials have the same result */
     VERDICT_NR

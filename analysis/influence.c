@@ -315,6 +315,7 @@ void influence_find(struct influence *effect,
     ASSERT(params_len == 1 || params_len == 2);
     struct counted counted = count_trials(trials);
     counted_thin(&counted, trials);
+    counted.clip = clip_find(trials, &counted);
     AUTO_FREE size_t *beside = mem_alloc_array(trials->space->len, sizeof *beside);
     size_t some[2];
     size_t some_len = 0;

@@ -21,7 +21,7 @@ struct influence_axis {
 };
 
 struct influence {
-    enum verdict verdict; /* without VERDICT_SEEN or _UNSEEN there are no means */
+    enum verdict verdict; /* there are means only if a model was fitted */
     struct influence_axis axes[2];
     size_t axes_len;
     size_t cells;  /* of all axes: the last one's lie beside each other */

@@ -66,51 +66,58 @@ quartiles_of(const struct counted *counted, size_t len, const double *values)
     return (struct quartiles){ low, kth_least(numbers, len, len - 1 - quarter) };
 }
 
-/* Keeps the rows whose values are in proportion. */
-static void drop_diverged(struct counted *counted, const struct trials *trials)
+/* From the counted rows, which must have finite values. */
+static void set_fences(struct counted *counted, const double *values)
 {
-    const double *values = trials->values;
     size_t len = counted->len;
-    if (len == 0) {
-        return;
-    }
     size_t first_len = len < FIRST_TRIALS ? len : FIRST_TRIALS;
     struct quartiles first = quartiles_of(counted, first_len, values);
     struct quartiles all = quartiles_of(counted, len, values);
     double range = fmax(first.high - first.low, all.high - all.low);
-    double reach = DIVERGED_RANGES * range;
-    if (!(reach > 0)) {
-        return;
-    }
-    counted->len = 0;
-    for (size_t i = 0; i < len; i++) {
-        double value = values[counted->rows[i]];
-        if (value >= all.low - reach && value <= all.high + reach) {
-            counted->rows[counted->len++] = counted->rows[i];
-        } else if (trials->states[counted->rows[i]] == TRIAL_FINISHED) {
-            counted->diverged++;
-        } else {
-            counted->unfinished++;
-        }
-    }
+    double reach = range > 0 ? DIVERGED_RANGES * range : HUGE_VAL;
+    counted->fences[0] = all.low - reach;
+    counted->fences[1] = all.high + reach;
+}
+
+bool counted_is_outlier(const struct counted *counted, double value)
+{
+    return isinf(value) || value < counted->fences[0] || value > counted->fences[1];
+}
+
+static bool has_result(const struct trials *trials, size_t row)
+{
+    bool forecast = trials->states[row] == TRIAL_PRUNED && trials->stopped != NULL;
+    return (trials->states[row] == TRIAL_FINISHED || forecast)
+           && !isnan(trials->values[row]);
 }
 
 struct counted count_trials(const struct trials *trials)
 {
-    struct counted counted = { .rows =
-                                   mem_alloc_array(trials->len + 1, sizeof(uint32_t)) };
-    for (size_t i = 0; i < trials->len; i++) {
-        bool forecast = trials->states[i] == TRIAL_PRUNED && trials->stopped != NULL;
-        if ((trials->states[i] != TRIAL_FINISHED && !forecast)
-            || isnan(trials->values[i])) {
-            counted.unfinished++;
-        } else if (isinf(trials->values[i])) {
-            counted.diverged++;
-        } else {
-            counted.rows[counted.len++] = (uint32_t)i;
+    struct counted counted = {
+        .rows = mem_alloc_array(trials->len + 1, sizeof(uint32_t)),
+        .clip = { -HUGE_VAL, HUGE_VAL, trials->maximize },
+    };
+    for (uint32_t i = 0; i < trials->len; i++) {
+        if (has_result(trials, i) && isfinite(trials->values[i])) {
+            counted.rows[counted.len++] = i;
         }
     }
-    drop_diverged(&counted, trials);
+    bool has_finite = counted.len > 0; /* or there is nothing to clip to */
+    if (has_finite) {
+        set_fences(&counted, trials->values);
+    }
+    counted.len = 0;
+    for (uint32_t i = 0; i < trials->len; i++) {
+        if (!has_result(trials, i)) {
+            counted.unfinished++;
+            continue;
+        }
+        counted.diverged += trials->states[i] == TRIAL_FINISHED
+                            && counted_is_outlier(&counted, trials->values[i]);
+        if (has_finite) {
+            counted.rows[counted.len++] = i;
+        }
+    }
     counted.all = counted.len + trials->unsampled;
     counted.unfinished -= trials->unsampled;
     return counted;
@@ -168,7 +175,9 @@ static void take_rows(struct trials_table *table,
 }
 
 /* Values around 0 with variance 1. */
-static void take_values(struct trials_table *table, const struct trials *trials)
+static void take_values(struct trials_table *table,
+                        const struct trials *trials,
+                        const struct clip *clip)
 {
     size_t len = table->rows.len;
     double squares = 0;
@@ -176,14 +185,15 @@ static void take_values(struct trials_table *table, const struct trials *trials)
     table->y = mem_alloc_array(len + 1, sizeof *table->y);
     table->rows.y = table->y;
     for (size_t i = 0; i < len; i++) {
-        double value = trials->values[table->trials[i]];
+        double value = clip_value(clip, trials->values[table->trials[i]]);
+        table->y[i] = value;
         table->mean += value / (double)len;
         most = fabs(value) > most ? fabs(value) : most;
     }
     /* Squares of what is left of huge values may overflow: divided first. */
     double unit = most > 0 ? most : 1;
     for (size_t i = 0; i < len; i++) {
-        table->y[i] = (trials->values[table->trials[i]] - table->mean) / unit;
+        table->y[i] = (table->y[i] - table->mean) / unit;
         squares += table->y[i] * table->y[i] / (double)len;
     }
     double spread = squares > 1e-28 ? sqrt(squares) : 0; /* below it is rounding */
@@ -191,6 +201,24 @@ static void take_values(struct trials_table *table, const struct trials *trials)
         table->y[i] = spread > 0 ? table->y[i] / spread : 0;
     }
     table->scale = spread * unit;
+}
+
+/* An outlier's first forecast is clipped like its value. */
+static void take_revisions(struct trials_table *table,
+                           const struct trials *trials,
+                           const struct counted *counted)
+{
+    table->revisions = mem_alloc_array(table->rows.len + 1, sizeof *table->revisions);
+    for (size_t i = 0;
+         i < table->rows.len && trials->stopped != NULL && table->scale > 0; i++) {
+        double value = trials->values[table->trials[i]];
+        double revision = trials->stopped[table->trials[i]].revision;
+        if (counted_is_outlier(counted, value)) {
+            revision = clip_value(&counted->clip, value)
+                       - clip_value(&counted->clip, value - revision);
+        }
+        table->revisions[i] = revision / table->scale;
+    }
 }
 
 /* Adds the parameter if it varies. */
@@ -238,7 +266,8 @@ void trials_table_init(struct trials_table *table,
     *table = (struct trials_table){ .maximize = trials->maximize,
                                     .stopped = trials->stopped };
     take_rows(table, trials, counted, params, params_len);
-    take_values(table, trials);
+    take_values(table, trials, &counted->clip);
+    take_revisions(table, trials, counted);
     table->params = mem_alloc_array(most + 1, sizeof *table->params);
     table->coverage = mem_alloc_array(most + 1, sizeof *table->coverage);
     table->scales = mem_alloc_array(most + 1, sizeof *table->scales);
@@ -338,6 +367,7 @@ void trials_table_fini(struct trials_table *table)
     mem_free(table->trials);
     mem_free(table->x);
     mem_free(table->y);
+    mem_free(table->revisions);
 }
 
 int32_t trials_table_find(const struct trials_table *table, size_t param)

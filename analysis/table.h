@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "analysis/clip.h"
 #include "analysis/extrapolate.h"
 #include "analysis/scale.h"
 #include "analysis/tree.h"
@@ -30,17 +31,19 @@ struct trials {
     size_t unsampled;
 };
 
-/* Trials that count: finished or with a forecast, and with a value that is not out of
- * all proportion. */
+/* Trials that count: finished or with a forecast. */
 struct counted {
     uint32_t *rows; /* ascending; owned */
     size_t len;
     size_t all;       /* len, or more: the rows are some of so many … */
     uint32_t ends[2]; /* … and these the least and the greatest, maybe not among them */
     size_t unfinished; /* not counted: no final value, and no usable forecast */
-    size_t diverged;   /* not counted: finished with an infinite or far greater value */
+    size_t diverged;   /* finished with an outlier as their value */
+    double fences[2];  /* values beyond them are outliers */
+    struct clip clip;  /* none, until it is set with clip_find() */
 };
 struct counted count_trials(const struct trials *trials);
+bool counted_is_outlier(const struct counted *counted, double value);
 /* Of more than COUNTED_MAX keeps so many, drawn evenly and the same each time. What an
  * analysis says of a sweep changes little with more trials, but it takes longer. The
  * least and the greatest have no better chance: among few they would count for too
@@ -62,6 +65,7 @@ struct trials_table {
     double *coverage; /* of each factor: the part of the space where it is active */
     bool maximize;
     const struct extrapolation *stopped; /* as of `struct trials` */
+    double *revisions; /* of each row, in units of y; only with `stopped` */
     /* private: */
     struct factor *factors;
     float *x;

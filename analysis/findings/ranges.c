@@ -3,7 +3,7 @@
  *
  * Part of a range is dropped only if two independent tests agree: the model finds no
  * point there that might match the best, and several trials ran there, none of them
- * among the best. */
+ * among the best. An end at which every trial collapsed needs no model. */
 #include "analysis/findings/ranges.h"
 
 #include <math.h>
@@ -27,6 +27,8 @@
 /* Trials that must lie in a part that is dropped, and the best ones that must not. */
 #define WITNESSES_MIN 3u
 #define KEPT_BEST     5u
+/* Results this many times as far from the best as all others have collapsed. */
+#define COLLAPSE_DISTANCES 4
 /* Shares of the results' deviation: the most by which a flat parameter moves the model
  * of all trials and that of the good ones, and the noise in which an effect may hide.
  */
@@ -48,6 +50,7 @@ struct survey {
     struct scale *scales;
     struct span *spans;
     size_t len;
+    struct counted counted;
 };
 
 static const double *point_at(const struct survey *survey, size_t i)
@@ -145,6 +148,59 @@ static void narrow(const struct survey *survey, size_t param, struct range *rang
     }
 }
 
+/* Whether all trials from the place `from` to that end of the range collapsed. If they
+ * are many, they are no outliers, but still far worse than all others. */
+static bool
+collapses_from(const struct survey *survey, size_t param, double from, enum side side)
+{
+    const struct surrogate *model = survey->model;
+    double best = trials_loss(model->trials, model->best);
+    double best_beyond = HUGE_VAL;
+    double worst_within = best;
+    size_t beyond = 0;
+    size_t within = 0;
+    bool outliers = true;
+    for (size_t i = 0; i < model->len; i++) {
+        double place = scale_place(&survey->scales[param], point_at(survey, i)[param]);
+        double loss = trials_loss(model->trials, model->rows[i]);
+        if (side == SIDE_UPPER ? place >= from : place <= from) {
+            beyond++;
+            best_beyond = fmin(best_beyond, loss);
+            outliers = outliers && i >= model->len / 2
+                       && counted_is_outlier(&survey->counted,
+                                             model->trials->values[model->rows[i]]);
+        } else if (!isnan(place)) {
+            within++;
+            worst_within = fmax(worst_within, loss);
+        }
+    }
+    return beyond >= WITNESSES_MIN && within >= KEPT_BEST
+           && (outliers
+               || best_beyond - best > COLLAPSE_DISTANCES * (worst_within - best));
+}
+
+/* The best value is often just before a collapse, which a smooth model cannot locate.
+ * So the range ends at the first trial that collapsed. */
+static void
+cut_collapsed(const struct survey *survey, size_t param, struct range *range)
+{
+    const struct scale *scale = &survey->scales[param];
+    struct range cut = *range;
+    for (size_t i = 0; i < survey->model->len; i++) {
+        double x = point_at(survey, i)[param];
+        if (collapses_from(survey, param, scale_place(scale, x), SIDE_LOWER)) {
+            cut.low = fmax(cut.low, limits_number(&scale->space->params[param], x));
+        }
+        if (collapses_from(survey, param, scale_place(scale, x), SIDE_UPPER)) {
+            cut.high = fmin(cut.high, limits_number(&scale->space->params[param], x));
+        }
+    }
+    if ((cut.low > range->low || cut.high < range->high)
+        && surrogate_effect_is_final(survey->model, param)) {
+        *range = cut;
+    }
+}
+
 /* Trials cover the range, or have every item. */
 static bool is_explored(const struct survey *survey, size_t param)
 {
@@ -223,7 +279,7 @@ void ranges_find(const struct trials *trials, size_t best, struct range *ranges_
         surrogate_create(trials, best, SURROGATE_GOOD);
     struct scale *AUTO_FREE scales = mem_alloc_array(space->len, sizeof *scales);
     struct span *AUTO_FREE spans = mem_alloc_array(space->len, sizeof *spans);
-    struct survey survey = { model, scales, spans, space->len };
+    struct survey survey = { model, scales, spans, space->len, count_trials(trials) };
     for (size_t p = 0; p < space->len; p++) {
         scale_init(&scales[p], space, p, none);
         spans[p] = (struct span){ HUGE_VAL, -HUGE_VAL };
@@ -234,8 +290,10 @@ void ranges_find(const struct trials *trials, size_t best, struct range *ranges_
         ranges_out[p].flat = is_flat(&survey, good, p);
         if (limits_apply(space, p)) {
             narrow(&survey, p, &ranges_out[p]);
+            cut_collapsed(&survey, p, &ranges_out[p]);
         }
     }
+    counted_fini(&survey.counted);
     for (size_t p = 0; p < space->len; p++) {
         scale_fini(&scales[p]);
     }

@@ -93,15 +93,22 @@ static double distance_of(const struct surrogate *surrogate, size_t a, size_t b)
 }
 
 /* Usable trials by their loss, the best first. A stopped trial counts with its
- * forecast, but never as better than the best trial. */
+ * forecast, but never as better than the best trial, and an infinite result as the
+ * worst. */
 static size_t rank_trials(const struct trials *trials,
                           size_t best,
                           enum surrogate_scope scope,
                           struct ranked *out)
 {
     size_t len = 0;
+    double worst = -HUGE_VAL;
+    for (size_t i = 0; i < trials->len; i++) {
+        worst =
+            isfinite(trials->values[i]) ? fmax(worst, trials_loss(trials, i)) : worst;
+    }
     for (uint32_t i = 0; i < trials->len; i++) {
         double loss = trials_loss(trials, i);
+        loss = isinf(loss) && scope != SURROGATE_LOCAL ? worst : loss;
         bool stopped = trials->states[i] == TRIAL_PRUNED && scope != SURROGATE_LOCAL;
         if (isfinite(loss) && (stopped || trials->states[i] == TRIAL_FINISHED)) {
             loss = stopped ? fmax(loss, trials_loss(trials, best)) : loss;

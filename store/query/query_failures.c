@@ -218,7 +218,7 @@ static size_t cause_count(const struct cause *cause)
 /* What became of the trials, as far as that is known without their points. */
 struct ends {
     VEC(uint32_t) through;  /* rows of all that got through, or of some */
-    VEC(uint32_t) diverged; /* finished, but they do not count because of their value */
+    VEC(uint32_t) diverged; /* finished with an outlier as their value */
     size_t through_all;
     const struct subject *subject;
 };
@@ -261,13 +261,12 @@ static void find_ends(const struct columns *columns, struct ends *ends)
                                    .states = columns->states,
                                    .values = columns->values };
     struct counted counted = count_trials(&trials);
-    size_t next = 0;
     vec_reset(&ends->through);
     vec_reset(&ends->diverged);
     for (uint32_t i = 0; i < trials.len; i++) {
-        bool counts = next < counted.len && counted.rows[next] == i;
-        next += counts ? 1 : 0;
         bool finished = trials.states[i] == TRIAL_FINISHED;
+        bool counts = finished && !isnan(trials.values[i])
+                      && !counted_is_outlier(&counted, trials.values[i]);
         if (counts
             || (finished && isnan(trials.values[i])
                 && lacks_metric(ends->subject, i))) {

@@ -303,7 +303,7 @@ static void put_points(json_t *result,
     }
     for (size_t i = 0; i < effect->rows_len; i++) {
         size_t row = effect->rows[i];
-        if (i % stride != 0 && i != least && i != most) {
+        if (isinf(outcomes[row]) || (i % stride != 0 && i != least && i != most)) {
             continue;
         }
         json_push(numbers, json_integer(columns->numbers[row]));

@@ -47,6 +47,27 @@ def changes(lab):
     assert text.count("no guess: an edit has excluded its value") == 1, text
 
 
+def collapse(lab):
+    """Accuracy rises with lr up to a limit, above which every trial collapses."""
+    for name, limit, poor in ("few", 0.3, "0.1"), ("many", 0.03, "0.1"), ("infinite", 0.3, "-inf"):
+        lab.write("f.awk", f'BEGIN {{ print "accuracy=" (lr > {limit} ? "{poor}" '
+                           ': 0.92 + log(lr) / 1000 + x / 50) }')
+        run(lab, lab.write("s.yaml", f"sweep: 1\nname: {name}" + """
+project: {package: false}
+command: awk -v lr={lr} -v x={x} -f f.awk
+objective: {metric: accuracy, goal: max}
+space: {lr: {float: [0.0001, 1], scale: log}, x: {float: [0, 1]}}
+search: {sampler: qmc, seed: 1}
+budget: {trials: 40}
+"""))
+        equal(lab.json("importance", name)[0]["parameter"], "lr")
+        means = [cell["mean"] for cell in lab.json("importance", name, "lr")]
+        assert min(means[:25]) > 0.88 and max(means[-3:]) < 0.15, (name, means)
+        text = lab.winnow("init", "--from", name, "-o", "-").out
+        high = float(re.search(r"lr: {float: \[.*?, (.*?)\]", text)[1])
+        assert limit <= high < 2 * limit, text
+
+
 def restrictions_and_earlier_results(lab):
     """Conditions, relations and two objectives survive, and the file runs from elsewhere."""
     lab.write("old/f.sh", 'echo "loss=$((20 - $1 - $2)) size=$1"\n')
@@ -100,4 +121,4 @@ search: {sampler: grid}
     lab.fails("init", "--from", "none", status=1, says="has no best trial")
 
 
-main(changes, restrictions_and_earlier_results, chain, no_results)
+main(changes, collapse, restrictions_and_earlier_results, chain, no_results)

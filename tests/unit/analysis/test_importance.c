@@ -197,6 +197,7 @@ static void test_diverged(void **state)
     struct importance importance;
     importance_find(&importance, &set.trials, false);
     assert_int_equal(importance.counted.diverged, 3);
+    assert_int_equal(importance.counted.len, 59);
     assert_int_equal(importance.counted.unfinished, 1);
     assert_true(importance.weights[0].share.mean > 0.9);
     importance_fini(&importance);
