@@ -62,7 +62,7 @@
 /* The trials do not rule out a large effect if one draw in twenty has effects with this
  * part of their variance. */
 #define LARGE_EFFECT 0.5
-/* The same bound must be below this part to say that there is no effect. */
+/* To say that there is no effect, that bound of each one must be below this part. */
 #define SMALL_EFFECT 0.25
 
 /* Prior probabilities that an effect is present. */
@@ -615,6 +615,22 @@ static void run_chain(struct chain *chain,
     }
 }
 
+/* The greatest upper bound of one factor's variance. The draws must not be sorted yet.
+ */
+static double largest_effect(const struct draws *draws, size_t factors, size_t trusted)
+{
+    AUTO_FREE double *variances = mem_alloc_array(trusted, sizeof *variances);
+    double largest = 0;
+    for (size_t f = 0; f < factors; f++) {
+        for (size_t i = 0; i < trusted; i++) {
+            variances[i] = draws->shares[f * draws->capacity + i] * draws->totals[i];
+        }
+        sort_doubles(variances, trusted);
+        largest = fmax(largest, variances[19 * trusted / 20]);
+    }
+    return largest;
+}
+
 /* A share is the mean variance of an effect over the mean total. The mean of the draws'
  * shares would give a small but certain effect 100 % from every draw that lacks a large
  * but uncertain one. Sorts the draws; the first `trusted` are not sceptical. */
@@ -632,13 +648,14 @@ static void summarize(struct anova *anova,
     for (size_t i = 0; i < trusted; i++) {
         total += draws->totals[i] / (double)trusted;
     }
+    anova->is_small =
+        largest_effect(draws, anova->len, trusted) < SMALL_EFFECT * variance;
     sort_doubles(draws->explained, all);
     sort_doubles(draws->totals, trusted);
     anova->seen =
         draws->explained[all / 4] > EXPLAINED_MIN + OVERFIT_TRIALS / (double)trials
         && draws->totals[3 * trusted / 4] > EXPLAINED_MIN * variance;
     anova->may_be_large = draws->totals[19 * trusted / 20] > LARGE_EFFECT;
-    anova->is_small = draws->totals[19 * trusted / 20] < SMALL_EFFECT * variance;
     for (size_t f = 0; f < anova->len; f++) {
         struct share *share = &anova->shares[f];
         double *sorted = draws->shares + f * all;

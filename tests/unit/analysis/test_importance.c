@@ -75,7 +75,8 @@ static void test_truth(void **state)
         struct golden_set set = golden_set(from);
         struct importance importance;
         importance_find(&importance, &set.trials, false);
-        assert_int_equal(importance.counted.len,
+        /* The reference omits infinite results. */
+        assert_int_equal(importance.counted.len - importance.counted.diverged,
                          json_integer_value(json_object_get(from, "counted")));
         bool nothing = strcmp(json_text(from, "name"), "nothing") == 0;
         for (size_t k = 0; k < importance.len && nothing; k++) {

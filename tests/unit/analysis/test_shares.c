@@ -57,6 +57,9 @@ static void compare(const char *set, const char *what, double found, const json_
 static void compare_set(const json_t *from, const struct golden_set *set)
 {
     const json_t *want = json_object_get(from, "forest_natural");
+    for (size_t i = 0; i < set->trials.len; i++) { /* the reference omits these */
+        set->values[i] = isinf(set->values[i]) ? (double)NAN : set->values[i];
+    }
     struct counted counted = count_trials(&set->trials);
     struct trials_table table;
     struct forest forest;
