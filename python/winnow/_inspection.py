@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 _T = TypeVar("_T")
 
 
-def guarded(inspect: Callable[..., _T], *args: Any, default: _T) -> _T:
+def guarded(inspect: Callable[..., _T], *args: Any, default: Any) -> _T:
     """Inspection only serves checks, so it must never fail a run."""
     try:
         return inspect(*args)
     except Exception:
-        return default
+        return cast(_T, default)
 
 
 def instance_dict(value: Any) -> dict[str, Any]:
@@ -24,5 +24,5 @@ def instance_dict(value: Any) -> dict[str, Any]:
 
 def module_files() -> dict[str, str]:
     """The files of the imported modules, by module name. sys.modules may hold any object."""
-    return {name: path for name, module in list(sys.modules.items())
+    return {name: str(path) for name, module in list(sys.modules.items())
             if type(name) is str and type(path := instance_dict(module).get("__file__")) is str}
