@@ -100,6 +100,17 @@ double losses_least(const double *losses, size_t len)
     return least;
 }
 
+double curve_recent_best(const struct curve *curve, size_t at, size_t earlier)
+{
+    double best = curve->losses[at];
+    for (size_t back = 1; back <= earlier && back <= at; back++) {
+        if (curve->losses[at - back] < best) {
+            best = curve->losses[at - back];
+        }
+    }
+    return best;
+}
+
 bool curve_bests(const struct curve *curve,
                  size_t recent,
                  double *before_out,

@@ -57,6 +57,9 @@ bool curve_at(const struct curve *curve, int64_t step, double *loss_out);
 /* The least of `len` losses, NaN left out; NaN when there is none. */
 double losses_least(const double *losses, size_t len);
 
+/* The least loss of report `at` and so many `earlier` ones; NaN if report `at` is. */
+double curve_recent_best(const struct curve *curve, size_t at, size_t earlier);
+
 /* The least loss before the last `recent` steps and the least of these, NaN when there
  * is none; false: there are no more steps. */
 bool curve_bests(const struct curve *curve,

@@ -42,6 +42,11 @@ misses_value(const struct limit *limit, double value, struct limit_miss *miss)
     return isnan(value) || (below ? value < limit->value : value > limit->value);
 }
 
+static double judged_loss(const struct limit *limit, const struct curve *own)
+{
+    return curve_recent_best(own, own->len - 1, limit->reports);
+}
+
 static bool misses(const struct limits *limits,
                    const struct limit *limit,
                    const struct limit_report *report,
@@ -52,8 +57,7 @@ static bool misses(const struct limits *limits,
     case LIMIT_BELOW:
     case LIMIT_ABOVE:
         return is_due(limit, report)
-               && misses_value(limit, sign * report->own->losses[report->own->len - 1],
-                               miss);
+               && misses_value(limit, sign * judged_loss(limit, report->own), miss);
     case LIMIT_IDLE:
         return misses_idle(limit, report, sign, miss);
     case LIMIT_KIND_NR:

@@ -28,8 +28,9 @@ enum limit_kind {
 struct limit {
     const char *rule; /* borrowed */
     enum limit_kind kind;
-    int32_t rung; /* -1: the rule has none */
-    uint32_t reports;
+    int32_t rung;     /* -1: the rule has none */
+    uint32_t reports; /* for LIMIT_BELOW and LIMIT_ABOVE: so many reports before the
+                         newest must miss it too */
     /* Which reports are held against it: the first from `step` on, and then the first
      * from each `every` steps later on; 0: only that one. LIMIT_IDLE: each. */
     int64_t step, every;
@@ -48,7 +49,7 @@ struct limits {
 /* A report of a new step, ahead of all before. */
 struct limit_report {
     int64_t before;          /* the step reported before it; -1: none */
-    const struct curve *own; /* ends with it; whole, if there is a LIMIT_IDLE */
+    const struct curve *own; /* ends with it; whole, if a limit looks back */
 };
 
 /* What was compared with what: as `value` and `threshold` of a verdict. */

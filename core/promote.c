@@ -4,6 +4,8 @@
  * what passes. Does not know checkpoints, agents or room. */
 #include "core/promote.h"
 
+#include <math.h>
+
 #include "base/num.h"
 
 void standby_fini(struct standby *standby)
@@ -99,6 +101,24 @@ void promotions_find(const struct prune_view *view,
     }
 }
 
+void promotions_find_all(const struct prune_view *view,
+                         const struct standby *standby,
+                         struct promotions *promotions_out)
+{
+    struct prune_pass passes[PRUNE_RUNGS_MAX];
+    size_t len = view->rule->ops->passes(view, 0, passes, PRUNE_RUNGS_MAX);
+    vec_reset(&promotions_out->now);
+    for (size_t i = 0; i < len; i++) {
+        passes[i].now = HUGE_VAL;
+        passes[i].places = 0;
+        look_at(view, standby, &passes[i], promotions_out);
+    }
+    for (size_t i = 0; i < promotions_out->now.len; i++) {
+        struct promotion *promotion = &promotions_out->now.ptr[i];
+        promotion->pass.now = promotion->loss; /* recorded as the threshold */
+    }
+}
+
 struct rec_verdict promotion_reason(const struct prune_view *view,
                                     const struct promotion *promotion)
 {
@@ -118,6 +138,12 @@ void promotion_print(const struct promotion *promotion,
 {
     char value[NUM_TEXT_SIZE];
     num_format_f64_about(reason->value, value);
-    strbuf_addf(out, "%s at rung %d: %s %s is among the best %u of %u", reason->rule,
-                reason->rung, metric, value, promotion->pass.places, reason->compared);
+    strbuf_addf(out, "%s at rung %d: %s %s is ", reason->rule, reason->rung, metric,
+                value);
+    if (promotion->pass.places > 0) {
+        strbuf_addf(out, "among the best %u of %u", promotion->pass.places,
+                    reason->compared);
+    } else {
+        strbuf_adds(out, "the best left, and no trial has finished");
+    }
 }

@@ -49,6 +49,13 @@ void promotions_find(const struct prune_view *view,
                      uint64_t most,
                      struct promotions *promotions_out);
 
+/* For a sweep that would end without a finished trial, because too few reached the
+ * highest rung: fills promotions_out->now with all trials on standby. Their passes have
+ * no places. */
+void promotions_find_all(const struct prune_view *view,
+                         const struct standby *standby,
+                         struct promotions *promotions_out);
+
 /* Why it goes on, as it is recorded. */
 struct rec_verdict promotion_reason(const struct prune_view *view,
                                     const struct promotion *promotion);

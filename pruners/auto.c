@@ -98,7 +98,8 @@ static double length_of(const struct prune_view *view)
 }
 
 /* The loss at that step, on the line between the reports around it. */
-static double loss_at(const struct curve *curve, double step)
+static double
+loss_at(const struct prune_view *view, const struct curve *curve, double step)
 {
     size_t low = 0;
     size_t high = curve->len - 1;
@@ -106,7 +107,7 @@ static double loss_at(const struct curve *curve, double step)
         return curve->losses[0];
     }
     if (step >= (double)curve->steps[high]) {
-        return curve->losses[high];
+        return curve_recent_best(curve, high, auto_lookback(view));
     }
     while (high - low > 1) {
         size_t middle = low + (high - low) / 2;
@@ -118,7 +119,9 @@ static double loss_at(const struct curve *curve, double step)
     }
     double from = (double)curve->steps[low];
     double share = (step - from) / ((double)curve->steps[high] - from);
-    return curve->losses[low] + share * (curve->losses[high] - curve->losses[low]);
+    double before = curve_recent_best(curve, low, auto_lookback(view));
+    double after = curve_recent_best(curve, high, auto_lookback(view));
+    return before + share * (after - before);
 }
 
 /* Rungs also fail where steps start so late that no power of two falls early in a
@@ -170,7 +173,7 @@ static bool enter(const struct prune_view *view, struct prune_verdict *verdict)
         const struct rung *rung = rung_table_find(view->rungs, key);
         bool known = rung != NULL && rung_has(rung, view->trial);
         if (!known && verdict->reached_len < PRUNE_RUNGS_MAX) {
-            double loss = loss_at(own, ldexp(1, number));
+            double loss = loss_at(view, own, ldexp(1, number));
             verdict->reached[verdict->reached_len++] =
                 (struct prune_rung){ .key = key,
                                      .loss = isnan(loss) ? HUGE_VAL : loss };
@@ -241,7 +244,7 @@ static double share_of_best(const struct prune_view *view,
         if (last_step(view->finished[best]) < LIFE * step) {
             continue;
         }
-        double there = loss_at(view->finished[best], step);
+        double there = loss_at(view, view->finished[best], step);
         size_t better = 0;
         for (size_t i = 0; i < field->len; i++) {
             better += field->losses[i] < there ? 1u : 0u;
@@ -276,7 +279,7 @@ static double gain_of_slow(const struct prune_view *view, uint16_t number)
         if (last_step(view->finished[i]) < LIFE * step || !isfinite(result)) {
             continue;
         }
-        if (loss_at(view->finished[i], step) <= middle) {
+        if (loss_at(view, view->finished[i], step) <= middle) {
             fast[fast_len++] = result;
         } else {
             slow[slow_len++] = result;
@@ -435,8 +438,9 @@ limits(const struct prune_view *view, struct limit *limits_out, size_t max)
                           ? field->losses[goes_on > 1 ? (size_t)goes_on - 1 : 0]
                           : HUGE_VAL;
         if (loss < HUGE_VAL) {
-            limits_out[len++] =
+            limits_out[len] =
                 pruner_rung_limit(view, number, (int64_t)1 << number, loss);
+            limits_out[len++].reports = auto_lookback(view);
         }
     }
     prune_memo_fini(&mine);

@@ -69,13 +69,13 @@ static bool is_look(size_t reports)
 }
 
 /* The mean of the last eighth of so many reports, or of all if the curve is shorter. */
-static double level_at(const struct curve *curve, size_t reports)
+static double level_at(const struct curve *curve, size_t reports, size_t lookback)
 {
     size_t end = reports < curve->len ? reports : curve->len;
     size_t len = 1 + end / 8;
     double mean = 0;
     for (size_t i = end - len; i < end; i++) {
-        mean += curve->losses[i] / (double)len;
+        mean += curve_recent_best(curve, i, lookback) / (double)len;
     }
     return isnan(mean) ? HUGE_VAL : mean;
 }
@@ -126,14 +126,14 @@ static void choose_peers(struct peers *peers, const struct prune_view *view)
     }
 }
 
-static void describe(struct peers *peers, const struct curve *own)
+static void describe(struct peers *peers, const struct curve *own, size_t lookback)
 {
     double now[PEERS_MAX + 1];
     double before[PEERS_MAX + 1];
     for (size_t i = 0; i <= peers->len; i++) {
         const struct curve *curve = i < peers->len ? peers->curves[i] : own;
-        now[i] = level_at(curve, own->len);
-        before[i] = level_at(curve, (own->len + 1) / 2);
+        now[i] = level_at(curve, own->len, lookback);
+        before[i] = level_at(curve, (own->len + 1) / 2, lookback);
     }
     to_scores(peers->losses, peers->len, peers->results);
     to_scores(now, peers->len + 1, peers->levels);
@@ -289,7 +289,7 @@ void forecast_decide(const struct prune_view *view, struct prune_verdict *verdic
         || has_new_choice(&peers, view->space)) {
         return;
     }
-    describe(&peers, view->own);
+    describe(&peers, view->own, auto_lookback(view));
     struct score score = predict(&peers);
     verdict->value = view->own->losses[view->own->len - 1];
     verdict->compared = (uint32_t)peers.len;

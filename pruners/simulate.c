@@ -102,11 +102,22 @@ static struct prune_view view_of(const struct replay *replay)
                                 .finished_losses = replay->finished_losses,
                                 .finished_len = replay->finished_len,
                                 .rungs = &replay->rungs,
+                                .tolerates_spikes = !replay->request->previous_rules,
                                 .space = replay->request->previous_rules ? NULL : space,
                                 .sampler_learns =
                                     sampler != NULL && sampler->ops->learns,
                                 .point_of = point_of,
                                 .points = replay->search };
+}
+
+static bool would_end_unfinished(const struct replay *replay)
+{
+    for (uint32_t i = 0; i < replay->request->parallel; i++) {
+        if (replay->slots[i].record != NULL) {
+            return false;
+        }
+    }
+    return replay->finished_len == 0 && replay->next == replay->outcome->trials;
 }
 
 /* Lets the best stopped trial that may go on do so, after its last report. */
@@ -119,6 +130,9 @@ static bool go_on(struct replay *replay, struct slot *slot)
     view.rule = replay->promoting;
     promotions_find(&view, &replay->standby, replay->outcome->trials,
                     &replay->promotions);
+    if (replay->promotions.now.len == 0 && would_end_unfinished(replay)) {
+        promotions_find_all(&view, &replay->standby, &replay->promotions);
+    }
     if (replay->promotions.now.len == 0) {
         return false;
     }

@@ -70,4 +70,21 @@ def goes_on(lab):
     lab.winnow("replay", "--check", sweep)
 
 
-main(goes_on)
+def the_best_of_a_small_grid_finishes(lab):
+    """Two trials earn no place with eta 3, and no budget says that they are the last."""
+    lab.write("trial.py", TRIAL)
+    lab.winnow("run", lab.write("sweep.yaml", f"""sweep: 1
+name: s
+command: [python3, trial.py, {lab.folder}, "{{x}}"]
+objective: {{metric: loss, goal: min}}
+space: {{x: {{choice: [0.9, 0.5]}}}}
+search: {{sampler: grid}}
+stop: {{pruner: asha, mode: promote, max: 4}}
+run: {{parallel: 1, checkpoint: local}}
+"""))
+    equal({t["params"]["x"]: t["state"] for t in lab.json("trials", "s")},
+          {0.9: "pruned", 0.5: "finished"})
+    lab.winnow("replay", "--check", "s")
+
+
+main(goes_on, the_best_of_a_small_grid_finishes)

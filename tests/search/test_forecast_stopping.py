@@ -69,5 +69,26 @@ def a_new_choice_is_not_judged(lab):
     equal(train(lab, lab.write("s.yaml", SWEEP % points), 6), [16] * 6)
 
 
+def a_spike_is_tolerated_but_not_a_collapse(lab):
+    """With forecasts and with rungs; the last two trials lead until report 7."""
+    levels = [x / 100 for x in range(50, 80, 2)] + [0.9, 0.95]
+    points = ", ".join(json.dumps({"x": x, "slow": False}) for x in levels)
+    bad_reports = {0.9: (7, 8), 0.95: range(7, 51)}
+    for sampler in ("auto", "random"):
+        text = (SWEEP % points).replace("seed: 1", f"sampler: {sampler}")
+        stopped = {}
+        with client(lab, lab.write("s.yaml", text.replace("name: s", f"name: {sampler}"))) as call:
+            for x in levels:
+                trial = call(ask=True)["trial"]
+                stopped[x] = any(
+                    call(report=trial, step=step,
+                         value=0 if step in bad_reports.get(x, ()) else x).get("stop")
+                    for step in range(1, 51))
+                # Below the best report, or the pruner would assume `read: best`.
+                call(tell=trial, **({"state": "pruned"} if stopped[x] else {"value": x - 0.001}))
+        equal((stopped[0.9], stopped[0.95]), (False, True), sampler)
+        lab.winnow("replay", sampler, "--check")
+
+
 main(stops_poor_trials_but_no_slow_starter, missed_constraints_set_no_bar,
-     a_new_choice_is_not_judged)
+     a_new_choice_is_not_judged, a_spike_is_tolerated_but_not_a_collapse)

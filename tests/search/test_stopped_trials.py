@@ -55,22 +55,22 @@ def slow_starters_reach_the_front(lab):
 
 def a_forecast_is_no_worse_than_the_best_report(lab):
     """Trials 8 and 9 begin well and then get far worse than all others."""
-    points = json.dumps([{"x": x / 100} for x in (*range(20, 100, 10), 5, 55)])
+    points = json.dumps([{"x": x / 100} for x in (*range(20, 100, 10), 5, 45)])
     file = write_sweep(lab, "s", LINE, f"enqueue: {points}\n{AUTO}",
                        objective="objective: {metric: loss, read: best}")
     steps = []
     with client(lab, file) as call:
         for number in range(10):
             x = call(ask=True)["params"]["x"]
-            for step in range(1, 31):
+            for step in range(1, 61):
                 value = x if step == 1 else x + (1 if number < 8 else 5)
                 if call(report=number, step=step, value=value)["stop"]:
                     break
             call(tell=number, value=value)
             steps.append(step)
-    equal(steps[8], 30)
+    equal(steps[8], 60)
     cause = lab.json("trials", "s")[9]["cause"]
-    assert "forecast result 0.55 " in cause, cause
+    assert "forecast result 0.45 " in cause, cause
 
 
 def values_are_read_as_a_value_is(lab):

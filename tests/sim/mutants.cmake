@@ -231,8 +231,8 @@ mutant(promotion_unranked core/promote.c
   [==[if (entry->loss <= pass->now || entry->trial % 5 == 4) {]==])
 
 mutant(sweep_ends_too_soon coordinator/engine/trials/engine_promote.c
-  [==[return sweep->stopping.standby.len > 0 && sweep_promotions(sweep)->now.len > 0;]==]
-  [==[return sweep->stopping.standby.len > 0 && sweep_promotions(sweep)->now.len > 1;]==])
+  [==[sweep_promotions(sweep)->now.len == 0]==]
+  [==[sweep_promotions(sweep)->now.len <= 1]==])
 
 # Early stopping.
 mutant(stop_ignored coordinator/engine/trials/engine_stop.c

@@ -112,6 +112,26 @@ bool oracle_may_go_on(struct o_sweep *sweep, const struct o_trial *trial)
            && !sweep_state_is_final(sweep->state);
 }
 
+/* Nothing runs, and no trial on standby is ahead of this one. After an edit, finished
+ * trials may not count, and better ones may be unable to run. */
+static bool is_last_resort(struct sim *sim, struct attempt_key key, struct place own)
+{
+    struct o_sweep *sweep = oracle_sweep(sim, key);
+    int32_t rung = oracle_trial(sim, key)->standby_rung;
+    for (key.trial = 0; key.trial < sweep->trials.len && sweep->specs.len == 1;
+         key.trial++) {
+        const struct o_trial *other = oracle_trial(sim, key);
+        bool ahead = other->standby_rung > rung
+                     || (other->standby_rung == rung
+                         && place_of(sweep, key.trial, rung).better < own.better);
+        if (other->state == TRIAL_FINISHED
+            || (oracle_may_go_on(sweep, other) && ahead)) {
+            return false;
+        }
+    }
+    return sweep->counts[TRIAL_QUEUED] + sweep->counts[TRIAL_RUNNING] == 0;
+}
+
 void oracle_promoted(struct sim *sim, const struct record *record)
 {
     const struct rec_verdict *why = &record->as.assigned.promotion;
@@ -120,7 +140,9 @@ void oracle_promoted(struct sim *sim, const struct record *record)
     SIM_CHECK(sim, oracle_may_go_on(sweep, trial),
               "promotion: %llx goes on and did not stand by", named(record->key));
     struct place place = place_of(sweep, record->key.trial, trial->standby_rung);
-    SIM_CHECK(sim, why->rung == trial->standby_rung && is_among_best(place),
+    SIM_CHECK(sim,
+              why->rung == trial->standby_rung
+                  && (is_among_best(place) || is_last_resort(sim, record->key, place)),
               "promotion: %llx goes on from rung %d, where %u of %u are better",
               named(record->key), why->rung, place.better, place.reached);
     SIM_CHECK(sim, record->cause != NULL,

@@ -117,6 +117,32 @@ static bool may_go_on(const struct sweep *sweep, const struct trial *trial)
                          &sweep->spec->run.resources);
 }
 
+static void
+keep_eligible(const struct sweep *sweep, struct promotions *found, size_t max)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < found->now.len && kept < max; i++) {
+        if (may_go_on(sweep, sweep->trials.ptr[found->now.ptr[i].trial])) {
+            found->now.ptr[kept++] = found->now.ptr[i];
+        }
+    }
+    found->now.len = kept;
+}
+
+static bool is_idle_without_result(const struct sweep *sweep)
+{
+    return sweep->stopping.standby.len > 0 && sweep->stopping.finished.len == 0
+           && sweep->counts[TRIAL_QUEUED] == 0 && sweep->counts[TRIAL_RUNNING] == 0;
+}
+
+static bool has_started_last_trial(const struct sweep *sweep)
+{
+    return sweep_budget_left(sweep) == 0
+           || (sweep->exhausted && sweep_enqueued_left(sweep) == 0)
+           || improve_has_ended(&sweep->improved, sweep_done(sweep),
+                                &sweep->spec->budget.patience);
+}
+
 const struct promotions *sweep_promotions(const struct sweep *sweep)
 {
     struct promotion_cache *cache = sweep->stopping.promotions;
@@ -125,22 +151,26 @@ const struct promotions *sweep_promotions(const struct sweep *sweep)
         return found;
     }
     struct prune_view view = sweep_view(sweep);
-    size_t kept = 0;
     view.rule = promoting_rule(&sweep->spec->stop);
     promotions_find(&view, &sweep->stopping.standby, most_at_rungs(sweep), found);
-    for (size_t i = 0; i < found->now.len; i++) {
-        if (may_go_on(sweep, sweep->trials.ptr[found->now.ptr[i].trial])) {
-            found->now.ptr[kept++] = found->now.ptr[i];
-        }
+    keep_eligible(sweep, found, SIZE_MAX);
+    if (found->now.len == 0 && sweep->rules >= 5 && is_idle_without_result(sweep)) {
+        promotions_find_all(&view, &sweep->stopping.standby, found);
+        keep_eligible(sweep, found, 1);
     }
-    found->now.len = kept;
     cache->old = false;
     return found;
 }
 
 bool sweep_goes_on(const struct sweep *sweep)
 {
-    return sweep->stopping.standby.len > 0 && sweep_promotions(sweep)->now.len > 0;
+    if (sweep->stopping.standby.len == 0 || sweep_promotions(sweep)->now.len == 0) {
+        return false;
+    }
+    /* A trial without a place is the last resort. This is not part of sweep_promotions,
+     * because a replay does not know when the sampler was exhausted. */
+    return sweep_promotions(sweep)->now.ptr[0].pass.places > 0
+           || has_started_last_trial(sweep);
 }
 
 void sweep_promotions_changed(struct sweep *sweep)
@@ -202,7 +232,7 @@ struct trial *engine_next_promotion(struct engine *engine,
 bool trial_is_promotable(const struct trial *trial)
 {
     const struct promotions *found =
-        sweep_goes_on(trial->sweep) ? sweep_promotions(trial->sweep) : NULL;
+        trial->sweep->stopping.standby.len > 0 ? sweep_promotions(trial->sweep) : NULL;
     for (size_t i = 0; found != NULL && i < found->now.len; i++) {
         if (found->now.ptr[i].trial == trial->number) {
             return true;
@@ -233,7 +263,7 @@ void standby_print(const struct trial *trial, struct strbuf *out)
     int32_t rung = standby_rung(&sweep->stopping.standby, trial->number);
     struct prune_pass pass = pass_at(sweep, rung);
     char least[NUM_TEXT_SIZE];
-    if (trial_is_promotable(trial)) {
+    if (sweep_goes_on(sweep) && trial_is_promotable(trial)) {
         strbuf_adds(out, "it resumes from its checkpoint as soon as a slot is free: ");
         IGNORE_ERR(trial_promotion(trial, out).rule == NULL, "the words are wanted");
         return;

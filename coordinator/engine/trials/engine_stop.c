@@ -216,6 +216,7 @@ struct prune_view sweep_view(const struct sweep *sweep)
                                 .finished_losses = stopping->finished_losses.ptr,
                                 .finished_len = stopping->finished.len,
                                 .rungs = &stopping->rungs,
+                                .tolerates_spikes = sweep->rules >= 5,
                                 .space = sweep->rules >= 3 ? sweep->spec->space : NULL,
                                 .sampler_learns = sweep->spec->sampler->learns,
                                 .point_of = sweep_point_of,

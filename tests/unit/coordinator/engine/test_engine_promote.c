@@ -144,11 +144,17 @@ static void a_sweep_ends_when_nobody_may_go_on(void **state)
     rig_clear(&rig);
     stopped_at(&rig, 1, key(1, 1), 1, 0.5);
     assert_int_equal(rig_summary(&rig, "s").state, SWEEP_RUNNING);
-    run_to(&rig, 1, key(0, 2), 5, 0.95); /* rung 1, where it is alone: stopped again */
+    run_to(&rig, 1, key(0, 2), 2, 0.95); /* rung 1, where it is alone: stopped again */
     rig_ended(&rig, 1, key(0, 2), 3, END_PRUNED);
+    assert_string_equal(
+        last_assigned(&rig)->cause,
+        "asha at rung 1: acc 0.95 is the best left, and no trial has finished");
+    run_to(&rig, 1, key(0, 3), 3, 0.96);
+    rig_ended(&rig, 1, key(0, 3), 3, END_EXITED);
     struct sweep_summary summary = rig_summary(&rig, "s");
     assert_int_equal(summary.state, SWEEP_FINISHED);
-    assert_int_equal(summary.counts[TRIAL_PRUNED], 2);
+    assert_int_equal(summary.counts[TRIAL_FINISHED], 1);
+    assert_int_equal(summary.counts[TRIAL_PRUNED], 1);
     assert_true(rig_count(&rig, TO_AGENT_DROP) > 0);
     assert_int_equal(engine_trial(rig.engine, key(0, 1))->joined != NULL, false);
     rig_fini(&rig);
