@@ -15,6 +15,7 @@
 #include "cli/workflow/plan.h"
 #include "core/suggest/open_space.h"
 #include "project/inputs/inputs.h"
+#include "project/plan/parallel_warning.h"
 #include "project/plan/preview.h"
 #include "project/plan/rungs.h"
 #include "project/spec_file.h"
@@ -286,6 +287,7 @@ static enum err_code plan(const struct opts *opts,
     if (simulates(opts)) {
         return plan_simulate(opts, spec, format, out, err);
     }
+    parallel_warn(spec, parallel_pool_slots(spec, NULL), output_say);
     struct where where;
     where_resolve(opts, &where);
     enum err_code code = spec_file_read_imports(&file, spec, &where, true, err);

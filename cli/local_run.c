@@ -37,6 +37,7 @@
 #include "coordinator/local_cluster/takeover.h"
 #include "coordinator/reports/live_warnings.h"
 #include "project/keep_project.h"
+#include "project/plan/parallel_warning.h"
 #include "project/project_changes.h"
 #include "project/shell_environment.h"
 #include "store/s3/offload.h"
@@ -602,6 +603,10 @@ static enum err_code make_agent(struct local *local,
         agent_status(local->cluster.agent, &status);
         offer_say_shortage(&cluster->offer, &status,
                            spec != NULL ? &spec->run.resources : NULL);
+        if (spec != NULL) {
+            parallel_warn(spec, offer_capacity(&status, &spec->run.resources),
+                          output_say);
+        }
     }
     return code;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "agent/agent.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/str.h"
 #include "base/strbuf.h"
@@ -119,6 +120,23 @@ void offer_say_shortage(const struct offer *offer,
                can, can == 1 ? " runs" : "s run", wanted, each->cpus,
                each->cpus == 1 ? "" : "s", status->resources->cpus == 1 ? "is" : "are",
                strbuf_cstr(&cpus), wanted * each->cpus);
+}
+
+uint64_t offer_capacity(const struct agent_status *status, const struct resources *need)
+{
+    const struct resources_found *has = status->resources;
+    uint64_t trials = need->nodes > 1 ? 1 : status->slots;
+    if (need->cpus > 0) {
+        trials = min_u64(trials, has->cpus / need->cpus);
+    }
+    if (need->gpus > 0) {
+        trials =
+            min_u64(trials, gpu_trials_on(has->gpus.len, need->gpus, need->gpu_share));
+    }
+    if (need->memory_bytes > 0 && has->memory_bytes > 0) {
+        trials = min_u64(trials, has->memory_bytes / need->memory_bytes);
+    }
+    return trials > 0 ? trials : 1;
 }
 
 enum err_code offer_check_secrets(const struct sweep_spec *spec, struct err *err)

@@ -31,6 +31,10 @@ void offer_say_shortage(const struct offer *offer,
                         const struct agent_status *status,
                         const struct resources *need);
 
+/* Trials with these needs that the agent can run concurrently; at least 1. */
+uint64_t offer_capacity(const struct agent_status *status,
+                        const struct resources *need);
+
 struct sweep_spec;
 /* Fails if this process lacks one of the sweep's secrets. `spec` may be NULL. */
 enum err_code offer_check_secrets(const struct sweep_spec *spec,

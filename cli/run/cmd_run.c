@@ -14,6 +14,7 @@
 #include "cli/sweep_option.h"
 #include "coordinator/launch/pool_setup.h"
 #include "project/inputs/inputs.h"
+#include "project/plan/parallel_warning.h"
 #include "project/project_send.h"
 #include "project/spec_warnings.h"
 
@@ -127,5 +128,8 @@ int cmd_run(const struct opts *opts)
         warn_shared_model_path(spec, &config.offer);
     }
     config.has_pool = pool != NULL || spec->pools_len > 0;
+    if (config.has_pool) { /* local slots are known once the agent has started */
+        parallel_warn(spec, parallel_pool_slots(spec, pool), output_say);
+    }
     return resume_or_start(opts, &config);
 }

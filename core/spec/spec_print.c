@@ -272,7 +272,9 @@ static void put_run(const struct run_options *run, struct strbuf *out)
     char memory[NUM_TEXT_SIZE];
     (void)num_format_size_bytes(run->resources.memory_bytes, memory);
     strbuf_adds(out, "run:\n  parallel: ");
-    if (run->parallel == 0) {
+    if (run->parallel_auto) {
+        strbuf_adds(out, "auto");
+    } else if (run->parallel == 0) {
         strbuf_adds(out, "all");
     } else {
         strbuf_addf(out, "%" PRIu32, run->parallel);

@@ -242,7 +242,9 @@ void spec_read_run(struct spec_item item, struct run_options *run)
         .grace_ms = 10000,
         .retry = { .lost = 10, .preempted = 10, .backoff_ms = 1000 }
     };
-    spec_u32(unless(spec_key(&map, "parallel"), "all"), 1, TRIALS_MAX, &run->parallel);
+    struct spec_item parallel = spec_key(&map, "parallel");
+    run->parallel_auto = spec_is(parallel, "auto");
+    spec_u32(unless(unless(parallel, "auto"), "all"), 1, TRIALS_MAX, &run->parallel);
     read_weight(spec_key(&map, "weight"), &run->weight);
     read_priority(spec_key(&map, "priority"), &run->priority);
     struct spec_item resources = spec_key(&map, "resources"); /* told after others */

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/yaml.h"
+#include "core/parallel.h"
 #include "core/record.h"
 #include "core/spec/guess.h"
 #include "core/spec/pool_spec.h"
@@ -287,6 +288,10 @@ static void read_all(struct spec_item root,
     if (spec_map_end(&file)) {
         spec_finish_once(root, spec);
         check_bound(root, input, spec);
+    }
+    if (spec->run.parallel_auto && spec->sampler != NULL) {
+        spec->run.parallel =
+            parallel_auto_limit(spec->sampler->learns, spec->budget.trials);
     }
 }
 

@@ -99,9 +99,10 @@ enum checkpoint_kind {
 };
 
 struct run_options {
-    uint32_t parallel; /* attempts at once over all agents; 0: all slots */
-    double weight;     /* its share of slots, beside other sweeps of the coordinator */
-    int32_t priority;  /* those with a higher one go first */
+    uint32_t parallel;  /* attempts at once over all agents; 0: all slots */
+    bool parallel_auto; /* `parallel` follows from the budget (parallel.h) */
+    double weight;      /* its share of slots, beside other sweeps of the coordinator */
+    int32_t priority;   /* those with a higher one go first */
     struct resources resources;
     int64_t time_limit_ms; /* per attempt; 0: none */
     int64_t grace_ms;      /* between TERM and KILL */

@@ -489,6 +489,22 @@ static enum err_code change_seed(struct follow_up *next, struct err *err)
     return spec_text_replace(&next->text, "search.seed", seed, err);
 }
 
+/* A limit that the file states, even `all`, is kept. */
+static enum err_code limit_parallel(struct follow_up *next, struct err *err)
+{
+    struct yaml_node *AUTO_YAML root = NULL;
+    const struct spec_reader reader = { .source = "" };
+    if (yaml_parse(next->text, strlen(next->text), "", &root, err) != ERR_OK) {
+        return err->code;
+    }
+    struct spec_item run = spec_get(spec_item(&reader, root, NULL), "run");
+    if (spec_get(run, "parallel").node != NULL || !next->spec->sampler->learns) {
+        return ERR_OK;
+    }
+    add_note(next, "run", "limits concurrent trials, so that the sampler can learn");
+    return spec_text_replace(&next->text, "run.parallel", "auto", err);
+}
+
 /* Booleans such as True reach the program as they did in the earlier sweep. */
 static enum err_code keep_spelling(struct follow_up *next, struct err *err)
 {
@@ -514,7 +530,7 @@ print_file(struct follow_up *next, struct strbuf *out, struct err *err)
     }
     if ((spec->seed == next->spec->seed && change_seed(next, err) != ERR_OK)
         || move_paths(next, err) != ERR_OK || change_space(next, err) != ERR_OK
-        || keep_spelling(next, err) != ERR_OK) {
+        || keep_spelling(next, err) != ERR_OK || limit_parallel(next, err) != ERR_OK) {
         return err->code;
     }
     import_results(next);

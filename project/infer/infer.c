@@ -243,6 +243,18 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
 
 /* ---- the rest of the file ---- */
 
+/* A program whose trials would share a file already has a stricter limit. */
+static void draft_parallel(struct draft *draft)
+{
+    for (size_t i = 0; i < draft->after_space.len; i++) {
+        if (strcmp(draft->after_space.ptr[i].name, "run") == 0) {
+            return;
+        }
+    }
+    draft_add_key(draft, "run", "{parallel: auto}",
+                  "limits concurrent trials, so that the sampler can learn");
+}
+
 static void draft_rest(struct inference *init)
 {
     struct draft *draft = &init->draft;
@@ -265,6 +277,7 @@ static void draft_rest(struct inference *init)
     for (size_t i = 0; i < ARRAY_LEN(rest); i++) {
         vec_push(&draft->after_space, rest[i]);
     }
+    draft_parallel(draft);
 }
 
 /* Trials run in the current directory, wherever the file is written. */

@@ -157,6 +157,9 @@ static char *text_for_agents(const char *text, const struct sweep_spec *spec)
     AUTO_STRBUF struct strbuf first = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf kept = STRBUF_INIT(YAML_BYTES_MAX);
     const bool registers = spec->model.path != NULL;
+    /* Agents divide their CPUs by it, and older ones do not know `auto`. */
+    AUTO_FREE char *parallel =
+        spec->run.parallel > 0 ? mem_printf("%u", spec->run.parallel) : NULL;
     put_first_objective(spec, &first);
     spec_print_kept(spec, &kept);
     const struct {
@@ -173,6 +176,7 @@ static char *text_for_agents(const char *text, const struct sweep_spec *spec)
         { "sum", NULL, "sum" },
         { "repeats", NULL, "repeats" },
         { "spelling", NULL, spec->space->overrides_spelling ? NULL : "spelling" },
+        { "run.parallel", parallel, spec->run.parallel_auto ? "" : NULL },
         { "run.weight", NULL, "weight" },
         { "run.priority", NULL, "priority" },
         { "run.resources.nodes", NULL, spans ? NULL : "nodes" },

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/replay/replay_check.h"
 #include "tests/lib/test.h"
 
@@ -348,6 +349,24 @@ static void test_an_answer_of_the_space_before_is_not_used(void **state)
     "sweep: 1\nname: e\ncommand: 'true {n}'\nobjective: {metric: acc}\n"               \
     "search: {sampler: learning}\nspace:\n  n: {int: [0, 100000]}\n" more TRIALS("6")
 
+#define AUTO_PARALLEL                                                                  \
+    HEAD N("[0, 100000]") "search: {sampler: learning}\nrun: {parallel: auto, "        \
+                          "resources: {cpus: 0}}\n"
+
+static void test_auto_parallel_follows_the_budget(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, 50, AUTO_PARALLEL TRIALS("50"));
+    assert_int_equal(count(&rig, TRIAL_RUNNING), 13);
+    const char *sent = engine_trial(rig.engine, key(0, 1))->revision->sent;
+    assert_null(strstr(sent, "auto"));
+    assert_non_null(strstr(sent, "13"));
+    edit(&rig, AUTO_PARALLEL TRIALS("80"));
+    assert_int_equal(count(&rig, TRIAL_RUNNING), 20);
+    finish(&rig);
+}
+
 /* The learning sampler says in its points how much it knew: 1000 * rows + 10 * open. */
 static void test_what_was_learnt_is_seen_in_the_new_space(void **state)
 {
@@ -513,6 +532,7 @@ static void test_a_dry_run_says_and_does_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_auto_parallel_follows_the_budget),
         TEST(test_a_larger_budget_wakes_a_finished_sweep),
         TEST(test_a_finished_sweep_is_submitted_again),
         TEST(test_a_smaller_budget_lets_what_runs_end),
