@@ -17,6 +17,7 @@ imageslong  the same, 30 to 90 steps
 warmup      cosine schedule; a long warm-up starts slowly and ends better
 rates       cosine schedule; a high learning rate is behind until it has decayed
 regularized the slower a trial starts, the better it ends
+spiky       as easy, but 12 % of the reports are far worse
 """
 import argparse
 import csv
@@ -146,9 +147,13 @@ def regularized(r: random.Random) -> list[float]:
     return rising(r, 50, 2 * math.exp(1.8 * strength) * log_uniform(r, 0.8, 1.25), top, 0.003)
 
 
+def spiky(r: random.Random) -> list[float]:
+    return [v * r.uniform(0.4, 0.9) if r.random() < 0.12 else v for v in easy(r)]
+
+
 FAMILIES = {family.__name__: family for family in (
     easy, crossing, crosslong, late, noisy, diverging, few, many, schedule, cosine, images,
-    imageslong, warmup, rates, regularized)}
+    imageslong, warmup, rates, regularized, spiky)}
 
 
 def main():

@@ -58,6 +58,9 @@ void bench_quality(const struct bench *bench);
 /* The same for sweeps as users run them, see sweeps.c. */
 void bench_sweeps(const struct bench *bench);
 
+/* Prints the mean regret and cost of sweeps whose curves have spikes. */
+void bench_spikes(const struct bench *bench);
+
 /* The sweep file for a problem; the caller destroys it. */
 struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *problem);
 

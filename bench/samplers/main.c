@@ -13,10 +13,12 @@
 #include "samplers/registry.h"
 
 static const char usage[] =
-    "usage: bench_samplers sweeps|quality|forecast|speed|serve|list [--key value]...\n"
+    "usage: bench_samplers sweeps|spikes|quality|forecast|speed|serve|list [--key "
+    "value]...\n"
     "  sweeps   regrets of noisy sweeps on a simulated clock, as JSON; with\n"
     "           --recordings DIR  --irrelevant 0|1  --guess none|usual|bad\n"
     "           --earlier none|related|unrelated  --previous 0|1 (edition 2)\n"
+    "  spikes   regret and steps of N trials whose curves have spikes\n"
     "  quality  best values found, as JSON {problem: {label: {best: {trials: "
     "[...]}}}}\n"
     "  forecast how often what was forecast of more trials came true\n"
@@ -211,7 +213,8 @@ int main(int argc, char **argv)
         void (*run)(const struct bench *bench);
     } verbs[] = { { "sweeps", bench_sweeps },     { "quality", bench_quality },
                   { "forecast", bench_forecast }, { "speed", bench_speed },
-                  { "serve", bench_serve },       { "list", list } };
+                  { "serve", bench_serve },       { "list", list },
+                  { "spikes", bench_spikes } };
     struct bench bench = { .sampler = "random",
                            .options = "",
                            .more = "",

@@ -92,10 +92,12 @@ static struct sweep
 run(const struct task *task, const struct sim_sampler *sampler, uint64_t seed)
 {
     uint32_t trials = (uint32_t)task->bench->trials;
+    uint32_t slots = (uint32_t)task->bench->outstanding;
+    uint32_t limit = task->spec->run.parallel;
     const struct sim_request request = {
         .rules = &task->spec->stop,
         .trials = task->training_seconds > 0 ? trials * TRIALS_PER_TRAINING : trials,
-        .parallel = (uint32_t)task->bench->outstanding,
+        .parallel = limit > 0 && limit < slots ? limit : slots,
         .seed = seed,
         .sampler = sampler,
         .previous_rules = task->bench->previous,
@@ -259,6 +261,7 @@ static void add_seed(const struct task *task, uint64_t seed, json_t *results)
         add_to(results, key, score(task, &sweep, marks[m]) - task->problem->least);
     }
     add_to(results, "trials", sweep.len);
+    add_to(results, "seconds", sweep.outcome.seconds);
     add_to(results, "stopped", sweep.outcome.stopped);
     sweep_fini(&sweep);
 }

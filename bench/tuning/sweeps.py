@@ -35,6 +35,7 @@ PAIRED = [name for name in ALL
 # Sides are arguments of `bench_samplers sweeps`, or Optuna with so many workers.
 AUTO = ("--sampler", "auto")
 WHOLE = (*AUTO, "--stop", "pruner: none")
+ALL_AT_ONCE = (*AUTO, "--outstanding", "50")
 COMPARISONS: Dict[str, Tuple[List[str], bool, Tuple[str, ...], Tuple[str, ...]]] = {
     # name: problems, also with irrelevant parameters, one side, the other
     "tpe": (ALL, True, AUTO, ("--sampler", "tpe")),
@@ -45,6 +46,8 @@ COMPARISONS: Dict[str, Tuple[List[str], bool, Tuple[str, ...], Tuple[str, ...]]]
     "guess": (ALL, False, (*AUTO, "--guess", "usual"), AUTO),
     "bad-guess": (ALL, False, (*AUTO, "--guess", "bad"), AUTO),
     "stop": (WITH_CURVES, False, (*AUTO, "--stop", "pruner: auto"), WHOLE),
+    "parallel": (ALL, True, (*ALL_AT_ONCE, "--more", "budget: {trials: 50}\nrun: {parallel: auto}"),
+                 ALL_AT_ONCE),
     "related": (PAIRED, False, (*AUTO, "--earlier", "related"), AUTO),
     "unrelated": (PAIRED, False, (*AUTO, "--earlier", "unrelated"), AUTO),
 }
@@ -108,22 +111,27 @@ def better(ours: List[float], theirs: List[float]) -> float:
                            for a in ours for b in theirs)
 
 
-def report(runner: Runner, comparison: str) -> str:
+def report(runner: Runner, comparison: str, only: List[str]) -> str:
     names, also_irrelevant, one, other = COMPARISONS[comparison]
+    names = [name for name in names if name in only]
+    waits: List[float] = []
     chances: Dict[str, List[float]] = {}
     trials: List[float] = []
     for irrelevant in (False, True) if also_irrelevant else (False,):
         ours = runner.run(tuple(names), irrelevant, one)
-        theirs = runner.run(tuple(ALL) if other == AUTO else tuple(names), irrelevant, other)
+        theirs = runner.run(tuple(only) if other == AUTO else tuple(names), irrelevant, other)
         for name in names:
             chances[name + "+" * irrelevant] = [better(ours[name][m], theirs[name][m])
                                                 for m in MARKS]
             trials += ours[name]["trials"]
-    held_out = [p[-1] for name, p in chances.items() if name.rstrip("+") in HELD_OUT]
+            if "seconds" in theirs[name]:
+                waits.append(sum(ours[name]["seconds"]) / sum(theirs[name]["seconds"]))
+    held_out = [p[-1] for name, p in chances.items() if name.rstrip("+") in HELD_OUT] or [math.nan]
     means = [statistics.mean(column) for column in zip(*chances.values())]
     worst = min(chances, key=lambda name: chances[name][-1])
     return (f"| {comparison} | {means[0]:.2f} | {means[1]:.2f} | {statistics.mean(held_out):.2f}"
-            f" | {chances[worst][-1]:.2f} {worst} | {statistics.median(trials):.0f} |")
+            f" | {chances[worst][-1]:.2f} {worst} | {statistics.median(trials):.0f} |"
+            + (f" {statistics.mean(waits):.1f} |" if waits else " – |"))
 
 
 def main() -> None:
@@ -134,12 +142,13 @@ def main() -> None:
     parser.add_argument("comparisons", nargs="*", default=list(COMPARISONS))
     parser.add_argument("--seeds", type=int, default=20)
     parser.add_argument("--first-seed", type=int, default=1001)
+    parser.add_argument("--problems", default=",".join(ALL))
     args = parser.parse_args()
     runner = Runner(args)
-    print("| comparison | P, 25 | P, 50 | held out, 50 | worst, 50 | trials |")
-    print("| --- " * 6 + "|")
+    print("| comparison | P, 25 | P, 50 | held out, 50 | worst, 50 | trials | time ratio |")
+    print("| --- " * 7 + "|")
     for comparison in args.comparisons:
-        print(report(runner, comparison), flush=True)
+        print(report(runner, comparison, args.problems.split(",")), flush=True)
 
 
 if __name__ == "__main__":
