@@ -91,7 +91,8 @@ static void stop_by(struct agent_core *core,
 static bool wants_whole_curve(const struct attempt_limits *limits)
 {
     for (size_t i = 0; i < limits->items.len; i++) {
-        if (limits->items.ptr[i].kind == LIMIT_IDLE) {
+        if (limits->items.ptr[i].kind == LIMIT_IDLE
+            || limits->items.ptr[i].reports > 0) {
             return true;
         }
     }

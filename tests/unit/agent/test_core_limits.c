@@ -221,6 +221,28 @@ static void fixed_limits_hold_at_each_report(void **state)
     rig_fini(&rig);
 }
 
+static void a_limit_may_tolerate_spikes(void **state)
+{
+    UNUSED(state);
+    const struct limit limit = {
+        .rule = "auto", .kind = LIMIT_ABOVE, .reports = 2, .every = 1, .value = 0.5
+    };
+    struct rig rig;
+    rig_init(&rig, 1);
+    rig_ready(&rig);
+    uint64_t serial = rig_assign(&rig, 1, 0);
+    tell(&rig, false, &limit, 1);
+    rig_started(&rig, serial);
+    loss_at(&rig, serial, 1, 0.3);
+    peer_down(&rig);
+    loss_at(&rig, serial, 2, 0.9);
+    loss_at(&rig, serial, 3, 0.9);
+    assert_false(is_stopped(&rig));
+    loss_at(&rig, serial, 4, 0.9);
+    assert_true(is_stopped(&rig));
+    rig_fini(&rig);
+}
+
 /* It counts what was reported while somebody was there, too. */
 static void patience_ends(void **state)
 {
@@ -300,6 +322,7 @@ int main(void)
         TEST(newer_limits_take_the_place_of_older),
         TEST(limits_of_another_metric_say_nothing),
         TEST(fixed_limits_hold_at_each_report),
+        TEST(a_limit_may_tolerate_spikes),
         TEST(patience_ends),
         TEST(a_stop_stays_ours),
         TEST(an_end_that_was_first_is_not_pruned),
