@@ -59,9 +59,10 @@ static double
 value_after(const struct ladder *ladder, const double *reports, size_t len)
 {
     size_t window = (len + 3) / 4;
-    double value = ladder->read == READ_LAST ? 0 : reports[0];
+    bool trailing = ladder->read == READ_LAST || ladder->read > READ_MEAN;
+    double value = trailing ? 0 : reports[0];
     for (size_t i = 0; i < len; i++) {
-        if (ladder->read == READ_LAST) {
+        if (trailing) {
             value += i + window >= len ? reports[i] / (double)window : 0;
         } else {
             value = (ladder->read == READ_MAX ? fmax : fmin)(value, reports[i]);

@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares methods of selecting the best point from noisy results, including Optuna's best trial.
 
-usage: bench/noise.py BUILD [--seeds N] [--first SEED] [--runs N]
+usage: bench/noise.py BUILD [--seeds N] [--first SEED] [--runs N] [--confirm]
 
 Every method gets the same number of runs. The standard deviation of the noise is a tenth of the
-function's range. Needs Optuna.
+function's range. Needs Optuna, except with --confirm, which compares `winnow best` before and after
+`winnow confirm`.
 """
 import argparse
 import json
@@ -126,14 +127,33 @@ def ways(program: str, name: str, seed: int, runs: int) -> dict[str, float]:
     }
 
 
+def compare_confirm(program: str, seeds: range, trials: int) -> None:
+    """Runs one sweep per seed, on each function in turn."""
+    before, after, agreed = [], [], 0
+    for seed in seeds:
+        sweep = Sweep(program, list(SPACES)[seed % len(SPACES)], seed, trials)
+        before.append(sweep.choice("best"))
+        leader = json.loads(sweep.ask("confirm", "last", "-q", "--http", "none", "-o", "json"))[0]
+        best = json.loads(sweep.ask("best", "last", "-o", "json"))
+        after.append(TRUE[sweep.name](*(best["params"][p] for p in "abc")))
+        agreed += best["number"] == leader["trial"]
+    print(f"mean regret {statistics.mean(before):.4f} before confirm, "
+          f"{statistics.mean(after):.4f} after, ratio {sum(after) / sum(before):.2f}; "
+          f"best agrees with confirm in {agreed} of {len(seeds)} sweeps")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build")
     parser.add_argument("--seeds", type=int, default=20)
     parser.add_argument("--first", type=int, default=0, help="the first seed")
     parser.add_argument("--runs", type=int, default=100)
+    parser.add_argument("--confirm", action="store_true")
     args = parser.parse_args()
     program = os.path.abspath(f"{args.build}/winnow")
+    if args.confirm:
+        compare_confirm(program, range(args.first, args.first + args.seeds), args.runs - CONFIRMED)
+        return
     found = {name: [ways(program, name, seed, args.runs)
                     for seed in range(args.first, args.first + args.seeds)]
              for name in SPACES}

@@ -513,6 +513,7 @@ say_findings(struct look *look, const struct opts *opts, enum output_format form
     AUTO_JSON json_t *args = objective_args(opts, arg_or_last(opts));
     AUTO_JSON json_t *findings = NULL;
     if (format != OUTPUT_TABLE || opt_given(opts, OPT_PREFER)
+        || opt_given(opts, OPT_READ)
         || look_query(look, "findings", args, &findings, NULL) != ERR_OK) {
         return;
     }
@@ -569,7 +570,8 @@ static void say_luck(struct look *look, const char *sweep, const json_t *best)
     AUTO_JSON json_t *likely = NULL;
     json_put_str(args, "sweep", sweep);
     json_put_bool(args, "expected", true);
-    if (look_query(look, "best", args, &likely, NULL) != ERR_OK
+    if (json_flag(best, "confirmed")
+        || look_query(look, "best", args, &likely, NULL) != ERR_OK
         || json_object_get(likely, "expected") == NULL
         || json_equal(json_object_get(likely, "number"),
                       json_object_get(best, "number"))) {
@@ -612,7 +614,8 @@ static int best_found(const struct opts *opts, const json_t *args)
     int status = output_flush_as(&out, format);
     say_findings(look, opts, format);
     /* `confirm` can only repeat a sweep's trials, for its own objective. */
-    if (format == OUTPUT_TABLE && !opt_given(opts, OPT_EXPECTED) && subject == NULL) {
+    if (format == OUTPUT_TABLE && !opt_given(opts, OPT_EXPECTED) && subject == NULL
+        && !opt_given(opts, OPT_READ)) {
         say_luck(look, arg_or_last(opts), best);
     }
     return status;
@@ -621,6 +624,7 @@ static int best_found(const struct opts *opts, const json_t *args)
 int cmd_best(const struct opts *opts)
 {
     AUTO_JSON json_t *args = objective_args(opts, arg_or_last(opts));
+    json_put_optional(args, "read", opts->values[OPT_READ]);
     if (opt_given(opts, OPT_EXPECTED)) {
         json_put_bool(args, "expected", true);
     }

@@ -292,7 +292,7 @@ static const struct verb commands[] = {
                  "  winnow pool\n" },
     { .name = "confirm", .fn = cmd_confirm, .args = "SWEEP", .args_min = 1, .args_max = 1,
       .options = OPTS(QUERY, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT,
-                      OPT_HTTP, OPT_QUIET),
+                      OPT_GUESS, OPT_HTTP, OPT_QUIET),
       .says = { { OPT_TOP, "number of trials to compare (default 5)" },
                 { OPT_CURRENT, "run the current project files, not the stored ones" } },
       .summary = "Repeat the best trials to test whether the winner is significant",
@@ -437,14 +437,15 @@ static const struct verb commands[] = {
       .example = "  winnow top\n  winnow top digits --connect tcp://lab:5570\n" },
     { .name = "best", .fn = cmd_best, .args = "[SWEEP]", .args_max = 1,
       .options = OPTS(QUERY, OPT_TOP, OPT_EXPECTED, OPT_PREFER, OPT_METRIC, OPT_GOAL,
-                      LIST_OPTIONS),
+                      OPT_READ, LIST_OPTIONS),
       .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
       .summary = "Show the best trial of a sweep, or its Pareto front",
       .text = "-k shows the N best trials in a table. For a sweep with several objectives, it\n"
               "shows the Pareto front. --prefer selects one trial from the front: the best in\n"
               "the first objective among those that meet the conditions.\n\n"
               "If results are noisy, the best value is partly luck. --expected ranks trials by\n"
-              "a model of all results, and `winnow confirm` repeats the best trials.\n\n"
+              "a model of all results, and `winnow confirm` repeats the best trials.\n"
+              "--read ranks the stored curves as another `objective.read` would.\n\n"
               LOGGED_TEXT REF_TEXT,
       .example = "  winnow best last -k 10\n"
                  "  winnow best last --expected\n"

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/mem.h"
 #include "base/sort.h"
 
 static_assert(RUN_NUMBERS + (RUNS_MAX - 1) * RUNS_TRIALS_MAX <= TRIALS_MAX,
@@ -94,4 +95,39 @@ double run_noise_margin(const struct run_noise *noise, uint32_t a_len, uint32_t 
 double run_noise_interval(const struct run_noise *noise, uint32_t len)
 {
     return noise->freedom >= 2 && len > 0 ? bound(noise, 1.0 / len) : (double)INFINITY;
+}
+
+/* ---- the order of trials ---- */
+
+/* The luckiest of a thousand trials is off by more than three standard deviations. */
+#define LUCK_DEVIATIONS 4.0
+
+void confirmed_add(struct confirmed *trial, double loss)
+{
+    if (isfinite(loss) && trial->len < RUNS_MAX) {
+        trial->losses[trial->len++] = loss;
+    } else {
+        trial->failed++;
+    }
+}
+
+void confirmed_rank(struct confirmed *trials, size_t len, uint32_t usual_runs)
+{
+    const struct repeat_rules mean = { .most = RUNS_MAX };
+    AUTO_FREE double *spreads = mem_alloc_array(len + 1, sizeof *spreads);
+    size_t known = 0;
+    for (size_t i = 0; i < len; i++) {
+        struct run_summary runs =
+            runs_summarize(&mean, trials[i].losses, trials[i].len);
+        trials[i].rank =
+            runs.len == 0 || trials[i].failed > runs.len ? HUGE_VAL : runs.value;
+        if (isfinite(runs.spread)) {
+            spreads[known++] = runs.spread;
+        }
+    }
+    /* The median, so that one collapsed run does not count as noise. */
+    double noise = known > 0 ? median_of(spreads, known) / sqrt(usual_runs) : 0;
+    for (size_t i = 0; i < len; i++) {
+        trials[i].rank -= LUCK_DEVIATIONS * noise;
+    }
 }

@@ -67,4 +67,27 @@ double run_noise_margin(const struct run_noise *noise, uint32_t a_len, uint32_t 
 /* By how much the mean of so many runs may be off, likewise. */
 double run_noise_interval(const struct run_noise *noise, uint32_t len);
 
+/* ---- the order of trials ----
+ *
+ * A trial is confirmed if it has more runs than `repeats` gives it. It then ranks by
+ * the mean of its repeats, because its first run may have been selected for its luck.
+ * Other trials rank by their value, and beat a confirmed one only by more than the
+ * noise. Pareto fronts use values alone. */
+
+/* Sweeps with earlier SWEEP_RULES rank all trials by value. */
+#define CONFIRMED_RULES 5u
+
+/* The runs of a confirmed trial, without its first. */
+struct confirmed {
+    uint32_t trial;
+    uint32_t len, failed;
+    double losses[RUNS_MAX];
+    double rank; /* replaces its loss in comparisons; set by confirmed_rank */
+};
+
+/* Adds a repeat that ended. A loss that is not finite is a failure. */
+void confirmed_add(struct confirmed *trial, double loss);
+/* Takes all confirmed trials of a sweep, whose other trials ran `usual_runs` times. */
+void confirmed_rank(struct confirmed *trials, size_t len, uint32_t usual_runs);
+
 #endif

@@ -24,14 +24,11 @@ void sim_curve_fini(struct sim_curve *curve)
 
 double sim_objective(const struct curve *curve, enum objective_read read, bool maximize)
 {
-    enum objective_read least = maximize ? READ_MAX : READ_MIN;
-    double loss = curve->losses[curve->len - 1];
-    double sign = read == READ_BEST || read == least ? 1 : -1;
-    for (size_t i = 0; i < curve->len && read != READ_LAST; i++) {
-        double other = curve->losses[i];
-        loss = isnan(loss) || sign * other < sign * loss ? other : loss;
+    if (objective_read_window(read) == 0) { /* the curve holds losses */
+        bool best = read == READ_BEST || read == (maximize ? READ_MAX : READ_MIN);
+        read = best ? READ_MIN : READ_MAX;
     }
-    return loss;
+    return reduce_curve(curve->losses, curve->len, read);
 }
 
 /* A trial that runs, or was stopped and may go on. */

@@ -121,6 +121,9 @@
     X(PREFER, "prefer", 0, "CONDITIONS",                                               \
       "best trial that meets conditions, such as 'latency < 20, size < 3e6'")          \
     X(EXPECTED, "expected", 0, NULL, "rank noisy results by a model of all trials")    \
+    X(READ, "read", 0, "HOW",                                                          \
+      "rank by last, best, min, max, or a mean such as mean10")                        \
+    X(GUESS, "guess", 0, NULL, "also repeat the guess, to test whether tuning helped") \
     X(STATE, "state", 0, "STATE", "only trials in this state")                         \
     X(WHERE, "where", 0, "EXPR", "only trials for which EXPR is true")                 \
     X(DRY_RUN, "dry-run", 0, NULL, "print what would be done, without doing it")       \

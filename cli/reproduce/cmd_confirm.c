@@ -192,6 +192,47 @@ static void print_conclusion(const struct confirm *confirm)
     }
 }
 
+static void print_guess(const struct confirm *confirm, const struct finalist *guess)
+{
+    const struct finalist *winner = &confirm->leaderboard.finalists[0];
+    bool partial = json_array_size(json_object_get(confirm->guess, "drawn")) > 0;
+    AUTO_FREE char *name = mem_printf("the guess (trial %u%s)", number_of(guess->trial),
+                                      partial ? ", with some sampled parameters" : "");
+    double gain = fabs(guess->runs.value - winner->runs.value);
+    if (guess == winner || finalist_is_unreliable(winner) || winner->missed > 0) {
+        output_say("tuning did not beat %s", name);
+    } else if (finalist_is_unreliable(guess) || guess->missed > 0) {
+        output_say("tuning beat %s, which %s", name,
+                   verdict_of(confirm, (size_t)(guess - winner)));
+    } else if (leaderboard_is_beaten(&confirm->leaderboard, guess)) {
+        output_say("tuning beat %s by %.3g", name, gain);
+    } else {
+        output_say(
+            "tuning did not clearly beat %s: the gain, %.3g, is within the noise", name,
+            gain);
+    }
+}
+
+/* How the result relates to the guess and to the trials that were not compared. */
+static void print_context(const struct confirm *confirm)
+{
+    const json_t *best = json_array_get(confirm->best, 0);
+    bool compared = false;
+    for (size_t i = 0; i < confirm->leaderboard.len; i++) {
+        const struct finalist *finalist = &confirm->leaderboard.finalists[i];
+        uint32_t number = number_of(finalist->trial);
+        compared = compared || number == number_of(best);
+        if (confirm->guess != NULL && number == json_int(confirm->guess, "trial")) {
+            print_guess(confirm, finalist);
+        }
+    }
+    if (!compared && strcmp(json_text(best, "state"), "finished") == 0) {
+        output_say("`winnow best` now names trial %u, which was not compared; run "
+                   "`winnow confirm` again to include it",
+                   number_of(best));
+    }
+}
+
 static int print(struct confirm *confirm, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(TEXT_BYTES_MAX);
@@ -212,6 +253,7 @@ static int print(struct confirm *confirm, enum output_format format)
     if (format == OUTPUT_TABLE && confirm->leaderboard.len > 1) {
         print_conclusion(confirm);
     }
+    print_context(confirm);
     return status;
 }
 
@@ -294,6 +336,11 @@ int cmd_confirm(const struct opts *opts)
         where_resolve(opts, &where);
         confirm.wanted = steer.confirm.best;
         steer.confirm.trials_len = confirm_choose(&where, &steer, numbers);
+    }
+    if (code == ERR_OK && opt_given(opts, OPT_GUESS)) {
+        code = confirm_add_guess(&where, &steer, numbers, &confirm, &err);
+    }
+    if (code == ERR_OK) {
         code = check_project(opts, &where, &steer, &runs_package, &err);
     }
     if (code == ERR_OK) {

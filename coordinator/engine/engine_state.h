@@ -53,15 +53,6 @@ struct revision {
 #define CAUSE_FROM_SCRATCH                                                             \
     "starts from scratch: reports that led up to its checkpoint were lost"
 
-/* A result's points as one attempt reported them. NaN points are counted but never
- * are min or max. */
-struct objective_seen {
-    bool any;
-    bool any_number; /* a point that is not NaN */
-    double last, min, max;
-    int64_t last_step, min_step, max_step;
-};
-
 /* The pruner's advice to an attempt with `stop.advisory`; see advice.h. */
 struct advice {
     bool given;    /* at any time, even if it was withdrawn since */
@@ -89,8 +80,8 @@ struct attempt {
     uint64_t gpu_mask;
     int64_t stop_step; /* at which a rule stopped it */
     struct advice advice;
-    struct objective_seen seen;  /* of the objective … */
-    struct objective_seen *more; /* … and of what else the sweep gathers; owned */
+    struct reducer seen;  /* of the objective … */
+    struct reducer *more; /* … and of what else the sweep gathers; owned */
     struct list_node agent_node;
     /* not recorded: */
     uint64_t limits_sent; /* digest of the limits pushed last */
@@ -167,6 +158,8 @@ struct runs {
     double first;             /* value of the trial's own run … */
     int64_t step;             /* … and its step … */
     double *first_more;       /* … and what else the sweep gathers; owned */
+    bool confirmed;           /* see core/repeat.h */
+    double ranked_value; /* replaces the value of a confirmed trial in comparisons */
 };
 
 struct trial {

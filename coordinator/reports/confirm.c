@@ -177,6 +177,7 @@ void confirm_fini(struct confirm *confirm)
         json_decref(confirm->leaderboard.finalists[i].trial);
     }
     json_decref(confirm->best);
+    json_decref(confirm->guess);
     mem_free(confirm->unfinished);
     sweep_spec_destroy(confirm->spec);
 }
@@ -222,6 +223,43 @@ size_t confirm_choose(const struct where *where,
     bool means = json_int(json_array_get(best, 0), "runs") > 1;
     len = add_trials(best, means || most > 3 ? 2 : 1, numbers, len, most);
     return add_trials(expected, most, numbers, len, most);
+}
+
+enum err_code confirm_add_guess(const struct where *where,
+                                struct ev_steer *steer,
+                                uint32_t numbers[RUNS_MAX],
+                                struct confirm *confirm,
+                                struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *findings = NULL;
+    AUTO_JSON json_t *best = NULL;
+    AUTO_JSON json_t *args = json_object_with("sweep", steer->sweep);
+    json_put_i64(args, "count", RUNS_MAX);
+    if (look_open(where, &look, err) != ERR_OK
+        || look_query(look, "best", args, &best, err) != ERR_OK
+        || look_ask(look, "findings", "sweep", steer->sweep, &findings, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    confirm->guess = json_incref(json_object_get(findings, "guess"));
+    if (json_object_get(confirm->guess, "value") == NULL) {
+        return err_set(
+            err, ERR_STATE, "%s; leave out --guess",
+            confirm->guess == NULL
+                ? "the sweep has no trial of a guess"
+                : "the trial of the guess did not finish, so it cannot be repeated");
+    }
+    uint32_t guess = (uint32_t)json_int(confirm->guess, "trial");
+    size_t len = add_trials(best, RUNS_MAX, numbers, steer->confirm.trials_len,
+                            steer->confirm.best);
+    size_t at = 0;
+    while (at < len && at < RUNS_MAX - 1 && numbers[at] != guess) {
+        at++;
+    }
+    numbers[at] = guess;
+    steer->confirm.trials_len = at == len ? len + 1 : len;
+    return ERR_OK;
 }
 
 bool confirm_runs_here(const struct where *where,

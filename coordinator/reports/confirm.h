@@ -15,6 +15,7 @@ struct confirm {
     struct sweep_spec *spec;        /* owned; NULL: one objective and no constraint */
     json_int_t edit_time;           /* of the last edit of the program; 0: none */
     json_t *best;                   /* owned; the first trials of `winnow best` */
+    json_t *guess;                  /* owned; as in the findings; NULL: not compared */
     json_int_t stopped;             /* pruned trials of the sweep */
     uint32_t wanted;                /* number of trials to compare */
     uint32_t repeats;               /* repeats that the sweep itself gives a trial */
@@ -31,6 +32,13 @@ struct confirm {
 size_t confirm_choose(const struct where *where,
                       const struct ev_steer *steer,
                       uint32_t numbers[RUNS_MAX]);
+
+/* Adds the trial of the guess to those in `steer`, whose list is `numbers`. */
+enum err_code confirm_add_guess(const struct where *where,
+                                struct ev_steer *steer,
+                                uint32_t numbers[RUNS_MAX],
+                                struct confirm *confirm,
+                                struct err *err) MUST_USE;
 
 /* Whether there are trials to repeat and no coordinator is running, so that the caller
  * would run them. *since_ms_out is when the oldest of the best trials started. */

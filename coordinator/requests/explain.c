@@ -21,15 +21,9 @@ static json_t *counts_json(const struct sweep_summary *summary)
 
 static json_t *objective_json(const struct objective *objective)
 {
-    static const char *const reads[READ_NR] = {
-        [READ_LAST] = "last",
-        [READ_BEST] = "best",
-        [READ_MIN] = "min",
-        [READ_MAX] = "max",
-    };
     json_t *object = json_object_with("metric", objective->metric);
     json_put_str(object, "goal", objective->goal == GOAL_MAX ? "max" : "min");
-    json_put_str(object, "read", reads[objective->read]);
+    json_put_str(object, "read", objective_read_name(objective->read).text);
     return object;
 }
 

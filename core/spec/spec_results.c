@@ -12,9 +12,6 @@
 #include <strings.h>
 
 static const char *const goal_words[GOAL_NR] = { "min", "max" };
-static const char *const read_words[READ_NR] = {
-    [READ_LAST] = "last", [READ_BEST] = "best", [READ_MIN] = "min", [READ_MAX] = "max"
-};
 
 /* ---- an objective ---- */
 
@@ -23,9 +20,18 @@ const char *goal_name(enum goal goal)
     return goal_words[goal];
 }
 
-const char *objective_read_name(enum objective_read read)
+uint32_t sweep_spec_usual_runs(const char *text)
 {
-    return read_words[read];
+    struct yaml_node *AUTO_YAML root = NULL;
+    if (yaml_parse_aliases(text, strlen(text), "", &root, NULL) != ERR_OK) {
+        return 1;
+    }
+    const struct yaml_node *node = yaml_get(root, "repeats");
+    node = node != NULL && node->kind == YAML_MAP ? yaml_get(node, "max") : node;
+    uint64_t runs = 1;
+    bool given = node != NULL && node->kind == YAML_SCALAR
+                 && num_parse_u64(str_from(node->text), &runs) == ERR_OK;
+    return given ? (uint32_t)runs : 1;
 }
 
 enum objective_read objective_read_of(const char *text)
@@ -42,12 +48,11 @@ enum objective_read objective_read_of(const char *text)
     }
     const struct yaml_node *read =
         objective != NULL ? yaml_get(objective, "read") : NULL;
-    for (size_t i = 0; read != NULL && read->kind == YAML_SCALAR && i < READ_NR; i++) {
-        if (strcmp(read->text, read_words[i]) == 0) {
-            return (enum objective_read)i;
-        }
-    }
-    return READ_LAST;
+    enum objective_read found = READ_LAST;
+    return read != NULL && read->kind == YAML_SCALAR
+                   && objective_read_parse(read->text, &found)
+               ? found
+               : READ_LAST;
 }
 
 enum goal spec_read_goal(struct spec_item item, enum goal preset)
@@ -82,7 +87,19 @@ static void read_metric_name(struct spec_item item, char **name)
 static enum objective_read read_reading(struct spec_item item,
                                         enum objective_read preset)
 {
-    return (enum objective_read)spec_word(item, read_words, READ_NR, preset);
+    static const char *const examples[] = { "last", "best", "min", "max", "mean10" };
+    char name[ERR_MSG_SIZE];
+    const char *text = "";
+    enum objective_read read = preset;
+    if (!spec_text(item, &text) || objective_read_parse(text, &read)) {
+        return read;
+    }
+    if (str_starts(str_from(text), STR_LIT("mean"))) {
+        spec_fail(item, "'read' must be " READ_CHOICES);
+    } else {
+        spec_unknown(item, spec_name(item, name), examples, ARRAY_LEN(examples));
+    }
+    return preset;
 }
 
 /* Room for one more; its metric is owned by the spec from now on. */
@@ -376,7 +393,7 @@ static void put_objective(const struct sweep_spec *spec, size_t i, struct strbuf
     strbuf_adds(out, "{metric: ");
     spec_print_text(objective->metric, out);
     strbuf_addf(out, ", goal: %s, read: %s", goal_name(objective->goal),
-                objective_read_name(objective->read));
+                objective_read_name(objective->read).text);
     for (size_t k = 0; k < spec->constraints_len; k++) {
         if (spec->constraints[k].limits == (int32_t)i) {
             char bound[NUM_TEXT_SIZE];
@@ -416,7 +433,8 @@ void spec_print_constraints(const struct sweep_spec *spec, struct strbuf *out)
         constraint_print(constraint, &text);
         strbuf_adds(out, any ? "  - {is: " : "constraints:\n  - {is: ");
         spec_print_text(strbuf_cstr(&text), out);
-        strbuf_addf(out, ", read: %s}\n", objective_read_name(constraint->of.read));
+        strbuf_addf(out, ", read: %s}\n",
+                    objective_read_name(constraint->of.read).text);
         any = true;
     }
 }

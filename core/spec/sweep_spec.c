@@ -12,6 +12,7 @@
 #include "core/record.h"
 #include "core/spec/guess.h"
 #include "core/spec/pool_spec.h"
+#include "core/spec/results.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_sections.h"
@@ -207,6 +208,11 @@ void spec_needs_agent(struct sweep_spec *spec, uint32_t rules, const char *sweep
 
 static void note_agent_needs(struct sweep_spec *spec)
 {
+    for (size_t i = 0; i < results_len(spec); i++) {
+        if (results_at(spec, i)->read > READ_MEAN) {
+            spec_needs_agent(spec, 5, "sweeps that read a mean of reports");
+        }
+    }
     if (spec->secrets != NULL) {
         spec_needs_agent(spec, 4, "sweeps with secrets");
     }

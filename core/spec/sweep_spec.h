@@ -16,6 +16,7 @@
 #include "base/strbuf.h"
 #include "core/improve.h"
 #include "core/pruner.h"
+#include "core/reduce.h"
 #include "core/repeat.h"
 #include "core/sampler.h"
 #include "core/spec/command.h"
@@ -28,13 +29,6 @@ enum goal {
     GOAL_MIN,
     GOAL_MAX,
     GOAL_NR
-};
-enum objective_read {
-    READ_LAST,
-    READ_BEST,
-    READ_MIN,
-    READ_MAX,
-    READ_NR
 };
 
 /* What winnow measures of trials itself begins so; such a metric can be the objective.
@@ -430,6 +424,5 @@ enum objective_read objective_read_of(const char *text);
 uint64_t sweep_seed_of(const char *text);
 
 const char *goal_name(enum goal goal);
-const char *objective_read_name(enum objective_read read);
 
 #endif

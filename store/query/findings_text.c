@@ -72,7 +72,12 @@ static void print_noise(const json_t *findings, const json_t *gap, struct strbuf
 
 static void print_lead(const json_t *findings, const json_t *lead, struct strbuf *out)
 {
-    if (json_flag(lead, "within_noise")) {
+    if (json_flag(lead, "by_repeats")) {
+        strbuf_addf(out,
+                    "trial %.0f has a better value than trial %.0f, but repeats have "
+                    "not confirmed it",
+                    number_at(lead, "over"), number_at(findings, "trial"));
+    } else if (json_flag(lead, "within_noise")) {
         strbuf_addf(out, "the lead of trial %.0f over trial %.0f, %.2g, ",
                     number_at(findings, "trial"), number_at(lead, "over"),
                     number_at(lead, "by"));
@@ -134,6 +139,17 @@ print_imported(const json_t *findings, const json_t *value, struct strbuf *out)
         json_number_value(value), number_at(findings, "trial"));
 }
 
+static void print_read(const json_t *findings, const json_t *other, struct strbuf *out)
+{
+    const char *read = json_text(other, "read");
+    strbuf_addf(
+        out,
+        "trials are ranked by their last report; with `objective.read: %s`, trial %.0f "
+        "(%g) would beat trial %.0f (%g). See `winnow best --read %s`",
+        read, number_at(other, "trial"), number_at(other, "value"),
+        number_at(findings, "trial"), number_at(other, "against"), read);
+}
+
 static void print_peak(const json_t *findings, const json_t *peak, struct strbuf *out)
 {
     strbuf_addf(
@@ -170,6 +186,8 @@ static void print_guess(const json_t *findings, const json_t *guess, struct strb
 {
     static const char *const outcomes[][2] = {
         { "best", "is the best trial: the search found nothing better" },
+        { "outranked", "has a better value, which repeats have not confirmed (winnow "
+                       "confirm --guess)" },
         { "front", "is on the Pareto front" },
         { "infeasible", "violates a constraint" },
         { "pruned", "was stopped early, so the gain over it is unknown" },
@@ -231,6 +249,7 @@ void findings_put_notes(json_t *findings)
     add_note(findings, "infinite", json_object_get(findings, "infinite"),
              print_infinite);
     add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);
+    add_note(findings, "read", json_object_get(findings, "read"), print_read);
     add_note(findings, "edit", json_object_get(findings, "edit"), print_edit);
     add_note(findings, "imported", json_object_get(findings, "imported"),
              print_imported);

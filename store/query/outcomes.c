@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "base/yaml.h"
 #include "core/states.h"
+#include "store/query/reports.h"
 #include "store/store_internal.h"
 #include "store/track/search.h"
 
@@ -81,33 +82,6 @@ void outcomes_want(void *ctx, const struct columns *columns, bool *wanted_out)
 
 /* ---- curves ---- */
 
-typedef VEC(double) report_list;
-
-/* Appends at most `limit` reports of the trial's metric, and returns how many. */
-static size_t read_reports(const struct subject *subject,
-                           uint64_t run,
-                           int64_t key,
-                           size_t limit,
-                           report_list *reports)
-{
-    size_t before = reports->len;
-    struct db *db = &subject->reader->db;
-    struct joined_range range = joined_range(db, run);
-    bool joined = range.from < range.newest;
-    /* Logged points of one millisecond have no order other than their steps. */
-    enum sql_id own =
-        subject_is_logged(subject) ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS;
-    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
-    bind_i64(row, key);
-    bind_i64(row, joined ? range.from : range.newest);
-    bind_u64(row, limit);
-    bind_i64(row, 0);
-    while (stmt_next(row)) {
-        vec_push(reports, col_f64(row, 1));
-    }
-    return reports->len - before;
-}
-
 /* Sets out->stopped from the curves of `metric`, and returns the number of forecasts.
  * Finished trials are read only as far as the longest stopped one. */
 static size_t extrapolate(const struct outcome_source *source,
@@ -128,7 +102,7 @@ static size_t extrapolate(const struct outcome_source *source,
         curves[i].final = out->values[i];
         if (rows[i] && curves[i].stopped) {
             starts[i] = reports.len;
-            curves[i].len = read_reports(source->subject, columns->runs[i], key,
+            curves[i].len = reports_read(source->subject, columns->runs[i], key,
                                          INT32_MAX, &reports);
             longest = curves[i].len > longest ? curves[i].len : longest;
         }
@@ -137,7 +111,7 @@ static size_t extrapolate(const struct outcome_source *source,
         if (!isnan(out->values[i])) {
             starts[i] = reports.len;
             curves[i].len =
-                read_reports(source->subject, columns->runs[i], key, longest, &reports);
+                reports_read(source->subject, columns->runs[i], key, longest, &reports);
         }
     }
     for (size_t i = 0; i < columns->rows && longest > 0; i++) {

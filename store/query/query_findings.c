@@ -18,6 +18,7 @@
 #include "core/spec/guess.h"
 #include "store/query/findings_text.h"
 #include "store/query/outcomes.h"
+#include "store/query/reports.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
  * guess), of the latest, and of all, evenly. */
@@ -38,7 +39,8 @@ struct inquiry {
     struct store_reader *reader;
     struct subject *subject;
     const struct trial_ranking
-        *ranking; /* spec NULL: one objective and no constraint */
+        *ranking;                   /* spec NULL: one objective and no constraint */
+    struct trial_ranking confirmed; /* without `ranking`, if trials were confirmed */
     const struct columns *columns;
     size_t best[SAMPLE_BEST]; /* rows of the columns, in the order of `winnow best` */
     size_t best_len;
@@ -55,6 +57,7 @@ struct inquiry {
 
 static void inquiry_fini(struct inquiry *inquiry)
 {
+    trial_ranking_fini(&inquiry->confirmed);
     mem_free(inquiry->wanted);
     mem_free(inquiry->rows);
     mem_free(inquiry->states);
@@ -118,7 +121,8 @@ static void rank_state(struct inquiry *inquiry,
 /* Trials that miss a constraint are not among the best. */
 static void rank_trials(struct inquiry *inquiry, const struct columns *columns)
 {
-    const struct trial_ranking *ranking = inquiry->ranking;
+    const struct trial_ranking *ranking =
+        inquiry->confirmed.spec != NULL ? &inquiry->confirmed : inquiry->ranking;
     inquiry->best_len = 0;
     for (size_t i = 0; i < ranking->trials.len && inquiry->best_len < SAMPLE_BEST;
          i++) {
@@ -352,6 +356,14 @@ static double gap_to(const struct inquiry *inquiry, size_t row)
                 - inquiry->columns->values[inquiry->best[0]]);
 }
 
+/* Possible only if the best trial was chosen by its repeats. */
+static bool has_better_value(const struct inquiry *inquiry, size_t row)
+{
+    const double *values = inquiry->columns->values;
+    return objective_better(&inquiry->subject->objective, values[row],
+                            values[inquiry->best[0]]);
+}
+
 /* Whether the noise, and `luck` on top of it, explains the gap to the best trial. */
 static void
 put_within_noise(const struct inquiry *inquiry, size_t row, double luck, json_t *object)
@@ -379,6 +391,9 @@ static void put_lead(const struct inquiry *inquiry, json_t *result)
             json_put_i64(lead, "over", inquiry->columns->numbers[row]);
             json_put_f64(lead, "by", gap_to(inquiry, row));
             put_within_noise(inquiry, row, 0, lead);
+            if (has_better_value(inquiry, row)) {
+                json_put_bool(lead, "by_repeats", true);
+            }
             json_put(result, "lead", lead);
             return;
         }
@@ -509,6 +524,9 @@ static const char *judge_guess(const struct inquiry *inquiry, size_t at, json_t 
     if (several || row == inquiry->best[0]) {
         return several ? compare_on_pareto(inquiry, at, guess) : "best";
     }
+    if (has_better_value(inquiry, row)) {
+        return "outranked";
+    }
     json_put_f64(guess, "gain", gap_to(inquiry, row));
     put_within_noise(inquiry, row, luck_of_best(inquiry), guess);
     return "compared";
@@ -634,6 +652,29 @@ static void put_ranges(struct inquiry *inquiry, json_t *result)
     json_put(result, "ranges", all);
 }
 
+/* Any `read` but the default is a deliberate choice. With repeats, no single curve has
+ * decided the ranking. */
+static void put_read(const struct inquiry *inquiry, json_t *result)
+{
+    if (inquiry->subject->objective.read != READ_LAST
+        || read_repeats(inquiry, inquiry->best[0]).runs.len > 1) {
+        return;
+    }
+    AUTO_VEC row_list rows = { 0 };
+    AUTO_FREE bool *listed = mem_alloc_array(inquiry->trials.len, sizeof *listed);
+    for (size_t i = 0; i < inquiry->best_len; i++) {
+        vec_push(&rows, (uint32_t)inquiry->best[i]);
+        listed[sampled(inquiry, inquiry->best[i])] = true;
+    }
+    for (size_t i = 0; i < inquiry->trials.len; i++) {
+        if (!listed[i] && inquiry->states[i] == TRIAL_FINISHED) {
+            vec_push(&rows, (uint32_t)inquiry->rows[i]);
+        }
+    }
+    reports_put_finding(inquiry->subject, inquiry->columns, &rows,
+                        inquiry->noise.deviation, result);
+}
+
 static void put_findings(struct inquiry *inquiry, json_t *result)
 {
     struct subject *subject = inquiry->subject;
@@ -655,6 +696,7 @@ static void put_findings(struct inquiry *inquiry, json_t *result)
     put_edit(inquiry, result);
     if (as_in_file && inquiry->ranking->spec == NULL) {
         put_imported(inquiry, result);
+        put_read(inquiry, result);
     }
     put_guess(inquiry, result);
     for (size_t k = 0; k < objectives_of(inquiry); k++) {
@@ -694,6 +736,10 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
                         subject.ranking != NULL ? subject.ranking : &no_ranking };
     json_t *result = json_object();
     json_put(result, "bounds", json_array());
+    if (subject.ranking == NULL && subject.members == NULL) {
+        (void)trial_ranking_best(&reader->db, subject.run, SAMPLE_BEST,
+                                 &inquiry.confirmed);
+    }
     inquiry.columns = subject_columns(&subject, want_sample, &inquiry);
     /* All findings are about the best trial, which needs a goal. */
     if (db_ok(&reader->db) && inquiry.columns->space != NULL

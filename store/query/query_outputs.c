@@ -138,7 +138,7 @@ static uint64_t best_run(struct store_reader *reader,
                          struct strbuf *ties)
 {
     AUTO_TRIAL_RANKING struct trial_ranking ranking;
-    if (trial_ranking_read(&reader->db, sweep, &ranking)) {
+    if (trial_ranking_best(&reader->db, sweep, SIZE_MAX, &ranking)) {
         const struct ranked_trial *first = NULL;
         for (size_t i = 0; i < ranking.trials.len; i++) {
             const struct ranked_trial *trial = &ranking.trials.ptr[i];

@@ -95,6 +95,9 @@ void put_ranked_trial(const struct trial_ranking *ranking, size_t i, json_t *tri
     if (ranking->spec->more_len > 0 && i < ranking->pareto_len && one->missed == 0.0) {
         json_put_bool(trial, "front", true);
     }
+    if (one->confirmed) {
+        json_put_bool(trial, "confirmed", true);
+    }
     put_missed(ranking->spec, one, trial);
 }
 

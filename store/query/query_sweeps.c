@@ -140,8 +140,15 @@ counts_read(struct store_reader *reader, uint64_t run, enum goal goal)
 }
 
 /* The value of the trial that query_best gives. */
-static void put_best(json_t *sweep, struct stmt *row, const struct counts *counts)
+static void
+put_best(struct db *db, json_t *sweep, struct stmt *row, const struct counts *counts)
 {
+    AUTO_TRIAL_RANKING struct trial_ranking ranking;
+    if (trial_ranking_best(db, col_u64(row, COL_RUN), 1, &ranking)
+        && ranking.trials.len > 0) {
+        json_put_f64(sweep, "best", ranking.trials.ptr[0].results[0]);
+        return;
+    }
     struct objective objective = objective_of(row, false);
     double best = counts->finished;
     double pruned = counts->pruned;
@@ -215,7 +222,7 @@ static void put_counts(struct store_reader *reader, json_t *sweep, struct stmt *
                            ? forecast_json(&counts.basis, goal == GOAL_MAX)
                            : NULL;
     if (!ranking) {
-        put_best(sweep, of, &counts);
+        put_best(&reader->db, sweep, of, &counts);
     }
     if (forecast != NULL) {
         json_put(sweep, "forecast", forecast);

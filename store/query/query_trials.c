@@ -274,7 +274,7 @@ static json_t *best_by_value(struct store_reader *reader, uint64_t sweep, int64_
 json_t *best_trials(struct store_reader *reader, uint64_t sweep, int64_t count)
 {
     AUTO_TRIAL_RANKING struct trial_ranking ranking;
-    return trial_ranking_read(&reader->db, sweep, &ranking)
+    return trial_ranking_best(&reader->db, sweep, (size_t)count, &ranking)
                ? ranking_best(reader, &ranking, count, NULL)
                : best_by_value(reader, sweep, count);
 }
@@ -331,7 +331,7 @@ static json_t *best_by_one(struct subject *subject, const struct best_ask *ask)
     AUTO_JSON json_t *expected = ask->expected ? expected_best(subject, count) : NULL;
     AUTO_JSON json_t *best = subject->members != NULL
                                  ? best_members(subject, count)
-                                 : best_by_value(subject->reader, subject->run, count);
+                                 : best_trials(subject->reader, subject->run, count);
     bool by_model =
         json_array_size(expected) > 0
         && !is_refuted(json_array_get(expected, 0), json_array_get(best, 0));
@@ -383,6 +383,13 @@ json_t *query_best(struct store_reader *reader, struct json_reader *args)
     json_read_opt_bool(args, "metrics", &ask.metrics);
     json_read_opt_str(args, "prefer", &ask.prefer);
     json_read_opt_bool(args, "expected", &ask.expected);
+    const char *read_text = NULL;
+    enum objective_read read = READ_LAST;
+    json_read_opt_str(args, "read", &read_text);
+    if (read_text != NULL && !objective_read_parse(read_text, &read)) {
+        json_reader_fail(args, ERR_USAGE, "read is '%s', expected " READ_CHOICES,
+                         read_text);
+    }
     if (ask.count < 0) {
         json_reader_fail(args, ERR_INVALID, "count: expected 1 or more");
     }
@@ -390,6 +397,9 @@ json_t *query_best(struct store_reader *reader, struct json_reader *args)
     subject_open(reader, &given, &subject);
     if (!subject_require_goal(&subject)) {
         return NULL;
+    }
+    if (read_text != NULL) {
+        subject_reread(&subject, read);
     }
     AUTO_JSON json_t *best = find_best(&subject, &ask, &list);
     if (json_array_size(best) == 0) {

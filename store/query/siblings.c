@@ -106,11 +106,12 @@ find_trial(struct store_reader *reader, const struct ref *sweep, const uint32_t 
     return run;
 }
 
-/* With several objectives or constraints, the value alone does not rank a trial. */
+/* With several objectives, constraints or confirmed trials, the value alone does not
+ * rank a trial. */
 static void judge(struct store_reader *reader, struct siblings *out)
 {
     AUTO_TRIAL_RANKING struct trial_ranking ranking;
-    if (!trial_ranking_read(&reader->db, out->sweep, &ranking)) {
+    if (!trial_ranking_best(&reader->db, out->sweep, 1, &ranking)) {
         return;
     }
     const struct ranked_trial *best = ranking.trials.ptr;

@@ -9,6 +9,8 @@
 #include "base/text.h"
 #include "core/states.h"
 #include "store/query/cache.h"
+#include "store/query/reports.h"
+#include "store/track/search.h"
 
 /* Runs of an experiment whose metrics are candidates for the objective. */
 #define SAMPLE_RUNS 64
@@ -280,6 +282,35 @@ rank_members(struct subject *subject, const struct subject_args *args, size_t ob
         fail_unknown_metric(subject);
     }
     subject->ranking = NULL;
+}
+
+void subject_reread(struct subject *subject, enum objective_read read)
+{
+    const struct subject_args as_in_file = { .text = subject->id };
+    const struct objective wanted = { .goal = subject->objective.goal, .read = read };
+    struct db *db = &subject->reader->db;
+    if (!db_ok(db)
+        || (subject->members == NULL
+            && objective_reads(&wanted) == objective_reads(&subject->objective))) {
+        return;
+    }
+    if (subject->ranking != NULL) {
+        db_fail(db, ERR_INVALID,
+                "another 'read' needs a sweep with one objective and no constraints");
+        return;
+    }
+    if (subject->members == NULL) {
+        rank_members(subject, &as_in_file, 0);
+    }
+    subject->objective.read = read;
+    struct columns *columns = &subject->columns;
+    int64_t key = search_name(db, subject->objective.metric);
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (columns->states[i] == TRIAL_FINISHED
+            || columns->states[i] == TRIAL_PRUNED) {
+            columns->values[i] = reports_result(subject, columns->runs[i], key);
+        }
+    }
 }
 
 /* Whether the arguments specify what the sweep's file does for that objective. */

@@ -42,12 +42,12 @@ static void render_params(struct db *db, uint64_t trial, struct strbuf *out)
     }
 }
 
-/* The key of the best trial by all results; 0: none has any. False: the sweep has one
- * objective and no constraint. */
+/* The key of the best trial by all results; 0: none has any. False: values alone rank
+ * the trials. */
 static bool best_of_several(struct db *db, uint64_t sweep, uint64_t *trial_out)
 {
     AUTO_TRIAL_RANKING struct trial_ranking ranking;
-    if (!trial_ranking_read(db, sweep, &ranking)) {
+    if (!trial_ranking_best(db, sweep, 1, &ranking)) {
         return false;
     }
     bool good = ranking.trials.len > 0 && ranking.trials.ptr[0].missed == 0.0;

@@ -11,9 +11,10 @@ struct ranked_trial {
     uint64_t run; /* its key */
     int64_t number;
     bool pruned;
-    double missed; /* results_missed */
+    bool confirmed; /* see core/repeat.h */
+    double missed;  /* results_missed */
     double results[RESULTS_MAX];
-    double losses[OBJECTIVES_MAX]; /* of the objectives, less is better */
+    double losses[OBJECTIVES_MAX]; /* by which it ranks; less is better */
 };
 
 struct trial_ranking {
@@ -25,6 +26,13 @@ struct trial_ranking {
 /* False: the sweep has one objective and no constraint, and nothing was read. Errors
  * are the connection's. */
 bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking *out);
+/* As trial_ranking_read, and also for a single objective with confirmed trials (see
+ * core/repeat.h), where only the first `count` trials are certain to be listed. False:
+ * values alone rank the trials. */
+bool trial_ranking_best(struct db *db,
+                        uint64_t sweep_run,
+                        size_t count,
+                        struct trial_ranking *out);
 void trial_ranking_fini(struct trial_ranking *ranking);
 #define AUTO_TRIAL_RANKING CLEANUP(trial_ranking_fini)
 

@@ -187,6 +187,8 @@ RESULTS = [
     Effect("best g [--top 3]", "gap"),
     Effect("best g -k 3 [--columns x,other]", "other"),
     Effect("best two [--prefer 'value < 25']", "^number +3$"),
+    TestedIn("best [--read]", "search/test_findings.py:other_reads"),
+    TestedIn("confirm [--guess]", "search/test_findings.py:best_after_confirm"),
     TestedIn("best [--expected]", "integration/t6600_reproduce.py:lucky"),
     Effect("best study --goal min [--metric size]", "^value +100$"),
     Effect("best study --metric loss [--goal max]", "^name +child12$"),

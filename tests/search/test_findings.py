@@ -178,6 +178,50 @@ def near_zero_and_edited(lab):
     equal([run["value"] for run in runs], [1e-5, 0.022, 0.023, 0.024, 0.025])
 
 
+def best_after_confirm(lab):
+    """First runs are lucky, most of all that of x = 3; x = 2 is the best up to x = 8."""
+    loss = ("({x} > 8 ? 1 : 300 + ({x} == 1 ? 90 : {x})"
+            " + (r > 1 ? 10 * (r % 3 - 1) : {x} == 3 ? -30 : -20))")
+    for goal, sign, more in [("min", 1, ""), ("max", -1, "constraints: [y < 0]")]:
+        def sweep():
+            return run(lab, goal, f'print "y=" ({sign} * {loss})', "{x: {int: [1, 9], guess: 1}}",
+                       f"search: {{sampler: grid}}\nbudget: {{trials: 6}}\n{more}", goal)
+        sweep()
+        equal(lab.json("best", goal)["number"], 2)
+        said = lab.winnow("confirm", goal, "-k", "2", "--repeats", "3", "--guess", "--http", "none")
+        says(said.err, "trial 1 leads", "tuning beat the guess (trial 0) by 88")
+        equal([row["number"] for row in lab.json("best", goal, "-k", "9")], [1, 2, 3, 4, 5, 0])
+        equal(lab.json("show", goal)["best"], sign * 297)
+        equal(lab.json("explain", goal)["findings"]["trial"], 1)
+        lab.winnow("edit", goal, "--resume", "--set", "budget.trials=7")
+        says(lab.winnow("resume", goal, "--http", "none").err, f"best {sign * 297}")
+        lab.winnow("edit", goal, "--resume", "--set", "budget.trials=9")
+        lab.winnow("resume", goal, "--http", "none")
+        equal(lab.json("best", goal)["number"], 8)
+
+
+def other_reads(lab):
+    def curves(name, value, goal="min"):
+        program = f'for (i = 1; i <= 40; i++) print "step=" i, "y=" ({value})'
+        return run(lab, name, program, "{x: {int: [1, 2]}}", goal=goal).out
+
+    def best(*words):
+        found = lab.json("best", *words)
+        return found["number"], round(found["value"], 9)
+
+    overfits = "{x} == 1 ? 50 : 10 + (i - 30)^2"
+    said = curves("over", overfits)
+    says(said, "`objective.read: best`, trial 1 (10) would beat trial 0 (50)", "best --read best")
+    equal(said.count("objective.read"), 1)
+    equal([best("over", "--read", read) for read in ("last", "best", "mean11")],
+          [(0, 50), (1, 10), (1, 45)])
+    assert "objective.read" not in curves("mean", overfits, "min, read: mean11")
+    equal([best("mean"), best("mean", "--read", "last")], [(1, 45), (0, 50)])
+    says(curves("lucky", "{x} == 2 ? 80 : i == 40 ? 90 : 20 + i % 3", "max"), "--read mean10")
+    assert "objective.read" not in curves("slow", "{x} == 1 ? 41 - i : 2 + 1 / i")
+
+
 main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
      stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
-     rough_objective_with_repeats, collapsed_run, near_zero_and_edited)
+     rough_objective_with_repeats, collapsed_run, near_zero_and_edited, best_after_confirm,
+     other_reads)

@@ -172,16 +172,23 @@ bool trial_ranks(const struct trial *trial)
                || (trial->state == TRIAL_PRUNED && keeps_results(trial)));
 }
 
+static double ranked_value(const struct trial *trial)
+{
+    return trial_is_confirmed(trial) ? trial->runs->ranked_value : trial->value;
+}
+
 bool trial_is_before(const struct trial *a, const struct trial *b)
 {
     const struct sweep_spec *spec = a->sweep->spec;
     double of_a[RESULTS_MAX];
     double of_b[RESULTS_MAX];
     if (results_len(spec) == 1) { /* nearly all sweeps */
-        return objective_better(&spec->objective, a->value, b->value);
+        return objective_better(&spec->objective, ranked_value(a), ranked_value(b));
     }
     trial_results(a, of_a);
     trial_results(b, of_b);
+    of_a[0] = ranked_value(a);
+    of_b[0] = ranked_value(b);
     return results_before(spec, of_a, of_b);
 }
 
@@ -212,7 +219,7 @@ void trial_set_value(struct trial *trial, double value, int64_t step)
     rank(trial);
 }
 
-static void find_best(struct sweep *sweep)
+void sweep_find_best(struct sweep *sweep)
 {
     sweep->best = NULL;
     for (size_t i = 0; i < sweep->trials.len; i++) {
@@ -226,7 +233,7 @@ void trial_goes_on(const struct trial *trial)
     keep_forget(trial);
     improve_forget(&sweep->improved, trial->number);
     if (sweep->best == trial) {
-        find_best(sweep);
+        sweep_find_best(sweep);
     }
 }
 
@@ -265,7 +272,7 @@ void trial_improves(const struct trial *trial)
 
 void sweep_rank_again(struct sweep *sweep)
 {
-    find_best(sweep);
+    sweep_find_best(sweep);
     keep_rank_again(sweep);
     improve_fini(&sweep->improved); /* patience begins anew */
     if (sweep->best != NULL) {

@@ -29,6 +29,8 @@ uint32_t sweep_spent(const struct sweep *sweep, const struct budget *budget);
 void trial_results(const struct trial *trial, double *out);
 /* By how much it misses constraints, see results_missed. */
 double trial_missed(const struct trial *trial);
+/* See the order of trials in core/repeat.h. */
+bool trial_is_confirmed(const struct trial *trial);
 /* True if a ranks before b by their results; see results_before. */
 bool trial_is_before(const struct trial *a, const struct trial *b);
 /* The newest revision may rank values differently from the previous one. */

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "coordinator/engine/agents/exclusion.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/apply_internal.h"
 #include "coordinator/engine/schedule/engine_suggest.h"
 #include "coordinator/engine/trials/engine_stop.h"
 #include "core/spec/expr.h"
@@ -352,6 +353,9 @@ static enum err_code apply_edited(const struct engine *engine,
         return ERR_OK;
     }
     unprepared_forget(sweep);
+    if (spec->repeats.most != before->repeats.most) {
+        sweep_rank_confirmed(sweep);
+    }
     if (spec->constraints_len + before->constraints_len > 0) {
         sweep_rank_again(sweep);
     }

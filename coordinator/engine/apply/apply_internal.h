@@ -24,6 +24,9 @@ enum err_code trial_move(struct trial *trial, enum trial_state to, struct err *e
 void trial_set_value(struct trial *trial, double value, int64_t step);
 /* Its sweep has become better by it, if it has; after its value was set and ranked. */
 void trial_improves(const struct trial *trial);
+void sweep_find_best(struct sweep *sweep);
+/* Ranks the trials again after the confirmed ones or their runs have changed. */
+void sweep_rank_confirmed(struct sweep *sweep);
 /* A pruned trial runs again: until it ends its value counts no more. */
 void trial_goes_on(const struct trial *trial);
 

@@ -7,7 +7,6 @@
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/trials/engine_stop.h"
 
-#include <math.h>
 #include <string.h>
 
 #define SWEEP_NAMES_MAX                                                                \
@@ -15,29 +14,9 @@
 
 /* ---- results as one attempt reports them ---- */
 
-/* The last value is the one that came last: steps may begin anew in each epoch. */
-static void seen_add(struct objective_seen *seen, int64_t step, double value)
-{
-    seen->last = value;
-    seen->last_step = step;
-    seen->any = true;
-    if (isnan(value)) {
-        return;
-    }
-    if (!seen->any_number || value < seen->min) {
-        seen->min = value;
-        seen->min_step = step;
-    }
-    if (!seen->any_number || value > seen->max) {
-        seen->max = value;
-        seen->max_step = step;
-    }
-    seen->any_number = true;
-}
-
 void attempt_see(struct attempt *attempt, size_t i, int64_t step, double value)
 {
-    seen_add(i == 0 ? &attempt->seen : &attempt->more[i - 1], step, value);
+    reducer_add(i == 0 ? &attempt->seen : &attempt->more[i - 1], step, value);
 }
 
 bool attempt_told(const struct attempt *attempt,
@@ -46,18 +25,11 @@ bool attempt_told(const struct attempt *attempt,
                   int64_t *step_out)
 {
     const struct objective *of = results_at(attempt->trial->sweep->gathers->spec, i);
-    const struct objective_seen *seen = i == 0 ? &attempt->seen : &attempt->more[i - 1];
-    enum objective_read read = objective_reads(of);
-    if (!seen->any) {
+    const struct reducer *seen = i == 0 ? &attempt->seen : &attempt->more[i - 1];
+    if (seen->len == 0) {
         return false;
     }
-    if (read == READ_LAST || !seen->any_number) {
-        *value_out = seen->last;
-        *step_out = seen->last_step;
-    } else {
-        *value_out = read == READ_MAX ? seen->max : seen->min;
-        *step_out = read == READ_MAX ? seen->max_step : seen->min_step;
-    }
+    *value_out = reducer_value(seen, objective_reads(of), step_out);
     return true;
 }
 

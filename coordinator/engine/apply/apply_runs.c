@@ -3,9 +3,11 @@
  * apply.c. */
 #include "coordinator/engine/trials/repeats.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_internal.h"
 #include "coordinator/engine/trials/retention.h"
 
@@ -73,6 +75,58 @@ void apply_own_run_over(struct trial *trial)
     trial_count(trial, 1);
 }
 
+bool trial_is_confirmed(const struct trial *trial)
+{
+    return trial->runs != NULL && trial->runs->confirmed;
+}
+
+/* False if the trial is not confirmed. */
+static bool read_confirmed(const struct trial *trial, struct confirmed *out)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    *out = (struct confirmed){ .trial = trial->number };
+    for (size_t i = 0; i < trial->runs->more.len; i++) {
+        const struct trial *run = trial->runs->more.ptr[i];
+        if (run->state == TRIAL_FINISHED) {
+            confirmed_add(out, objective_loss(&spec->objective, run->value));
+        } else if (run->state == TRIAL_FAILED) {
+            confirmed_add(out, (double)NAN);
+        }
+    }
+    return trial->state == TRIAL_FINISHED
+           && out->len + out->failed >= spec->repeats.most;
+}
+
+void sweep_rank_confirmed(struct sweep *sweep)
+{
+    if (sweep->rules < CONFIRMED_RULES || sweep->spec->more_len > 0) {
+        return;
+    }
+    AUTO_VEC VEC(struct confirmed) all = { 0 };
+    bool affected = false;
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        struct trial *trial = sweep->trials.ptr[i];
+        struct confirmed one;
+        if (trial->runs == NULL) {
+            continue;
+        }
+        affected |= trial->runs->confirmed;
+        trial->runs->confirmed = read_confirmed(trial, &one);
+        if (trial->runs->confirmed) {
+            vec_push(&all, one);
+        }
+    }
+    confirmed_rank(all.ptr, all.len, sweep->spec->repeats.most);
+    for (size_t i = 0; i < all.len; i++) {
+        sweep->trials.ptr[all.ptr[i].trial]->runs->ranked_value =
+            objective_loss(&sweep->spec->objective, all.ptr[i].rank);
+    }
+    if (affected || all.len > 0) {
+        sweep_find_best(sweep);
+        keep_rank_again(sweep);
+    }
+}
+
 enum err_code
 apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct err *err)
 {
@@ -85,6 +139,10 @@ apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct er
         trial_set_more(trial, to->results, to->results_len);
         trial_goes_on(trial); /* what it was worth before counts no more */
         trial_set_value(trial, to->runs.value, to->step);
+        if (trial->runs != NULL
+            && trial->runs->more.len >= trial->sweep->spec->repeats.most) {
+            sweep_rank_confirmed(trial->sweep);
+        }
         keep_rank(trial);
         trial_improves(trial);
     }

@@ -322,7 +322,7 @@ static void warn_of_old_value(const struct attempt *attempt,
                               const struct rec_ended *ended,
                               struct strbuf *cause)
 {
-    if (ended->state == TRIAL_FINISHED && !attempt->seen.any && cause->len == 0
+    if (ended->state == TRIAL_FINISHED && attempt->seen.len == 0 && cause->len == 0
         && !attempt->trial->sweep->spec->no_objective) {
         strbuf_addf(
             cause,

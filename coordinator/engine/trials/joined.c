@@ -29,6 +29,7 @@ static void free_parts(struct joined *joined)
 {
     for (size_t i = 0; i < joined->parts.len; i++) {
         vec_fini(&joined->parts.ptr[i].best);
+        vec_fini(&joined->parts.ptr[i].recent);
     }
     vec_fini(&joined->parts);
 }
@@ -77,6 +78,7 @@ static void forget_before(struct joined *joined, size_t from)
     for (size_t i = 0; i < from; i++) {
         joined->strays |= joined->parts.ptr[i].delivery != DELIVERY_COMPLETE;
         vec_fini(&joined->parts.ptr[i].best);
+        vec_fini(&joined->parts.ptr[i].recent);
     }
     joined->parts.len -= from;
     memmove(joined->parts.ptr, joined->parts.ptr + from,
@@ -285,6 +287,26 @@ best_add(struct joined_part *part, enum objective_read read, int64_t step, doubl
     }
 }
 
+/* Points may arrive twice, or out of order. */
+static void recent_add(struct joined_part *part, struct joined_point point)
+{
+    size_t at = part->recent.len;
+    while (at > 0 && part->recent.ptr[at - 1].seq > point.seq) {
+        at--;
+    }
+    if (at > 0 && part->recent.ptr[at - 1].seq == point.seq) {
+        return;
+    }
+    vec_push(&part->recent, point);
+    struct joined_point *all = part->recent.ptr;
+    memmove(all + at + 1, all + at, (part->recent.len - 1 - at) * sizeof *all);
+    all[at] = point;
+    if (part->recent.len > READ_WINDOW_MAX) {
+        part->recent.len--;
+        memmove(all, all + 1, part->recent.len * sizeof *all);
+    }
+}
+
 void joined_add(struct joined *joined,
                 const struct objective *objective,
                 struct joined_point point)
@@ -303,7 +325,9 @@ void joined_add(struct joined *joined,
         part->last = point.value;
     }
     part->any = true;
-    if (read != READ_LAST && !isnan(point.value)) {
+    if (read > READ_MEAN) {
+        recent_add(part, point);
+    } else if (read != READ_LAST && !isnan(point.value)) {
         best_add(part, read, point.step, point.value);
     }
 }
@@ -331,6 +355,8 @@ struct walk {
     bool limited; /* points at `limit` and above do not count any more */
     int64_t limit;
     bool keeps_limit; /* a step has several points, which a resume need not repeat */
+    double recent[READ_WINDOW_MAX]; /* filled from the end */
+    size_t recent_len;
 };
 
 static void walk_part(struct walk *walk, const struct joined_part *part, bool replaces)
@@ -346,6 +372,12 @@ static void walk_part(struct walk *walk, const struct joined_part *part, bool re
     if (!walk->any) { /* nothing is above it: all of it counts */
         walk->any = true;
         walk->last = (struct joined_best){ part->last_step, part->last };
+    }
+    for (size_t i = part->recent.len; i-- > 0 && walk->recent_len < READ_WINDOW_MAX;) {
+        if (!walk->limited || part->recent.ptr[i].step < walk->limit) {
+            walk->recent[READ_WINDOW_MAX - ++walk->recent_len] =
+                part->recent.ptr[i].value;
+        }
     }
     if (below > 0) {
         struct joined_best best = part->best.ptr[below - 1];
@@ -383,6 +415,10 @@ bool joined_value(const struct joined *joined,
     }
     struct joined_best found =
         walk.read == READ_LAST || !walk.any_best ? walk.last : walk.best;
+    if (walk.read > READ_MEAN) {
+        found.value = reduce_curve(walk.recent + READ_WINDOW_MAX - walk.recent_len,
+                                   walk.recent_len, walk.read);
+    }
     *value_out = found.value;
     *step_out = found.step;
     return true;

@@ -29,6 +29,13 @@
 #include "core/record.h"
 #include "core/spec/sweep_spec.h"
 
+struct joined_point {
+    uint32_t attempt;
+    uint64_t seq; /* number among the attempt's entries */
+    int64_t step;
+    double value; /* may be NaN, which is never best */
+};
+
 struct agent;
 
 #define JOINED_BEST_MAX 512u
@@ -66,7 +73,8 @@ struct joined_part {
     int64_t last_step;           /* of the point numbered last */
     uint64_t last_seq;
     double last;
-    VEC(struct joined_best) best; /* by step, each better than all before */
+    VEC(struct joined_best) best;    /* by step, each better than all before */
+    VEC(struct joined_point) recent; /* for a trailing mean: the last ones, by seq */
 };
 
 struct joined {
@@ -119,13 +127,6 @@ void joined_files_arrived(struct joined *joined, uint32_t attempt);
 bool joined_has(const struct joined *joined, uint32_t attempt);
 /* Appends "files of attempt 2 were lost …" if the history rests on such attempts. */
 void joined_print_lost_files(const struct joined *joined, struct strbuf *out);
-
-struct joined_point {
-    uint32_t attempt;
-    uint64_t seq; /* number among the attempt's entries */
-    int64_t step;
-    double value; /* may be NaN, which is never best */
-};
 
 /* Points of attempts that are not, or no longer, part of it are left out. Of other
  * results `joined` is one of its `more`, here and below. */

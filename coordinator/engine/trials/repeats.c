@@ -194,7 +194,9 @@ static void conclude(struct engine *engine,
     }
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
     engine_emit(engine, effects, &record);
-    if (to->state == TRIAL_FINISHED) { /* else its own run's files stay for a retry */
+    /* An unfinished trial's files stay for a retry. Confirming adds no files, and must
+     * not delete those of a finalist whose repeats are still running. */
+    if (to->state == TRIAL_FINISHED && !(had_ended && trial_is_confirmed(trial))) {
         keep_decide(engine, trial, effects);
     }
     if (to->state == TRIAL_FAILED) {

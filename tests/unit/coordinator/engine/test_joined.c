@@ -62,6 +62,21 @@ static void test_before_the_first_point(void **state)
     joined_destroy(joined);
 }
 
+static void test_mean_spans_attempts(void **state)
+{
+    UNUSED(state);
+    const struct objective mean = { .read = READ_MEAN + 2 };
+    struct joined *joined = resumed(&mean, true);
+    add(joined, &mean, 2, 3, 0.5);
+    add(joined, &mean, 2, 3, 0.5); /* delivered twice */
+    expect(joined, &mean, (0.3 + 0.5) / 2, 3);
+    for (int64_t step = 300; step > 3; step--) {
+        add(joined, &mean, 2, step, (double)step);
+    }
+    expect(joined, &mean, 299.5, 300);
+    joined_destroy(joined);
+}
+
 static void test_below_the_first_step(void **state)
 {
     UNUSED(state);
@@ -226,10 +241,10 @@ static void test_as_the_rule_says(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_before_the_first_point),     TEST(test_below_the_first_step),
-        TEST(test_a_fresh_start_forgets),      TEST(test_not_started_is_not_joined),
-        TEST(test_nan_is_last_and_never_best), TEST(test_memory_is_bounded),
-        TEST(test_as_the_rule_says),
+        TEST(test_before_the_first_point),    TEST(test_below_the_first_step),
+        TEST(test_mean_spans_attempts),       TEST(test_a_fresh_start_forgets),
+        TEST(test_not_started_is_not_joined), TEST(test_nan_is_last_and_never_best),
+        TEST(test_memory_is_bounded),         TEST(test_as_the_rule_says),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

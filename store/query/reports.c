@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* reports.c – reads the curves of trials for analyses. */
+#include "store/query/reports.h"
+
+#include <math.h>
+
+#include "analysis/findings/rereading.h"
+#include "store/store_internal.h"
+#include "store/track/search.h"
+
+/* The finding reads no more points, however large the sweep is. */
+#define FINDING_POINTS_MAX 100000u
+
+size_t reports_read(const struct subject *subject,
+                    uint64_t run,
+                    int64_t key,
+                    size_t limit,
+                    report_list *reports)
+{
+    size_t before = reports->len;
+    struct db *db = &subject->reader->db;
+    struct joined_range range = joined_range(db, run);
+    bool joined = range.from < range.newest;
+    /* Logged points of one millisecond have no order other than their steps. */
+    enum sql_id own =
+        subject_is_logged(subject) ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS;
+    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
+    bind_i64(row, key);
+    bind_i64(row, joined ? range.from : range.newest);
+    bind_u64(row, limit);
+    bind_i64(row, 0);
+    while (stmt_next(row)) {
+        vec_push(reports, col_f64(row, 1));
+    }
+    return reports->len - before;
+}
+
+static double result_of_run(const struct subject *subject, uint64_t run, int64_t key)
+{
+    AUTO_VEC report_list reports = { 0 };
+    size_t len = reports_read(subject, run, key, INT32_MAX, &reports);
+    return reduce_curve(reports.ptr, len, objective_reads(&subject->objective));
+}
+
+double reports_result(const struct subject *subject, uint64_t run, int64_t key)
+{
+    const struct repeat_rules mean = { .most = RUNS_MAX };
+    double values[RUNS_MAX] = { result_of_run(subject, run, key) };
+    size_t len = 1;
+    struct stmt *row = stmt_of(&subject->reader->db, SQL_FINISHED_REPEATS, run);
+    while (len < RUNS_MAX && stmt_next(row)) {
+        values[len++] = result_of_run(subject, col_u64(row, 0), key);
+    }
+    stmt_end(row);
+    return runs_summarize(&mean, values, len).value;
+}
+
+void reports_put_finding(const struct subject *subject,
+                         const struct columns *columns,
+                         const row_list *rows,
+                         double noise,
+                         json_t *findings)
+{
+    const struct objective *objective = &subject->objective;
+    int64_t key = search_name(&subject->reader->db, objective->metric);
+    AUTO_VEC VEC(struct curve_summary) curves = { 0 };
+    size_t left = FINDING_POINTS_MAX;
+    for (size_t i = 0; i < rows->len; i++) {
+        AUTO_VEC report_list losses = { 0 };
+        left -= reports_read(subject, columns->runs[rows->ptr[i]], key, left, &losses);
+        if (left == 0 || (i == 0 && losses.len < REREADING_REPORTS_MIN)) {
+            break;
+        }
+        for (size_t k = 0; k < losses.len; k++) {
+            losses.ptr[k] = objective_loss(objective, losses.ptr[k]);
+        }
+        size_t window = i == 0 ? rereading_window(losses.len) : curves.ptr[0].window;
+        const struct curve_summary curve =
+            curve_summarize(losses.ptr, losses.len, window);
+        vec_push(&curves, curve);
+    }
+    const struct rereading found = rereading_find(curves.ptr, curves.len, noise);
+    if (found.winner > 0) {
+        json_t *read = json_object_with("read", objective_read_name(found.read).text);
+        json_put_i64(read, "trial", columns->numbers[rows->ptr[found.winner]]);
+        json_put_f64(read, "value", objective_loss(objective, found.loss));
+        json_put_f64(read, "against", objective_loss(objective, found.leader_loss));
+        json_put(findings, "read", read);
+    }
+}
