@@ -38,13 +38,13 @@ static int64_t bits_of(double value)
     return bits;
 }
 
-static void compare_seen(struct compare *compare,
-                         const struct objective_seen *a,
-                         const struct objective_seen *b)
+static void
+compare_seen(struct compare *compare, const struct reducer *a, const struct reducer *b)
 {
-    expect(compare, "result seen", a->any, b->any);
+    expect(compare, "result seen", (int64_t)a->len, (int64_t)b->len);
     expect(compare, "last step", a->last_step, b->last_step);
-    expect(compare, "last", bits_of(a->last), bits_of(b->last));
+    expect(compare, "last", bits_of(reducer_value(a, READ_LAST, NULL)),
+           bits_of(reducer_value(b, READ_LAST, NULL)));
     expect(compare, "least", bits_of(a->min), bits_of(b->min));
     expect(compare, "greatest", bits_of(a->max), bits_of(b->max));
 }
