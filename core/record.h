@@ -109,7 +109,9 @@ struct rec_note {
  *   5  choices such as [1e5, 2.5e5] are passed as digits, and files may have the key
  *      `spelling`, a fraction of a GPU and `apptainer_env`; a trial that used a whole
  *      job without a checkpoint has timed out; the pruner `auto` tolerates spikes,
- *      and `mode: promote` runs at least one trial to its end
+ *      and `mode: promote` runs at least one trial to its end; confirmed trials rank
+ *      by their repeats; `read` may be a mean; a metric that is printed and logged is
+ *      one curve, and global_step is a step in lines
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
 #define SWEEP_RULES 5u

@@ -167,7 +167,8 @@ static void write_sources(struct inference *init)
     }
 }
 
-/* A program that keeps its best epoch ends with worse ones by design. */
+/* A program that keeps its best epoch ends with worse ones by design, and the return of
+ * one episode is mostly noise. */
 static const char *choose_read(const struct inference *init)
 {
     return contains_any(

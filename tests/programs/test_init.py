@@ -307,7 +307,7 @@ def objectives(lab):
             ("def f():\n    return {'a': 1}\nprint(f'loss: {x}')\n", "{metric: loss,"),
             ("plot('val_acc', x)\n", "no statement that prints or logs it"),
             ("m = {'accuracy': f}\nprint(f'loss={x}')\nprint(f'{k}: {v}')\n", "{metric: accuracy,"),
-            ("x.backward()\nprint(f'Reward: {x}')\n", "CHECK: is this the metric"),
+            ("x.backward()\nprint(f'Reward: {x}')\n", "CHECK: is this the metric", "read: mean20"),
             ("logs['eval_return'] = x\nwandb.log({'speed': 1, **logs})\n",
              "{metric: eval_return, goal: max, read: last}", "metrics: [wandb]"),
             ("w = SummaryWriter('tb')\nstats = {'return': x}\nw.add_scalar(f'eval/mean_{k}s', v)\n",
