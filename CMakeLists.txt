@@ -55,8 +55,8 @@ enable_testing()
 # Order follows the layers: a folder links only what stands before it. A shorter list
 # builds a part, with its tests: -DWINNOW_ONLY="base;core".
 set(WINNOW_FOLDERS
-  base core analysis figure samplers pruners store mlflow proto project http serving agent coordinator
-  workflow cli bench)
+  base core package metrics http figure samplers pruners analysis proto store agent coordinator
+  client serving workflow cli bench)
 if(WINNOW_ONLY)
   set(WINNOW_FOLDERS ${WINNOW_ONLY})
 endif()

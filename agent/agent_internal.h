@@ -18,8 +18,6 @@
 #include "agent/machine/node_usage.h"
 #include "agent/machine/nodes.h"
 #include "agent/machine/resources.h"
-#include "agent/metrics/duplicates.h"
-#include "agent/metrics/metric_line.h"
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/sweep_file.h"
 #include "agent/process/buffer_detect.h"
@@ -39,7 +37,9 @@
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "core/suggest/suggest_value.h"
-#include "project/package/blob.h"
+#include "metrics/duplicates.h"
+#include "metrics/metric_line.h"
+#include "package/blob.h"
 #include "proto/codec.h"
 
 struct agent;

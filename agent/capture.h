@@ -15,7 +15,7 @@
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 struct captured {
     char *path; /* below the run's artifacts */

@@ -18,8 +18,8 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/output_names.h"
-#include "project/package/data_hash.h"
-#include "project/package/data_list.h"
+#include "package/data_hash.h"
+#include "package/data_list.h"
 
 /* ---- before the start ---- */
 

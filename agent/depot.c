@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* depot.c – files that wait for the coordinator.
- * Owns their folder and how much is in it. Knows the layout of project/package/blob.h.
+ * Owns their folder and how much is in it. Knows the layout of package/blob.h.
  * Does not know whose they are, nor when they may go: the core says so.
  *
  * No fsync: what is here survives the agent's death, as its spool does; what must

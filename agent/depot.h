@@ -11,7 +11,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 struct depot;
 

@@ -21,12 +21,12 @@
 #include "agent/agent_internal.h"
 
 #include "agent/follow/wandb_source.h"
-#include "agent/metrics/emit/series_route.h"
 #include "agent/trial_wandb.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "metrics/emit/series_route.h"
 
 /* Reads a callback may do, and reads at the end of an attempt (more than a pipe holds).
  */

@@ -8,7 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/json.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 struct run_files;
 

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "core/discarded.h"
 #include "core/spec/sweep_spec.h"
-#include "project/package/show.h"
+#include "package/show.h"
 
 struct attempt_input {
     char *copy_dir;            /* of its private copy; NULL: it uses the shared one */

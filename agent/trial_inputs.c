@@ -16,10 +16,10 @@
 #include "base/sys/memory_file.h"
 #include "base/text.h"
 #include "core/config/trial_config.h"
-#include "project/package/entry_kind.h"
-#include "project/package/ignore.h"
-#include "project/package/ignored_data.h"
-#include "project/package/show.h"
+#include "package/entry_kind.h"
+#include "package/ignore.h"
+#include "package/ignored_data.h"
+#include "package/show.h"
 
 #define UNREAD_TAG "winnow.config.unread"
 

@@ -19,7 +19,6 @@
 #include "agent/agent_internal.h"
 
 #include "agent/helper/protocol.h"
-#include "agent/metrics/state/chars.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
@@ -27,6 +26,7 @@
 #include "base/sys/network_fs.h"
 #include "core/entry.h"
 #include "core/spec/sweep_spec.h"
+#include "metrics/state/chars.h"
 
 #define CLIENTS_MAX 256
 #define SOCKET_NAME "trial.sock"

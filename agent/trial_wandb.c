@@ -8,11 +8,11 @@
 #include "agent/agent_internal.h"
 #include "agent/follow/wandb_source.h"
 #include "agent/logged_param.h"
-#include "agent/metrics/state/scan.h"
 #include "agent/prepare/environment.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/spec/sweep_spec.h"
+#include "metrics/state/scan.h"
 
 #define GUIDE " (see docs/guides/frameworks.md)"
 

@@ -18,8 +18,8 @@
 #include "base/text.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
-#include "project/package/entry_kind.h"
-#include "project/package/show.h"
+#include "package/entry_kind.h"
+#include "package/show.h"
 
 #define NAMES_SHOWN_MAX 3
 

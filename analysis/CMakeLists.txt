@@ -11,4 +11,4 @@ target_link_libraries(findings PUBLIC analysis samplers)
 
 # Checks that a program gets its parameters and that its output is read correctly.
 add_module(checks checks)
-target_link_libraries(checks PUBLIC agent_core)
+target_link_libraries(checks PUBLIC metrics)

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#if __has_include("agent/metrics/metric_line.h")
-#include "agent/metrics/metric_line.h"
+#if __has_include("metrics/metric_line.h")
+#include "metrics/metric_line.h"
 #else
 #include "agent/metric_line.h"
 #endif

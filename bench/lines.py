@@ -23,8 +23,9 @@ CASES = {
         "2026-01-01 12:33:44,123 INFO worker[%d] batch %d of 4567 in 0.123 s, all is well",
     "prose": "    layer %d of the model was restored from its checkpoint, as number %d",
 }
-LIBRARIES = ["agent/libagent_core.a", "core/libcore.a", "base/libbase.a",
-             "agent/libtensorboard_gen.a"]
+# Earlier releases have the parser in agent/.
+LIBRARIES = ["metrics/libmetrics.a", "agent/libagent_core.a", "core/libcore.a", "base/libbase.a",
+             "metrics/libtensorboard_gen.a", "agent/libtensorboard_gen.a"]
 
 
 def source_of(build: str) -> str:

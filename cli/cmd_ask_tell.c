@@ -12,9 +12,9 @@
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/ask_tell/ask_tell.h"
-#include "project/spec_file.h"
-#include "project/spec_warnings.h"
+#include "client/ask_tell/ask_tell.h"
+#include "client/project/spec_file.h"
+#include "client/project/spec_warnings.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

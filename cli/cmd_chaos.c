@@ -18,9 +18,9 @@
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "coordinator/chaos/chaos.h"
-#include "project/inputs/inputs.h"
-#include "project/spec_file.h"
+#include "client/chaos/chaos.h"
+#include "client/project/inputs.h"
+#include "client/project/spec_file.h"
 
 #define AGENTS_DEFAULT     3
 #define SLOTS_DEFAULT      2

@@ -8,8 +8,8 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "cli/io/output.h"
-#include "project/convert/convert.h"
-#include "project/infer/sweep_check.h"
+#include "client/convert/convert.h"
+#include "client/init/sweep_check.h"
 
 static enum err_code add_option(struct convert_request *request,
                                 struct str name,

@@ -4,7 +4,7 @@
 
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/doctor/doctor.h"
+#include "client/doctor/doctor.h"
 
 static const struct output_column check_columns[] = {
     { "check", "check", OUTPUT_TEXT },

@@ -16,14 +16,14 @@
 #include "cli/editor.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
+#include "client/project/inputs.h"
+#include "client/project/project_send.h"
+#include "client/project/spec_config_file.h"
+#include "client/project/spec_file.h"
+#include "client/project/spec_overrides.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_set.h"
-#include "project/inputs/inputs.h"
-#include "project/package/manifest.h"
-#include "project/project_send.h"
-#include "project/spec_config_file.h"
-#include "project/spec_file.h"
-#include "project/spec_overrides.h"
+#include "package/manifest.h"
 
 /* The sweep as it is, and its new file. */
 struct edited {

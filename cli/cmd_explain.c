@@ -12,8 +12,8 @@
 #include "cli/explain_text.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/launch/wait_reasons.h"
-#include "coordinator/reports/stop_warning.h"
+#include "client/launch/wait_reasons.h"
+#include "client/reports/stop_warning.h"
 
 /* The history of a trial that was given out a thousand times. */
 #define ANSWER_BYTES_MAX ((size_t)64 * 1024 * 1024)

@@ -15,8 +15,8 @@
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
 #include "cli/tables/descendants.h"
-#include "coordinator/reports/export.h"
-#include "mlflow/export/export_mlflow.h"
+#include "client/mlflow/export/export_mlflow.h"
+#include "client/reports/export.h"
 
 /* Text of one page; a run may have many long params. */
 #define PAGE_BYTES_MAX ((size_t)512 * 1024 * 1024)

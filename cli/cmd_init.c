@@ -10,9 +10,9 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/option_rules.h"
-#include "project/follow_up/follow_up.h"
-#include "project/infer/draft.h"
-#include "project/infer/infer.h"
+#include "client/follow_up/follow_up.h"
+#include "client/init/draft.h"
+#include "client/init/infer.h"
 
 static enum err_code print_file(const struct strbuf *text, struct err *err)
 {

@@ -11,7 +11,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/client/access.h"
+#include "client/connection/access.h"
 #include "proto/host.h"
 #include "proto/keys.h"
 

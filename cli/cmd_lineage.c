@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "cli/mlflow/lineage.h"
 #include "cli/tables/list.h"
-#include "project/inputs/inputs.h"
-#include "project/package/data_hash.h"
+#include "client/project/inputs.h"
+#include "package/data_hash.h"
 
 #define LINEAGE_TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)
 

@@ -21,7 +21,7 @@
 #include "cli/tables/final_report.h"
 #include "cli/tables/kept_files.h"
 #include "cli/tables/list.h"
-#include "coordinator/launch/wait_reasons.h"
+#include "client/launch/wait_reasons.h"
 #include "core/states.h"
 #include "core/step_tags.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_points.c – enqueue and import: points to try next, results to learn from.
  * Owns the arguments, the requests and the output. Does not know what rows and columns
- * mean (project/points/); the engine has the last word on what fits. */
+ * mean (client/points/); the engine has the last word on what fits. */
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -12,8 +12,8 @@
 #include "cli/io/output.h"
 #include "cli/io/table_options.h"
 #include "cli/io/where_options.h"
-#include "project/points/import.h"
-#include "project/points/import_rows.h"
+#include "client/points/import.h"
+#include "client/points/import_rows.h"
 
 /* Results sent in one request: a few hundred kilobytes. */
 #define IMPORT_ROWS_AT_ONCE 1000u

@@ -15,7 +15,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/reports/export.h"
+#include "client/reports/export.h"
 
 /* The ids of several million runs. */
 #define REQUEST_BYTES_MAX ((size_t)256 * 1024 * 1024)

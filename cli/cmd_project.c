@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "project/project_view.h"
+#include "client/project/project_view.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)

@@ -9,7 +9,7 @@
 #include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/reports/replay.h"
+#include "client/reports/replay.h"
 #include "store/store.h"
 
 /* The log of a million trials. */

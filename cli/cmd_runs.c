@@ -14,7 +14,7 @@
 #include "cli/io/pages.h"
 #include "cli/io/run_scope.h"
 #include "cli/tables/list.h"
-#include "coordinator/client/run_tree.h"
+#include "client/connection/run_tree.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)

@@ -6,7 +6,7 @@
 #include "cli/io/cmd.h"
 
 #include "cli/io/output.h"
-#include "project/python_code.h"
+#include "client/project/python_code.h"
 
 int cmd_with_python(const struct opts *opts)
 {

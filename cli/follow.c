@@ -9,7 +9,7 @@
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "cli/term/progress.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 /* Polling interval. */
 #define FOLLOW_NS (200 * NS_PER_MS)

@@ -8,8 +8,8 @@
 #include "cli/commands.h"
 #include "cli/io/output.h"
 #include "cli/tables/final_report.h"
-#include "coordinator/client/where.h"
-#include "coordinator/reports/stop_warning.h"
+#include "client/connection/where.h"
+#include "client/reports/stop_warning.h"
 
 /* What the trials died of, as far as one line can tell. */
 static void say_failure(const json_t *sweep, const char *name)

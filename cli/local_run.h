@@ -10,7 +10,7 @@
 
 #include "cli/driver_pipe.h"
 #include "cli/offer.h"
-#include "project/spec_file.h"
+#include "client/project/spec_file.h"
 
 /* The exit status when hooks.tick has ended the run. */
 #define LOCAL_RUN_HANDED_OVER 75

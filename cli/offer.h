@@ -7,7 +7,7 @@
 
 #include "base/err.h"
 #include "cli/io/opt.h"
-#include "coordinator/local_cluster/local_cluster.h"
+#include "client/local_cluster/local_cluster.h"
 #include "core/spec/sweep_spec.h"
 
 /* The options that a verb takes for it. */

@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "cli/explain_text.h"
 #include "cli/io/where_options.h"
-#include "project/plan/contest.h"
+#include "client/plan/contest.h"
 #include "pruners/pruners.h"
 
 #define PARALLEL_MAX 100000u

@@ -6,7 +6,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "cli/io/opt.h"
-#include "project/spec_file.h"
+#include "client/project/spec_file.h"
 
 /* As spec_file_read for the first argument. Each --set overrides a key of the file,
  * except those that belong to --pool. */

@@ -12,6 +12,14 @@
 #include "core/ids.h"
 #include "core/record.h"
 
+/* A metric point that an agent has parsed or received. */
+struct agent_point {
+    const char *name; /* borrowed for the step */
+    int64_t step;
+    int64_t time_ms;
+    double value;
+};
+
 /* Entries numbered from first_seq in the order started, points, notes, ended. Texts and
  * arrays are borrowed. */
 struct report {

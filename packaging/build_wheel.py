@@ -27,7 +27,7 @@ from typing import NamedTuple
 import manylinux
 
 SOURCE = Path(__file__).resolve().parent.parent
-# The kinds of files that project/CMakeLists.txt embeds in the program.
+# The kinds of files that client/CMakeLists.txt embeds in the program.
 PYTHON_SUFFIXES = (".py", ".yaml", ".typed")
 PAGE_FILES = ("page.html.gz", "app.js.gz", "plots.js.gz", "style.css.gz")
 

@@ -28,6 +28,10 @@ target_sources(serving_worker PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/runner.c"
   "${CMAKE_CURRENT_BINARY_DIR}/runner_package.c")
 target_link_libraries(serving_worker PUBLIC serving PkgConfig::uv PRIVATE base_sys m ${CMAKE_DL_LIBS})
 
+# Looks up and adds models in a home's registry.
+add_module(mlflow_registry registry)
+target_link_libraries(mlflow_registry PUBLIC client serving_model)
+
 add_module(serving_deploy deploy)
 target_link_libraries(serving_deploy PUBLIC serving_worker project mlflow_registry)
 add_module(serving_monitor monitor)

@@ -10,7 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 struct input_spec;
 

@@ -9,9 +9,9 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "client/project/inputs.h"
 #include "core/step_tags.h"
 #include "core/workflow/step_key.h"
-#include "project/inputs/inputs.h"
 
 struct resolver {
     const struct where *where;

@@ -4,9 +4,9 @@
 #ifndef WORKFLOW_RESOLVE_H
 #define WORKFLOW_RESOLVE_H
 
-#include "coordinator/client/where.h"
-#include "project/inputs/code.h"
-#include "project/spec_overrides.h"
+#include "client/connection/where.h"
+#include "client/project/code.h"
+#include "client/project/spec_overrides.h"
 #include "workflow/workflow_file.h"
 
 /* On a step's sweep, followed by a key for which --reuse accepted its result. */

@@ -6,11 +6,11 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "coordinator/client/outputs.h"
+#include "client/connection/outputs.h"
+#include "client/project/inputs.h"
+#include "client/project/project_send.h"
 #include "coordinator/coordinator.h"
 #include "core/step_tags.h"
-#include "project/inputs/inputs.h"
-#include "project/project_send.h"
 
 /* The run of the trial whose parameters a step takes. */
 #define TAG_STEP_PARAMS "winnow.step.params"

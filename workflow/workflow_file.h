@@ -3,8 +3,8 @@
 #ifndef WORKFLOW_WORKFLOW_FILE_H
 #define WORKFLOW_WORKFLOW_FILE_H
 
+#include "client/project/spec_overrides.h"
 #include "core/workflow/workflow.h"
-#include "project/spec_overrides.h"
 
 /* All owned. */
 struct workflow_file {

@@ -249,13 +249,6 @@ struct agent_ev_exited {
     struct rec_ended ended;
 };
 
-struct agent_point {
-    const char *name; /* borrowed for the step */
-    int64_t step;
-    int64_t time_ms;
-    double value;
-};
-
 struct agent_ev_points {
     const struct agent_point *points;
     size_t len;

@@ -21,8 +21,6 @@
 #include "agent/follow/file_claim.h"
 #include "agent/follow/source_pattern.h"
 #include "agent/follow/wandb_source.h"
-#include "agent/metrics/emit/emit.h"
-#include "agent/metrics/formats/metric_file.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/owned.h"
@@ -31,6 +29,8 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "core/spec/sweep_spec.h"
+#include "metrics/emit/emit.h"
+#include "metrics/formats/metric_file.h"
 
 #define LOOK_MS 250
 /* New files are looked for each so many looks. */

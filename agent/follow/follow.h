@@ -7,9 +7,9 @@
 #include <sys/types.h>
 #include <uv.h>
 
-#include "agent/metrics/metric_line.h"
 #include "base/compiler.h"
 #include "base/err.h"
+#include "metrics/metric_line.h"
 
 struct follower; /* looks after the files of an agent's trials */
 struct follow;   /* the files of one attempt */

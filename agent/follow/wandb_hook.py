@@ -4,7 +4,7 @@
 W&B writes its own run file in blocks of 32 KiB, which may take a whole training to fill. So
 winnow installs this file as sitecustomize.py in a directory at the front of PYTHONPATH. It
 imports nothing from W&B until the program does, and changes nothing that W&B receives.
-agent/metrics/formats/wandb_file.c describes the format. Python 3.6 must be able to run it.
+metrics/formats/wandb_file.c describes the format. Python 3.6 must be able to run it.
 """
 import os
 import sys

@@ -7,7 +7,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 /* Names that are never part of a project's source. */
 extern const char *const tree_skipped[];

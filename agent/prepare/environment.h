@@ -11,7 +11,7 @@
 
 #include "base/sys/cache.h"
 #include "core/spec/environment.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 /* Folder of the cache, and what lies in that of an environment. */
 #define ENV_CACHE_KIND    "envs"

@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "base/list.h"
 #include "base/str.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/clock.h"
-#include "project/package/data_hash.h"
-#include "project/package/data_list.h"
+#include "package/data_hash.h"
+#include "package/data_list.h"
 
 /* More than a tick of the clock that dates files. */
 #define TICK_MS     20

@@ -25,7 +25,7 @@
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "base/sys/cache.h"
-#include "project/package/left_out.h"
+#include "package/left_out.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,7 +5,7 @@
 
 #include "base/err.h"
 #include "base/strbuf.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 /* `path` is relative to the directory `project`, or absolute. Initialises `bytes`, also
  * after an error. */

@@ -25,8 +25,8 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/spec/sweep_spec.h"
-#include "project/package/show.h"
-#include "project/package/unpack.h"
+#include "package/show.h"
+#include "package/unpack.h"
 
 #define DATA           "data"
 #define SEAL           "seal"

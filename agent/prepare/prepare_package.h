@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 struct cache_entry;
 struct preparation;

@@ -19,8 +19,8 @@
 #include "base/text.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/sweep_spec.h"
-#include "project/package/seal.h"
-#include "project/package/unpack.h"
+#include "package/seal.h"
+#include "package/unpack.h"
 
 #define FOLDER "tree"
 #define TREE   FOLDER "/project"

@@ -10,7 +10,6 @@
 
 #include <string.h>
 
-#include "agent/metrics/metric_line.h"
 #include "agent/prepare/prepare.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -20,6 +19,7 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/spec/sweep_spec.h"
+#include "metrics/metric_line.h"
 
 static enum err_code read_secrets(struct sweep_file *file, struct err *err)
 {

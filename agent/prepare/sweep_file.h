@@ -7,12 +7,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "agent/metrics/state/history.h"
 #include "agent/process/secret_mask.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "core/message.h"
-#include "project/package/blob.h"
+#include "metrics/state/history.h"
+#include "package/blob.h"
 
 struct metric_rules;
 struct prepared;

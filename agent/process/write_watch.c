@@ -9,7 +9,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
 #include "base/text.h"
-#include "project/package/entry_kind.h"
+#include "package/entry_kind.h"
 
 /* These bound the cost for a whole sweep, whatever the directory holds. */
 #define SCANS_MAX    8

@@ -6,7 +6,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "agent/metrics/metric_line.h"
 #include "analysis/checks/series.h"
 #include "analysis/checks/series_pattern.h"
 #include "base/ascii.h"
@@ -19,6 +18,7 @@
 #include "base/times.h"
 #include "base/yaml.h"
 #include "core/spec/sweep_spec.h"
+#include "metrics/metric_line.h"
 
 #define ADVICE_BYTES_MAX ((size_t)32 * 1024)
 /* PCRE2's limit. */

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "cli/io/output.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 #include "core/tracking/output_tag.h"
 #include "core/work_files.h"
 

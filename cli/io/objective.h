@@ -5,7 +5,7 @@
 #define CLI_IO_OBJECTIVE_H
 
 #include "cli/io/opt.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 /* The arguments `sweep`, `metric` and `goal` of a query. New reference. */
 json_t *objective_args(const struct opts *opts, const char *ref) MUST_USE;

@@ -15,8 +15,8 @@
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "coordinator/client/access.h"
-#include "coordinator/client/default_home.h"
+#include "client/connection/access.h"
+#include "client/connection/default_home.h"
 #include "coordinator/peers/control.h"
 
 /* The option, else the variable unless it is empty, else NULL. */

@@ -5,7 +5,7 @@
 #define CLI_IO_WHERE_OPTIONS_H
 
 #include "cli/io/opt.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 void where_resolve(const struct opts *opts, struct where *out);
 /* As above for commands that only work on homes: --connect and its variable are not

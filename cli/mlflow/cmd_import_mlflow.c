@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "mlflow/import/import_mlflow.h"
+#include "client/mlflow/import/import_mlflow.h"
 
 int cmd_import_mlflow(const struct opts *opts)
 {

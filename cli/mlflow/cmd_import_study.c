@@ -5,7 +5,7 @@
 #include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "mlflow/optuna/copy_study.h"
+#include "client/mlflow/optuna/copy_study.h"
 
 static enum err_code
 check_options(const struct opts *opts, const struct where *where, struct err *err)

@@ -15,8 +15,8 @@
 #include "cli/io/table_options.h"
 #include "cli/io/where_options.h"
 #include "cli/mlflow/models.h"
-#include "mlflow/registry/model_add.h"
-#include "mlflow/registry/model_files.h"
+#include "serving/registry/model_add.h"
+#include "serving/registry/model_files.h"
 #include "store/store.h"
 
 /* As in cmd_look.c. */

@@ -18,8 +18,8 @@
 #include "cli/io/opt.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "mlflow/registry/model_ref.h"
-#include "mlflow/registry/shape.h"
+#include "serving/registry/model_ref.h"
+#include "serving/registry/shape.h"
 
 /* The verb at work. */
 struct models {

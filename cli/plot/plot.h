@@ -16,7 +16,7 @@
 #include "cli/io/objective.h"
 #include "cli/io/output.h"
 #include "cli/term/chart_panel.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 #include "figure/figure.h"
 
 /* One command line while it is carried out. */

@@ -14,8 +14,8 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/pool/pool_options.h"
-#include "coordinator/launch/pool_setup.h"
-#include "coordinator/launch/wait_reasons.h"
+#include "client/launch/pool_setup.h"
+#include "client/launch/wait_reasons.h"
 #include "coordinator/pool/pool_call.h"
 
 static enum err_code request(const struct opts *opts,

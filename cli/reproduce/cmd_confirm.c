@@ -11,10 +11,10 @@
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/run/resume.h"
-#include "coordinator/reports/confirm.h"
+#include "client/project/inputs.h"
+#include "client/project/project_changes.h"
+#include "client/reports/confirm.h"
 #include "core/spec/results.h"
-#include "project/inputs/inputs.h"
-#include "project/project_changes.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 

@@ -9,7 +9,7 @@
 #include "cli/io/objective.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/reports/html_report.h"
+#include "client/reports/html_report.h"
 
 int cmd_report(const struct opts *opts)
 {

@@ -13,9 +13,9 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/run/resume.h"
-#include "coordinator/launch/coordinator_job.h"
-#include "coordinator/launch/detached_command.h"
-#include "coordinator/local_cluster/takeover.h"
+#include "client/launch/coordinator_job.h"
+#include "client/launch/detached_command.h"
+#include "client/local_cluster/takeover.h"
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
 

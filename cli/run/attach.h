@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "cli/local_run.h"
-#include "coordinator/launch/coordinator_job.h"
+#include "client/launch/coordinator_job.h"
 
 /* If a coordinator runs the sweep of `config`, or its job is queued, follows the sweep
  * to its end; with --detach, only prints where it stands. False: the caller starts a

@@ -6,7 +6,7 @@
  *   signalled    after a signal, submit the next job only if this one was preempted
  *
  * One such job is always queued or running. It is not needed for progress, because each
- * job of the pool runs this step beside its agent (coordinator/launch/standby.h):
+ * job of the pool runs this step beside its agent (client/launch/standby.h):
  *
  *   standby      coordinate whenever no other process does, until the agent exits
  *
@@ -30,10 +30,10 @@
 #include "cli/io/where_options.h"
 #include "cli/run/job_command.h"
 #include "cli/run/start.h"
+#include "client/launch/coordinator_job.h"
+#include "client/launch/detached_command.h"
+#include "client/launch/standby.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/launch/coordinator_job.h"
-#include "coordinator/launch/detached_command.h"
-#include "coordinator/launch/standby.h"
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
 

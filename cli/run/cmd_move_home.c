@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/client/default_home.h"
+#include "client/connection/default_home.h"
 #include "store/move_home.h"
 
 int cmd_move_home(const struct opts *opts)

@@ -19,8 +19,8 @@
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/start.h"
-#include "coordinator/client/default_home.h"
-#include "project/python_code.h"
+#include "client/connection/default_home.h"
+#include "client/project/python_code.h"
 
 /* The order of a set of strings must be the same in the script and in its trials. */
 #define HASH_SEED "1"

@@ -12,11 +12,11 @@
 #include "cli/run/resume.h"
 #include "cli/run/workflow_run.h"
 #include "cli/sweep_option.h"
-#include "coordinator/launch/pool_setup.h"
-#include "project/inputs/inputs.h"
-#include "project/plan/parallel_warning.h"
-#include "project/project_send.h"
-#include "project/spec_warnings.h"
+#include "client/launch/pool_setup.h"
+#include "client/plan/parallel_warning.h"
+#include "client/project/inputs.h"
+#include "client/project/project_send.h"
+#include "client/project/spec_warnings.h"
 
 /* A folder is used where it lies, and packed while its trials run. What was only
  * brought here to be read must be a package before the first one, and so must what

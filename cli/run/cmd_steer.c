@@ -12,8 +12,8 @@
 #include "cli/offer.h"
 #include "cli/run/attach.h"
 #include "cli/run/resume.h"
-#include "coordinator/launch/detached_command.h"
-#include "project/inputs/inputs.h"
+#include "client/launch/detached_command.h"
+#include "client/project/inputs.h"
 #include "workflow/call_run.h"
 
 /* Prints the answer: one line for people, or the object. */

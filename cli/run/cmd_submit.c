@@ -15,11 +15,11 @@
 #include "cli/local_run.h"
 #include "cli/run/workflow_run.h"
 #include "cli/sweep_option.h"
-#include "coordinator/launch/pool_setup.h"
-#include "project/inputs/inputs.h"
-#include "project/project_send.h"
-#include "project/shell_environment.h"
-#include "project/spec_warnings.h"
+#include "client/launch/pool_setup.h"
+#include "client/project/inputs.h"
+#include "client/project/project_send.h"
+#include "client/project/shell_environment.h"
+#include "client/project/spec_warnings.h"
 
 /* Words of the command that name files beside the project: agents will not have them.
  */

@@ -20,9 +20,9 @@
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "coordinator/client/where.h"
-#include "coordinator/launch/coordinator_job.h"
-#include "coordinator/launch/detached_command.h"
+#include "client/connection/where.h"
+#include "client/launch/coordinator_job.h"
+#include "client/launch/detached_command.h"
 #include "store/shared_home.h"
 
 #define TICK_MS      500

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* job_command.h – runs the command of a launch (coordinator/launch/detached_command.h)
+/* job_command.h – runs the command of a launch (client/launch/detached_command.h)
  * as a child of a coordinator job or standby. `home` is absolute. */
 #ifndef CLI_RUN_JOB_COMMAND_H
 #define CLI_RUN_JOB_COMMAND_H
 
 #include "cli/local_run.h"
+#include "client/launch/launch.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/launch/launch.h"
 
 /* The command was killed, and should be started again. */
 #define JOB_COMMAND_CRASHED 70

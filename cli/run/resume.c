@@ -13,11 +13,11 @@
 #include "cli/io/where_options.h"
 #include "cli/run/job_command.h"
 #include "cli/run/start.h"
-#include "coordinator/launch/coordinator_job.h"
-#include "coordinator/launch/detached_command.h"
-#include "project/inputs/inputs.h"
-#include "project/project_changes.h"
-#include "project/shell_environment.h"
+#include "client/launch/coordinator_job.h"
+#include "client/launch/detached_command.h"
+#include "client/project/inputs.h"
+#include "client/project/project_changes.h"
+#include "client/project/shell_environment.h"
 
 /* The home's sweeps, newest first; NULL if none of them has a launch. */
 static json_t *launched_sweeps(const char *home, const char *ref, char **id_out)

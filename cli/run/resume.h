@@ -7,7 +7,7 @@
 #include "cli/io/opt.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
-#include "coordinator/launch/launch.h"
+#include "client/launch/launch.h"
 
 /* For a home in which no coordinator runs: in the sweep's pool, else on this machine.
  * runs_package and sweep_id_out as in struct local_run_config. */

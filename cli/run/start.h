@@ -9,7 +9,7 @@
 #include "cli/background.h"
 #include "cli/io/opt.h"
 #include "cli/local_run.h"
-#include "coordinator/launch/launch.h"
+#include "client/launch/launch.h"
 
 /* Starts or continues the sweep that `config` names; gives the exit status. earlier:
  * the launch that is being resumed; NULL: none. */

@@ -19,10 +19,10 @@
 #include "cli/run/start.h"
 #include "cli/workflow/host.h"
 #include "cli/workflow/view.h"
-#include "coordinator/launch/pool_setup.h"
-#include "coordinator/local_cluster/takeover.h"
+#include "client/launch/pool_setup.h"
+#include "client/local_cluster/takeover.h"
+#include "client/project/shell_environment.h"
 #include "core/spec/pool_spec.h"
-#include "project/shell_environment.h"
 #include "workflow/step_sweep.h"
 
 /* Airflow's BashOperator reports this status as "skipped". */

@@ -8,7 +8,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 #include "serving/deploy/stall.h"
 
 /* The caller sets the first two fields. */

@@ -10,7 +10,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
-#include "coordinator/local_cluster/takeover.h"
+#include "client/local_cluster/takeover.h"
 #include "proto/transport.h"
 #include "serving/deploy/workers.h"
 

@@ -11,7 +11,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "cli/io/where_options.h"
-#include "coordinator/local_cluster/cluster_thread.h"
+#include "client/local_cluster/cluster_thread.h"
 
 /* Enough for both versions of a check, or of another server. */
 #define CLUSTER_SPARE_SLOTS 2u

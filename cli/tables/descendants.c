@@ -4,7 +4,7 @@
 
 #include "base/json_reader.h"
 #include "cli/tables/list.h"
-#include "coordinator/client/run_tree.h"
+#include "client/connection/run_tree.h"
 
 static const struct table_column columns[] = {
     { "name", "name", OUTPUT_TEXT, TABLE_KEY },

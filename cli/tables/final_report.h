@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/strbuf.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 struct final_report {
     struct look *look;

@@ -12,7 +12,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "core/work_files.h"
-#include "project/package/show.h"
+#include "package/show.h"
 
 #define NAMES_SHOWN_MAX 3
 

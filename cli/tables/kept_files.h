@@ -6,7 +6,7 @@
 
 #include "base/json.h"
 #include "base/strbuf.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 /* Appends how to fetch the files of the sweep's best trial, if it has any. `sweep` is
  * the response to `show`, and `name` refers to it in the command. */

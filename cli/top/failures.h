@@ -4,7 +4,7 @@
 #define CLI_TOP_FAILURES_H
 
 #include "base/json.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 /* Returns {"number", "reason"} for each, newest first. The reason includes the last
  * error line of the log, if there is one. New reference. */

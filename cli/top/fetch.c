@@ -14,7 +14,7 @@
 #include "cli/io/internal_rows.h"
 #include "cli/top/failures.h"
 #include "cli/top/model.h"
-#include "coordinator/client/client.h"
+#include "client/connection/client.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

@@ -7,7 +7,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "cli/top/update.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 struct top_fetch;
 

@@ -16,14 +16,14 @@
 #include "cli/local_run.h"
 #include "cli/sweep_option.h"
 #include "cli/try/try_text.h"
-#include "project/inputs/inputs.h"
-#include "project/package/data_hash.h"
-#include "project/plan/saved_files.h"
-#include "project/plan/try_point.h"
-#include "project/plan/try_report.h"
-#include "project/plan/try_scaled.h"
-#include "project/project_send.h"
-#include "project/spec_warnings.h"
+#include "client/plan/saved_files.h"
+#include "client/plan/try_point.h"
+#include "client/plan/try_report.h"
+#include "client/plan/try_scaled.h"
+#include "client/project/inputs.h"
+#include "client/project/project_send.h"
+#include "client/project/spec_warnings.h"
+#include "package/data_hash.h"
 
 struct try_sweep {
     struct where where;      /* the user's home, for earlier versions of inputs */

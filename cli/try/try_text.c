@@ -13,7 +13,7 @@
 #include "base/str.h"
 #include "base/times.h"
 #include "cli/io/output.h"
-#include "project/plan/metric_source.h"
+#include "client/plan/metric_source.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 * 1024)
 /* Longer source lines are shortened to fit the table. */

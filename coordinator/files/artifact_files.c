@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* artifact_files.c – the folder of artifacts as a whole.
- * Owns nothing between calls. Knows the layout of project/package/blob.h and what lies
+ * Owns nothing between calls. Knows the layout of package/blob.h and what lies
  * beside a file while it is not whole. Does not know who sends files. */
 #include "coordinator/files/artifact_files.h"
 

@@ -12,7 +12,7 @@
 #include "base/json.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 struct store_reader;
 

@@ -9,7 +9,7 @@
 #define COORDINATOR_FILES_DOWNLOADS_H
 
 #include "base/compiler.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -18,7 +18,7 @@
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/receipts.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/store.h"
 
 /* Between bringing a package and naming it lies one request; a person may interrupt it.

@@ -14,7 +14,7 @@
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/receipts.h"
 #include "coordinator/files/s3_read.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/s3/bucket.h"
 #include "store/s3/home.h"
 

@@ -13,7 +13,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/rights.h"
 
 /* In HOME/blobs and HOME/artifacts: a directory of unfinished uploads for each caller.

@@ -5,7 +5,7 @@
  *              │ nobody wants it, it is there, no room: answered
  *
  * Owns: the files that are open, who sends each, what waits to be written, the quota.
- * Knows: project/package/blob.h, and that the store removes bytes that lost their last
+ * Knows: package/blob.h, and that the store removes bytes that lost their last
  * name. Does not know: runs, messages.
  *
  * Steps that ask the store come one after the other, each on the pool; writing happens

@@ -14,7 +14,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/times.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 struct uv_loop_s;
 struct uploads;

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 struct http_thread;
 

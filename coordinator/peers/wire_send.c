@@ -14,7 +14,7 @@
 #include "base/yaml.h"
 #include "coordinator/peers/wire.h"
 #include "core/spec/spec_set.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "proto/wire/attempt.h"
 #include "proto/wire/parts.h"
 #include "proto/wire/session.h"

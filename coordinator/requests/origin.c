@@ -10,7 +10,7 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/receipts.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 void origin_args_fini(struct origin_args *held)
 {

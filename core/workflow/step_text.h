@@ -2,7 +2,7 @@
 /* step_text.h – a step as an ordinary sweep file.
  *
  * `results` has an entry for each step of the workflow: the response of where_outputs
- * (coordinator/client/outputs.h). Those of the step's `needs` must be present. */
+ * (client/connection/outputs.h). Those of the step's `needs` must be present. */
 #ifndef CORE_WORKFLOW_STEP_TEXT_H
 #define CORE_WORKFLOW_STEP_TEXT_H
 

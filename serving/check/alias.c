@@ -9,7 +9,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "mlflow/registry/shape.h"
+#include "serving/registry/shape.h"
 
 /* MLflow's JSON has some integers as strings. */
 static int64_t integer_of(const json_t *object, const char *key)

@@ -4,7 +4,7 @@
 #ifndef SERVING_CHECK_ALIAS_H
 #define SERVING_CHECK_ALIAS_H
 
-#include "mlflow/registry/model_ref.h"
+#include "serving/registry/model_ref.h"
 
 /* Instead of a version: the alias moves whichever version has it. */
 #define ALIAS_ANY_HOLDER INT64_C(-1)

@@ -11,8 +11,6 @@
 #include "base/num.h"
 #include "base/text.h"
 #include "core/tracking/output_tag.h"
-#include "mlflow/registry/check_tags.h"
-#include "mlflow/registry/model_access.h"
 #include "serving/check/alias.h"
 #include "serving/check/check_json.h"
 #include "serving/check/evaluations.h"
@@ -21,6 +19,8 @@
 #include "serving/model/table_inputs.h"
 #include "serving/monitor/reference.h"
 #include "serving/monitor/window.h"
+#include "serving/registry/check_tags.h"
+#include "serving/registry/model_access.h"
 
 /* The last evaluation as a baseline, of a version that has a result of its own. */
 #define CHECK_TAG_BASELINE CHECK_TAG "baseline"

@@ -10,12 +10,12 @@
 #include <stdbool.h>
 
 #include "base/vec.h"
-#include "mlflow/registry/model_ref.h"
 #include "serving/check/check_trial.h"
 #include "serving/check/evaluate.h"
 #include "serving/check/served.h"
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/require.h"
+#include "serving/registry/model_ref.h"
 
 /* A version, and what was measured of it. */
 struct side {

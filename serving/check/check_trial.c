@@ -15,14 +15,14 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
+#include "client/project/project_send.h"
 #include "core/internal_sweep.h"
 #include "core/spec/data/input_spec.h"
 #include "core/step_tags.h"
 #include "core/tracking/output_tag.h"
-#include "mlflow/registry/model_access.h"
-#include "project/project_send.h"
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
+#include "serving/registry/model_access.h"
 
 /* Beside the model's own files. */
 #define DATA_FOLDER    "winnow-check"

@@ -9,8 +9,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "coordinator/client/where.h"
-#include "project/package/blob.h"
+#include "client/connection/where.h"
+#include "package/blob.h"
 #include "serving/deploy/model_folder.h"
 #include "serving/measure/measure.h"
 

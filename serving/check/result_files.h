@@ -12,7 +12,7 @@
 #ifndef SERVING_CHECK_RESULT_FILES_H
 #define SERVING_CHECK_RESULT_FILES_H
 
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 #include "serving/measure/measure.h"
 
 /* Appends the row's line of predictions.jsonl. */

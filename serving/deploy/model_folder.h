@@ -8,8 +8,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "coordinator/client/where.h"
-#include "project/package/blob.h"
+#include "client/connection/where.h"
+#include "package/blob.h"
 #include "serving/model/mlmodel.h"
 
 /* In the model directory of a container image: "NAME/VERSION". */

@@ -5,7 +5,7 @@
 #define SERVING_DEPLOY_STALL_H
 
 #include "base/sys/clock.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 
 enum stall_kind {
     STALL_NONE,

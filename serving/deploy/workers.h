@@ -9,8 +9,8 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "coordinator/client/where.h"
-#include "project/spec_file.h"
+#include "client/connection/where.h"
+#include "client/project/spec_file.h"
 #include "serving/deploy/model_folder.h"
 #include "serving/deploy/stall.h"
 #include "serving/dispatcher.h"

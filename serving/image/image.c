@@ -11,7 +11,7 @@
 
 #include "base/ascii.h"
 
-#include "project/package/tar.h"
+#include "package/tar.h"
 #include "serving/image/internal.h"
 
 #define USER         "65532" /* the usual unprivileged user of containers */

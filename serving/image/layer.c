@@ -13,8 +13,8 @@
 #include "agent/process/helper_path.h"
 #include "base/sys/dir.h"
 #include "base/sys/read_at.h"
-#include "project/package/data_list.h"
-#include "project/package/tar.h"
+#include "package/data_list.h"
+#include "package/tar.h"
 #include "serving/image/internal.h"
 
 /* These must match the loader, so they come from the base. */

@@ -3,7 +3,7 @@
  * running anything. A certain failure is an error, and a likely one a warning. */
 #include "base/ascii.h"
 #include "base/glob.h"
-#include "project/package/show.h"
+#include "package/show.h"
 #include "serving/image/internal.h"
 #include "serving/model/booster.h"
 #include "serving/worker/library_ops.h"

@@ -3,11 +3,11 @@
 #include "serving/importance/importance_run.h"
 
 #include "base/json_reader.h"
-#include "mlflow/registry/check_tags.h"
 #include "serving/check/result_files.h"
 #include "serving/deploy/workers.h"
 #include "serving/importance/permutation.h"
 #include "serving/monitor/window.h"
+#include "serving/registry/check_tags.h"
 
 enum err_code
 importance_run(struct check *check, bool is_remote, json_t **out, struct err *err)

@@ -4,8 +4,8 @@
 #ifndef SERVING_MONITOR_REFERENCE_H
 #define SERVING_MONITOR_REFERENCE_H
 
-#include "coordinator/client/where.h"
-#include "mlflow/registry/check_tags.h"
+#include "client/connection/where.h"
+#include "serving/registry/check_tags.h"
 
 /* The run with the reference of the version's latest check. It stays when the
  * version is evaluated as a baseline, which is often on data that has drifted. */

@@ -17,8 +17,8 @@
 #include "base/text.h"
 #include "coordinator/files/packages.h"
 #include "core/access/private_name.h"
-#include "mlflow/registry/model_files.h"
 #include "serving/deploy/model_folder.h"
+#include "serving/registry/model_files.h"
 
 #define FILE_BYTES_MAX (2 * SAMPLE_BYTES_MAX)
 #define PAGE_RUNS      1000

@@ -6,8 +6,8 @@
 #define SERVING_MONITOR_WINDOW_H
 
 #include "base/vec.h"
-#include "coordinator/client/where.h"
-#include "project/package/blob.h"
+#include "client/connection/where.h"
+#include "package/blob.h"
 #include "serving/monitor/sample.h"
 
 #define WINDOW_TAG "winnow.window."

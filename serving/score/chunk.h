@@ -12,7 +12,7 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 /* Texts, one after the other. */
 struct lines {

@@ -8,7 +8,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "project/package/scan.h"
+#include "package/scan.h"
 #include "serving/score/writer.h"
 
 static bool is_output(const struct scan_entry *entry, const char *output)

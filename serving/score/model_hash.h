@@ -5,7 +5,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 
 /* Hashes the relative names and the contents of the files that a package of the
  * directory would hold. The output file, its .part and its .journal do not count if

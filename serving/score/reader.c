@@ -19,7 +19,7 @@
 #include "base/ascii.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "project/points/table_file.h"
+#include "client/points/table_file.h"
 #include "serving/model/table_inputs.h"
 #include "serving/score/object_rows.h"
 #include "serving/score/table_rows.h"

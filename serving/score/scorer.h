@@ -9,7 +9,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 #include "serving/monitor/recorder.h"
 #include "serving/score/pipeline.h"
 

@@ -4,7 +4,7 @@
 #ifndef SERVING_SERVER_RUN_REPORT_H
 #define SERVING_SERVER_RUN_REPORT_H
 
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 #include "serving/dispatcher.h"
 
 struct served_version;

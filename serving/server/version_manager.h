@@ -10,7 +10,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
-#include "coordinator/client/where.h"
+#include "client/connection/where.h"
 #include "serving/deploy/workers.h"
 #include "serving/dispatcher.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_outputs.c – the `outputs` query: a sweep's result as the next step needs it.
- * coordinator/client/outputs.h describes the response. */
+ * client/connection/outputs.h describes the response. */
 #include "store/query/reader.h"
 
 #include <math.h>

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/s3/bucket_internal.h"
 
 enum err_code bucket_open(const char *address,

@@ -3,7 +3,7 @@
 #ifndef STORE_S3_BUCKET_INTERNAL_H
 #define STORE_S3_BUCKET_INTERNAL_H
 
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/s3/address.h"
 #include "store/s3/bucket.h"
 #include "store/s3/request.h"

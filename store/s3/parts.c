@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/s3/bucket_internal.h"
 
 /* Size of the journal, and of the list of all parts. */

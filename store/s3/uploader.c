@@ -17,7 +17,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/offloaded.h"
 #include "store/s3/bucket.h"
 #include "store/s3/home.h"

@@ -15,7 +15,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/vec.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "store/offloaded.h"
 #include "store/query/reader.h"
 

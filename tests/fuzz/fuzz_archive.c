@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "project/package/unpack.h"
+#include "package/unpack.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <dirent.h>

@@ -5,9 +5,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "agent/metrics/formats/metric_file.h"
 #include "base/assert.h"
 #include "base/strbuf.h"
+#include "metrics/formats/metric_file.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/event_file.h"
 

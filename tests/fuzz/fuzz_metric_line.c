@@ -5,12 +5,12 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "agent/metrics/metric_line.h"
-#include "agent/metrics/state/scan.h"
 #include "base/assert.h"
 #include "base/limits.h"
 #include "core/spec/metric_presets.h"
 #include "core/spec/sweep_spec.h"
+#include "metrics/metric_line.h"
+#include "metrics/state/scan.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Every kind of source. Made once: compiling takes longer than reading. */

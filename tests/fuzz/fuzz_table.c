@@ -6,7 +6,6 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "agent/metrics/formats/metric_file.h"
 #include "base/assert.h"
 #include "base/json_view.h"
 #include "base/strbuf.h"
@@ -14,6 +13,7 @@
 #include "core/table/header.h"
 #include "core/table/number.h"
 #include "core/table/table_reader.h"
+#include "metrics/formats/metric_file.h"
 #include "tests/fuzz/fuzz.h"
 
 /* What a cell said first it says again, now that the mark before fractions is known. */

@@ -4,9 +4,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "agent/metrics/formats/wandb_file.h"
 #include "base/assert.h"
 #include "base/map.h"
+#include "metrics/formats/wandb_file.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/wandb_records.h"
 

@@ -24,7 +24,7 @@ add_test(NAME tidy_format COMMAND
 set_tests_properties(tidy_format PROPERTIES SKIP_RETURN_CODE 77)
 
 set(pure_libraries $<TARGET_FILE:base>)
-foreach(library core analysis checks figure findings samplers pruners pool engine agent_core
+foreach(library core analysis checks figure findings samplers pruners pool engine agent_core metrics
         serving_engine serving_measure serving_model)
   if(TARGET ${library})
     list(APPEND pure_libraries $<TARGET_FILE:${library}>)
@@ -41,7 +41,7 @@ foreach(library
     serving_engine
     serving
     serving_worker serving_deploy serving_image serving_server serving_score serving_check local_cluster
-    agent_core agent coordinator cli)
+    agent_core metrics agent coordinator cli)
   if(TARGET ${library})
     list(APPEND our_libraries $<TARGET_FILE:${library}>)
   endif()

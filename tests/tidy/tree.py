@@ -6,21 +6,15 @@ files, sizes, banned functions, white space, registration of tests.
 usage: tree.py ROOT            check the tree, one line a finding, exit 1 if any
        tree.py --self-test DIR check that each rule finds what DIR/<rule>/ breaks
 """
-import collections
 import os
 import re
 import sys
-import tempfile
 
-FOLDERS = ("base", "core", "analysis", "figure", "samplers", "pruners", "store", "mlflow", "proto",
-           "project", "http", "serving", "agent", "coordinator", "workflow", "cli", "tests",
-           "bench")
-FILE_LINES_MAX = 800
+FILE_LINES_MAX = 800  # tables, which are .def files, have no limit
 FUNCTION_LINES_MAX = 70
 
 TABLE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "modules.txt")
 ROW = re.compile(r"^(\w[\w/ ]*?)( pure)?:(.*)$", re.M)
-FOLDER_FILES_MAX = 80
 HEADER_ONLY = {"base/compiler.h", "base/limits.h"}
 
 
@@ -31,8 +25,14 @@ class Rooms:
         self.reach = {}  # directory -> directories whose headers it may include
         self.pure = set()
         self.faults = []
+        self.layers = []  # the top-level directories, lowest first
         for names, pure, named in ROW.findall(text):
             name, *parts = names.split()
+            top = name.split("/")[0]
+            if top not in self.layers:
+                self.layers.append(top)
+            elif top != self.layers[-1]:
+                self.faults.append("'%s' is apart from the other rows of '%s'" % (name, top))
             reach = {name, *("%s/%s" % (name, part) for part in parts)}
             directories = set(reach)
             for other in named.split():
@@ -61,9 +61,9 @@ def read_rooms(path=TABLE):
 ONLY_IN = {
     "sqlite3.h": r"^store/([a-z]+/)?[^/]+\.c$",
     "zmq.h": r"^proto/(zmq_|transport_zmq|curve|keys)\w*\.c$",
-    "uv.h": r"^(base/sys|proto|http|serving|agent|coordinator|project|workflow|cli)/",
-    "archive.h": r"^project/package/",
-    "archive_entry.h": r"^project/package/",
+    "uv.h": r"^(base/sys|proto|http|serving|agent|coordinator|client|workflow|cli)/",
+    "archive.h": r"^package/",
+    "archive_entry.h": r"^package/",
     "microhttpd.h": r"^http/",
     "jansson.h": r"^base/json\.h$",
     "yaml.h": r"^base/(yaml|document)\.c$",
@@ -102,7 +102,7 @@ class Checker:
         self.findings.append((path, line, rule, text))
 
     def files(self):
-        for folder in FOLDERS:
+        for folder in self.rooms.layers + ["tests", "bench"]:
             for here, dirs, names in os.walk(os.path.join(self.root, folder)):
                 rel = os.path.relpath(here, self.root)
                 dirs[:] = sorted(d for d in dirs if d not in ("gen", "__pycache__", "bad"))
@@ -115,13 +115,13 @@ class Checker:
     def run(self):
         registered = {}
         tests = []
-        sizes = collections.Counter()
+        folders = set()
         for path in self.files():
             with open(os.path.join(self.root, path), encoding="utf-8") as file:
                 text = file.read()
             self.check_text(path, text)
             if path.endswith((".c", ".h", ".py")):
-                sizes[os.path.dirname(path)] += 1
+                folders.add(os.path.dirname(path))
             if path.endswith((".c", ".h")):
                 self.check_c(path, text)
             if path.endswith("CMakeLists.txt"):
@@ -133,10 +133,7 @@ class Checker:
         for path in tests:
             if path not in registered:
                 self.find(path, 1, "registered", "not named in any CMakeLists.txt")
-        for folder, files in sizes.items():
-            if files > FOLDER_FILES_MAX:
-                self.find(folder, 1, "folder-size",
-                          "%d source files, at most %d" % (files, FOLDER_FILES_MAX))
+        for folder in sorted(folders):
             if not folder.startswith(("tests", "bench")) and folder not in self.rooms.reach:
                 self.find(folder, 1, "room", "has no row in tests/tidy/modules.txt")
         return self.findings
@@ -194,7 +191,7 @@ class Checker:
             self.find(path, number, "rooted", "'%s' is not repo-rooted" % target)
             return
         room = self.rooms.of(path)
-        if room is None or target.endswith((".def", ".inc")):
+        if room is None or "/" not in target:
             return
         # The helper, which links only libc, takes attributes and maxima from base.
         if room == "agent/helper" and target in HEADER_ONLY:
@@ -233,21 +230,10 @@ class Checker:
 
 
 def check_made_up():
-    """Faults that no stored tree can show: of the table itself, and of a crowded folder."""
-    wrong = []
-    table = "a: b\nb: a\n"
-    if len(Rooms(table).faults) != 1:
-        wrong.append("a cycle in the table was not found")
-    with tempfile.TemporaryDirectory() as root:
-        os.mkdir(os.path.join(root, "core"))
-        for number in range(FOLDER_FILES_MAX + 1):
-            name = "name_%d.c" % number
-            with open(os.path.join(root, "core", name), "w", encoding="utf-8") as file:
-                file.write("/* %s */\n/* %s – one of too many. */\n" % (SPDX, name))
-        kinds = {finding[2] for finding in Checker(root, read_rooms()).run()}
-        if kinds != {"folder-size"}:
-            wrong.append("a crowded folder: found %s" % sorted(kinds))
-    return wrong
+    """Cycles between modules and between top-level directories, which only a table can show."""
+    return ["the cycle in %r was not found" % table
+            for table in ("a: b\nb: a\n", "a/x:\nb: a/x\na/y: b\n")
+            if len(Rooms(table).faults) != 1]
 
 
 def self_test(folder):

@@ -7,7 +7,7 @@
 
 #include "base/sys/fsx.h"
 #include "core/states.h"
-#include "project/package/pack.h"
+#include "package/pack.h"
 #include "proto/transport_loop.h"
 #include "samplers/registry.h"
 

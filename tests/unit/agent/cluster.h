@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "core/states.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "proto/codec.h"
 #include "proto/transport.h"
 #include "tests/lib/test.h"

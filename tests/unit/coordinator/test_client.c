@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_client.c – the blocking client against a coordinator on another thread's loop.
  */
-#include "coordinator/client/client.h"
+#include "client/connection/client.h"
 
 #include <string.h>
 

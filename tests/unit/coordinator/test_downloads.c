@@ -4,7 +4,7 @@
 
 #include "base/sys/fsx.h"
 #include "coordinator/files/downloads.h"
-#include "project/package/blob.h"
+#include "package/blob.h"
 #include "tests/unit/coordinator/world.h"
 
 #define FILE_BYTES (3 * DOWNLOAD_PIECE_MAX + 1000)

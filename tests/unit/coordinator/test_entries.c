@@ -5,12 +5,12 @@
  * store. */
 #include <string.h>
 
-#include "agent/metrics/metric_line.h"
 #include "agent/report_truncate.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "coordinator/peers/wire.h"
 #include "core/entry.h"
+#include "metrics/metric_line.h"
 #include "proto/wire/report.h"
 #include "store/store_internal.h"
 #include "tests/unit/store/records.h"

@@ -1,0 +1,685 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* where.c – finds the place a verb is about and asks it.
+ * Knows the store's reader, the client, and
+ * what can be done with a home that nobody holds. Does not know what the questions
+ * mean. */
+#include "client/connection/where.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "base/sys/user.h"
+#include "client/connection/client.h"
+#include "client/connection/default_home.h"
+#include "coordinator/coordinator.h"
+#include "coordinator/files/artifact_files.h"
+#include "coordinator/files/s3_read.h"
+#include "package/blob.h"
+#include "store/access/snapshot.h"
+#include "store/s3/bucket.h"
+#include "store/s3/home.h"
+#include "store/shared_home.h"
+#include "store/store.h"
+
+/* As what a coordinator answers at most. */
+#define ANSWER_BYTES_MAX ((size_t)256 * 1024 * 1024)
+
+/* A coordinator that is slower than this to accept a connection is passed over, and its
+ * shared home is read directly. */
+#define LOOK_CONNECT_MS 3000
+/* A copy of a shared or older home is checked for being outdated this often, unless
+ * this process may have changed the home. Copying gets at most a fifth of the time. */
+#define LOOK_REFRESH_MS           1000
+#define LOOK_REFRESH_PAUSE_FACTOR 4
+/* A home is locked without responding while its coordinator starts or exits. */
+#define LOCKED_MS      5000
+#define LOCKED_POLL_MS 50
+
+struct look {
+    bool is_shared;         /* opened by a shared home, whose coordinator may move */
+    struct mono next_check; /* whether the reader is outdated */
+    uint64_t activity;      /* client_activity at the last check */
+    const char *home;       /* borrowed */
+    bool keeps_spelling;    /* see look_keep_spelling */
+    struct store_reader *reader; /* of a home */
+    struct client *client;       /* of a coordinator */
+    struct client *holder; /* of who holds the home, for files in its bucket … */
+    struct bucket_source source; /* … else that itself */
+};
+
+/* ERR_STATE: the directory's sweeps are in a home that this machine cannot open. */
+static enum err_code check_other_host(const struct where *where, struct err *err)
+{
+    AUTO_FREE char *host = where->home == default_home() ? default_home_host() : NULL;
+    return host == NULL
+               ? ERR_OK
+               : err_set(err, ERR_STATE,
+                         "this directory's sweeps are on the local disk of host %s: "
+                         "run winnow move-home in this directory on that host, or pass "
+                         "--home .winnow to start over without them",
+                         host);
+}
+
+static void warn_of_second_home(const struct where *where)
+{
+    static bool warned; /* a command checks its home several times */
+    const char *old = where->home == default_home() ? default_home_old() : NULL;
+    if (old != NULL && old != where->home && !warned && where->warn != NULL) {
+        warned = true;
+        where->warn(
+            "an earlier release left other sweeps of this directory on this machine: "
+            "see winnow ls --home %s",
+            old);
+    }
+}
+
+enum err_code where_prepare_home(const struct where *where, struct err *err)
+{
+    const char *old = where->home == default_home() ? default_home_old() : NULL;
+    if (old != NULL && old == where->home && where->warn != NULL) {
+        where->warn(
+            "the home '%s' is on this machine's disk; winnow move-home makes it "
+            "available to other machines",
+            old);
+    }
+    warn_of_second_home(where);
+    return check_other_host(where, err);
+}
+
+/* ERR_DENIED where another user's home does not let us at its file `name`. */
+static enum err_code
+home_lets(const struct where *where, const char *name, int how, struct err *err)
+{
+    struct stat home;
+    AUTO_FREE char *path = fsx_path_join(where->home, name);
+    if (access(path, how) == 0 || errno != EACCES || stat(where->home, &home) != 0) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *owner = user_name(home.st_uid);
+    return err_set(err, ERR_DENIED,
+                   "the home '%s' belongs to user %s: ask for a key (winnow keygen "
+                   "NAME), then use --connect and --key",
+                   where->home, owner);
+}
+
+enum err_code where_check_home(const struct where *where, struct err *err)
+{
+    AUTO_FREE char *db = fsx_path_join(where->home, "store.db");
+    enum err_code code = home_lets(where, "store.db", R_OK, err);
+    warn_of_second_home(where);
+    if (code != ERR_OK || fsx_exists(db) || home_is_shared(where->home)) {
+        return code;
+    }
+    if (check_other_host(where, err) != ERR_OK) {
+        return ERR_STATE;
+    }
+    return err_set(err, ERR_NOTFOUND,
+                   "no winnow home at '%s': pass --home or --connect, or start a sweep "
+                   "here with winnow run",
+                   where->home);
+}
+
+enum err_code
+where_open_client(const struct where *where, struct client **out, struct err *err)
+{
+    struct client_config config = {
+        .endpoint = where->connect,
+        .home = where->home,
+        .key_file = where->connect != NULL ? where->key : NULL,
+    };
+    enum err_code code = where->connect == NULL
+                             ? home_lets(where, "winnow.sock", R_OK | W_OK, err)
+                             : ERR_OK;
+    return code == ERR_OK ? client_open(&config, out, err) : code;
+}
+
+/* The coordinator's working copy if it is on this machine, else the coordinator, else
+ * the journal, which has everything that was acknowledged. */
+static enum err_code open_shared(struct look *look, struct err *err)
+{
+    AUTO_HOLDER struct holder holder;
+    struct client_config config = { .home = look->home, .connect_ms = LOOK_CONNECT_MS };
+    enum err_code code = home_holder(look->home, &holder, err);
+    look->is_shared = true;
+    if (code == ERR_OK
+        && (holder.state == HOLDER_NONE || holder.work_dir != NULL
+            || client_open(&config, &look->client, NULL) != ERR_OK)) {
+        code = store_reader_open(look->home, &look->reader, err);
+    }
+    return code;
+}
+
+static enum err_code open_home(struct look *look, struct err *err)
+{
+    struct mono begun = clock_mono();
+    enum err_code code = home_is_shared(look->home)
+                             ? open_shared(look, err)
+                             : store_reader_open(look->home, &look->reader, err);
+    int64_t pause_ms = LOOK_REFRESH_PAUSE_FACTOR * mono_diff_ms(clock_mono(), begun);
+    look->next_check = mono_add_ms(clock_mono(), LOOK_REFRESH_MS + pause_ms);
+    look->activity = client_activity();
+    return code;
+}
+
+/* After an error the look is as it was. */
+static enum err_code reopen_home(struct look *look, struct err *err)
+{
+    struct look fresh = { .home = look->home };
+    enum err_code code = open_home(&fresh, err);
+    if (code == ERR_OK) {
+        store_reader_close(look->reader);
+        client_close(look->client);
+        client_close(mem_take(&look->holder));
+        look->reader = fresh.reader;
+        look->client = fresh.client;
+        look->is_shared = fresh.is_shared;
+        look->next_check = fresh.next_check;
+        look->activity = fresh.activity;
+    }
+    return code;
+}
+
+static bool is_outdated(struct look *look)
+{
+    if (look->reader == NULL
+        || (look->activity == client_activity()
+            && mono_before(clock_mono(), look->next_check))) {
+        return false;
+    }
+    look->next_check = mono_add_ms(clock_mono(), LOOK_REFRESH_MS);
+    look->activity = client_activity();
+    return store_reader_is_outdated(look->reader);
+}
+
+enum err_code look_open(const struct where *where, struct look **out, struct err *err)
+{
+    struct look *look = mem_alloc(sizeof *look);
+    look->home = where->home;
+    look->source.home = where->home;
+    enum err_code code = ERR_OK;
+    if (where->connect != NULL) {
+        code = where_open_client(where, &look->client, err);
+    } else {
+        code = where_check_home(where, err);
+        code = code == ERR_OK ? open_home(look, err) : code;
+    }
+    if (code != ERR_OK) {
+        look_close(look);
+        return code;
+    }
+    *out = look;
+    return ERR_OK;
+}
+
+enum err_code look_home_id(struct look *look, char **out, struct err *err)
+{
+    AUTO_JSON json_t *answer = NULL;
+    const char *id = NULL;
+    if (look->client == NULL) {
+        return store_reader_home_id(look->reader, out, err);
+    }
+    if (client_request(look->client, "ping", NULL, &answer, err) != ERR_OK
+        || json_get_str(answer, "home_id", "", &id, err) != ERR_OK) {
+        return err->code;
+    }
+    *out = mem_strdup(id);
+    return ERR_OK;
+}
+
+void look_keep_spelling(struct look *look)
+{
+    look->keeps_spelling = true;
+}
+
+static enum err_code send_query(struct look *look,
+                                const char *verb,
+                                const json_t *args,
+                                json_t **out,
+                                struct err *err)
+{
+    return look->client != NULL ? client_request(look->client, verb, args, out, err)
+                                : store_query(look->reader, verb, args, out, err);
+}
+
+static enum err_code query_once(struct look *look,
+                                const char *verb,
+                                const json_t *args,
+                                json_t **out,
+                                struct err *err)
+{
+    if (!look->keeps_spelling || args == NULL) {
+        return send_query(look, verb, args, out, err);
+    }
+    struct err problem = { 0 };
+    AUTO_JSON json_t *extended = json_deep_copy(args);
+    json_put_bool(extended, "as_typed", true);
+    enum err_code code = send_query(look, verb, extended, out, &problem);
+    if (code != ERR_OK && strstr(problem.msg, "unknown argument 'as_typed'") != NULL) {
+        look->keeps_spelling = false; /* an older coordinator */
+        return send_query(look, verb, args, out, err);
+    }
+    return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", problem.msg);
+}
+
+enum err_code look_query(struct look *look,
+                         const char *verb,
+                         const json_t *args,
+                         json_t **out,
+                         struct err *err)
+{
+    enum err_code code = is_outdated(look) ? reopen_home(look, err) : ERR_OK;
+    code = code == ERR_OK ? query_once(look, verb, args, out, err) : code;
+    if (look->is_shared && look->client != NULL
+        && (code == ERR_CLOSED || code == ERR_TIMEOUT)) {
+        code = reopen_home(look, err);
+        code = code == ERR_OK ? query_once(look, verb, args, out, err) : code;
+    }
+    return code;
+}
+
+enum err_code look_ask(struct look *look,
+                       const char *verb,
+                       const char *arg,
+                       const char *value,
+                       json_t **out,
+                       struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with(arg, value);
+    return look_query(look, verb, args, out, err);
+}
+
+/* ---- the tracking interface ---- */
+
+/* Our own answers may be longer than documents from outside, so not json_parse. */
+static enum err_code answer_parse(struct str text, json_t **out, struct err *err)
+{
+    json_t *answer = json_loadb(text.ptr, text.len, JSON_DECODE_ANY, NULL);
+    if (answer == NULL) {
+        return err_set(err, ERR_INTERNAL, "the response is not valid JSON");
+    }
+    *out = answer;
+    return ERR_OK;
+}
+
+static json_t *track_args(enum endpoint_id id, json_t *request)
+{
+    json_t *args = json_object_with("endpoint", endpoint_get(id)->name);
+    json_put(args, "request", json_incref(request));
+    return args;
+}
+
+enum err_code look_track(struct look *look,
+                         enum endpoint_id id,
+                         json_t *request,
+                         json_t **out,
+                         struct err *err)
+{
+    AUTO_JSON json_t *args = track_args(id, request);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ANSWER_BYTES_MAX);
+    struct track_op *op = NULL;
+    enum err_code code = is_outdated(look) ? reopen_home(look, err) : ERR_OK;
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (look->client != NULL) {
+        return client_request(look->client, "track", args, out, err);
+    }
+    code = track_op_parse(args, &op, err);
+    if (code == ERR_OK) {
+        op->who = store_owner();
+        code = store_read(look->reader, op, &text, err);
+    }
+    track_op_destroy(op);
+    return code == ERR_OK ? answer_parse(strbuf_str(&text), out, err) : code;
+}
+
+char *where_user(void)
+{
+    return user_name(getuid());
+}
+
+/* Through the coordinator, or else in the store. */
+static enum err_code
+track_once(const struct where *where, json_t *args, json_t **out, struct err *err)
+{
+    AUTO_FREE char *text = NULL;
+    struct client *client = NULL;
+    enum err_code code = where_open_client(where, &client, err);
+    if (code == ERR_CLOSED && where->connect == NULL) {
+        code = coordinator_offline_track(where->home, args, &text, err);
+        return code == ERR_OK ? answer_parse(str_from(text), out, err) : code;
+    }
+    if (code == ERR_OK) {
+        code = client_request(client, "track", args, out, err);
+    }
+    client_close(client);
+    return code;
+}
+
+enum err_code where_track(const struct where *where,
+                          enum endpoint_id id,
+                          json_t *request,
+                          json_t **out,
+                          struct err *err)
+{
+    AUTO_JSON json_t *args = track_args(id, request);
+    AUTO_FREE char *user = where_user();
+    struct mono deadline = mono_add_ms(clock_mono(), LOCKED_MS);
+    json_put_str(args, "user", user);
+    enum err_code code = where->connect == NULL ? where_check_home(where, err) : ERR_OK;
+    code = code == ERR_OK ? track_once(where, args, out, err) : code;
+    while (code == ERR_LOCKED && mono_before(clock_mono(), deadline)) {
+        clock_sleep_ms(LOCKED_POLL_MS);
+        code = track_once(where, args, out, err);
+    }
+    return code;
+}
+
+/* ---- files ---- */
+
+/* From the home's bucket: whoever holds the home has keys for it, which this process
+ * may not have. */
+static enum err_code read_from_s3(struct look *look,
+                                  const struct artifact_piece *piece,
+                                  const json_t *args,
+                                  struct strbuf *out,
+                                  struct err *err)
+{
+    const struct where where = { .home = look->home };
+    if (look->holder == NULL && look->source.bucket == NULL
+        && store_reader_is_held(look->reader)
+        && where_open_client(&where, &look->holder, NULL) != ERR_OK) {
+        look->holder = NULL;
+    }
+    return look->holder != NULL
+               ? client_request_bytes(look->holder, ARTIFACT_READ_VERB, args, out, err)
+               : s3_read(&look->source, piece, out, err);
+}
+
+/* Appends up to ARTIFACT_READ_MAX bytes from offset on; none: it ends there. */
+static enum err_code read_piece(struct look *look,
+                                const char *hash,
+                                uint64_t offset,
+                                struct strbuf *out,
+                                struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with("hash", hash);
+    json_put_i64(args, "offset", (int64_t)offset);
+    if (look->client != NULL) {
+        return client_request_bytes(look->client, ARTIFACT_READ_VERB, args, out, err);
+    }
+    struct artifact_piece piece;
+    enum err_code code = artifact_piece_parse(args, &piece, err);
+    code = code == ERR_OK ? artifact_read(look->home, &piece, out, err) : code;
+    return code == ERR_NOTFOUND ? read_from_s3(look, &piece, args, out, err) : code;
+}
+
+enum err_code look_receive(struct look *look, const char *hash, int fd, struct err *err)
+{
+    AUTO_STRBUF struct strbuf piece = STRBUF_INIT(ARTIFACT_READ_MAX);
+    struct blob_sum *sum = blob_sum_create();
+    struct blob_hash found;
+    uint64_t at = 0;
+    enum err_code code = ERR_OK;
+    do {
+        strbuf_reset(&piece);
+        code = read_piece(look, hash, at, &piece, err);
+        if (code == ERR_OK && piece.len > 0) {
+            code = fsx_write_all(fd, piece.ptr, piece.len, err);
+            blob_sum_add(sum, piece.ptr, piece.len);
+            at += piece.len;
+        }
+    } while (code == ERR_OK && piece.len > 0);
+    blob_sum_end(sum, &found);
+    blob_sum_destroy(sum);
+    return code == ERR_OK && strcmp(found.hex, hash) != 0
+               ? err_set(err, ERR_CORRUPT,
+                         "the stored file is damaged: it does not match its hash")
+               : code;
+}
+
+bool look_is_held(const struct look *look)
+{
+    return look->client != NULL || store_reader_is_held(look->reader);
+}
+
+void look_close(struct look *look)
+{
+    if (look == NULL) {
+        return;
+    }
+    if (look->reader != NULL) {
+        store_reader_close(look->reader);
+    }
+    client_close(look->client);
+    client_close(look->holder);
+    bucket_close(look->source.bucket);
+    mem_free(look);
+}
+
+void look_cleanup(struct look **look)
+{
+    look_close(*look);
+}
+
+enum err_code where_request(const struct where *where,
+                            const char *verb,
+                            const json_t *args,
+                            json_t **out,
+                            struct err *err)
+{
+    struct client *client = NULL;
+    enum err_code code = where_open_client(where, &client, err);
+    if (code == ERR_OK) {
+        code = client_request(client, verb, args, out, err);
+    }
+    client_close(client);
+    return code;
+}
+
+/* Puts "project" and "tags" into the arguments of a request. */
+static void where_put_origin(const struct origin *origin, json_t *args)
+{
+    json_t *tags = json_object();
+    for (size_t i = 0; i < origin->tags_len; i++) {
+        json_put_str(tags, origin->tags[i].name, origin->tags[i].value);
+    }
+    json_put(args, "tags", tags);
+    json_put_optional(args, "project", origin->package);
+}
+
+enum err_code where_submit(const struct where *where,
+                           const struct ev_submit *submit,
+                           json_t **out,
+                           struct err *err)
+{
+    AUTO_JSON json_t *args = json_object();
+    json_put_optional(args, "text", submit->text);
+    json_put_optional(args, "source", submit->source);
+    json_put_optional(args, "mlproject", submit->mlproject);
+    json_put_optional(args, "directory", submit->directory);
+    json_put_optional(args, "imports", submit->imports);
+    json_put_optional(args, "imports_error", submit->imports_error);
+    json_put_bool(args, "new", submit->force_new);
+    where_put_origin(&submit->origin, args);
+    return where_request(where, "submit", args, out, err);
+}
+
+static const char *steer_name(enum steer_verb verb)
+{
+    switch (verb) {
+    case STEER_PAUSE:
+        return "pause";
+    case STEER_RESUME:
+        return "resume";
+    case STEER_STOP:
+        return "stop";
+    case STEER_RETRY:
+        return "retry";
+    case STEER_ENQUEUE:
+        return "enqueue";
+    case STEER_IMPORT:
+        return "import";
+    case STEER_EDIT:
+        return "edit";
+    case STEER_REPRODUCE:
+        return "reproduce";
+    case STEER_CONFIRM:
+        return "confirm";
+    case STEER_PROJECT: /* only said by a coordinator's own process */
+    case STEER_VERB_NR:
+        break;
+    }
+    UNREACHABLE();
+}
+
+static void retry_args(const struct steer_retry *retry, json_t *args)
+{
+    json_t *states = json_array();
+    json_t *trials = json_array();
+    for (unsigned i = 0; i < TRIAL_STATE_NR; i++) {
+        if ((retry->states >> i & 1u) != 0) {
+            json_array_append_new(states,
+                                  json_string(trial_state_name((enum trial_state)i)));
+        }
+    }
+    for (size_t i = 0; i < retry->ranges_len; i++) {
+        json_t *pair = json_array();
+        json_array_append_new(pair, json_integer(retry->ranges[i].first));
+        json_array_append_new(pair, json_integer(retry->ranges[i].last));
+        json_array_append_new(trials, pair);
+    }
+    json_put(args, "states", states);
+    json_put(args, "trials", trials);
+    json_put_bool(args, "dry_run", retry->dry_run);
+    json_put_optional(args, "where", retry->where);
+}
+
+static void edit_args(const struct steer_edit *edit, json_t *args)
+{
+    json_put_str(args, "text", edit->text);
+    json_put_str(args, "source", edit->source);
+    json_put_i64(args, "revision", edit->revision);
+    json_put_bool(args, "resume", edit->resume);
+    json_put_bool(args, "dry_run", edit->dry_run);
+    where_put_origin(&edit->origin, args);
+    json_put_optional(args, "mlproject", edit->mlproject);
+}
+
+static json_t *steer_args(const struct ev_steer *steer)
+{
+    json_t *args = json_object_with("sweep", steer->sweep);
+    json_put_str(args, "cause", steer->cause);
+    if (steer->verb == STEER_STOP) {
+        json_put_bool(args, "drain", steer->drain);
+    }
+    if (steer->verb == STEER_RETRY) {
+        retry_args(&steer->retry, args);
+    }
+    if (steer->verb == STEER_CONFIRM) {
+        json_t *trials = json_array();
+        json_put(args, "trials", trials);
+        for (size_t i = 0; i < steer->confirm.trials_len; i++) {
+            json_push(trials, json_integer(steer->confirm.trials[i]));
+        }
+        json_put_i64(args, "best", steer->confirm.best);
+        json_put_i64(args, "repeats", steer->confirm.runs);
+    }
+    if (steer->points != NULL) {
+        json_t *points = NULL;
+        IGNORE_ERR(json_parse(steer->points, steer->points_len, &points, NULL),
+                   "the engine says what is wrong with no points");
+        json_put(args, "points", points != NULL ? points : json_array());
+    }
+    if (steer->verb == STEER_EDIT) {
+        edit_args(&steer->edit, args);
+    }
+    return args;
+}
+
+static enum err_code steer_offline(const struct where *where,
+                                   const struct ev_steer *steer,
+                                   json_t **out,
+                                   struct err *err)
+{
+    AUTO_FREE char *text = NULL;
+    enum err_code code = coordinator_offline_steer(where->home, steer, &text, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct str view = str_from(text);
+    return json_parse(view.ptr, view.len, out, err);
+}
+
+enum err_code
+where_explain_not_found(const struct where *where, const char *ref, struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *found = NULL;
+    if (look_open(where, &look, NULL) != ERR_OK
+        || look_ask(look, "subject", "sweep", ref, &found, NULL) != ERR_OK
+        || strcmp(json_text(found, "kind"), "sweep") == 0) {
+        return ERR_NOTFOUND;
+    }
+    return err_set(
+        err, ERR_NOTFOUND,
+        "'%s' is %s, not a sweep: winnow can analyse its runs, but not control "
+        "them",
+        ref,
+        strcmp(json_text(found, "kind"), "run") == 0 ? "a logged run"
+                                                     : "an experiment");
+}
+
+enum err_code where_steer(const struct where *where,
+                          const struct ev_steer *steer,
+                          bool *held_out,
+                          json_t **out,
+                          struct err *err)
+{
+    AUTO_JSON json_t *args = steer_args(steer);
+    bool has_home = where->connect == NULL;
+    enum err_code code = has_home ? where_check_home(where, err) : ERR_OK;
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct client *client = NULL;
+    code = where_open_client(where, &client, err);
+    bool held = code != ERR_CLOSED || !has_home;
+    if (code == ERR_OK) {
+        code = client_request(client, steer_name(steer->verb), args, out, err);
+    }
+    client_close(client);
+    if (!held) {
+        code = steer_offline(where, steer, out, err);
+    }
+    if (held_out != NULL) {
+        *held_out = held;
+    }
+    return code == ERR_NOTFOUND ? where_explain_not_found(where, steer->sweep, err)
+                                : code;
+}
+
+enum err_code where_explain(const struct where *where,
+                            const char *sweep,
+                            const uint32_t *trial,
+                            json_t **out,
+                            struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with("sweep", sweep);
+    if (trial != NULL) {
+        json_put_i64(args, "trial", *trial);
+    }
+    struct err held = { 0 };
+    enum err_code code = where_request(where, "explain", args, out, &held);
+    bool unreachable = code == ERR_TIMEOUT && home_is_shared(where->home);
+    if ((code == ERR_CLOSED || unreachable) && where->connect == NULL) {
+        return coordinator_offline_explain(where->home, sweep, trial, out, err);
+    }
+    return code == ERR_OK ? code : err_set(err, code, "%s", held.msg);
+}

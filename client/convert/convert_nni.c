@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* convert_nni.c – converts an NNI search space, with or without its experiment
+ * configuration (version 1 or 2), to a sweep file. See
+ * https://nni.readthedocs.io/en/stable/hpo/search_space.html. */
+#include "client/convert/conversion.h"
+
+#include <math.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+#include "client/convert/literal.h"
+#include "client/convert/range.h"
+#include "client/init/distribution.h"
+
+struct nni {
+    struct conversion *c;
+    const struct yaml_node *config; /* NULL: only a search space */
+    struct draft *draft;
+    VEC(const char *) arguments; /* quoted words for the parameters */
+};
+
+/* ---- the space ---- */
+
+static const struct nni_type {
+    const char *name;
+    bool normal; /* _value starts with mu and sigma, not with the bounds */
+    bool log;
+    bool quantised; /* the third number of _value is q */
+} types[] = {
+    { "uniform", false, false, false },   { "quniform", false, false, true },
+    { "loguniform", false, true, false }, { "qloguniform", false, true, true },
+    { "normal", true, false, false },     { "qnormal", true, false, true },
+    { "lognormal", true, true, false },   { "qlognormal", true, true, true },
+};
+
+static double
+value_at(struct nni *n, const char *name, const struct yaml_node *values, size_t i)
+{
+    return conversion_number(n->c, name, "an item of _value", values->items[i]);
+}
+
+/* The upper bound is exclusive, and early versions have no lower one. */
+static const char *
+convert_randint(struct nni *n, const char *name, const struct yaml_node *values)
+{
+    if (values->len != 1 && values->len != 2) {
+        return conversion_refuse(n->c, name, "randint needs _value: [lower, upper]");
+    }
+    struct range range = { .low = values->len == 2 ? value_at(n, name, values, 0) : 0,
+                           .integer = true };
+    range.high = ceil(value_at(n, name, values, values->len - 1)) - 1;
+    return range_plain(n->c, name, range);
+}
+
+static const char *convert_distribution(struct nni *n,
+                                        const char *name,
+                                        const struct nni_type *type,
+                                        const struct yaml_node *values)
+{
+    if (values->len != (type->quantised ? 3U : 2U)) {
+        return conversion_refuse(n->c, name, "%s needs _value: [%s%s]", type->name,
+                                 type->normal ? "mu, sigma" : "low, high",
+                                 type->quantised ? ", q" : "");
+    }
+    struct range range = { .low = value_at(n, name, values, 0), .log = type->log };
+    range.high = value_at(n, name, values, 1);
+    if (type->normal) {
+        range = range_from_normal(n->c, name, range.low, range.high, type->log);
+    }
+    if (!type->quantised) {
+        return range_plain(n->c, name, range);
+    }
+    range.step = value_at(n, name, values, 2);
+    return range_multiples(n->c, name, range, !type->normal);
+}
+
+/* A choice that is a nested space is represented by its _name. */
+static const char *convert_choice(struct nni *n,
+                                  const char *name,
+                                  const struct yaml_node *const *options,
+                                  size_t len)
+{
+    struct choices choices = { .list = { 0 } };
+    bool as_json = false;
+    for (size_t i = 0; i < len; i++) {
+        const struct yaml_node *label = node_get(options[i], "_name");
+        label = label != NULL ? label : options[i];
+        bool plain = literal_is_choice(label);
+        const char *text =
+            literal_text(n->c, label, plain ? LITERAL_YAML : LITERAL_JSON);
+        vec_push(&choices.list, plain ? text : draft_text(n->draft, text));
+        as_json = as_json || !plain;
+    }
+    if (as_json) {
+        conversion_warn(n->c, name,
+                        "dicts and nested lists are passed as JSON strings");
+    }
+    return range_choices(n->c, name, &choices);
+}
+
+static const char *
+convert_range(struct nni *n, const char *name, const struct yaml_node *node)
+{
+    const char *type = node_text(node_get(node, "_type"), NULL);
+    const struct yaml_node *values = node_get(node, "_value");
+    if (type == NULL && node_get(node, "_value") == NULL) {
+        return convert_choice(n, name, &node, 1); /* a constant */
+    }
+    if (type == NULL || values == NULL || values->kind != YAML_SEQ) {
+        return conversion_refuse(n->c, name, "it needs a _type, and a list as _value");
+    }
+    if (strcmp(type, "choice") == 0) {
+        return convert_choice(n, name, (const struct yaml_node *const *)values->items,
+                              values->len);
+    }
+    if (strcmp(type, "randint") == 0) {
+        return convert_randint(n, name, values);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        if (strcmp(types[i].name, type) == 0) {
+            return convert_distribution(n, name, &types[i], values);
+        }
+    }
+    return conversion_refuse(n->c, name, "unknown _type '%.40s'", type);
+}
+
+static void add_space(struct nni *n,
+                      const char *prefix,
+                      const char *when,
+                      const struct yaml_node *space);
+
+/* Adds the conditional parameters of each nested space. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void add_inner(struct nni *n, const char *param, const struct yaml_node *values)
+{
+    for (size_t i = 0; values != NULL && i < values->len; i++) {
+        const struct yaml_node *name = node_get(values->items[i], "_name");
+        if (name == NULL || name->kind != YAML_SCALAR) {
+            continue;
+        }
+        const char *mark = yaml_scalar_kind(name) != YAML_STR ? ""
+                           : strchr(name->text, '\'') != NULL ? "\""
+                                                              : "'";
+        char *AUTO_FREE below = mem_printf("%s.%s.", param, name->text);
+        char *AUTO_FREE when =
+            mem_printf("%s == %s%s%s", param, mark, name->text, mark);
+        add_space(n, below, when, values->items[i]);
+    }
+}
+
+/* Puts the condition into the braces of a range; a bare list gets some. */
+static const char *with_condition(struct nni *n, const char *range, const char *when)
+{
+    bool list = range[0] == '[';
+    return draft_keep(n->draft, "%s%.*s, when: %s}", list ? "{choice: " : "",
+                      (int)strlen(range) - !list, range, draft_text(n->draft, when));
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void add_parameter(struct nni *n,
+                          const char *name,
+                          const char *when,
+                          const struct yaml_node *node)
+{
+    const char *range = convert_range(n, name, node);
+    if (range == NULL) {
+        return;
+    }
+    const char *param = conversion_add_param(
+        n->c, name, when != NULL ? with_condition(n, range, when) : range);
+    const char *word = conversion_quote(
+        n->c, draft_keep(n->draft, "--%s={%s}", conversion_literal(n->c, name), param));
+    vec_push(&n->arguments, when != NULL ? draft_keep(n->draft, "[ %s ]", word) : word);
+    add_inner(n, param, node_get(node, "_value"));
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void add_space(struct nni *n,
+                      const char *prefix,
+                      const char *when,
+                      const struct yaml_node *space)
+{
+    for (size_t i = 0; i < space->len && !n->c->refused; i++) {
+        if (strcmp(space->keys[i]->text, "_name") != 0) {
+            char *AUTO_FREE name = mem_printf("%s%s", prefix, space->keys[i]->text);
+            add_parameter(n, name, when, space->items[i]);
+        }
+    }
+}
+
+/* ---- the experiment ---- */
+
+/* A key of version 2, or its place in version 1: "trial.command". */
+static const struct yaml_node *
+setting(const struct nni *n, const char *now, const char *before)
+{
+    const struct yaml_node *found = node_get(n->config, now);
+    if (found != NULL || n->config == NULL) {
+        return found;
+    }
+    struct str rest = str_from(before);
+    struct str part = { 0 };
+    for (found = n->config; found != NULL && str_split_next(&rest, '.', &part);) {
+        char *AUTO_FREE key = mem_strndup(part.ptr, part.len);
+        found = node_get(found, key);
+    }
+    return found;
+}
+
+static void add_command(struct nni *n)
+{
+    struct draft *draft = n->draft;
+    const char *command = node_text(setting(n, "trialCommand", "trial.command"), NULL);
+    if (n->c->request->command != NULL) {
+        for (char *const *word = n->c->request->command; *word != NULL; word++) {
+            draft_add_word(draft, str_from(*word));
+        }
+    } else if (command == NULL) {
+        draft_add_template(draft, "python");
+        draft_add_template(draft, "FILL_IN");
+        vec_push(
+            &draft->command_notes, DRAFT_CHECK
+            "an NNI search space has no command. Replace FILL_IN with your program.");
+    } else if (strpbrk(command, "|&;<>()$`\\\"'")
+               != NULL) { /* NNI runs it by a shell */
+        draft_add_template(draft, "bash");
+        draft_add_template(draft, "-c");
+        draft_add_word(draft, str_from(draft_keep(draft, "%s \"$@\"", command)));
+        draft_add_template(draft, "trial");
+    } else {
+        struct str rest = str_from(command);
+        struct str word = { 0 };
+        while (str_split_next(&rest, ' ', &word)) {
+            if (word.len > 0) {
+                draft_add_word(draft, word);
+            }
+        }
+    }
+    vec_push(
+        &draft->command_notes,
+        "Replace nni.get_next_parameter() in the program: winnow passes the parameters "
+        "as command-line options, and in the JSON file at $WINNOW_PARAMS.");
+    for (size_t i = 0; i < n->arguments.len; i++) {
+        draft_add_template(draft, n->arguments.ptr[i]);
+    }
+}
+
+static void add_tuner(struct nni *n)
+{
+    const struct yaml_node *tuner = node_get(n->config, "tuner");
+    const char *name = node_text(node_get(tuner, "name"),
+                                 node_text(node_get(tuner, "builtinTunerName"), "TPE"));
+    const char *mode =
+        node_text(node_get(node_get(tuner, "classArgs"), "optimize_mode"), NULL);
+    conversion_add_objective(n->c, NULL,
+                             mode == NULL                    ? NULL
+                             : strcmp(mode, "minimize") == 0 ? "min"
+                                                             : "max");
+    n->c->grid = strcasecmp(name, "GridSearch") == 0;
+    if (n->c->grid || strcasecmp(name, "Random") == 0) {
+        draft_add_key(n->draft, "search",
+                      n->c->grid ? "{sampler: grid}" : "{sampler: random}", "");
+    } else if (strcasecmp(name, "TPE") != 0) {
+        conversion_warn(n->c, "tuner",
+                        "not supported; the `auto` sampler is used instead");
+    }
+    const struct yaml_node *assessor = node_get(n->config, "assessor");
+    const char *stops =
+        node_text(node_get(assessor, "name"),
+                  node_text(node_get(assessor, "builtinAssessorName"), NULL));
+    if (stops != NULL) {
+        bool median = strcasecmp(stops, "Medianstop") == 0;
+        draft_add_key(n->draft, "stop", median ? "{pruner: median}" : "{pruner: auto}",
+                      "");
+        if (!median) {
+            conversion_warn(n->c, "assessor",
+                            "not supported; the `auto` pruner is used instead");
+        }
+    }
+}
+
+/* Appends ", KEY: VALUE" if the setting exists. */
+static void add_field(struct nni *n,
+                      const char *key,
+                      const struct yaml_node *value,
+                      struct strbuf *out)
+{
+    if (value == NULL || value->kind != YAML_SCALAR
+        || yaml_scalar_kind(value) == YAML_NULL || strcmp(value->text, "0") == 0) {
+        return;
+    }
+    /* A duration without a unit is in seconds. */
+    bool seconds = str_starts(str_from(key), STR_LIT("time"))
+                   && yaml_scalar_kind(value) != YAML_STR;
+    strbuf_addf(out, ", %s: %s%s", key, literal_text(n->c, value, LITERAL_YAML),
+                seconds ? "s" : "");
+}
+
+static void add_limits(struct nni *n)
+{
+    struct strbuf AUTO_STRBUF budget = STRBUF_INIT(YAML_BYTES_MAX);
+    struct strbuf AUTO_STRBUF run = STRBUF_INIT(YAML_BYTES_MAX);
+    struct strbuf AUTO_STRBUF gpus = STRBUF_INIT(YAML_BYTES_MAX);
+    add_field(n, "trials", setting(n, "maxTrialNumber", "maxTrialNum"), &budget);
+    add_field(n, "time", setting(n, "maxExperimentDuration", "maxExecDuration"),
+              &budget);
+    if (budget.len == 0 && !n->c->grid) {
+        draft_add_key(n->draft, "budget", "{trials: 100}",
+                      "added; the NNI configuration has no limit");
+    }
+    conversion_add_section(n->c, "budget", &budget, "");
+    add_field(n, "parallel", node_get(n->config, "trialConcurrency"), &run);
+    add_field(n, "gpus", setting(n, "trialGpuNumber", "trial.gpuNum"), &gpus);
+    if (gpus.len > 0) {
+        strbuf_addf(&run, ", resources: {%s}", strbuf_cstr(&gpus) + 2);
+    }
+    add_field(n, "time_limit", node_get(n->config, "maxTrialDuration"), &run);
+    conversion_add_section(n->c, "run", &run, "");
+}
+
+static void add_project(struct nni *n)
+{
+    const char *directory =
+        node_text(setting(n, "trialCodeDirectory", "trial.codeDir"), ".");
+    if (strcmp(directory, ".") != 0 && strcmp(directory, "./") != 0) {
+        struct draft_row row = { .name = "project", .note = "" };
+        row.value = draft_keep(n->draft, "{path: %s}", draft_text(n->draft, directory));
+        vec_push(&n->draft->before_command, row);
+    }
+    const char *service =
+        node_text(node_get(node_get(n->config, "trainingService"), "platform"),
+                  node_text(node_get(n->config, "trainingServicePlatform"), "local"));
+    if (strcmp(service, "local") != 0) {
+        conversion_warn(n->c, "trainingService",
+                        "not converted; run `winnow agent` on those machines, see "
+                        "docs/guides/cluster.md");
+    }
+}
+
+void convert_nni(struct conversion *c,
+                 const struct yaml_node *space,
+                 const struct yaml_node *config)
+{
+    struct nni n = { .c = c, .config = config, .draft = &c->draft };
+    draft_set_name(n.draft, node_text(node_get(config, "experimentName"), "sweep"));
+    add_tuner(&n);
+    add_space(&n, "", NULL, space);
+    add_project(&n);
+    add_command(&n);
+    add_limits(&n);
+    if (node_get(config, "advisor") != NULL) {
+        conversion_warn(c, "advisor",
+                        "not supported; the `auto` sampler is used instead");
+    }
+    vec_push(&c->draft.objective_notes,
+             "The program must print the metric. winnow does not receive values passed "
+             "to nni.report_final_result.");
+    vec_fini(&n.arguments);
+}

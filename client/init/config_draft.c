@@ -1,0 +1,570 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* config_draft.c – finds the YAML or JSON file that configures a program, and turns its
+ * keys into settings. A key and an option of the same name become one parameter that
+ * sets both, as it is not known which of them the program prefers. */
+#include "client/init/inference.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+#include "client/init/find.h"
+#include "client/init/meaning.h"
+#include "client/init/python.h"
+#include "client/init/search_range.h"
+#include "client/init/settings_tree.h"
+#include "client/init/source_path.h"
+
+enum {
+    CANDIDATES_MAX = 16,
+    SELECTORS_MAX = 8 /* settings whose value names a section */
+};
+
+struct candidate {
+    const char *path;
+    size_t setting; /* that names it; GIVEN_NO_SETTING: the source does */
+    bool given;     /* in the user's command */
+    struct settings keys;
+    size_t searched; /* number of hyperparameters in it */
+};
+
+struct candidates {
+    struct candidate list[CANDIDATES_MAX];
+    size_t len;
+    struct str wrapper; /* the shell script that starts the program, if any */
+};
+
+bool config_is_path(const char *text)
+{
+    struct str path = str_from(text);
+    return str_ends(path, STR_LIT(".yaml")) || str_ends(path, STR_LIT(".yml"))
+           || str_ends(path, STR_LIT(".json"));
+}
+
+/* ---- finding the file ---- */
+
+/* The path relative to the current directory, or NULL if it is outside. */
+static const char *inner_path(struct inference *init, const char *path)
+{
+    char *AUTO_FREE here = NULL;
+    char *AUTO_FREE real = NULL;
+    if (str_is_inner_path(str_from(path))) {
+        return draft_keep(&init->draft, "%s", path);
+    }
+    if (fsx_real_path(".", &here, NULL) != ERR_OK
+        || fsx_real_path(path, &real, NULL) != ERR_OK
+        || !text_has_head(real, here, '/')) {
+        return NULL;
+    }
+    return draft_keep(&init->draft, "%s", real + strlen(here) + 1);
+}
+
+static void add_candidate(struct inference *init,
+                          struct candidates *found,
+                          const char *path,
+                          size_t setting)
+{
+    if (found->len == CANDIDATES_MAX || !config_is_path(path) || !fsx_exists(path)) {
+        return;
+    }
+    struct candidate *next = &found->list[found->len++];
+    struct err err = { 0 };
+    *next = (struct candidate){ .path = inner_path(init, path), .setting = setting };
+    next->given = setting != GIVEN_NO_SETTING && init->settings.list.ptr[setting].given;
+    settings_init(&next->keys);
+    if (settings_tree_load(path, &next->keys, &err) != ERR_OK) {
+        if (next->given) {
+            init->warn("the keys of '%s' are not searched: %s", path, err.msg);
+        }
+        vec_reset(&next->keys.list);
+    }
+    for (size_t i = 0; i < next->keys.list.len; i++) {
+        struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
+        next->searched +=
+            search_range_choose(&next->keys.list.ptr[i], &range).kind == RANGE_SEARCH;
+    }
+    if (next->path == NULL && next->searched > 0) {
+        init->warn(
+            "the keys of '%s' are not searched, because it is outside the current "
+            "directory: run winnow init in a directory that contains it",
+            path);
+        next->searched = 0;
+    }
+}
+
+static bool may_name_config(const struct setting *setting)
+{
+    return !meaning_has_name(setting,
+                             "*deepspeed* ds_config *fsdp* accelerat* train_file "
+                             "valid*_file test_file *vocab* *annot* out* save* "
+                             "log* result*");
+}
+
+/* The file that an option names unless the user's command does. */
+static const char *
+default_file(struct inference *init, struct str wrapper, const struct setting *setting)
+{
+    struct pattern_match match;
+    char *AUTO_FREE passed = mem_printf(
+        "(?m)^[^#\\n]* \\Q%s\\E[ =][\"']?(?<path>[^\\s\"']+)", setting->flag);
+    return wrapper.len > 0 && find(passed, wrapper, &match)
+               ? settings_keep(&init->settings, match.groups[0])
+               : setting->default_value;
+}
+
+static void find_named(struct inference *init, struct candidates *found)
+{
+    for (size_t i = 0; i < init->given.list.len; i++) {
+        const struct given_argument *argument = &init->given.list.ptr[i];
+        if (argument->value == NULL
+            || !may_name_config(&init->settings.list.ptr[argument->setting])) {
+            continue;
+        }
+        for (size_t k = argument->len > 1 ? 1 : 0; k < argument->len; k++) {
+            add_candidate(init, found, k > 0 ? argument->words[k] : argument->value,
+                          argument->setting);
+        }
+    }
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *setting = &init->settings.list.ptr[i];
+        if (!setting->given && may_name_config(setting)) {
+            add_candidate(init, found, default_file(init, found->wrapper, setting), i);
+        }
+    }
+}
+
+/* A path that a statement builds from settings: join(args.model_dir, "params.json"). */
+static char *built_path(struct inference *init, struct str line)
+{
+    struct str joined = python_call(line, "join(");
+    struct str expression = python_argument(python_call(line, "open("), "file", 0);
+    if (joined.len > 0) {
+        expression = str_sub(line, (size_t)(joined.ptr - line.ptr) - 1, joined.len + 2);
+    } else if (expression.len == 0) {
+        expression = str_trim(str_sub(line, python_find(line, '=') + 1, SIZE_MAX));
+    }
+    return source_path(strbuf_str(&init->source), &init->settings, expression);
+}
+
+/* A file that a string names, in the current directory or next to the script. */
+static void add_literal(struct inference *init,
+                        struct candidates *found,
+                        struct str line,
+                        const struct pattern_match *match)
+{
+    const char *script = init->program.words[init->program.len - 1];
+    int above = (int)(text_base_name(script) - script);
+    /* In getenv("CONFIG", "c.yaml"), the first string is not a directory. */
+    struct str directory =
+        contains_any(line, "environ.get(|getenv(") ? STR_LIT("") : match->groups[0];
+    char *AUTO_FREE path =
+        mem_printf("%.*s%.*s%s%.*s", above, script, STR_ARG(directory),
+                   directory.len > 0 ? "/" : "", STR_ARG(match->groups[1]));
+    bool is_beside = str_contains(line, "__file__") || !fsx_exists(path + above);
+    add_candidate(init, found, is_beside ? path : path + above, GIVEN_NO_SETTING);
+}
+
+/* Files that the source names. */
+static void find_fixed(struct inference *init, struct candidates *found)
+{
+    struct pattern *AUTO_COMPILED literal = find_compile(
+        "(?:[\"'](?<directory>[\\w./-]+)(?<!\\.yml|\\.yaml|\\.json)[\"'] *[,/] *)?"
+        "[\"'](?<path>[\\w./-]+\\.(?:ya?ml|json))[\"']");
+    struct str rest = strbuf_str(&init->source);
+    struct str line = { 0 };
+    while (str_split_next(&rest, '\n', &line)) {
+        struct pattern_match match = { .end = 0 };
+        if (!contains_any(line, ".yaml|.yml|.json")
+            || contains_any(line, "add_argument(|\"w\"|'w'|dump(|save|write")) {
+            continue;
+        }
+        char *AUTO_FREE built = built_path(init, line);
+        if (!str_contains(line, "__file__") && config_is_path(built)
+            && fsx_exists(built)) {
+            add_candidate(init, found, built, GIVEN_NO_SETTING);
+            find_next(literal, line, &match); /* the same file */
+        }
+        while (find_next(literal, line, &match)) {
+            add_literal(init, found, line, &match);
+        }
+    }
+}
+
+/* The file with the most hyperparameters, preferably one that the user named. */
+static const struct candidate *best_of(const struct candidates *found)
+{
+    const struct candidate *best = NULL;
+    for (size_t i = 0; i < found->len; i++) {
+        const struct candidate *next = &found->list[i];
+        if (next->searched > 0
+            && (best == NULL
+                || (next->given == best->given && next->searched >= best->searched))) {
+            best = next;
+        }
+    }
+    return best;
+}
+
+/* ---- sections that the program does not use ---- */
+
+/* The length of the key up to a section of that name; SIZE_MAX if it is in none. */
+static size_t find_section(const char *key, const char *name)
+{
+    for (const char *at = key; strchr(at, '.') != NULL; at = strchr(at, '.') + 1) {
+        if (text_has_head(at, name, '.')) {
+            return (size_t)(at - key);
+        }
+    }
+    return SIZE_MAX;
+}
+
+/* With `--dataset cifar`, the key `cifar.lr` makes `mnist.lr` an unused alternative. */
+static void doubt_alternatives(struct inference *init,
+                               const struct setting *selector,
+                               const char *selected,
+                               size_t section)
+{
+    const char *rest = strchr(selected + section, '.');
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *other = &init->settings.list.ptr[i];
+        if (other->key == NULL || strncmp(other->key, selected, section) != 0
+            || strcmp(text_or(strchr(other->key + section, '.'), ""), rest) != 0) {
+            continue;
+        }
+        if (strcmp(other->key, selected) == 0) {
+            other->doubt = NULL;
+        } else if (other->doubt == NULL) {
+            other->doubt = draft_keep(&init->draft, "%s selects the section '%s'",
+                                      selector->flag, selector->default_value);
+        }
+    }
+}
+
+static void doubt_unselected(struct inference *init, const struct settings *keys)
+{
+    size_t selectors = 0;
+    for (size_t i = 0; i < init->settings.list.len && selectors < SELECTORS_MAX; i++) {
+        const struct setting *selector = &init->settings.list.ptr[i];
+        bool selects = false;
+        for (size_t k = 0; selector->default_value != NULL && k < keys->list.len; k++) {
+            const char *key = keys->list.ptr[k].flag;
+            size_t section = find_section(key, selector->default_value);
+            if (section != SIZE_MAX) {
+                selects = true;
+                doubt_alternatives(init, selector, key, section);
+            }
+        }
+        selectors += selects ? 1 : 0;
+    }
+}
+
+/* `defaults: &d` usually exists only to be repeated, and a parameter changes no
+ * repetition. */
+static bool is_only_repeated(const struct inference *init, const struct setting *key)
+{
+    if (key->anchor == NULL || meaning_find(key) == NULL) {
+        return false;
+    }
+    char *AUTO_FREE uses =
+        mem_printf("\"%s\"|'%s'|.%s.|.%s)|.%s[", key->anchor, key->anchor, key->anchor,
+                   key->anchor, key->anchor);
+    return !contains_any(strbuf_str(&init->source), uses);
+}
+
+/* ---- its keys ---- */
+
+static size_t count_same(const struct settings *list, const struct setting *setting)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < list->list.len; i++) {
+        count += meaning_is_same(&list->list.ptr[i], setting) ? 1 : 0;
+    }
+    return count;
+}
+
+/* The option or `key=value` argument that sets the same as a key; NULL if none does. */
+static struct setting *find_twin(struct inference *init,
+                                 const struct settings *keys,
+                                 const struct setting *key)
+{
+    struct setting *similar = NULL;
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *setting = &init->settings.list.ptr[i];
+        if (setting->key != NULL || setting->form == FORM_POSITIONAL) {
+            continue;
+        }
+        if (strcmp(setting->flag + strspn(setting->flag, "-"), key->flag) == 0) {
+            return setting;
+        }
+        similar = meaning_is_same(setting, key) ? setting : similar;
+    }
+    return similar != NULL && count_same(keys, key) == 1 ? similar : NULL;
+}
+
+/* A file that the user names is taken to override those that the program names. */
+static bool competes(const struct candidate *other, const struct candidate *chosen)
+{
+    return other->path != NULL && other->searched > 0
+           && strcmp(other->path, chosen->path) != 0
+           && (other->given || !chosen->given);
+}
+
+/* Files are usually merged in the order in which they are named. */
+static void exclude_overridden(struct inference *init,
+                               const struct candidates *found,
+                               const struct candidate *chosen,
+                               struct setting *setting)
+{
+    for (const struct candidate *other = chosen + 1; other < found->list + found->len;
+         other++) {
+        bool is_later = other->given || competes(other, chosen);
+        if (is_later && settings_find(&other->keys, str_from(setting->key)) != NULL) {
+            setting->excluded =
+                draft_keep(&init->draft, "%s sets it too, and may override it",
+                           text_or(other->path, "a later file"));
+        }
+    }
+}
+
+/* Finds `--set KEY=VALUE` and yacs's `KEY VALUE`, also in the shell script `wrapper`.
+ */
+static void
+find_override(struct inference *init, struct str wrapper, struct setting *setting)
+{
+    char *AUTO_FREE assignment = mem_printf("%s=", setting->key);
+    char *AUTO_FREE within =
+        mem_printf(" %s=|,%s=|=%s=", setting->key, setting->key, setting->key);
+    bool is_dotted = strchr(setting->key, '.') != NULL;
+    if ((is_dotted || setting->form == FORM_ENTRY)
+        && (contains_any(wrapper, within)
+            || (is_dotted
+                && find_word(wrapper, str_from(setting->key), 0) < wrapper.len))) {
+        setting->excluded = "the shell script overrides it";
+    }
+    for (char *const *word = init->program.words; *word != NULL && !setting->given;
+         word++) {
+        const char *value = strstr(*word, assignment);
+        if (value != *word && !contains_any(str_from(*word), within)) {
+            if (is_dotted && strcmp(*word, setting->key) == 0) {
+                setting->excluded = "a later argument overrides it";
+            }
+        } else if (strpbrk(*word, ", {}") != NULL || setting->override != NULL
+                   || setting->form != FORM_ENTRY) {
+            setting->excluded = "a later argument overrides it";
+        } else {
+            setting->override = *word;
+            setting->default_value = strrchr(*word, '=') + 1;
+        }
+    }
+}
+
+/* Of several files with hyperparameters, only one can be searched. */
+static void check_other_files(struct inference *init,
+                              const struct candidates *found,
+                              const struct candidate *chosen)
+{
+    const char *rival = NULL;
+    for (const struct candidate *other = found->list; other < found->list + found->len;
+         other++) {
+        for (size_t i = 0; competes(other, chosen) && i < init->settings.list.len;
+             i++) {
+            struct setting *setting = &init->settings.list.ptr[i];
+            if (meaning_find(setting) == NULL
+                || count_same(&other->keys, setting) == 0) {
+                continue;
+            }
+            if (setting->key == NULL && !setting->given) {
+                setting->doubt = draft_keep(
+                    &init->draft, "%s sets it too, and may override it", other->path);
+            } else if (!other->given) {
+                rival = other->path;
+            }
+        }
+    }
+    if (rival != NULL) {
+        vec_push(&init->draft.command_notes,
+                 draft_keep(&init->draft,
+                            DRAFT_CHECK
+                            "'%s' has some of the same settings as '%s'. `config` "
+                            "must be the file whose values the program uses.",
+                            rival, chosen->path));
+    }
+}
+
+static struct setting *
+add_key(struct inference *init, const struct settings *keys, const struct setting *key)
+{
+    struct settings *settings = &init->settings;
+    struct setting *setting = find_twin(init, keys, key);
+    if (setting == NULL) {
+        struct setting fresh = setting_named(settings, str_from(key->flag));
+        fresh.form = FORM_ENTRY;
+        vec_push(&settings->list, fresh);
+        setting = &settings->list.ptr[settings->list.len - 1];
+    }
+    setting->key = settings_keep(settings, str_from(key->flag));
+    if (setting->type == SETTING_ANY) {
+        setting->type = key->type;
+        setting->untyped = true;
+    }
+    if (!setting->given) {
+        setting_set_default(settings, setting, str_from(key->default_value));
+    }
+    setting->excluded = text_or(setting->excluded, key->excluded);
+    if (setting->form == FORM_SWITCH || setting->many) {
+        setting->excluded = "both the command and the config file can set it";
+    }
+    return setting;
+}
+
+static void add_keys(struct inference *init,
+                     const struct candidates *found,
+                     const struct candidate *chosen)
+{
+    size_t options = init->settings.list.len;
+    for (size_t i = 0; i < chosen->keys.list.len; i++) {
+        const struct setting *key = &chosen->keys.list.ptr[i];
+        struct setting *setting = add_key(init, &chosen->keys, key);
+        exclude_overridden(init, found, chosen, setting);
+        find_override(init, found->wrapper, setting);
+        if (is_only_repeated(init, key)) {
+            setting->doubt = "the sections that repeat it would keep their value";
+        }
+    }
+    doubt_unselected(init, &chosen->keys);
+    check_other_files(init, found, chosen);
+    for (size_t i = 0; i < options; i++) {
+        struct setting *option = &init->settings.list.ptr[i];
+        if (option->key == NULL && !option->given
+            && count_same(&chosen->keys, option) > 0) {
+            option->excluded = "the config file has several keys of this name";
+        }
+    }
+}
+
+/* A copy in another directory would not find the files that it includes. */
+static bool includes_files(const struct settings *keys)
+{
+    for (size_t i = 0; i < keys->list.len; i++) {
+        if (meaning_has_name(&keys->list.ptr[i],
+                             "base base_config include includes extends "
+                             "inherit* parent defaults import imports")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `"./" + args.config` fails with the absolute path of a copy. */
+static bool is_prefixed(const struct inference *init, const struct setting *setting)
+{
+    char *AUTO_FREE identifier = setting_identifier(setting);
+    char *AUTO_FREE prefixed =
+        mem_printf("/(?:[\"'] *\\+ *|\\{)\\w+\\.\\Q%s\\E\\b", identifier);
+    return finds(prefixed, strbuf_str(&init->source));
+}
+
+static void use_config(struct inference *init,
+                       const struct candidates *found,
+                       const struct candidate *chosen)
+{
+    init->config = chosen->path;
+    init->config_in_place =
+        chosen->setting == GIVEN_NO_SETTING || includes_files(&chosen->keys);
+    size_t occurrences = 0;
+    for (size_t i = 0; i < found->len; i++) {
+        occurrences += found->list[i].setting == chosen->setting ? 1 : 0;
+    }
+    bool is_alone = chosen->setting != GIVEN_NO_SETTING && occurrences == 1
+                    && !init->settings.list.ptr[chosen->setting].many;
+    init->config_in_place |=
+        !is_alone || is_prefixed(init, &init->settings.list.ptr[chosen->setting]);
+    if (is_alone) {
+        init->settings.list.ptr[chosen->setting].assigned =
+            init->config_in_place ? chosen->path : "{config}";
+    }
+    add_keys(init, found, chosen);
+}
+
+/* Hugging Face's examples read a file only if it is their sole argument. */
+static void drop_options(struct inference *init)
+{
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        struct setting *setting = &init->settings.list.ptr[i];
+        if (setting_is_option(setting)) {
+            setting->form = FORM_ENTRY;
+            setting->required = false;
+            if (setting->key == NULL) {
+                setting->excluded = "the config file does not set it";
+            }
+        }
+    }
+}
+
+void config_draft_read(struct inference *init)
+{
+    struct strbuf AUTO_STRBUF wrapper = STRBUF_INIT(SOURCE_BYTES_MAX);
+    const char *script = init->program.words[init->program.len - 1];
+    if (str_ends(str_from(script), STR_LIT(".sh"))) {
+        IGNORE_ERR(fsx_read_text(script, &wrapper, NULL), "then it shows no arguments");
+    }
+    struct candidates found = { .wrapper = strbuf_str(&wrapper) };
+    find_named(init, &found);
+    const struct candidate *chosen = best_of(&found);
+    find_fixed(init, &found);
+    chosen = chosen != NULL ? chosen : best_of(&found);
+    if (chosen != NULL) {
+        use_config(init, &found, chosen);
+    }
+    if (chosen != NULL && chosen->given && init->given.list.len == 1
+        && contains_any(strbuf_str(&init->source),
+                        ".parse_json_file(|.parse_yaml_file(")
+        && init->settings.list.ptr[chosen->setting].form == FORM_POSITIONAL) {
+        drop_options(init);
+    }
+    for (size_t i = 0; i < found.len; i++) {
+        settings_fini(&found.list[i].keys);
+    }
+}
+
+/* ---- writing ---- */
+
+void config_draft_write(struct inference *init)
+{
+    struct strbuf AUTO_STRBUF set = STRBUF_INIT(YAML_BYTES_MAX);
+    struct strbuf AUTO_STRBUF added = STRBUF_INIT(YAML_BYTES_MAX);
+    struct draft *draft = &init->draft;
+    if (init->config == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *setting = &init->settings.list.ptr[i];
+        const char *key =
+            text_or(setting->key, setting->flag + strspn(setting->flag, "-"));
+        if (setting->assigned == NULL
+            || (setting->key == NULL && setting->form != FORM_ENTRY)) {
+            continue;
+        }
+        strbuf_addf(&set, "%s%s: %s", set.len > 0 ? ", " : "", draft_text(draft, key),
+                    finds("^(?:true|[0-9.]+)$", str_from(setting->assigned))
+                        ? setting->assigned
+                        : draft_text(draft, setting->assigned));
+        if (setting->key == NULL) {
+            strbuf_addf(&added, "%s%s", added.len > 0 ? ", " : "", key);
+        }
+    }
+    struct draft_row row = {
+        .name = "config",
+        .value = draft_text(draft, init->config),
+        .note = init->config_in_place ? "replaced in each trial's copy of the project"
+                                      : "each trial gets a copy with its values",
+    };
+    if (set.len > 0) {
+        row.value = draft_keep(draft, "{path: %s, %s%s%sset: {%s}}", row.value,
+                               added.len > 0 ? "new: [" : "", strbuf_cstr(&added),
+                               added.len > 0 ? "], " : "", strbuf_cstr(&set));
+        row.note = "";
+    }
+    vec_push(&draft->before_command, row);
+}

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* objective_draft.c – writes the objective, and the metric source for a metric that the
+ * program does not print. */
+#include "client/init/inference.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/text.h"
+#include "client/init/find.h"
+#include "client/init/python.h"
+#include "client/init/source_path.h"
+
+void objective_add_source(struct inference *init,
+                          const char *kind,
+                          const char *directory,
+                          const char *below)
+{
+    struct draft *draft = &init->draft;
+    size_t len = strlen(directory);
+    bool needs_slash = len > 0 && below[0] != '\0' && directory[len - 1] != '/';
+    const char *path =
+        draft_keep(draft, "%s%s%s", directory, needs_slash ? "/" : "", below);
+    vec_push(&init->metrics,
+             draft_keep(draft, "{%s: %s}", kind, draft_text(draft, path)));
+}
+
+/* Adds a source for the path that a Python expression gives; `otherwise` if it is
+ * empty. Returns false if winnow cannot read that path. */
+static bool add_expression(struct inference *init,
+                           const char *kind,
+                           struct str expression,
+                           const char *otherwise,
+                           const char *below)
+{
+    char *AUTO_FREE path = expression.len > 0 ? source_path(strbuf_str(&init->source),
+                                                            &init->settings, expression)
+                                              : mem_strdup(otherwise);
+    if (path[0] == '*' || path[0] == '/' || path[0] == '~' || strstr(path, "..") != NULL
+        || strchr(path, '$') != NULL || (path[0] == '\0' && below[0] == '\0')) {
+        return false;
+    }
+    const char *inside =
+        init->hydra_changes_directory
+            ? settings_find(&init->settings, STR_LIT("hydra.run.dir"))->assigned
+            : NULL;
+    objective_add_source(
+        init, kind,
+        inside != NULL ? draft_keep(&init->draft, "%s/%s", inside, path) : path, below);
+    return true;
+}
+
+static bool add_tensorboard(struct inference *init)
+{
+    struct str source = strbuf_str(&init->source);
+    struct str arguments = python_call(source, "SummaryWriter(");
+    if (arguments.ptr == NULL) {
+        arguments = python_call(source, "create_file_writer(");
+    }
+    struct str directory = python_argument(arguments, "log_dir", 0);
+    if (directory.len == 0) {
+        directory = python_argument(arguments, "logdir", -1);
+    }
+    return arguments.ptr != NULL
+           && add_expression(init, "tensorboard", directory, "runs", "");
+}
+
+static bool add_csv(struct inference *init)
+{
+    struct str source = strbuf_str(&init->source);
+    struct str line = { 0 };
+    while (str_split_next(&source, '\n', &line)) {
+        struct str arguments = python_call(line, "open(");
+        struct str file = python_argument(arguments, "file", 0);
+        if (!contains_any(python_string(python_argument(arguments, "mode", 1)),
+                          "w|a")) {
+            continue;
+        }
+        char *AUTO_FREE path =
+            source_path(strbuf_str(&init->source), &init->settings, file);
+        if (str_ends(str_from(path), STR_LIT(".csv"))) {
+            return add_expression(init, "csv", file, "", "");
+        }
+    }
+    return false;
+}
+
+/* For a Trainer that the script builds itself. */
+static bool add_lightning(struct inference *init)
+{
+    struct str source = strbuf_str(&init->source);
+    struct str csv = python_call(source, "CSVLogger(");
+    struct str events = python_call(source, "TensorBoardLogger(");
+    struct str trainer = python_call(source, "Trainer(");
+    if (csv.ptr != NULL) {
+        return add_expression(init, "csv", python_argument(csv, "save_dir", 0), "",
+                              "*/*/metrics.csv");
+    }
+    if (events.ptr != NULL) {
+        return add_expression(init, "tensorboard",
+                              python_argument(events, "save_dir", 0), "", "*");
+    }
+    if (str_contains(source, "WandbLogger(")) {
+        vec_push(&init->metrics, "wandb");
+        return true;
+    }
+    struct str root = python_argument(trainer, "default_root_dir", -1);
+    return python_argument(trainer, "logger", -1).len == 0
+           && add_expression(init, "tensorboard", root, "", "lightning_logs")
+           && add_expression(init, "csv", root, "", "lightning_logs/*/metrics.csv");
+}
+
+/* Returns a comment if the user must name the source. */
+static const char *add_sources(struct inference *init)
+{
+    switch (init->objective.origin) {
+    case ORIGIN_TENSORBOARD:
+        return add_tensorboard(init)
+                   ? NULL
+                   : "the metric goes to TensorBoard, but the directory is unknown or "
+                     "outside "
+                     "the project. Add `metrics: [{tensorboard: DIRECTORY}]`.";
+    case ORIGIN_CSV:
+        return add_csv(init)
+                   ? NULL
+                   : "the metric goes to a CSV file, but its path is unknown or "
+                     "outside the project. Add `metrics: [{csv: PATH}]`.";
+    case ORIGIN_LIGHTNING:
+        return add_lightning(init) ? NULL
+                                   : "the metric goes to Lightning's logger, whose "
+                                     "files were not found. Add "
+                                     "`metrics: [{csv: PATH}]` or `metrics: "
+                                     "[{tensorboard: DIRECTORY}]`.";
+    case ORIGIN_WANDB:
+        vec_push(&init->metrics, "wandb");
+        return NULL;
+    case ORIGIN_UNKNOWN:
+        return "the source names this metric, but no statement that prints or logs it "
+               "was "
+               "found. If `winnow plan FILE --try` does not show it, print it as "
+               "`NAME=VALUE`.";
+    case ORIGIN_OUTPUT:
+        if (init->objective.pattern[0] != '\0') {
+            objective_add_source(init, "pattern", init->objective.pattern, "");
+        }
+        break;
+    case ORIGIN_NR:
+        break;
+    }
+    return NULL;
+}
+
+static void write_sources(struct inference *init)
+{
+    struct strbuf AUTO_STRBUF list = STRBUF_INIT(YAML_BYTES_MAX);
+    struct draft *draft = &init->draft;
+    const char *missing = init->metrics.len == 0 ? add_sources(init) : NULL;
+    if (missing != NULL) {
+        vec_push(&draft->objective_notes, draft_keep(draft, DRAFT_CHECK "%s", missing));
+    }
+    for (size_t i = 0; i < init->metrics.len; i++) {
+        strbuf_addf(&list, "%s%s", i > 0 ? ",\n          " : "", init->metrics.ptr[i]);
+    }
+    if (list.len > 0) {
+        draft_add_key(draft, "metrics", draft_keep(draft, "[%s]", strbuf_cstr(&list)),
+                      "");
+    }
+}
+
+/* A program that keeps its best epoch ends with worse ones by design, and the return of
+ * one episode is mostly noise. */
+static const char *choose_read(const struct inference *init)
+{
+    return contains_any(
+               strbuf_str(&init->source),
+               "restore_best_weights=True|load_best_model_at_end=True|save_best_only="
+               "True|early_stopping_rounds=|.early_stopping(|load_state_dict(best")
+               ? "best"
+               : "last";
+}
+
+void objective_draft(struct inference *init)
+{
+    const struct inferred_objective *objective = &init->objective;
+    struct draft *draft = &init->draft;
+    if (objective->metric[0] == '\0') {
+        vec_push(&draft->objective_notes, DRAFT_CHECK
+                 "set the metric to optimise and its goal (min or max). `winnow "
+                 "plan FILE --try` runs one trial and shows all metrics that it "
+                 "prints.");
+        return;
+    }
+    draft->metric = draft_keep(draft, "%s", objective->metric);
+    draft->goal = objective->max ? "max" : "min";
+    draft->read = choose_read(init);
+    const char *note = draft_keep(
+        draft, "%s%s%s%s",
+        objective->sure ? "" : DRAFT_CHECK "is this the metric to optimise? ",
+        objective->others[0] != '\0' ? "The program also reports " : "",
+        objective->others, objective->others[0] != '\0' ? "." : "");
+    if (note[0] != '\0') {
+        vec_push(&draft->objective_notes, note);
+    }
+    write_sources(init);
+}

@@ -1,0 +1,434 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* search_range.c – chooses a search range for a setting. It is searched only if its
+ * name has a known meaning (meaning.h) and its type and default fit that meaning. */
+#include "client/init/search_range.h"
+
+#include <ctype.h>
+#include <math.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text.h"
+#include "client/init/distribution.h"
+#include "client/init/find.h"
+#include "client/init/meaning.h"
+#include "core/spec/spec_sections.h"
+
+enum {
+    DIGITS = 6,              /* so that 0.1 / 100 is not 0.0010000000000000002 */
+    SEARCHED_CHOICES_MAX = 6 /* longer lists have exotic entries that need packages */
+};
+
+/* ---- numbers ---- */
+
+static void put_range(const struct setting *setting,
+                      const char *kind,
+                      double low,
+                      double high,
+                      bool log,
+                      struct strbuf *out)
+{
+    low = setting->low > low ? setting->low : number_round(low, DIGITS);
+    high = fmax(low, setting->high < high ? setting->high : number_round(high, DIGITS));
+    strbuf_addf(out, "{%s: [", kind);
+    number_print(low, out);
+    strbuf_adds(out, ", ");
+    number_print(high, out);
+    strbuf_addf(out, "]%s}", log && low > 0 ? ", scale: log" : "");
+}
+
+/* Powers of two from a quarter of the default to four times the default. */
+static void put_powers(const struct setting *setting,
+                       double default_value,
+                       double divisor,
+                       struct strbuf *out)
+{
+    double values[5] = { default_value };
+    size_t len = 0;
+    for (int i = -2; i <= 2; i++) {
+        double value = floor(ldexp(default_value, i));
+        bool allowed = value >= 1 && !(value < setting->low) && !(value > setting->high)
+                       && (i == 0 || divisor == 0 || fmod(value, divisor) == 0);
+        if (allowed && (len == 0 || value != values[len - 1])) {
+            values[len++] = value;
+        }
+    }
+    strbuf_adds(out, len == 2 ? "{choice: [" : "["); /* two could be a range */
+    for (size_t i = 0; i == 0 || i < len; i++) {
+        strbuf_adds(out, i > 0 ? ", " : "");
+        number_print(values[i], out);
+    }
+    strbuf_adds(out, len == 2 ? "]}" : "]");
+}
+
+static void
+put_near_one(const struct setting *setting, double default_value, struct strbuf *out)
+{
+    if (default_value > 0.5 && default_value < 1) {
+        double gap = number_round(1 - default_value, DIGITS);
+        put_range(setting, "float", fmax(0, 1 - 5 * gap), 1 - gap / 10, false, out);
+    } else {
+        put_range(setting, "float", 0, 0.99, false, out);
+    }
+}
+
+static void put_penalty(const struct setting *setting,
+                        double default_value,
+                        double high,
+                        struct strbuf *out)
+{
+    if (default_value == 0) {
+        /* 0 is off, and has no logarithm. */
+        strbuf_adds(out, "[0, 1e-5, 1e-4, 1e-3, 1e-2]");
+    } else {
+        put_range(setting, "float", default_value / 100,
+                  fmin(default_value * 100, high), true, out);
+    }
+}
+
+static void put_count(const struct setting *setting,
+                      double default_value,
+                      double low,
+                      struct strbuf *out)
+{
+    if (setting->low < setting->high && setting->high <= 64) {
+        put_range(setting, "int", setting->low, setting->high, false, out);
+    } else if (default_value <= 16) {
+        put_range(setting, "int", low, fmax(4 * low, 2 * default_value), false, out);
+    } else {
+        put_range(setting, "int", floor(default_value / 4), 4 * default_value, true,
+                  out);
+    }
+}
+
+static void put_shape(enum shape shape,
+                      const struct setting *setting,
+                      double default_value,
+                      struct strbuf *out)
+{
+    switch (shape) {
+    case SHAPE_RATE:
+        put_range(setting, "float", default_value / 100,
+                  default_value < 1 ? fmin(default_value * 100, 1) : default_value * 10,
+                  true, out);
+        return;
+    case SHAPE_DECAY:
+    case SHAPE_PENALTY:
+        put_penalty(setting, default_value, shape == SHAPE_DECAY ? 1 : HUGE_VAL, out);
+        return;
+    case SHAPE_FACTOR:
+        put_range(setting, "float", number_round(default_value / 3, 2),
+                  default_value * 3, true, out);
+        return;
+    case SHAPE_DROP:
+        put_range(setting, "float", 0, default_value > 0.5 ? 0.9 : 0.5, false, out);
+        return;
+    case SHAPE_SHARE:
+        put_range(setting, "float", 0, 1, false, out);
+        return;
+    case SHAPE_SAMPLE:
+        put_range(setting, "float", 0.3, 1, false, out);
+        return;
+    case SHAPE_NEAR_1:
+        put_near_one(setting, default_value, out);
+        return;
+    case SHAPE_BATCH:
+    case SHAPE_WIDTH:
+        put_powers(setting, default_value,
+                   shape == SHAPE_WIDTH ? setting->multiple_of : 0, out);
+        return;
+    case SHAPE_LAYERS:
+    case SHAPE_COUNT:
+    case SHAPE_SPLIT:
+        put_count(setting, default_value, shape == SHAPE_SPLIT ? 2 : 1, out);
+        return;
+    case SHAPE_CHOICE:
+    case SHAPE_SWITCH:
+    case SHAPE_NR:
+        break;
+    }
+    UNREACHABLE();
+}
+
+/* Chooses the shape for an unknown name from the default's magnitude; SHAPE_NR if
+ * there is none. */
+static enum shape shape_of_size(double default_value, bool integer)
+{
+    if (integer) {
+        return default_value >= 1 ? SHAPE_COUNT : SHAPE_NR;
+    }
+    if (default_value >= 0.9 && default_value < 1) {
+        return SHAPE_NEAR_1;
+    }
+    if (default_value >= 0.1 && default_value < 1) {
+        return SHAPE_SHARE;
+    }
+    return default_value > 0 ? SHAPE_PENALTY : SHAPE_NR;
+}
+
+static bool is_integer_shape(enum shape shape)
+{
+    return shape >= SHAPE_BATCH && shape <= SHAPE_SPLIT;
+}
+
+/* Whether a number of this type and size can have the meaning. A default of 0 or -1
+ * often stands for "automatic". */
+static bool
+number_fits(const struct meaning *meaning, const struct setting *setting, double value)
+{
+    enum setting_type type = setting->untyped ? SETTING_ANY : setting->type;
+    if (meaning->shape >= SHAPE_CHOICE || !(value >= 0) || value > 1e9
+        || (meaning->default_max > 0 && value > meaning->default_max)) {
+        return false;
+    }
+    if (is_integer_shape(meaning->shape)) {
+        bool is_size = meaning->shape == SHAPE_BATCH || meaning->shape == SHAPE_WIDTH;
+        return type != SETTING_FLOAT && value == floor(value)
+               && value >= (is_size ? 2 : 1);
+    }
+    return type != SETTING_INT
+           && (value > 0
+               || (meaning->shape != SHAPE_RATE && meaning->shape != SHAPE_FACTOR));
+}
+
+/* Appends the range that the meaning suggests. Returns false if the setting contradicts
+ * the meaning. */
+static bool put_meant_number(const struct meaning *meaning,
+                             const struct setting *setting,
+                             struct str text,
+                             struct strbuf *out)
+{
+    double value = (double)NAN;
+    bool is_number_type =
+        setting->type == SETTING_INT || setting->type == SETTING_FLOAT;
+    if (!is_number_type && setting->type != SETTING_ANY) {
+        return false;
+    }
+    /* `null` in a config file switches a setting off. */
+    bool is_unknown =
+        text.len == 0 ? setting->required || !setting->untyped : is_number_type;
+    if (num_parse_f64(text, &value) != ERR_OK && is_unknown && meaning->typical > 0) {
+        value = meaning->typical;
+    }
+    if (!number_fits(meaning, setting, value)) {
+        return false;
+    }
+    put_shape(meaning->shape, setting, value, out);
+    return true;
+}
+
+/* Appends a range for a number of unknown meaning. Returns false if there is none. */
+static bool
+put_any_number(const struct setting *setting, struct str text, struct strbuf *out)
+{
+    double value = 0;
+    int64_t ignored = 0;
+    bool integer =
+        setting->type == SETTING_INT
+        || (setting->type == SETTING_ANY && num_parse_i64(text, &ignored) == ERR_OK);
+    if (setting->type == SETTING_TEXT
+        || meaning_has_name(setting,
+                            "*solver *type *mode *kind *method *algorithm *_id "
+                            "*index")) {
+        return false; /* an identifier, not a quantity */
+    }
+    if (setting->low < setting->high) {
+        put_range(setting, integer ? "int" : "float", setting->low, setting->high,
+                  false, out);
+        return true;
+    }
+    enum shape shape = num_parse_f64(text, &value) == ERR_OK && value <= 1e9
+                           ? shape_of_size(value, integer)
+                           : SHAPE_NR;
+    if (shape != SHAPE_NR) {
+        put_shape(shape, setting, value, out);
+    }
+    return shape != SHAPE_NR;
+}
+
+void search_range_for_number(const struct setting *setting,
+                             struct str default_value,
+                             struct strbuf *value)
+{
+    const struct meaning *meaning = meaning_find(setting);
+    if (meaning == NULL || !put_meant_number(meaning, setting, default_value, value)) {
+        strbuf_addf(value, "[%.*s]", STR_ARG(default_value));
+    }
+}
+
+/* ---- choices and lists ---- */
+
+/* Whether a trial would get the number as it is spelled here: not 025, 1e3 or 1.50. */
+static bool is_plain_number(const char *word)
+{
+    char printed[NUM_TEXT_SIZE];
+    double number = 0;
+    return num_parse_f64(str_from(word), &number) == ERR_OK
+           && num_format_f64(number, printed) > 0 && strcmp(printed, word) == 0;
+}
+
+/* As YAML that reads back as the same word. */
+static void put_word(const char *word, struct strbuf *out)
+{
+    if (is_plain_number(word)) {
+        strbuf_adds(out, word);
+    } else {
+        spec_print_text(word, out);
+    }
+}
+
+static void put_choices(const struct setting *setting, struct strbuf *out)
+{
+    /* Two numbers could be a range. */
+    bool range = setting->choices_len == 2 && is_plain_number(setting->choices[0])
+                 && is_plain_number(setting->choices[1]);
+    strbuf_adds(out, range ? "{choice: [" : "[");
+    for (size_t i = 0; i < setting->choices_len; i++) {
+        strbuf_adds(out, i > 0 ? ", " : "");
+        put_word(setting->choices[i], out);
+    }
+    strbuf_adds(out, range ? "]}" : "]");
+}
+
+/* Uses the program's spelling; YAML booleans would be passed as `true` and `false`. */
+static void put_boolean(const struct setting *setting, struct strbuf *out)
+{
+    bool python = setting->form != FORM_SWITCH && setting->form != FORM_ENTRY
+                  && setting->key == NULL && setting->default_value != NULL
+                  && isupper((unsigned char)setting->default_value[0]);
+    strbuf_adds(out, python ? "[\"False\", \"True\"]" : "[false, true]");
+}
+
+/* For a list of sizes, the choices are the list halved, unchanged and doubled. */
+static bool put_list(struct str default_value, struct strbuf *out)
+{
+    bool bare =
+        default_value.ptr[0] != '['; /* a string with commas, which needs quotes */
+    struct str parts[16];
+    size_t len = setting_parts(default_value, parts, ARRAY_LEN(parts));
+    int64_t size = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (num_parse_i64(parts[i], &size) != ERR_OK || size < 2) {
+            return false;
+        }
+    }
+    for (int shift = -1; len > 0 && shift <= 1; shift++) {
+        strbuf_adds(out, shift < 0 ? "[" : ", ");
+        for (size_t i = 0; i < len; i++) {
+            IGNORE_ERR(num_parse_i64(parts[i], &size), "read above");
+            strbuf_adds(out, i > 0 ? "," : bare ? "\"" : "[");
+            number_print(floor(ldexp((double)size, shift)), out);
+        }
+        strbuf_addc(out, bare ? '"' : ']');
+    }
+    strbuf_adds(out, len > 0 ? "]" : "");
+    return len > 0;
+}
+
+/* ---- the decision ---- */
+
+static bool is_boolean(const struct setting *setting)
+{
+    return setting->form == FORM_SWITCH || setting->type == SETTING_BOOL;
+}
+
+/* Appends all values of a setting that has few. Returns false for other settings. */
+static bool put_all_values(const struct setting *setting, struct strbuf *out)
+{
+    if (setting->form == FORM_SWITCH && setting->off != NULL) {
+        strbuf_addf(out, "[%s, %s]", setting->flag, setting->off);
+    } else if (is_boolean(setting)) {
+        put_boolean(setting, out);
+    } else if (setting->choices_len > 1) {
+        put_choices(setting, out);
+    }
+    return out->len > 0;
+}
+
+static bool put_meant(const struct meaning *meaning,
+                      const struct setting *setting,
+                      struct strbuf *out)
+{
+    struct str text = str_from(setting->default_value);
+    if (is_boolean(setting) || setting->choices_len > 1) {
+        double number = 0;
+        bool fits = is_boolean(setting) ? meaning->shape == SHAPE_SWITCH
+                    : num_parse_f64(str_from(setting->choices[0]), &number) == ERR_OK
+                        ? meaning->shape != SHAPE_SWITCH
+                        : meaning->shape == SHAPE_CHOICE;
+        return fits && put_all_values(setting, out);
+    }
+    if (meaning->shape == SHAPE_WIDTH && finds("^\\[|^[0-9]+(?:,[0-9]+)+$", text)) {
+        return put_list(text, out);
+    }
+    return put_meant_number(meaning, setting, text, out);
+}
+
+static struct range_choice decline(const char *why, const struct strbuf *value)
+{
+    return (struct range_choice){ .kind = value->len > 0 ? RANGE_OFFER : RANGE_SKIP,
+                                  .why = why };
+}
+
+/* Why no value of the setting could be searched, whatever it means; NULL if one can. */
+static const char *find_obstacle(const struct setting *setting)
+{
+    if (setting->excluded != NULL) {
+        return setting->excluded;
+    }
+    if (setting->no_effect && setting->off == NULL) {
+        return "has no effect: it sets the default value";
+    }
+    return setting->always_true ? "every value is parsed as true, even `False`" : NULL;
+}
+
+static struct range_choice choose_meant(const struct meaning *meaning,
+                                        const struct setting *setting,
+                                        struct strbuf *value)
+{
+    const struct range_choice search = { .kind = RANGE_SEARCH,
+                                         .priority = meaning->priority };
+    if (setting->many) {
+        return meaning->why == NULL && setting->doubt == NULL
+                       && meaning->shape == SHAPE_WIDTH
+                   ? search /* see search_range_for_number */
+                   : decline("takes several values", value);
+    }
+    if (!put_meant(meaning, setting, value)) {
+        const char *why = meaning->shape == SHAPE_CHOICE ? "its choices are unknown"
+                          : setting->default_value == NULL
+                              ? "its default is unknown"
+                              : "its type or default does not fit its name";
+        if (!put_all_values(setting, value)) {
+            put_any_number(setting, str_from(setting->default_value), value);
+        }
+        return decline(text_or(meaning->why, why), value);
+    }
+    const char *why = text_or(setting->doubt, meaning->why);
+    if (why != NULL || setting->choices_len > SEARCHED_CHOICES_MAX) {
+        return decline(text_or(why, "too many choices; keep a few"), value);
+    }
+    return search;
+}
+
+struct range_choice search_range_choose(const struct setting *setting,
+                                        struct strbuf *value)
+{
+    if (meaning_is_builtin(setting)) {
+        return (struct range_choice){ .kind = RANGE_HIDE };
+    }
+    const struct meaning *meaning = meaning_find(setting);
+    const char *why =
+        meaning == NULL || meaning->why != NULL ? meaning_excluded(setting) : NULL;
+    why = text_or(find_obstacle(setting), why);
+    if (why != NULL) {
+        return decline(why, value);
+    }
+    if (meaning != NULL) {
+        return choose_meant(meaning, setting, value);
+    }
+    if (!setting->many && !put_all_values(setting, value)) {
+        put_any_number(setting, str_from(setting->default_value), value);
+    }
+    return decline(text_or(setting->doubt, "not a known hyperparameter"), value);
+}

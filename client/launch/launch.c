@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* launch.c – reads and writes the launch files of a home. */
+#include "client/launch/launch.h"
+
+#include <string.h>
+
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
+#include "store/home_place.h"
+#include "store/journal/directory.h"
+#include "store/shared_home.h"
+
+#define FILE_NAME "launch.json"
+
+#define SWEEPS_DIR "launches"
+
+static bool read_file(const char *home, const char *name, struct launch *out)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    AUTO_FREE char *path = fsx_path_join(home, name);
+    AUTO_FREE char *around = home_project_root(home);
+    *out = (struct launch){ .json = NULL };
+    if (home_is_shared(home)) {
+        network_fs_refresh(home);
+        network_fs_refresh(path); /* a cached size would cut the new text short */
+    }
+    if (fsx_read_file(path, &text, NULL) != ERR_OK
+        || json_parse(strbuf_cstr(&text), text.len, &out->json, NULL) != ERR_OK) {
+        return false;
+    }
+    if (around != NULL && json_is_object(out->json)
+        && json_object_get(out->json, "directory") == NULL) {
+        json_put_str(out->json, "directory", around);
+    }
+    struct err err = { 0 };
+    struct json_reader r = json_reader(out->json, &err);
+    out->sweep_id = json_read_str(&r, "sweep_id");
+    out->sweep_name = json_read_str(&r, "sweep_name");
+    json_read_opt_array(&r, "command", &out->command);
+    out->directory = json_read_str(&r, "directory");
+    json_read_opt_str(&r, "first_pool", &out->first_pool);
+    json_read_opt_str(&r, "pool", &out->pool);
+    json_read_opt_str(&r, "listen", &out->listen);
+    json_read_opt_str(&r, "http", &out->http);
+    out->artifact_quota_bytes = json_read_i64(&r, "artifact_quota_bytes");
+    out->log_limit_bytes = json_read_i64(&r, "log_limit_bytes");
+    out->log_age_ms = json_read_i64(&r, "log_age_ms");
+    out->detached = json_read_bool(&r, "detached");
+    json_read_opt_str(&r, "job_pool", &out->job_pool);
+    json_read_opt_u32(&r, "job_number", &out->job_number);
+    json_read_opt_u32(&r, "job_starts", &out->job_starts);
+    json_read_opt_u32(&r, "job_yields", &out->job_yields);
+    json_read_opt_str(&r, "halted", &out->halted);
+    if (r.code != ERR_OK) {
+        launch_fini(out);
+    }
+    return r.code == ERR_OK;
+}
+
+bool launch_read(const char *home, struct launch *out)
+{
+    *out = (struct launch){ .json = NULL };
+    return !home_is_unadopted_copy(home) && read_file(home, FILE_NAME, out);
+}
+
+bool launch_is_any(const char *home)
+{
+    AUTO_FREE char *dir = fsx_path_join(home, SWEEPS_DIR);
+    return fsx_exists(dir);
+}
+
+bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *out)
+{
+    AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
+    return read_file(home, name, out);
+}
+
+/* The directory around the home is not stored, so that both can be moved together. */
+static enum err_code write_file(const char *home,
+                                const char *name,
+                                const struct launch *launch,
+                                struct err *err)
+{
+    AUTO_FREE char *around = home_project_root(home);
+    AUTO_JSON json_t *object = json_object_with("sweep_id", launch->sweep_id);
+    json_put_str(object, "sweep_name", launch->sweep_name);
+    if (launch->command != NULL) {
+        json_put(object, "command", json_deep_copy(launch->command));
+    }
+    if (around == NULL || strcmp(around, launch->directory) != 0) {
+        json_put_str(object, "directory", launch->directory);
+    }
+    json_put_optional(object, "first_pool", launch->first_pool);
+    json_put_optional(object, "pool", launch->pool);
+    json_put_optional(object, "listen", launch->listen);
+    json_put_optional(object, "http", launch->http);
+    json_put_i64(object, "artifact_quota_bytes", launch->artifact_quota_bytes);
+    json_put_i64(object, "log_limit_bytes", launch->log_limit_bytes);
+    json_put_i64(object, "log_age_ms", launch->log_age_ms);
+    json_put_bool(object, "detached", launch->detached);
+    json_put_optional(object, "job_pool", launch->job_pool);
+    json_put_i64(object, "job_number", launch->job_number);
+    json_put_i64(object, "job_starts", launch->job_starts);
+    json_put_i64(object, "job_yields", launch->job_yields);
+    json_put_optional(object, "halted", launch->halted);
+    AUTO_FREE char *text = json_dump_line(object);
+    AUTO_FREE char *path = fsx_path_join(home, name);
+    return fsx_write_atomic(path, text, strlen(text), 0600, err);
+}
+
+enum err_code
+launch_write(const char *home, const struct launch *launch, struct err *err)
+{
+    return write_file(home, FILE_NAME, launch, err);
+}
+
+enum err_code launch_record(const char *home,
+                            const char *sweep_id,
+                            const struct launch *launch,
+                            struct err *err)
+{
+    AUTO_FREE char *dir = fsx_path_join(home, SWEEPS_DIR);
+    AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
+    enum err_code code = fsx_mkdirs(dir, 0700, err);
+    code = code == ERR_OK ? write_file(home, name, launch, err) : code;
+    return code == ERR_OK ? launch_write(home, launch, err) : code;
+}
+
+struct copy {
+    const char *home, *to;
+    enum err_code code;
+    struct err *err;
+};
+
+static void copy_launch(void *ctx, const char *dir, const char *sweep_id)
+{
+    struct copy *copy = ctx;
+    AUTO_LAUNCH struct launch launch;
+    UNUSED(dir);
+    if (launch_read_sweep(copy->home, sweep_id, &launch) && copy->code == ERR_OK) {
+        AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
+        copy->code = write_file(copy->to, name, &launch, copy->err);
+    }
+}
+
+enum err_code launch_copy_all(const char *home, const char *to, struct err *err)
+{
+    if (!launch_is_any(home)) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *from = fsx_path_join(home, SWEEPS_DIR);
+    AUTO_FREE char *dir = fsx_path_join(to, SWEEPS_DIR);
+    struct copy copy = { home, to, fsx_mkdirs(dir, 0700, err), err };
+    enum err_code code = directory_each(from, copy_launch, &copy, err);
+    return code == ERR_OK ? copy.code : code;
+}
+
+char *launch_resume_command(const struct launch *launch, const char *sweep_name)
+{
+    return launch->command != NULL
+               ? mem_printf("the same winnow %s --detach command",
+                            json_string_value(json_array_get(launch->command, 0)))
+               : mem_printf("winnow resume %s --detach", sweep_name);
+}
+
+void launch_fini(struct launch *launch)
+{
+    json_cleanup(&launch->json);
+    *launch = (struct launch){ .json = NULL };
+}

@@ -1,0 +1,320 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* saved_files.c – compares a trial's directories before and after its program ran. That
+ * needs no clock, and leaves out what winnow itself prepared. A copy of an input file
+ * is left out too, because it shows nothing about the values that the program used.
+ *
+ * _GNU_SOURCE for O_NOATIME and memmem. */
+#define _GNU_SOURCE
+#include "client/plan/saved_files.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "analysis/checks/command_usage.h"
+#include "analysis/checks/words.h"
+#include "base/json_reader.h"
+#include "base/mem.h"
+#include "base/sys/dir.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+#include "base/vec.h"
+#include "core/spec/spec_config.h"
+
+#define FILE_BYTES_MAX ((size_t)1024 * 1024)
+#define FILES_MAX      64u
+#define DEPTH_MAX      10u
+/* A larger directory holds data, and the rest of it is skipped. */
+#define DIRECTORY_ENTRIES_MAX 5000u
+#define ENTRIES_MAX           200000u
+
+struct saved_file {
+    char *path; /* relative to its directory */
+    struct strbuf bytes;
+};
+
+struct saved_files {
+    struct trial_observer observer;
+    const struct sweep_spec *spec;
+    json_t *stamps;       /* absolute path → its state before the program started */
+    VEC(uint64_t) inputs; /* hashes of the input files */
+    char *merged;         /* text of the trial's `config` file; NULL: none */
+    VEC(struct saved_file) saved;
+};
+
+static bool is_settings_path(struct str path)
+{
+    size_t dot = path.len;
+    while (dot > 0 && path.ptr[dot - 1] != '.') {
+        dot--;
+    }
+    return dot > 0 && words_has("yaml yml json toml", str_sub(path, dot, path.len));
+}
+
+json_t *input_files(const struct sweep_spec *spec)
+{
+    AUTO_FREE char *command = command_usage_text(spec->command);
+    struct str rest = str_from(command);
+    struct str token;
+    json_t *paths = json_array();
+    if (spec->config != NULL) {
+        json_push(paths, json_utf8(spec->config->path));
+    }
+    while (command_usage_next_token(&rest, &token)) {
+        if (is_settings_path(token)) {
+            AUTO_FREE char *path = mem_strndup(token.ptr, token.len);
+            json_push(paths, json_utf8(path));
+        }
+    }
+    return paths;
+}
+
+bool input_file_read(const char *directory, const char *path, struct strbuf *out)
+{
+    AUTO_FREE char *full = fsx_path_join(directory, path);
+    struct stat status;
+    if (stat(full, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return false;
+    }
+    /* The agent detects by the access time whether the program reads its config file.
+     */
+    int flags = O_RDONLY | O_CLOEXEC | (status.st_uid == geteuid() ? O_NOATIME : 0);
+    AUTO_FD int fd = open(full, flags);
+    return fd >= 0 && fsx_read_text_fd(fd, full, out, NULL) == ERR_OK;
+}
+
+static void
+add_input(struct saved_files *files, const char *directory, const char *path)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(FILE_BYTES_MAX);
+    if (!input_file_read(directory, path, &bytes)) {
+        return;
+    }
+    vec_push(&files->inputs, str_hash64(strbuf_str(&bytes)));
+    /* With {config}, the base file is found first, and then the merged one. */
+    const struct config_spec *config = files->spec->config;
+    if (config != NULL
+        && strcmp(text_base_name(path), text_base_name(config->path)) == 0) {
+        mem_free(files->merged);
+        files->merged = strbuf_take(&bytes);
+    }
+}
+
+static bool is_input(const struct saved_files *files, struct str bytes)
+{
+    uint64_t hash = str_hash64(bytes);
+    for (size_t i = 0; i < files->inputs.len; i++) {
+        if (files->inputs.ptr[i] == hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- searching a directory ---- */
+
+enum pass {
+    PASS_INPUTS, /* before the start, where all files are winnow's */
+    PASS_STAMPS, /* before the start */
+    PASS_COLLECT
+};
+
+struct search {
+    struct saved_files *files;
+    const char *root;
+    enum pass pass;
+    size_t entries;
+    json_t *queue; /* directories, relative to the root */
+};
+
+static char *stamp_of(const struct stat *status)
+{
+    return mem_printf("%llu %lld %lld.%ld", (unsigned long long)status->st_ino,
+                      (long long)status->st_size, (long long)status->st_ctim.tv_sec,
+                      status->st_ctim.tv_nsec);
+}
+
+static void collect_file(struct search *search, const char *path)
+{
+    struct saved_files *files = search->files;
+    struct saved_file file = { .bytes = STRBUF_INIT(FILE_BYTES_MAX) };
+    if (files->saved.len < FILES_MAX && input_file_read(search->root, path, &file.bytes)
+        && !is_input(files, strbuf_str(&file.bytes))) {
+        file.path = mem_strdup(path);
+        vec_push(&files->saved, file);
+    } else {
+        strbuf_fini(&file.bytes);
+    }
+}
+
+static void
+visit_file(struct search *search, const char *path, const struct stat *status)
+{
+    if (search->pass == PASS_INPUTS) {
+        add_input(search->files, search->root, path);
+    }
+    if (!delivery_wants_file(path)) {
+        return;
+    }
+    AUTO_FREE char *full = fsx_path_join(search->root, path);
+    AUTO_FREE char *stamp = stamp_of(status);
+    if (search->pass != PASS_COLLECT) {
+        json_put_str(search->files->stamps, full, stamp);
+    } else if (strcmp(json_text(search->files->stamps, full), stamp) != 0) {
+        collect_file(search, path);
+    }
+}
+
+/* Homes hold the files of other trials, and environments those of packages. */
+static bool is_skipped(const struct dir *dir)
+{
+    static const char *const markers[] = { "store.db", "pyvenv.cfg", "conda-meta" };
+    for (size_t i = 0; i < ARRAY_LEN(markers); i++) {
+        AUTO_FREE char *path = fsx_path_join(dir->name, markers[i]);
+        struct stat status;
+        if (fstatat(dir->fd, path, &status, AT_SYMLINK_NOFOLLOW) == 0) {
+            return true;
+        }
+    }
+    return words_has(".git .winnow __pycache__ node_modules site-packages",
+                     str_from(dir->name));
+}
+
+static size_t depth_of(const char *path)
+{
+    size_t depth = 0;
+    for (const char *at = path; *at != '\0'; at++) {
+        depth += *at == '/';
+    }
+    return depth;
+}
+
+static void visit_directory(struct search *search, const char *relative)
+{
+    AUTO_FREE char *full = fsx_path_join(search->root, relative);
+    AUTO_DIR struct dir dir = dir_open(full);
+    for (size_t n = 0; n < DIRECTORY_ENTRIES_MAX && dir_next(&dir); n++) {
+        AUTO_FREE char *path = relative[0] != '\0' ? fsx_path_join(relative, dir.name)
+                                                   : mem_strdup(dir.name);
+        struct stat status;
+        search->entries++;
+        if (!str_is_utf8(str_from(full)) || !str_is_utf8(str_from(path))
+            || fstatat(dir.fd, dir.name, &status, AT_SYMLINK_NOFOLLOW) != 0) {
+            continue;
+        }
+        if (S_ISREG(status.st_mode)) {
+            visit_file(search, path, &status);
+        } else if (S_ISDIR(status.st_mode) && depth_of(path) < DEPTH_MAX
+                   && !is_skipped(&dir)) {
+            json_push(search->queue, json_string(path));
+        }
+    }
+}
+
+/* Breadth first, so that a large data set does not use up the limit before the results.
+ */
+static void search_tree(struct saved_files *files, const char *root, enum pass pass)
+{
+    AUTO_JSON json_t *queue = json_array();
+    struct search search = {
+        .files = files, .root = root, .pass = pass, .queue = queue
+    };
+    if (root != NULL) {
+        json_push(queue, json_string(""));
+    }
+    for (size_t i = 0; i < json_array_size(queue) && search.entries < ENTRIES_MAX;
+         i++) {
+        visit_directory(&search, json_string_value(json_array_get(queue, i)));
+    }
+}
+
+/* ---- the observer ---- */
+
+static void on_starting(void *ctx, const struct trial_directories *directories)
+{
+    struct saved_files *files = ctx;
+    AUTO_JSON json_t *paths = input_files(files->spec);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        add_input(files, directories->work,
+                  json_string_value(json_array_get(paths, i)));
+    }
+    search_tree(files, directories->scratch, PASS_INPUTS);
+    search_tree(files, directories->work, PASS_STAMPS);
+    search_tree(files, directories->checkpoint, PASS_STAMPS);
+}
+
+static void on_exited(void *ctx, const struct trial_directories *directories)
+{
+    search_tree(ctx, directories->work, PASS_COLLECT);
+    search_tree(ctx, directories->scratch, PASS_COLLECT);
+    search_tree(ctx, directories->checkpoint, PASS_COLLECT);
+}
+
+struct saved_files *saved_files_create(const struct sweep_spec *spec)
+{
+    struct saved_files *files = mem_alloc(sizeof *files);
+    files->observer = (struct trial_observer){ on_starting, on_exited, files };
+    files->spec = spec;
+    files->stamps = json_object();
+    return files;
+}
+
+void saved_files_destroy(struct saved_files *files)
+{
+    if (files == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < files->saved.len; i++) {
+        mem_free(files->saved.ptr[i].path);
+        strbuf_fini(&files->saved.ptr[i].bytes);
+    }
+    vec_fini(&files->saved);
+    vec_fini(&files->inputs);
+    mem_free(files->merged);
+    json_decref(files->stamps);
+    mem_free(files);
+}
+
+const struct trial_observer *saved_files_observer(const struct saved_files *files)
+{
+    return &files->observer;
+}
+
+static void add_lines(struct str text, struct strbuf *out)
+{
+    struct str line;
+    while (words_next_line(&text, &line)) {
+        strbuf_add_str(out, line);
+        strbuf_addc(out, '\n');
+    }
+}
+
+void saved_files_omit_config(const struct saved_files *files,
+                             struct str output,
+                             struct strbuf *out)
+{
+    /* Output from a terminal, and files from Windows, have CRLF. */
+    AUTO_STRBUF struct strbuf config = STRBUF_INIT(FILE_BYTES_MAX + 1);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(output.len + 1);
+    add_lines(str_trim(str_from(files->merged)), &config);
+    add_lines(output, &text);
+    struct str rest = strbuf_str(&text);
+    const char *found = NULL;
+    while (config.len > 0
+           && (found = memmem(rest.ptr, rest.len, config.ptr, config.len)) != NULL) {
+        size_t at = (size_t)(found - rest.ptr);
+        strbuf_add_str(out, str_sub(rest, 0, at));
+        strbuf_addc(out, '\n');
+        rest = str_sub(rest, at + config.len, rest.len);
+    }
+    strbuf_add_str(out, rest);
+}
+
+void saved_files_deliver(const struct saved_files *files, struct delivery *delivery)
+{
+    for (size_t i = 0; i < files->saved.len; i++) {
+        const struct saved_file *file = &files->saved.ptr[i];
+        delivery_read_file(delivery, file->path, strbuf_str(&file->bytes));
+    }
+}

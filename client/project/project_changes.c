@@ -1,0 +1,394 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* project_changes.c – compares a sweep's directory with its packages.
+ *
+ * Trials write into that directory too, and the package may hold their first outputs.
+ * So code always counts, configuration files count if they are included or changed
+ * after the last trial ended, and other files do not. */
+#include "client/project/project_changes.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "agent/prepare/prepare_config.h"
+#include "base/json_reader.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/shell_word.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+#include "base/yaml.h"
+#include "client/connection/where.h"
+#include "client/project/shell_environment.h"
+#include "core/spec/spec_config.h"
+#include "package/manifest.h"
+#include "package/show.h"
+
+#define NAMES_SHOWN_MAX 3
+
+struct stored {
+    json_t *sweep, *revisions;
+    json_t *changed;   /* its keys are paths */
+    bool only_command; /* compare only the scripts that the command names */
+    bool is_imported;  /* Python imports from a compared directory by its path */
+    bool lacks_files;  /* a compared revision's package omits files, or it has none */
+};
+
+/* A revision whose trials run in a directory. */
+struct version {
+    struct yaml_node *file;
+    char *directory;
+    char *package; /* path; NULL: none */
+    int64_t since_ms;
+};
+
+static void stored_fini(struct stored *stored)
+{
+    json_decref(stored->sweep);
+    json_decref(stored->revisions);
+    json_decref(stored->changed);
+}
+
+static bool stored_read(const char *home, const char *sweep, struct stored *stored)
+{
+    const struct where where = { .home = home };
+    AUTO_LOOK struct look *look = NULL;
+    struct err err = { 0 };
+    stored->changed = json_object();
+    return look_open(&where, &look, &err) == ERR_OK
+           && look_ask(look, "show", "ref", sweep, &stored->sweep, &err) == ERR_OK
+           && look_ask(look, "revisions", "sweep", sweep, &stored->revisions, &err)
+                  == ERR_OK;
+}
+
+/* The time of the revision that was current at `ms`. */
+static int64_t revision_time_at(const struct stored *stored, int64_t ms)
+{
+    int64_t found = 0;
+    for (size_t i = 0; i < json_array_size(stored->revisions); i++) {
+        int64_t time = json_int(json_array_get(stored->revisions, i), "time");
+        found = time <= ms && time > found ? time : found;
+    }
+    return found;
+}
+
+static void version_fini(struct version *version)
+{
+    yaml_free(version->file);
+    mem_free(version->directory);
+    mem_free(version->package);
+}
+
+static bool version_read(const char *home,
+                         const struct stored *stored,
+                         const json_t *revision,
+                         struct version *version)
+{
+    static const struct yaml_node none = { .kind = YAML_MAP };
+    const char *text = json_text(revision, "text");
+    struct blob_hash hash;
+    if (yaml_parse(text, strlen(text), "", &version->file, NULL) != ERR_OK) {
+        return false;
+    }
+    const struct yaml_node *project = yaml_get(version->file, "project");
+    project = project != NULL ? project : &none;
+    const struct yaml_node *path = yaml_get(project, "path");
+    version->directory = fsx_path_join(json_text(stored->sweep, "directory"),
+                                       path != NULL ? text_or(path->text, ".") : ".");
+    if (blob_hash_parse(str_from(json_text(revision, "project")), &hash)) {
+        AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
+        version->package = blob_path(blobs, &hash);
+    }
+    return yaml_get(project, "git") == NULL && yaml_get(project, "archive") == NULL
+           && fsx_is_dir(version->directory);
+}
+
+/* ---- files ---- */
+
+static bool is_code(const char *path)
+{
+    static const char *const endings[] = { ".py", ".pyx", ".sh",  ".bash", ".R",  ".r",
+                                           ".jl", ".m",   ".lua", ".pl",   ".rb", ".js",
+                                           ".ts", ".jar", ".so",  ".ipynb" };
+    const char *ending = strrchr(path, '.');
+    return ending != NULL && text_is_one_of(ending, endings, ARRAY_LEN(endings));
+}
+
+/* Sweep files are left out: their changes are compared key by key elsewhere. */
+static bool is_configuration(const char *path)
+{
+    static const char *const endings[] = { ".yaml", ".yml", ".json", ".toml",
+                                           ".ini",  ".cfg", ".conf", ".gin" };
+    const char *ending = strrchr(path, '.');
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_YAML struct yaml_node *root = NULL;
+    return ending != NULL && text_is_one_of(ending, endings, ARRAY_LEN(endings))
+           && !(fsx_read_text(path, &text, NULL) == ERR_OK
+                && yaml_parse(strbuf_cstr(&text), text.len, "", &root, NULL) == ERR_OK
+                && yaml_get(root, "sweep") != NULL
+                && yaml_get(root, "objective") != NULL);
+}
+
+/* A YAML file that the base file of `config` names is an input, whenever it changed. */
+static bool
+is_included(const struct version *version, const char *base, const char *path)
+{
+    AUTO_STRBUF struct strbuf text = { 0 };
+    struct blob_hash hash;
+    struct err err = { 0 };
+    return base != NULL
+           && (str_ends(str_from(path), STR_LIT(".yaml"))
+               || str_ends(str_from(path), STR_LIT(".yml")))
+           && config_base_read(version->directory, base, &text, &hash, &err) == ERR_OK
+           && strstr(strbuf_cstr(&text), text_base_name(path)) != NULL;
+}
+
+/* Unlike the modification time, this one is not carried along by mv or cp -p. */
+static int64_t change_ms(const struct stat *status)
+{
+    return (int64_t)status->st_ctim.tv_sec * 1000 + status->st_ctim.tv_nsec / 1000000;
+}
+
+static bool has_changed(const struct stored *stored,
+                        const struct version *version,
+                        const struct manifest_entry *entry)
+{
+    AUTO_FREE char *path = fsx_path_join(version->directory, entry->path);
+    const char *base = spec_config_path(version->file);
+    bool code = is_code(entry->path)
+                || (entry->executable && strchr(text_base_name(path), '.') == NULL);
+    struct stat status;
+    struct blob_hash hash;
+    uint64_t size = 0;
+    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return code;
+    }
+    if (base != NULL && str_starts(str_from(base), STR_LIT("./"))) {
+        base += strlen("./");
+    }
+    if (change_ms(&status) <= version->since_ms
+        || strcmp(entry->path, text_or(base, "")) == 0) {
+        return false;
+    }
+    int64_t last_end_ms = json_int(stored->sweep, "last_end_time");
+    bool is_late = last_end_ms > 0 && change_ms(&status) > last_end_ms;
+    return (code
+            || (is_late ? is_configuration(path) : is_included(version, base, path)))
+           && blob_of_file(path, &hash, &size, NULL) == ERR_OK
+           && !blob_hash_eq(&hash, &entry->hash);
+}
+
+/* Without a package, only the times of the scripts in the command can tell. */
+static void compare_words(const struct stored *stored,
+                          const struct version *version,
+                          const char *words)
+{
+    struct str rest = str_from(words);
+    struct str word;
+    while (str_split_next(&rest, ' ', &word)) {
+        word = str_trim(word);
+        AUTO_FREE char *name = mem_strndup(word.ptr, word.len);
+        AUTO_FREE char *path = fsx_path_join(version->directory, name);
+        struct stat status;
+        if (is_code(name) && stat(path, &status) == 0
+            && change_ms(&status) > version->since_ms) {
+            json_put_bool(stored->changed, name, true);
+        }
+    }
+}
+
+static void compare(struct stored *stored, const struct version *version)
+{
+    CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
+    const struct yaml_node *command = yaml_get(version->file, "command");
+    struct err err = { 0 };
+    AUTO_FREE char *ignore_file = fsx_path_join(version->directory, ".winnowignore");
+    bool has_manifest =
+        !stored->only_command && version->package != NULL
+        && manifest_read_package(version->package, &manifest, &err) == ERR_OK;
+    stored->is_imported |= shell_environment_imports(version->directory);
+    stored->lacks_files |=
+        !has_manifest
+        || (fsx_exists(ignore_file) && manifest.left_out.entries.len == 0);
+    if (has_manifest) {
+        for (size_t i = 0; i < manifest.entries.len; i++) {
+            const struct manifest_entry *entry = &manifest.entries.ptr[i];
+            if (entry->kind == PACKAGE_FILE && has_changed(stored, version, entry)) {
+                json_put_bool(stored->changed, show_path(entry->path).text, true);
+            }
+        }
+    } else if (command != NULL) {
+        compare_words(stored, version, text_or(command->text, ""));
+        for (size_t i = 0; command->kind == YAML_SEQ && i < command->len; i++) {
+            compare_words(stored, version, text_or(command->items[i]->text, ""));
+        }
+    }
+}
+
+static char *list_names(json_t *names)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    size_t len = json_object_size(names);
+    void *at = json_object_iter(names);
+    for (size_t i = 0; at != NULL && i < NAMES_SHOWN_MAX; i++) {
+        strbuf_addf(&text, "%s'%s'", i > 0 ? ", " : "", json_object_iter_key(at));
+        at = json_object_iter_next(names, at);
+    }
+    if (len > NAMES_SHOWN_MAX) {
+        strbuf_addf(&text, " and %zu more", len - NAMES_SHOWN_MAX);
+    }
+    return len > 0 ? strbuf_take(&text) : NULL;
+}
+
+static char *list_changes(const char *home,
+                          const char *sweep,
+                          int64_t since_ms,
+                          struct stored *stored)
+{
+    if (!stored_read(home, sweep, stored)) {
+        return NULL;
+    }
+    int64_t oldest = revision_time_at(stored, since_ms);
+    /* An edit of single keys keeps the package, so it does not accept a change. */
+    int64_t since = since_ms != PROJECT_LAST_REVISION            ? since_ms
+                    : json_str(stored->sweep, "project") == NULL ? oldest
+                                                                 : 0;
+    const char *compared = NULL;
+    for (size_t i = 0; i < json_array_size(stored->revisions); i++) {
+        const json_t *revision = json_array_get(stored->revisions, i);
+        const char *package = json_text(revision, "project");
+        CLEANUP(version_fini) struct version version = { .since_ms = since };
+        if (json_int(revision, "time") >= oldest
+            && (compared == NULL || strcmp(compared, package) != 0)
+            && version_read(home, stored, revision, &version)) {
+            compare(stored, &version);
+            compared = package;
+        }
+    }
+    return list_names(stored->changed);
+}
+
+char *project_changed_files(const char *home, const char *sweep, int64_t since_ms)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    return list_changes(home, sweep, since_ms, &stored);
+}
+
+char *project_changed_scripts(const char *home, const char *sweep, int64_t since_ms)
+{
+    CLEANUP(stored_fini) struct stored stored = { .only_command = true };
+    return list_changes(home, sweep, since_ms, &stored);
+}
+
+bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms)
+{
+    CLEANUP(stored_fini) struct stored later = { .sweep = NULL };
+    CLEANUP(stored_fini) struct stored ever = { .sweep = NULL };
+    mem_free(list_changes(home, sweep, since_ms, &later));
+    mem_free(list_changes(home, sweep, PROJECT_LAST_REVISION, &ever));
+    const json_t *tags = json_object_get(later.sweep, "tags");
+    bool changed_earlier =
+        json_object_size(ever.changed) > json_object_size(later.changed)
+        || json_str(tags, TAG_PROJECT_CHANGED) != NULL;
+    return later.sweep != NULL && !later.lacks_files && !later.is_imported
+           && !changed_earlier;
+}
+
+static const char *consequence(enum project_use use, bool is_imported)
+{
+    if (use == PROJECT_UNUSED) {
+        return "but the sweep has ended, so nothing ran";
+    }
+    if (use == PROJECT_IN_PLACE) {
+        return "and later runs use the changed files";
+    }
+    return is_imported
+               ? "and trials mix the sweep's snapshot with changed modules that "
+                 "they import through PYTHONPATH or an editable installation"
+               : "and the sweep keeps using its snapshot";
+}
+
+char *project_change_warning(const char *home,
+                             const char *sweep,
+                             enum project_use use,
+                             bool *affects_trials_out)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    AUTO_FREE char *files = list_changes(home, sweep, PROJECT_LAST_REVISION, &stored);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    if (files == NULL) {
+        return NULL;
+    }
+    if (use == PROJECT_SNAPSHOT && json_str(stored.sweep, "project") == NULL) {
+        use = PROJECT_IN_PLACE; /* package: false */
+    }
+    strbuf_addf(&text, "the project has changed since the sweep started (%s), %s; ",
+                files, consequence(use, stored.is_imported));
+    if (use == PROJECT_SNAPSHOT) {
+        strbuf_adds(&text, "adopt the change with winnow edit ");
+        shell_word_add(json_text(stored.sweep, "name"), " ", &text);
+        strbuf_adds(&text, " FILE, or ");
+    } else {
+        strbuf_adds(&text, use == PROJECT_UNUSED ? "to run the changed files, "
+                                                 : "to keep their results apart, ");
+    }
+    strbuf_adds(&text, "start a new sweep with winnow run FILE --new");
+    if (affects_trials_out != NULL) {
+        *affects_trials_out =
+            use == PROJECT_IN_PLACE || (use == PROJECT_SNAPSHOT && stored.is_imported);
+    }
+    return strbuf_take(&text);
+}
+
+/* ---- the base file of `config` ---- */
+
+static bool package_has(const char *package, const char *hash)
+{
+    CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
+    struct err err = { 0 };
+    bool found = false;
+    if (package != NULL && manifest_read_package(package, &manifest, &err) == ERR_OK) {
+        for (size_t i = 0; i < manifest.entries.len && !found; i++) {
+            found = strcmp(manifest.entries.ptr[i].hash.hex, hash) == 0;
+        }
+    }
+    return found;
+}
+
+static enum err_code
+check_base(const struct version *version, const char *name, struct err *err)
+{
+    const char *path = spec_config_path(version->file);
+    AUTO_FREE char *recorded = spec_config_hash(version->file);
+    if (recorded == NULL || config_base_is(version->directory, path, recorded)
+        || package_has(version->package, recorded)) {
+        return ERR_OK;
+    }
+    return err_set(
+        err, ERR_STATE,
+        "the config file '%s' has changed since the sweep started, and no "
+        "package has the original; restore it, accept it for new trials with "
+        "winnow edit %s FILE, or start a new sweep with --new",
+        path, name);
+}
+
+enum err_code project_check_config(const char *home,
+                                   const char *sweep,
+                                   int64_t since_ms,
+                                   struct err *err)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    enum err_code code = ERR_OK;
+    if (!stored_read(home, sweep, &stored)) {
+        return ERR_OK; /* the caller's next step reports that */
+    }
+    int64_t oldest = revision_time_at(&stored, since_ms);
+    for (size_t i = 0; i < json_array_size(stored.revisions) && code == ERR_OK; i++) {
+        const json_t *revision = json_array_get(stored.revisions, i);
+        CLEANUP(version_fini) struct version version = { .file = NULL };
+        if (json_int(revision, "time") >= oldest
+            && version_read(home, &stored, revision, &version)) {
+            code = check_base(&version, json_text(stored.sweep, "name"), err);
+        }
+    }
+    return code;
+}

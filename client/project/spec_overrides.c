@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* spec_overrides.c – applies `--set KEY=VALUE` to a sweep file, and finds the override
+ * that makes it invalid. The parser alone decides which keys exist. Messages name only
+ * the key, because a value may contain a password. */
+#include "client/project/spec_overrides.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/str.h"
+#include "base/sys/fsx.h"
+#include "base/yaml.h"
+#include "core/spec/pool_spec.h"
+#include "core/spec/spec_set.h"
+
+/* Messages are equal if this many bytes are; their ends may have been cut off. */
+#define COMPARED_BYTES 100
+
+static char *key_of(const char *item)
+{
+    return mem_strndup(item, strcspn(item, "="));
+}
+
+/* A path on the command line is relative to the current directory if it exists there.
+ */
+static void
+print_input(const struct yaml_node *was, const char *path, struct strbuf *out)
+{
+    AUTO_FREE char *here = NULL;
+    const struct yaml_node *package = yaml_get(was, "package");
+    bool is_here = fsx_exists(path) && fsx_real_path(".", &here, NULL) == ERR_OK;
+    AUTO_FREE char *full = is_here ? fsx_path_join(here, path) : mem_strdup(path);
+    strbuf_adds(out, "{path: ");
+    json_emit_str(str_from(full), out);
+    if (package != NULL && package->kind == YAML_SCALAR) {
+        strbuf_addf(out, ", package: %s", package->text);
+    }
+    strbuf_addc(out, '}');
+}
+
+/* A misspelled name would add an input, and leave the intended one at its old data. */
+static enum err_code
+set_input(char **text, const char *key, const char *value, struct err *err)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    AUTO_YAML struct yaml_node *quoted = NULL;
+    AUTO_STRBUF struct strbuf printed = STRBUF_INIT(SIZE_MAX / 2);
+    const char *name = key + strlen("inputs.");
+    const char *dot = strrchr(name, '.');
+    AUTO_FREE char *head = mem_strndup(name, dot != NULL ? (size_t)(dot - name) : 0);
+    if (yaml_parse(*text, strlen(*text), "sweep.yaml", &root, err) != ERR_OK) {
+        return err->code;
+    }
+    const struct yaml_node *inputs = yaml_get(root, "inputs");
+    const struct yaml_node *was = inputs != NULL ? yaml_get(inputs, name) : NULL;
+    if (was == NULL && (inputs == NULL || yaml_get(inputs, head) == NULL)) {
+        return err_set(err, ERR_INVALID,
+                       "the file has no input '%s'; correct the name, or add the input "
+                       "to 'inputs'",
+                       name);
+    }
+    if (was == NULL || value[0] == '{') {
+        return spec_text_replace(text, key, value, err);
+    }
+    bool is_quoted = yaml_parse(value, strlen(value), key, &quoted, NULL) == ERR_OK
+                     && quoted->quoted;
+    print_input(was, is_quoted ? quoted->text : value, &printed);
+    return spec_text_replace(text, key, strbuf_cstr(&printed), err);
+}
+
+/* `section` is put in front of the key. */
+static enum err_code
+apply_override(char **text, const char *section, const char *item, struct err *err)
+{
+    AUTO_FREE char *key = key_of(item);
+    const char *equals = item + strlen(key);
+    if (key[0] == '\0' || equals[0] == '\0' || equals[1] == '\0') {
+        return err_set(err, ERR_USAGE,
+                       "--set '%s': expected KEY=VALUE, such as budget.trials=6", key);
+    }
+    AUTO_FREE char *path = mem_printf("%s%s", section, key + (key[0] == '.'));
+    enum err_code code = str_starts(str_from(path), STR_LIT("inputs."))
+                             ? set_input(text, path, equals + 1, err)
+                             : spec_text_replace(text, path, equals + 1, err);
+    return code == ERR_OK ? code : err_wrap(err, "--set");
+}
+
+enum err_code spec_override_apply(char **text, const char *item, struct err *err)
+{
+    return apply_override(text, "", item, err);
+}
+
+/* Parses `text` as if it were the content of `file`. */
+static enum err_code
+check_text(const struct spec_file *file, const char *text, struct err *err)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    AUTO_FREE char *copy = mem_strdup(text);
+    struct spec_file view = *file;
+    view.text = copy;
+    view.text_len = strlen(copy);
+    return spec_file_parse(&view, NULL, &spec, err);
+}
+
+/* The message without "SOURCE:LINE:COLUMN: ". */
+static const char *without_position(const struct spec_file *file, const struct err *err)
+{
+    size_t len = strlen(file->source);
+    return strncmp(err->msg, file->source, len) == 0
+               ? err->msg + len + strspn(err->msg + len, ":0123456789 ")
+               : err->msg;
+}
+
+static bool
+has_fault(const struct spec_file *file, const char *text, const struct err *fault)
+{
+    struct err own = { 0 };
+    return check_text(file, text, &own) != ERR_OK
+           && strncmp(without_position(file, &own), without_position(file, fault),
+                      COMPARED_BYTES)
+                  == 0;
+}
+
+/* The parameter of `text` that is spelled most like `name`; owned. NULL: none is close.
+ */
+static char *nearest_param(const char *text, const char *name)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    const struct yaml_node *space =
+        yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
+            ? yaml_get(root, "space")
+            : NULL;
+    size_t len = space != NULL && space->kind == YAML_MAP ? space->len : 0;
+    AUTO_FREE const char **names = mem_alloc_array(len + 1, sizeof *names);
+    for (size_t i = 0; i < len; i++) {
+        names[i] = space->keys[i]->text;
+    }
+    return mem_strdup(str_nearest(str_from(name), names, len));
+}
+
+/* The section in which the override would be valid, as for `trials=6`; NULL: none. */
+static const char *
+find_section(const struct spec_file *file, const char *text, const char *item)
+{
+    static const char *const sections[] = { "budget.", "run.",       "run.resources.",
+                                            "search.", "objective.", "project.",
+                                            "stop." };
+    for (size_t i = 0; i < ARRAY_LEN(sections); i++) {
+        AUTO_FREE char *changed = mem_strdup(text);
+        struct err ignored = { 0 };
+        if (apply_override(&changed, sections[i], item, &ignored) == ERR_OK
+            && check_text(file, changed, &ignored) == ERR_OK) {
+            return sections[i];
+        }
+    }
+    return NULL;
+}
+
+/* Better advice than the parser's `message`, which knows only the keys of one level;
+ * owned. NULL: there is none. */
+static char *suggest_key(const struct spec_file *file,
+                         const char *text,
+                         const char *item,
+                         const char *message)
+{
+    AUTO_FREE char *key = key_of(item);
+    AUTO_FREE char *param = nearest_param(text, key);
+    const char *pool_key = pool_spec_nearest_key(str_from(key));
+    if (param != NULL && strcmp(param, key) == 0) {
+        return mem_printf("did you mean 'space.%s'?", key);
+    }
+    if (!str_starts(str_from(message), STR_LIT("unknown key"))) {
+        return NULL;
+    }
+    const char *section = find_section(file, text, item);
+    if (section != NULL) {
+        return mem_printf("did you mean '%s%s'?", section, key);
+    }
+    if (pool_key != NULL && strcmp(pool_key, key) == 0) {
+        return mem_strdup("it is a key of pools, which needs --pool");
+    }
+    if (strstr(message, "did you mean") != NULL) {
+        return NULL;
+    }
+    if (param != NULL) {
+        return mem_printf("did you mean 'space.%s'?", param);
+    }
+    return pool_key != NULL ? mem_printf("did you mean the pool key '%s'?", pool_key)
+                            : NULL;
+}
+
+/* `text` is the file before the override `item`. */
+static enum err_code blame_override(const struct spec_file *file,
+                                    const char *text,
+                                    const char *item,
+                                    const struct err *fault,
+                                    struct err *err)
+{
+    AUTO_FREE char *key = key_of(item);
+    const char *message = without_position(file, fault);
+    AUTO_FREE char *advice = suggest_key(file, text, item, message);
+    if (str_starts(str_from(key), STR_LIT("space."))
+        && strstr(message, "is not a choice of") != NULL) {
+        return err_set(
+            err, fault->code,
+            "--set %s: %s (change or remove the 'when' or 'forbid' that names "
+            "it)",
+            key, message);
+    }
+    return advice != NULL ? err_set(err, fault->code,
+                                    "--set %s: cannot set this key; %s", key, advice)
+                          : err_set(err, fault->code, "--set %s: %s", key, message);
+}
+
+/* Attributes the fault of the changed file to the first step that has it. */
+static enum err_code explain_fault(const struct spec_file *file,
+                                   const char *original,
+                                   const struct spec_overrides *overrides,
+                                   const struct err *fault,
+                                   struct err *err)
+{
+    AUTO_FREE char *before = mem_strdup(original);
+    size_t i = 0;
+    if (has_fault(file, original, fault)) {
+        return check_text(file, original, err);
+    }
+    for (; i + 1 < overrides->len; i++) {
+        AUTO_FREE char *after = mem_strdup(before);
+        if (apply_override(&after, "", overrides->items[i], err) != ERR_OK
+            || has_fault(file, after, fault)) {
+            break;
+        }
+        mem_free(before);
+        before = mem_take(&after);
+    }
+    return blame_override(file, before, overrides->items[i], fault, err);
+}
+
+/* Any name is valid in `space`, so the parser cannot catch a misspelled one. */
+static void warn_of_new_params(const char *original,
+                               const char *changed,
+                               const struct spec_overrides *overrides)
+{
+    const struct str section = STR_LIT("space.");
+    for (size_t i = 0; i < overrides->len; i++) {
+        AUTO_FREE char *key = key_of(overrides->items[i]);
+        if (!str_starts(str_from(key), section)) {
+            continue;
+        }
+        const char *name = key + section.len;
+        AUTO_FREE char *before = nearest_param(original, name);
+        AUTO_FREE char *after = nearest_param(changed, name);
+        if (before != NULL && strcmp(before, name) != 0 && after != NULL
+            && strcmp(after, name) == 0) {
+            overrides->warn("--set %s adds a parameter; did you mean 'space.%s'?", key,
+                            before);
+        }
+    }
+}
+
+static bool is_yaml_map(const struct strbuf *text)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    return yaml_parse(strbuf_cstr(text), text->len, "", &root, NULL) == ERR_OK
+           && root->kind == YAML_MAP;
+}
+
+enum err_code spec_file_read_with(const char *path,
+                                  const struct spec_overrides *overrides,
+                                  struct spec_file *out,
+                                  struct err *err)
+{
+    AUTO_STRBUF struct strbuf original = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
+    AUTO_FREE char *real = NULL;
+    struct err fault = { 0 };
+    /* spec_file_read has the messages for what is not a sweep file at all. */
+    if (overrides->len == 0 || fsx_real_path(path, &real, NULL) != ERR_OK
+        || fsx_read_text(real, &original, NULL) != ERR_OK || !is_yaml_map(&original)) {
+        return spec_file_read(path, out, err);
+    }
+    AUTO_FREE char *text = mem_strdup(strbuf_cstr(&original));
+    for (size_t i = 0; i < overrides->len; i++) {
+        if (apply_override(&text, "", overrides->items[i], err) != ERR_OK) {
+            return err->code;
+        }
+    }
+    size_t directory_len = (size_t)(strrchr(real, '/') - real);
+    AUTO_FREE char *directory =
+        mem_strndup(real, directory_len > 0 ? directory_len : 1);
+    /* Line numbers in later messages are those of the changed text. */
+    AUTO_FREE char *source = mem_printf("%s (after --set)", path);
+    if (spec_file_from_text(text, source, directory, &file, err) != ERR_OK) {
+        return err->code;
+    }
+    AUTO_FREE char *plain_source = mem_strdup(path);
+    struct spec_file plain = file;
+    plain.source = plain_source;
+    if (check_text(&plain, file.text, &fault) != ERR_OK) {
+        return explain_fault(&plain, strbuf_cstr(&original), overrides, &fault, err);
+    }
+    warn_of_new_params(strbuf_cstr(&original), text, overrides);
+    *out = file;
+    file = (struct spec_file){ .text = NULL };
+    return ERR_OK;
+}

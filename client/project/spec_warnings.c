@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* spec_warnings.c – warns of likely mistakes in a sweep file and its project. Checks of
+ * the text alone are in core/spec/spec_warnings.h. */
+#include "client/project/spec_warnings.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "analysis/checks/command_usage.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+#include "core/metric_name.h"
+#include "core/spec/command.h"
+#include "core/spec/guess.h"
+#include "core/spec/spec_config.h"
+#include "core/spec/spec_warnings.h"
+#include "package/show.h"
+
+/* A larger file that the command names is data. */
+#define PROGRAM_BYTES_MAX ((size_t)16 * 1024 * 1024)
+
+/* GitHub and `tar czf lab.tar.gz lab` put all files in one top-level directory. There
+ * is no warning if the command names that directory. */
+static void warn_of_archive_subdir(const struct spec_file *file,
+                                   const struct sweep_spec *spec,
+                                   warn_fn *warn)
+{
+    const char *name = file->project.lone;
+    bool named = name == NULL;
+    size_t len = spec->command != NULL ? command_words_len(spec->command) : 0;
+    for (size_t i = 0; i < len && !named; i++) {
+        named = strstr(command_word(spec->command, i), name) != NULL;
+    }
+    if (!named) {
+        project_source_warn_lone(&file->project, file->source, warn);
+    }
+}
+
+void spec_file_warn_guess_off_grid(const struct spec_file *file,
+                                   const struct sweep_spec *spec,
+                                   warn_fn *warn)
+{
+    const double *guess = sweep_spec_unlisted_guess(spec);
+    int32_t i = guess != NULL && spec->sampler->count != NULL
+                    ? point_off_grid(spec->space, guess)
+                    : -1;
+    if (i >= 0) {
+        warn("%s:%u: the guess of '%s' is not on its grid, so it runs as an extra "
+             "trial before the grid points",
+             file->source, spec->space->params[i].line, spec->space->params[i].name);
+    }
+}
+
+/* stop.goal defaults to the objective's goal, which is wrong for a loss beside an
+ * accuracy: the pruner would keep the worst trials. */
+static void warn_of_stop_goal(const struct spec_file *file,
+                              const struct sweep_spec *spec,
+                              warn_fn *warn)
+{
+    if (!sweep_spec_stops(spec) || spec->stop_goal != spec->objective.goal
+        || strcmp(spec->stop_metric, spec->objective.metric) == 0) {
+        return;
+    }
+    bool known = false;
+    bool max = metric_is_max(str_from(spec->stop_metric), &known);
+    if (known && max != (spec->stop_goal == GOAL_MAX)) {
+        warn("%s: early stopping keeps the trials with the %s '%s'; if these are "
+             "the worst ones, set stop.goal to %s",
+             file->source, max ? "lowest" : "highest", spec->stop_metric,
+             max ? "max" : "min");
+    }
+}
+
+static bool mentions_param_variables(struct str text)
+{
+    return str_contains(text, "WINNOW_PARAM") || str_contains(text, "import winnow")
+           || str_contains(text, "from winnow ");
+}
+
+static bool mentions_input_variables(struct str text)
+{
+    return str_contains(text, "WINNOW_INPUT");
+}
+
+typedef bool mentions_fn(struct str text);
+
+static bool
+file_mentions(const char *directory, const char *name, mentions_fn *mentions)
+{
+    AUTO_FREE char *path = fsx_path_join(directory, name);
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(PROGRAM_BYTES_MAX);
+    struct stat status;
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode)
+           && (uint64_t)status.st_size <= PROGRAM_BYTES_MAX
+           && fsx_read_file(path, &bytes, NULL) == ERR_OK
+           && mentions(strbuf_str(&bytes));
+}
+
+/* Searches the sweep file, and the files and Python modules that the command names. */
+static bool program_mentions(const struct spec_file *file,
+                             const struct sweep_spec *spec,
+                             mentions_fn *mentions)
+{
+    const char *directory = file->project.folder;
+    AUTO_FREE char *text = command_usage_text(spec->command);
+    struct str command = str_from(text);
+    if (mentions(command) || mentions(str_from_n(file->text, file->text_len))) {
+        return true;
+    }
+    struct str token;
+    while (directory != NULL && command_usage_next_token(&command, &token)) {
+        AUTO_FREE char *name = mem_strndup(token.ptr, token.len);
+        if (file_mentions(directory, name, mentions)) {
+            return true;
+        }
+        for (char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot, '.')) {
+            *dot = '/';
+        }
+        AUTO_FREE char *module = mem_printf("%s.py", name);
+        AUTO_FREE char *package = mem_printf("%s/__main__.py", name);
+        if (file_mentions(directory, module, mentions)
+            || file_mentions(directory, package, mentions)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_of_unused_params(const struct spec_file *file,
+                                  const struct sweep_spec *spec,
+                                  warn_fn *warn)
+{
+    if (spec->command == NULL || spec->config != NULL || spec->wandb != NULL
+        || spec->space->open || space_size(spec->space) == 1) {
+        return;
+    }
+    for (size_t i = 0; i < spec->space->len; i++) {
+        if (command_uses_param(spec->command, i)) {
+            return;
+        }
+    }
+    if (!program_mentions(file, spec, mentions_param_variables)) {
+        warn("%s: the command uses no parameter, so all trials may be identical: add "
+             "{%s} to it, or set `config` to the program's config file; if the program "
+             "reads WINNOW_PARAMS, mention that in a comment",
+             file->source, spec->space->params[0].name);
+    }
+}
+
+bool spec_file_passes_param(const struct spec_file *file,
+                            const struct sweep_spec *spec,
+                            const char *name)
+{
+    int32_t param = space_find(spec->space, name);
+    return param >= 0
+           && (spec->config != NULL || spec->wandb != NULL
+               || command_uses_param(spec->command, (size_t)param)
+               || program_mentions(file, spec, mentions_param_variables));
+}
+
+/* ---- inputs ---- */
+
+static bool entries_use_input(const struct config_entries *entries, size_t input)
+{
+    for (size_t i = 0; i < entries->list.len; i++) {
+        if (command_uses_input(value_template_words(entries->list.ptr[i].value),
+                               input)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+passes_input(const struct spec_file *file, const struct sweep_spec *spec, size_t input)
+{
+    return command_uses_input(spec->command, input)
+           || (spec->config != NULL && entries_use_input(&spec->config->set, input))
+           || (spec->wandb != NULL && entries_use_input(&spec->wandb->config, input))
+           || program_mentions(file, spec, mentions_input_variables);
+}
+
+static const char *without_dot(const char *path)
+{
+    return str_starts(str_from(path), STR_LIT("./")) ? path + strlen("./") : path;
+}
+
+static bool is_within(const char *path, const char *outer)
+{
+    return strcmp(without_dot(path), without_dot(outer)) == 0
+           || text_has_head(without_dot(path), without_dot(outer), '/');
+}
+
+static bool command_names_path(const struct command_template *command, const char *path)
+{
+    for (size_t i = 0; i < command_words_len(command); i++) {
+        const char *word = command_word(command, i);
+        const char *equals = strchr(word, '=');
+        if (is_within(equals != NULL ? equals + 1 : word, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A program that does not get the stored copy reads some other file, whether its path
+ * is in the command, a default, a config file or the source. */
+static void warn_of_bypassed_inputs(const struct spec_file *file,
+                                    const struct sweep_spec *spec,
+                                    warn_fn *warn)
+{
+    for (size_t i = 0; spec->command != NULL && i < spec->inputs.len; i++) {
+        const struct input_spec *input = &spec->inputs.ptr[i];
+        if (input->path != NULL && spec->config != NULL
+            && is_within(spec->config->path, input->path)) {
+            warn("%s: the config file '%s' is inside input '%s', so agents and winnow "
+                 "reproduce will not find it in the project; move it out",
+                 file->source, spec->config->path, input->name);
+        }
+        if (!input->package) {
+            continue;
+        }
+        if (input->path != NULL && command_names_path(spec->command, input->path)) {
+            warn("warning: the command names '%s' directly, which bypasses the "
+                 "recorded version of input '%s'; write {%s} instead",
+                 show_path(input->path).text, input->name, input->name);
+        } else if (!passes_input(file, spec, i)) {
+            warn("%s: input '%s' is not passed to the program, which may read other "
+                 "data: write {%s} in %s; if the program reads WINNOW_INPUT_*, mention "
+                 "that in a comment",
+                 file->source, input->name, input->name,
+                 spec->command_from_entry
+                     ? "'params', as the value of the entry point's parameter"
+                     : "the command or in 'config.set'");
+        }
+    }
+}
+
+static void warn_of_faults(const struct spec_faults *faults, size_t len, warn_fn *warn)
+{
+    for (size_t i = 0; i < len && i < SPEC_FAULTS_MAX; i++) {
+        warn("%s", faults->list[i].msg);
+    }
+}
+
+enum err_code spec_file_warn(const struct spec_file *file,
+                             const struct sweep_spec *spec,
+                             bool strict,
+                             warn_fn *warn,
+                             struct err *err)
+{
+    struct spec_warnings warnings;
+    spec_find_warnings(file->text, file->text_len, file->source, &warnings);
+    warn_of_archive_subdir(file, spec, warn);
+    spec_file_warn_guess_off_grid(file, spec, warn);
+    warn_of_stop_goal(file, spec, warn);
+    warn_of_unused_params(file, spec, warn);
+    warn_of_bypassed_inputs(file, spec, warn);
+    warn_of_faults(&warnings.hints, warnings.hints.len, warn);
+    size_t slips =
+        warnings.slips.len < SPEC_FAULTS_MAX ? warnings.slips.len : SPEC_FAULTS_MAX;
+    if (!strict || slips == 0) {
+        warn_of_faults(&warnings.slips, slips, warn);
+        return ERR_OK;
+    }
+    warn_of_faults(&warnings.slips, slips - 1, warn);
+    *err = warnings.slips.list[slips - 1];
+    return err->code;
+}

@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* html_report.c – embeds the responses to the requests of the web page in the page
+ * itself. web/src/report.ts reads them. */
+#include "client/reports/html_report.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "base/json_reader.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "coordinator/http/page.h"
+
+/* A larger sweep is cut to its best trials. */
+#define TRIALS_SHOWN_MAX 20000
+/* Curves, logs and attempts are included for this many best and failed trials. */
+#define DETAILS_MAX 50
+#define FAILED_MAX  10
+/* The limit of query_order.c. */
+#define ROWS_PER_QUERY 500
+/* Nested runs listed for one trial. */
+#define CHILDREN_MAX   1000
+#define RUN_CURVES_MAX 200
+#define CURVE_POINTS   300
+#define OUTPUT_BYTES   INT64_C(65536)
+/* As the page requests them for its chart of all curves, and for its timeline. */
+#define ALL_CURVES_MAX      1000
+#define ALL_CURVES_POINTS   50
+#define ATTEMPTS_LISTED_MAX 5000
+/* The most important parameters whose effects are included, alone and in pairs. */
+#define EFFECTS_MAX      12
+#define EFFECT_PAIRS_MAX 4
+
+struct page_data {
+    struct look *look;
+    char *sweep;       /* its id; owned */
+    json_t *args;      /* of each query about it */
+    json_t *responses; /* by request path */
+    json_t *trials;    /* best first */
+};
+
+/* Stores the result of a query under the path that the page requests; takes `args`.
+ * Returns the borrowed result. A failed query returns NULL and is omitted, which the
+ * page tolerates. */
+static const json_t *add_response(struct page_data *report,
+                                  const char *path,
+                                  const char *query,
+                                  json_t *args)
+{
+    AUTO_JSON json_t *given = args;
+    json_t *response = NULL;
+    struct err err = { 0 };
+    if (look_query(report->look, query, given, &response, &err) != ERR_OK) {
+        return NULL;
+    }
+    json_put(report->responses, path, response);
+    return response;
+}
+
+/* The same for a query about the whole subject; takes the further arguments `more`. */
+static const json_t *add_part(struct page_data *report, const char *query, json_t *more)
+{
+    AUTO_FREE char *path = mem_printf("sweeps/%s/%s", report->sweep, query);
+    json_t *args = more != NULL ? more : json_object();
+    IGNORE_ERR(json_object_update(args, report->args), "both are objects");
+    return add_response(report, path, query, args);
+}
+
+static void
+add_effect(struct page_data *report, const char *parameter, const char *with)
+{
+    AUTO_FREE char *key =
+        mem_printf("effects\n%s%s%s", parameter, with != NULL ? "\n" : "",
+                   with != NULL ? with : "");
+    json_t *args = json_copy(report->args);
+    json_put_str(args, "parameter", parameter);
+    json_put_optional(args, "with", with);
+    add_response(report, key, "effects", args);
+}
+
+static void add_plots(struct page_data *report)
+{
+    const json_t *params =
+        json_object_get(add_part(report, "importance", NULL), "parameters");
+    size_t len = json_array_size(params);
+    for (size_t i = 0; i < len && i < EFFECTS_MAX; i++) {
+        const char *name = json_text(json_array_get(params, i), "parameter");
+        add_effect(report, name, NULL);
+        for (size_t k = 0; i < EFFECT_PAIRS_MAX && k < len && k < EFFECT_PAIRS_MAX;
+             k++) {
+            if (k != i) {
+                add_effect(report, name,
+                           json_text(json_array_get(params, k), "parameter"));
+            }
+        }
+    }
+    json_t *curves = json_object();
+    json_put_i64(curves, "limit", ALL_CURVES_MAX);
+    json_put_i64(curves, "points", ALL_CURVES_POINTS);
+    add_part(report, "curves", curves);
+    json_t *timeline = json_object();
+    json_put_i64(timeline, "limit", ATTEMPTS_LISTED_MAX);
+    add_part(report, "timeline", timeline);
+}
+
+static void add_curve(struct page_data *report, const char *run, const char *metric)
+{
+    AUTO_JSON json_t *request = json_object_with("metric_key", metric);
+    AUTO_FREE char *key = mem_printf("curve %s %s", run, metric);
+    json_t *response = NULL;
+    struct err err = { 0 };
+    json_t *runs = json_array();
+    json_push(runs, json_string(run));
+    json_put(request, "run_ids", runs);
+    json_put_i64(request, "max_results", CURVE_POINTS);
+    if (look_track(report->look, EP_METRIC_HISTORY_INTERVAL, request, &response, &err)
+        == ERR_OK) {
+        json_put(report->responses, key, response);
+    }
+}
+
+static void add_details(struct page_data *report, const json_t *trial)
+{
+    const char *run = json_text(trial, "run_id");
+    long long number = json_int(trial, "number");
+    AUTO_FREE char *name = mem_printf("%s/%lld", report->sweep, number);
+    AUTO_FREE char *page = mem_printf("sweeps/%s/trials/%lld", report->sweep, number);
+    AUTO_FREE char *output = mem_printf("runs/%s/log", run);
+    const json_t *details =
+        add_response(report, page, "show", json_object_with("ref", name));
+    json_t *log = json_object_with("run", name);
+    json_put_i64(log, "limit", OUTPUT_BYTES);
+    add_response(report, output, "log", log);
+    AUTO_FREE char *latest = mem_printf("%s/metrics", page);
+    add_response(report, latest, "metrics", json_object_with("run", name));
+    AUTO_FREE char *history = mem_printf("%s/history", page);
+    add_response(report, history, "history", json_object_with("ref", name));
+    AUTO_FREE char *below = mem_printf("runs?parent=%s&limit=%d", run, CHILDREN_MAX);
+    json_t *children = json_object_with("parent", run);
+    json_put_i64(children, "limit", CHILDREN_MAX);
+    add_response(report, below, "runs", children);
+    const char *metric = NULL;
+    const json_t *value = NULL;
+    /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
+    json_t *metrics = (json_t *)(uintptr_t)json_object_get(details, "metrics");
+    size_t curves = 0;
+    json_object_foreach(metrics, metric, value)
+    {
+        if (strncmp(metric, "system/", strlen("system/")) != 0
+            && curves++ < RUN_CURVES_MAX) {
+            add_curve(report, run, metric);
+        }
+    }
+}
+
+/* Appends the trials with these numbers, each with its last log line. */
+static enum err_code
+add_rows(struct page_data *report, const json_t *numbers, json_t *rows, struct err *err)
+{
+    size_t len = json_array_size(numbers);
+    for (size_t from = 0; from < len; from += ROWS_PER_QUERY) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+        AUTO_JSON json_t *args = json_copy(report->args);
+        AUTO_JSON json_t *found = NULL;
+        for (size_t i = from; i < len && i < from + ROWS_PER_QUERY; i++) {
+            json_int_t number = json_integer_value(json_array_get(numbers, i));
+            strbuf_addf(&text, "%s%lld", i > from ? "," : "", (long long)number);
+        }
+        json_put_str(args, "numbers", strbuf_cstr(&text));
+        enum err_code code = look_query(report->look, "rows", args, &found, err);
+        if (code != ERR_OK) {
+            return code;
+        }
+        IGNORE_ERR(json_array_extend(rows, found), "both are arrays");
+    }
+    return ERR_OK;
+}
+
+/* Up to `count` trials that match the filter, best first if `order_by` is NULL. Returns
+ * an owned array, or NULL on error. */
+static json_t *read_trials(struct page_data *report,
+                           const char *filter,
+                           const char *order_by,
+                           int64_t count,
+                           struct err *err)
+{
+    AUTO_JSON json_t *args = json_copy(report->args);
+    AUTO_JSON json_t *found = NULL;
+    json_put_str(args, "filter", filter);
+    if (order_by != NULL) {
+        json_put_str(args, "order_by", order_by);
+    } else {
+        json_put_i64(args, "best", 1);
+    }
+    json_put_i64(args, "max_results", count);
+    json_t *rows = json_array();
+    if (look_query(report->look, "order", args, &found, err) != ERR_OK
+        || add_rows(report, json_object_get(found, "number"), rows, err) != ERR_OK) {
+        json_decref(rows);
+        return NULL;
+    }
+    return rows;
+}
+
+/* The subject and its trials, the best first. */
+static enum err_code read_subject(struct page_data *report, struct err *err)
+{
+    json_t *summary = NULL;
+    enum err_code code =
+        look_query(report->look, "summary", report->args, &summary, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    report->sweep = mem_strdup(json_text(summary, "id"));
+    json_put_str(report->args, "sweep", report->sweep);
+    AUTO_FREE char *page = mem_printf("sweeps/%s", report->sweep);
+    AUTO_FREE char *path = mem_printf("%s/summary", page);
+    json_put(report->responses, path, summary);
+    add_response(report, page, "show", json_object_with("ref", report->sweep));
+    report->trials = read_trials(report, "", NULL, TRIALS_SHOWN_MAX, err);
+    return report->trials != NULL ? ERR_OK : err->code;
+}
+
+static enum err_code read_report(struct page_data *report, struct err *err)
+{
+    static const char *const parts[] = { "best", "results", "columns", "failures",
+                                         "findings" };
+    enum err_code code = read_subject(report, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+        add_part(report, parts[i], NULL);
+    }
+    add_plots(report);
+    size_t len = json_array_size(report->trials);
+    for (size_t i = 0; i < len && i < DETAILS_MAX; i++) {
+        add_details(report, json_array_get(report->trials, i));
+    }
+    AUTO_JSON json_t *failed =
+        read_trials(report, "state = 'failed'", "number", FAILED_MAX, err);
+    for (size_t i = 0; i < json_array_size(failed); i++) {
+        add_details(report, json_array_get(failed, i));
+    }
+    return failed != NULL ? ERR_OK : err->code;
+}
+
+/* ---- one file ---- */
+
+/* `</` and `<!--` would end a script element or change how it is parsed. They only
+ * occur in JavaScript and JSON strings, where `<` can be written as `\u003c`. */
+static void add_script(const char *text, size_t len, struct strbuf *out)
+{
+    for (size_t i = 0; i < len; i++) {
+        bool ends =
+            text[i] == '<' && i + 1 < len && (text[i + 1] == '/' || text[i + 1] == '!');
+        strbuf_add(out, ends ? "\\u003c" : text + i, ends ? 6 : 1);
+    }
+}
+
+static enum err_code add_file(const char *name,
+                              const char *before,
+                              const char *after,
+                              struct strbuf *out,
+                              struct err *err)
+{
+    size_t len = 0;
+    AUTO_FREE char *bytes = page_file(name, &len);
+    if (bytes == NULL) {
+        return err_set(err, ERR_UNSUPPORTED,
+                       "this winnow was built without its web page: rebuild it with "
+                       "node and npm, or install a release package");
+    }
+    strbuf_adds(out, before);
+    if (strcmp(after, "</script>\n") == 0) {
+        add_script(bytes, len, out);
+    } else {
+        strbuf_add(out, bytes, len);
+    }
+    strbuf_adds(out, after);
+    return ERR_OK;
+}
+
+static enum err_code
+write_page(const struct page_data *report, struct strbuf *out, struct err *err)
+{
+    AUTO_JSON json_t *data = json_object_with("sweep", report->sweep);
+    json_put(data, "answers", json_incref(report->responses));
+    json_put(data, "trials", json_incref(report->trials));
+    AUTO_FREE char *text = json_dump_line(data);
+    strbuf_adds(out, "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
+                     "<meta name=\"viewport\" content=\"width=device-width\">\n"
+                     "<title>winnow</title>\n");
+    enum err_code code =
+        add_file("/assets/style.css", "<style>", "</style>\n", out, err);
+    strbuf_adds(out, "<body><div id=\"app\"></div>\n<script>window.winnowReport=");
+    add_script(text, strlen(text), out);
+    strbuf_adds(out, ";</script>\n");
+    if (code == ERR_OK) {
+        code = add_file("/assets/plots.js", "<script>", "</script>\n", out, err);
+    }
+    if (code == ERR_OK) {
+        code = add_file("/assets/app.js", "<script>", "</script>\n", out, err);
+    }
+    return code == ERR_OK && out->toobig
+               ? err_set(err, ERR_TOOBIG, "the report would be larger than 512 MiB")
+               : code;
+}
+
+enum err_code html_report(struct look *look,
+                          const json_t *subject,
+                          struct strbuf *out,
+                          struct err *err)
+{
+    struct page_data report = { .look = look,
+                                .args = json_deep_copy(subject),
+                                .responses = json_object() };
+    enum err_code code = read_report(&report, err);
+    if (code == ERR_OK) {
+        code = write_page(&report, out, err);
+    }
+    json_decref(report.args);
+    json_decref(report.responses);
+    json_decref(report.trials);
+    mem_free(report.sweep);
+    return code;
+}

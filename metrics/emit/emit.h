@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* emit.h – the last stage of metric parsing: turns named values into points with steps.
+ */
+#ifndef METRICS_EMIT_EMIT_H
+#define METRICS_EMIT_EMIT_H
+
+#include "metrics/state/scan.h"
+
+/* Starts a line or row whose points are appended to `points`. */
+static inline struct line_scan
+scan_begin(struct metric_names *names, struct metric_points *points, int64_t time_ms)
+{
+    return (struct line_scan){ .names = names,
+                               .points = points,
+                               .time_ms = time_ms,
+                               .first = points->items.len,
+                               .source_first = points->items.len,
+                               .step_rank = STEP_NONE };
+}
+
+/* Adds a point, which gets its step in scan_settle. Skips invalid names, and names that
+ * an earlier source found on this line. */
+void scan_point(struct line_scan *scan, struct str name, double value);
+/* The same for a name that is already interned. */
+void scan_entry(struct line_scan *scan, struct name_entry *entry, double value);
+/* The same for a value of a series, which gets its name in scan_settle. */
+void scan_observe(struct line_scan *scan, struct observation seen, double value);
+/* Takes a number with the step name of this rank: as the step, or as a point if such
+ * numbers have fractions. */
+void scan_step_pair(struct line_scan *scan, struct str name, size_t rank, double value);
+
+/* Sets the step, unless the line has a step name of a better rank. */
+void scan_step(struct line_scan *scan, size_t rank, int64_t step);
+/* From now on, numbers with the step name of this rank may have fractions. */
+void scan_fractional(struct metric_names *names, size_t rank);
+/* Sets the step from a fractional epoch; only if names->splits_epochs. */
+void scan_split_epoch(struct line_scan *scan, double epoch);
+/* Sets the step unconditionally. */
+void scan_set_step(struct line_scan *scan, int64_t step);
+/* The same for a number that may be a fractional epoch, printed as `text`. */
+void scan_set_position(struct line_scan *scan, double value, struct str text);
+/* Makes a step that restarts with each epoch cumulative. */
+void scan_accumulate_step(struct line_scan *scan);
+
+/* Gives the points since `from` their steps. */
+void scan_settle(struct line_scan *scan, size_t from);
+/* Appends a point that has its name and step. */
+void scan_append(struct line_scan *scan, const struct agent_point *point);
+/* Appends the points that were held back while a line was being redrawn. */
+void scan_flush_held(struct line_scan *scan);
+/* At the end of the output, and of the files: appends all points that waited, and
+ * reports the choice of series. A wanted metric without points takes those of a name
+ * that differs only in case. */
+void scan_finish(struct line_scan *scan);
+
+#endif

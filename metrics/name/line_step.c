@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* line_step.c – finds steps without a separator, and tells steps from durations. Pure.
+ */
+#include "metrics/name/line_step.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text.h"
+#include "metrics/emit/emit.h"
+#include "metrics/name/shape_learn.h"
+
+/* The step is named within the first bytes of a line. */
+#define STEP_WITHIN 256u
+
+/* Whether the text starts with a unit of time: "ms", " s", " (ms)", but not " s=1". */
+static bool has_time_unit(struct str text)
+{
+    static const char *const units[] = { "ns",      "us",  "\xc2\xb5s", "ms",
+                                         "s",       "sec", "secs",      "second",
+                                         "seconds", "min", "mins",      "minutes",
+                                         "m",       "h",   "hr",        "hours" };
+    size_t begin = str_at(text, 0) == ' ' ? 1 : 0;
+    begin += str_at(text, begin) == '(' ? 1u : 0u;
+    size_t end = begin;
+    while (end < text.len && ascii_starts_name(text.ptr[end])) {
+        end++;
+    }
+    size_t next = end + (str_at(text, end) == ' ' && begin > 0 ? 1u : 0u);
+    char c = str_at(text, next);
+    bool is_name = c == '=' || c == ':' || c == '/' || (begin > 0 && ascii_is_digit(c));
+    return end > begin && end - begin <= strlen("seconds") && (begin == 0 || !is_name)
+           && str_is_one_of(str_sub(text, begin, end - begin), units, ARRAY_LEN(units));
+}
+
+static bool is_rate(struct str before)
+{
+    struct str word = trailing_word(before);
+    return word.len == strlen("per") && str_eq_nocase_c(word, "per");
+}
+
+bool pair_is_duration(const struct line_scan *scan, const struct metric_pair *pair)
+{
+    if (pair->digits.len == 0) {
+        return false;
+    }
+    size_t end = (size_t)(pair->digits.ptr - scan->line.ptr) + pair->digits.len;
+    return has_time_unit(str_sub(scan->line, end, scan->line.len))
+           || has_time_unit(
+               str_from_n(pair->name.ptr + pair->name.len, pair->suffix_len))
+           || is_rate(pair->before);
+}
+
+/* After the phase of "Epoch(val) [10]". "Iter(val) [500/500]" counts the batches of one
+ * evaluation, so it is no step. */
+static size_t skip_phase(struct str text, size_t at, size_t rank)
+{
+    size_t open = at + (str_at(text, at) == ' ' ? 1u : 0u);
+    struct str word;
+    size_t end = open;
+    if (str_at(text, open) != '(' || !next_word(text, &end, &word)
+        || end != open + 1 + word.len || str_at(text, end) != ')') {
+        return at;
+    }
+    enum data_phase phase = word_kind_phase(word_kind_of(word));
+    bool counts =
+        phase == DATA_PHASE_TRAIN || (phase != DATA_PHASE_NONE && rank == STEP_EPOCH);
+    return counts ? end + 1 : at;
+}
+
+/* The whole number at *at, which is moved past it: "10/30", "1,100". */
+static bool read_integer(struct str text, size_t *at, int64_t *out, size_t *digits_out)
+{
+    size_t digits = 0;
+    int64_t value = 0;
+    for (; *at < text.len && digits < 18; *at += 1) {
+        char c = text.ptr[*at];
+        if (ascii_is_digit(c)) {
+            value = value * 10 + (c - '0');
+            digits++;
+        } else if (c != ',' || !ascii_is_digit(str_at(text, *at + 1))) {
+            break;
+        }
+    }
+    *out = value;
+    *digits_out = digits;
+    return digits > 0;
+}
+
+/* "Epoch 0.25" */
+static void
+take_fraction(struct line_scan *scan, struct str text, size_t begin, size_t dot)
+{
+    size_t end = dot + 1;
+    double epoch = 0;
+    while (ascii_is_digit(str_at(text, end))) {
+        end++;
+    }
+    if (end > dot + 1 && !has_time_unit(str_sub(text, end, text.len))
+        && num_parse_f64(str_sub(text, begin, end - begin), &epoch) == ERR_OK) {
+        scan->names->learning = false;
+        scan_fractional(scan->names, STEP_EPOCH);
+        scan_split_epoch(scan, epoch);
+    }
+}
+
+/* "step 1.2k", "iter 2M". False: the number at `begin` has no such factor. */
+static bool
+take_scaled(struct line_scan *scan, struct str text, size_t begin, size_t rank)
+{
+    size_t end = begin;
+    while (ascii_is_digit(str_at(text, end)) || str_at(text, end) == '.') {
+        end++;
+    }
+    char unit = str_at(text, end);
+    double factor = unit == 'k' || unit == 'K' ? 1e3 : unit == 'M' ? 1e6 : 0;
+    double value = 0;
+    int64_t step = 0;
+    if (factor == 0 || ascii_is_alnum(str_at(text, end + 1))
+        || num_parse_f64(str_sub(text, begin, end - begin), &value) != ERR_OK
+        || i64_from_f64(round(value * factor), &step) != ERR_OK) {
+        return false;
+    }
+    scan->names->learning = false;
+    scan_step(scan, rank, step);
+    return true;
+}
+
+/* Reads the number after a step's name, which ends at `at`. */
+static void take_step(struct line_scan *scan, struct str text, size_t at, size_t rank)
+{
+    at = scan->names->legacy ? at : skip_phase(text, at, rank);
+    while (at < text.len && strchr(" \t[(#:", text.ptr[at]) != NULL) {
+        at++;
+    }
+    size_t value = at + (str_at(text, at) == '=' ? 1u : 0u);
+    if (!scan->names->legacy && take_scaled(scan, text, value, rank)) {
+        return;
+    }
+    size_t begin = at;
+    size_t digits = 0;
+    int64_t step = 0;
+    if (!read_integer(text, &at, &step, &digits)) {
+        return;
+    }
+    char next = str_at(text, at);
+    if (next == '.' && rank == STEP_EPOCH && scan->names->splits_epochs) {
+        take_fraction(scan, text, begin, at);
+    } else if ((!metric_is_name_char(next) || next == '/')
+               && !has_time_unit(str_sub(text, at, text.len))) {
+        scan_step(scan, rank, step);
+        /* With marks for thousands, the line gets no shape. */
+        shape_add(scan->names, str_sub(text, begin, at - begin == digits ? digits : 0),
+                  (struct shape_slot){ .kind = SLOT_STEP_BEFORE, .rank = rank });
+    }
+}
+
+void step_before(struct line_scan *scan, struct str text)
+{
+    text = str_sub(text, 0, STEP_WITHIN);
+    for (size_t at = 0; at < text.len; at++) {
+        size_t begin = at;
+        while (at < text.len && ascii_is_letter(text.ptr[at])) {
+            at++;
+        }
+        size_t rank = at - begin >= 4 && at - begin <= 9
+                          ? metric_step_rank(str_sub(text, begin, at - begin))
+                          : STEP_NONE;
+        if (rank < STEP_NONE && !is_rate(str_sub(text, 0, begin))) {
+            take_step(scan, text, at, rank);
+        }
+    }
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* history.c – carries the parser's state from one attempt of a trial to the next. Pure.
+ *
+ * A resumed program prints only the rest of its output, which may not show that its
+ * steps restart in each epoch, or that it has a validation series. */
+#include "metrics/state/history.h"
+
+#include <string.h>
+
+#include "base/json.h"
+#include "base/json_reader.h"
+#include "metrics/state/scan.h"
+
+static const char *const series_keys[ORIGIN_NR] = { "output", "other_case", "files" };
+
+void metric_names_share(struct metric_names *names, struct series_history *history)
+{
+    names->history = history;
+}
+
+bool metric_names_take_change(struct metric_names *names)
+{
+    bool changed = names->state_changed;
+    names->state_changed = false;
+    return changed;
+}
+
+/* ---- saving ---- */
+
+static void put_member(json_t *state, const char *group, const char *key, json_t *value)
+{
+    if (json_object_get(state, group) == NULL) {
+        json_put(state, group, json_object());
+    }
+    json_put(json_object_get(state, group), key, value);
+}
+
+static void
+save_choice(const struct wanted_name *wanted, enum series_origin origin, json_t *state)
+{
+    const struct series_choice *choice = &wanted->choices[origin];
+    const struct series *chosen = choice->chosen;
+    int score = choice->least_score;
+    bool training = choice->resumed_training;
+    if (chosen != NULL && series_is_used(chosen)
+        && (choice->all.len > 1 || chosen->traits.training
+            || chosen->traits.phase != DATA_PHASE_NONE)) {
+        score = series_score(chosen);
+        training = chosen->traits.training;
+    }
+    if (score > 0) {
+        json_t *saved = json_object();
+        json_put_i64(saved, "score", score);
+        json_put_bool(saved, "training", training);
+        put_member(state, series_keys[origin], wanted->entry->text, saved);
+    }
+}
+
+static void save_counts(const struct metric_names *names, json_t *state)
+{
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_str_next(&names->entries, &pos, NULL, &item)) {
+        const struct name_entry *entry = item;
+        if (entry->counted || entry->count_before > 0) {
+            put_member(state, "counts", entry->text,
+                       json_integer(name_entry_next_step(entry)));
+        }
+    }
+}
+
+char *metric_names_save(const struct metric_names *names, bool ended)
+{
+    AUTO_JSON json_t *state = json_object();
+    const struct epoch_steps *steps = &names->epoch;
+    if (names->fractions != 0) {
+        json_put_i64(state, "fractions", names->fractions);
+    }
+    if (names->clock.before > 0) {
+        json_put_i64(state, "thousandths_before", names->clock.before);
+    }
+    if (steps->length > 0 || (ended && steps->begun)) {
+        put_member(state, "steps", "epoch", json_integer(steps->epoch));
+        put_member(state, "steps", "top", json_integer(steps->top));
+        put_member(state, "steps", "before", json_integer(steps->before));
+        put_member(state, "steps", "length", json_integer(steps->length));
+    }
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        save_choice(&names->wanted.ptr[w], ORIGIN_OUTPUT, state);
+        save_choice(&names->wanted.ptr[w], ORIGIN_FILES, state);
+    }
+    /* Continuing an outdated count would hide that reports were lost. */
+    if (ended && !names->counts_lost) {
+        save_counts(names, state);
+    }
+    if (ended && !names->counts_lost && json_object_size(state) > 0) {
+        json_put_bool(state, "ended", true);
+    }
+    return json_object_size(state) > 0 ? json_dump_line(state) : NULL;
+}
+
+/* ---- resuming ---- */
+
+/* The file is next to the program's, so its numbers are checked. */
+static int64_t natural(const json_t *object, const char *key, int64_t max)
+{
+    int64_t value = json_int(object, key);
+    return value > 0 && value <= max ? value : 0;
+}
+
+static void resume_counts(struct metric_names *names, json_t *counts)
+{
+    for (void *at = json_object_iter(counts); at != NULL;
+         at = json_object_iter_next(counts, at)) {
+        const char *key = json_object_iter_key(at);
+        struct str name = str_from(key);
+        if (metric_name_is_valid(name) && metric_names_intern(names, name) == NULL) {
+            map_str_del(&names->refused, name); /* the program has not printed it */
+        }
+        struct name_entry *entry = map_str_get(&names->entries, name);
+        if (entry != NULL) {
+            entry->count_before = natural(counts, key, INT64_MAX / 2);
+        }
+    }
+}
+
+void metric_names_resume(struct metric_names *names, struct str state)
+{
+    AUTO_JSON json_t *saved = NULL;
+    if (json_parse(state.ptr, state.len, &saved, NULL) != ERR_OK) {
+        saved = json_object();
+    }
+    const json_t *steps = json_object_get(saved, "steps");
+    names->state_changed = true; /* the saved counts are about to be outdated */
+    names->counts_lost = !json_is_true(json_object_get(saved, "ended"));
+    names->fractions =
+        (unsigned)natural(saved, "fractions", 2 * FRACTIONAL_PATTERN - 1);
+    names->clock.before = natural(saved, "thousandths_before", INT64_MAX);
+    names->epoch =
+        (struct epoch_steps){ .begun = steps != NULL,
+                              .resumed = true,
+                              .epoch = natural(steps, "epoch", INT64_MAX),
+                              .top = natural(steps, "top", INT64_MAX / 2),
+                              .before = natural(steps, "before", INT64_MAX),
+                              .length = natural(steps, "length", INT64_MAX) };
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        struct wanted_name *wanted = &names->wanted.ptr[w];
+        for (size_t origin = 0; origin < ORIGIN_NR; origin++) {
+            const json_t *choice = json_object_get(
+                json_object_get(saved, series_keys[origin]), wanted->entry->text);
+            wanted->choices[origin].least_score = (int)natural(choice, "score", 9999);
+            wanted->choices[origin].resumed_training =
+                json_is_true(json_object_get(choice, "training"));
+        }
+    }
+    resume_counts(names, json_object_get(saved, "counts"));
+}
+
+/* ---- reports ---- */
+
+/* NULL: the metric's points continue the earlier ones. */
+static const char *resume_doubt(const struct wanted_name *wanted)
+{
+    for (size_t origin = 0; origin < ORIGIN_NR; origin++) {
+        const struct series_choice *choice = &wanted->choices[origin];
+        if (choice->resumed_training && choice->chosen != NULL
+            && choice->chosen->traits.phase > DATA_PHASE_TRAIN
+            && (wanted->use & (USE_LEAST | USE_MOST)) != 0) {
+            return "has training values from before the trial resumed, and the result "
+                   "may be one of them. Use the name of the validation series as the "
+                   "metric in the sweep file";
+        }
+    }
+    if ((wanted->use & USE_PRUNED) != 0 && wanted->entry->counted
+        && !wanted->entry->positioned) {
+        return "is reported without a whole step, so early stopping may compare "
+               "different epochs after a trial resumes. Report the step with each "
+               "value";
+    }
+    return NULL;
+}
+
+bool metric_names_resume_warning(const struct metric_names *names,
+                                 size_t *next,
+                                 struct metric_note *note_out)
+{
+    while (*next < names->wanted.len) {
+        const struct wanted_name *wanted = &names->wanted.ptr[(*next)++];
+        const char *doubt = resume_doubt(wanted);
+        if (doubt != NULL) {
+            note_out->text =
+                mem_printf("warning: '%s' %s (see docs/guides/checkpoints.md)",
+                           wanted->entry->text, doubt);
+            note_out->key = str_hash64(str_from(note_out->text));
+            return true;
+        }
+    }
+    return false;
+}

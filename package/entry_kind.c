@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* entry_kind.c – the names and marker files by which entries are recognised. */
+#include "package/entry_kind.h"
+
+#include <string.h>
+
+#include "base/bits.h"
+#include "base/mem.h"
+#include "base/sys/fsx.h"
+#include "base/text.h"
+
+static bool has(const char *dir, const char *name)
+{
+    AUTO_FREE char *path = fsx_path_join(dir, name);
+    return fsx_exists(path);
+}
+
+bool entry_is_environment(const char *dir)
+{
+    return has(dir, "pyvenv.cfg") || has(dir, "conda-meta");
+}
+
+bool entry_is_home(const char *dir)
+{
+    return has(dir, "lock")
+               ? has(dir, "store.db") || has(dir, "identity") || has(dir, "winnow.key")
+               : has(dir, "journal/lease") && has(dir, "store.db");
+}
+
+bool entry_is_incidental(const char *path, bool is_dir)
+{
+    const char *name = text_base_name(path);
+    return name[0] == '.'
+           || (is_dir
+               && (str_list_has(STR_LIT("__pycache__ node_modules"), ' ', name)
+                   || has(path, "CACHEDIR.TAG") || entry_is_environment(path)
+                   || entry_is_home(path)));
+}
+
+bool entry_is_saved_model(const char *path)
+{
+    static const char *const words[] = { "model", "ckpt", "checkpoint", "weights" };
+    static const char extensions[] =
+        ".pt .pth .safetensors .h5 .keras .onnx .pkl .pickle .joblib .ubj .cbm .rds";
+    /* Datasets are saved in the same formats. */
+    bool found =
+        str_list_has(str_from(extensions), ' ', text_or(strrchr(path, '.'), "."))
+        && strstr(path, "data") == NULL;
+    for (size_t i = 0; i < ARRAY_LEN(words) && !found; i++) {
+        found = strstr(path, words[i]) != NULL;
+    }
+    return found;
+}

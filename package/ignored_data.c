@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ignored_data.c – reads .gitignore files, and weighs ignored entries. git itself is
+ * not run: a project that was copied to a cluster often has no repository. */
+#include "package/ignored_data.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "base/owned.h"
+#include "base/sys/fsx.h"
+#include "base/sys/walk.h"
+#include "base/text.h"
+#include "package/entry_kind.h"
+#include "package/ignore.h"
+
+/* A weight is a size plus ENTRY_WEIGHT for each file, so this is also 1,024 files. */
+#define SMALL_WEIGHT_MAX ((uint64_t)16 * 1024 * 1024)
+#define ENTRY_WEIGHT     ((uint64_t)16 * 1024)
+/* Trials are likely to write where a model was saved before, and through a link they
+ * would overwrite it and each other's. So up to 1 GiB of models is copied. */
+#define MODEL_DISCOUNT 64
+
+/* ---- git's rules ---- */
+
+static void read_file(struct ignored_data *data, struct str dir)
+{
+    AUTO_FREE char *path = mem_printf("%.*s/.gitignore", STR_ARG(dir));
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(IGNORE_BYTES_MAX);
+    struct gitignore_file file = { .rules = NULL };
+    struct stat status;
+    if (lstat(path, &status) == 0 && S_ISREG(status.st_mode)
+        && fsx_read_text(path, &text, NULL) == ERR_OK
+        && ignore_parse(strbuf_str(&text), &file.rules, NULL) == ERR_OK) {
+        file.dir = mem_strndup(dir.ptr, dir.len);
+        vec_push(&data->gitignores, file);
+    }
+}
+
+/* The length of the path of the repository's top; that of the project without one. */
+static size_t top_len(const char *root)
+{
+    for (size_t len = strlen(root); len > 0; len--) {
+        AUTO_FREE char *git = mem_printf("%.*s/.git", (int)len, root);
+        if ((root[len] == '/' || root[len] == '\0') && fsx_exists(git)) {
+            return len;
+        }
+    }
+    return strlen(root);
+}
+
+void ignored_data_read_rules(struct ignored_data *data, const char *dir)
+{
+    bool is_root = dir[0] == '\0';
+    AUTO_FREE char *full =
+        is_root ? mem_strdup(data->root) : fsx_path_join(data->root, dir);
+    size_t end = strlen(full);
+    for (size_t len = is_root ? top_len(full) : end; len <= end; len++) {
+        if (len == end || full[len] == '/') {
+            read_file(data, str_from_n(full, len));
+        }
+    }
+}
+
+bool ignored_data_git_ignores(const struct ignored_data *data,
+                              const char *path,
+                              bool is_dir)
+{
+    AUTO_FREE char *full = fsx_path_join(data->root, path);
+    enum ignore_verdict verdict = IGNORE_UNNAMED;
+    for (size_t i = data->gitignores.len; i > 0 && verdict == IGNORE_UNNAMED; i--) {
+        const struct gitignore_file *file = &data->gitignores.ptr[i - 1];
+        if (text_has_head(full, file->dir, '/')) {
+            verdict = ignore_verdict(file->rules, full + strlen(file->dir) + 1, is_dir);
+        }
+    }
+    return verdict == IGNORE_EXCLUDED;
+}
+
+/* ---- weights ---- */
+
+/* What cannot be copied is large. */
+static void add_weight(struct weight *sum, const char *path, const struct stat *status)
+{
+    mode_t mode = status->st_mode;
+    bool is_model = S_ISREG(mode) && entry_is_saved_model(path);
+    sum->has_model |= is_model;
+    sum->value += ENTRY_WEIGHT;
+    if (S_ISREG(mode)) {
+        sum->value += (uint64_t)status->st_size / (is_model ? MODEL_DISCOUNT : 1);
+    } else if (!S_ISDIR(mode) && !S_ISLNK(mode)) {
+        sum->value += SMALL_WEIGHT_MAX;
+    }
+}
+
+/* Stops counting once the entry is large. */
+static struct weight weigh(const char *root, const char *path)
+{
+    AUTO_FREE char *full = fsx_path_join(root, path);
+    struct weight sum = { .value = 0 };
+    struct stat status;
+    if (lstat(full, &status) != 0) {
+        return sum;
+    }
+    add_weight(&sum, path, &status);
+    AUTO_WALK struct walk walk = walk_open(full);
+    while (S_ISDIR(status.st_mode) && sum.value <= SMALL_WEIGHT_MAX
+           && walk_next(&walk)) {
+        add_weight(&sum, walk.path + strlen(root), &walk.status);
+    }
+    return sum;
+}
+
+bool ignored_data_is_small(const char *root, const char *path)
+{
+    return weigh(root, path).value <= SMALL_WEIGHT_MAX;
+}
+
+static int lightest_first(const void *a, const void *b)
+{
+    const struct ignored_entry *x = a;
+    const struct ignored_entry *y = b;
+    return x->weight.value == y->weight.value  ? strcmp(x->path, y->path)
+           : x->weight.value < y->weight.value ? -1
+                                               : 1;
+}
+
+void ignored_data_weigh(struct ignored_data *data, size_t from)
+{
+    struct ignored_entry *entries = data->entries.ptr;
+    for (size_t i = from; i < data->entries.len; i++) {
+        entries[i].weight = weigh(data->root, entries[i].path);
+    }
+    qsort(entries + from, data->entries.len - from, sizeof *entries, lightest_first);
+    for (size_t i = from; i < data->entries.len; i++) {
+        entries[i].is_small =
+            data->small_weight + entries[i].weight.value <= SMALL_WEIGHT_MAX;
+        data->small_weight += entries[i].is_small ? entries[i].weight.value : 0;
+    }
+}
+
+void ignored_data_fini(struct ignored_data *data)
+{
+    for (size_t i = 0; i < data->gitignores.len; i++) {
+        ignore_destroy(data->gitignores.ptr[i].rules);
+    }
+    vec_free_members(&data->gitignores, dir);
+    vec_free_members(&data->entries, path);
+}

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_search_range.c – ranges that are made up from names, types and defaults. */
+#include "tests/lib/test.h"
+
+#include <string.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "client/init/help_text.h"
+#include "client/init/search_range.h"
+#include "client/init/source.h"
+#include "core/metric_name.h"
+
+/* What is guessed for `flag` with that type and default: a range, "- why", "? why" for
+ * an offer, or "". */
+static void expect(const char *flag,
+                   enum setting_type type,
+                   const char *default_value,
+                   const char *want)
+{
+    struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
+    struct settings AUTO_SETTINGS settings;
+    settings_init(&settings);
+    struct setting setting = setting_named(&settings, str_from(flag));
+    setting.type = type;
+    setting.default_value = default_value;
+    struct range_choice choice = search_range_choose(&setting, &value);
+    if (choice.kind == RANGE_SKIP) {
+        strbuf_addf(&value, "- %s", choice.why);
+    }
+    if (choice.kind == RANGE_OFFER) {
+        strbuf_reset(&value);
+        strbuf_addf(&value, "? %s", choice.why);
+    }
+    assert_string_equal(strbuf_cstr(&value), want);
+}
+
+static void rates_go_by_magnitudes(void **state)
+{
+    UNUSED(state);
+    expect("--lr", SETTING_ANY, "0.1", "{float: [0.001, 1], scale: log}");
+    expect("--learning-rate", SETTING_FLOAT, "3e-4",
+           "{float: [3e-06, 0.03], scale: log}");
+    expect("optim.learningRate", SETTING_ANY, NULL, "{float: [0.0001, 1], scale: log}");
+    expect("--lr", SETTING_FLOAT, "1.0", "{float: [0.01, 10], scale: log}");
+    expect("--weight-decay", SETTING_FLOAT, "0", "[0, 1e-5, 1e-4, 1e-3, 1e-2]");
+    expect("-C", SETTING_FLOAT, "1", "{float: [0.01, 100], scale: log}");
+    expect("--wd", SETTING_FLOAT, "0.05", "{float: [0.0005, 1], scale: log}");
+}
+
+static void shares_stay_between_0_and_1(void **state)
+{
+    UNUSED(state);
+    expect("--dropout", SETTING_FLOAT, "0.1", "{float: [0, 0.5]}");
+    expect("--momentum", SETTING_FLOAT, "0.9", "{float: [0.5, 0.99]}");
+    expect("--discount", SETTING_FLOAT, "0.999", "{float: [0.995, 0.9999]}");
+    expect("--l1-ratio", SETTING_FLOAT, "0.5", "{float: [0, 1]}");
+}
+
+static void sizes_are_powers_of_two(void **state)
+{
+    UNUSED(state);
+    expect("--batch-size", SETTING_INT, "64", "[16, 32, 64, 128, 256]");
+    expect("--batch_size", SETTING_INT, "2", "[1, 2, 4, 8]");
+    expect("--hidden-dim", SETTING_INT, "100", "[25, 50, 100, 200, 400]");
+    expect("--num-layers", SETTING_INT, "2", "{int: [1, 4]}");
+    expect("--n-estimators", SETTING_INT, "100", "{int: [25, 400], scale: log}");
+    expect("hidden", SETTING_ANY, "[64,32]", "[[32,16], [64,32], [128,64]]");
+    expect("--hidden", SETTING_ANY, "64,32", "[\"32,16\", \"64,32\", \"128,64\"]");
+}
+
+static void what_is_no_hyperparameter_stays(void **state)
+{
+    UNUSED(state);
+    static const char files[] = "- a file or directory";
+    static const char runs[] = "- a hardware or runtime setting";
+    static const char says[] = "- a logging, output or mode setting";
+    static const char long_[] = "- training length; early stopping prunes poor trials";
+    expect("--data-dir", SETTING_ANY, NULL, files);
+    expect("--vocabulary", SETTING_ANY, "data/words.txt", files);
+    expect("--num-workers", SETTING_INT, "4", runs);
+    expect("--no-cuda", SETTING_ANY, NULL, runs);
+    expect("--log-interval", SETTING_INT, "10", says);
+    expect("--epochs", SETTING_INT, "14", long_);
+    expect("--max_steps", SETTING_INT, "1000", long_);
+    expect("--seed", SETTING_INT, "1", "- fixed, so that trials are comparable");
+    expect("--activation", SETTING_ANY, "relu", "- its choices are unknown");
+    expect("--solver", SETTING_INT, "2", "- not a known hyperparameter");
+    expect("--help", SETTING_ANY, NULL, "");
+}
+
+static void the_evaluation_is_not_searched(void **state)
+{
+    UNUSED(state);
+    static const char why[] =
+        "- changes the evaluation, so results would not be comparable";
+    expect("--test-size", SETTING_FLOAT, "0.2", why);
+    expect("--val-fraction", SETTING_FLOAT, "0.1", why);
+    expect("--cv", SETTING_INT, "5", why);
+    expect("--train-on-val", SETTING_BOOL, NULL, why);
+    expect("--num-classes", SETTING_INT, "10", "- determined by the data");
+    expect("--min-samples-split", SETTING_INT, "2", "{int: [2, 8]}");
+}
+
+static void only_known_meanings_are_searched(void **state)
+{
+    UNUSED(state);
+    static const char misfit[] = "? its type or default does not fit its name";
+    static const char stable[] = "? its default is rarely worth changing";
+    expect("--flip-prob", SETTING_FLOAT, "0.5", "? not a known hyperparameter");
+    expect("--gamma", SETTING_FLOAT, "0.7", "? this name has several meanings");
+    expect("--beta2", SETTING_FLOAT, "0.999", stable);
+    expect("--eps", SETTING_FLOAT, "1e-8", stable);
+    expect("--temperature", SETTING_FLOAT, "0.07",
+           "? changes the loss itself, so losses would not be comparable");
+    expect("--min-lr", SETTING_FLOAT, "1e-6", "? part of the learning rate schedule");
+    expect("--lr_scheduler", SETTING_ANY, NULL, "- part of the learning rate schedule");
+    expect("--lr_scheduler.help", SETTING_ANY, NULL, "");
+    expect("--num-heads", SETTING_INT, "8", "? must divide the layer width");
+    expect("--dropout", SETTING_INT, "1", misfit);
+    expect("--layers", SETTING_INT, "28", misfit);
+    expect("--batch-size", SETTING_INT, "-1",
+           "- its type or default does not fit its name");
+    expect("--net.input_size", SETTING_INT, "784", "- determined by the data");
+    expect("--ngpu", SETTING_INT, "1", "- a hardware or runtime setting");
+    expect("test.batch_size", SETTING_INT, "64", "- a logging, output or mode setting");
+}
+
+static void goals_follow_the_metric(void **state)
+{
+    UNUSED(state);
+    static const char *const minimized[] = { "val_brier_score", "fid_score",
+                                             "neg_log_likelihood" };
+    static const char *const maximized[] = { "val_neg_log_loss", "f1_score",
+                                             "piece_acc" };
+    bool known = false;
+    for (size_t i = 0; i < ARRAY_LEN(minimized); i++) {
+        assert_false(metric_is_max(str_from(minimized[i]), &known));
+        assert_true(metric_is_max(str_from(maximized[i]), &known));
+    }
+}
+
+static void defaults_are_read_from_sentences(void **state)
+{
+    UNUSED(state);
+    static const char *const sentences[] = { "rate, default is 0.5",
+                                             "rate, defaults to 0.5",
+                                             "rate; default value is 0.5",
+                                             "rate (default 0.5)" };
+    for (size_t i = 0; i < ARRAY_LEN(sentences); i++) {
+        struct settings AUTO_SETTINGS settings;
+        char *AUTO_FREE help = mem_printf("options:\n  --lr LR  %s\n", sentences[i]);
+        settings_init(&settings);
+        help_read(str_from(help), &settings);
+        assert_string_equal(settings.list.ptr[0].default_value, "0.5");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(rates_go_by_magnitudes),           TEST(shares_stay_between_0_and_1),
+        TEST(sizes_are_powers_of_two),          TEST(what_is_no_hyperparameter_stays),
+        TEST(the_evaluation_is_not_searched),   TEST(goals_follow_the_metric),
+        TEST(defaults_are_read_from_sentences), TEST(only_known_meanings_are_searched),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

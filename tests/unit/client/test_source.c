@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_source.c – options and metrics found in a program's source. */
+#include "tests/lib/test.h"
+
+#include <string.h>
+
+#include "client/init/python.h"
+#include "client/init/source.h"
+#include "client/init/source_path.h"
+#include "client/init/source_start.h"
+
+/* The only option of a source, as "flag default type". */
+static void
+expect_option(const char *source, const char *flag, const char *default_value, int type)
+{
+    struct settings AUTO_SETTINGS settings;
+    settings_init(&settings);
+    source_read(str_from(source), NULL, &settings);
+    assert_int_equal(settings.list.len, 1);
+    const struct setting *found = &settings.list.ptr[0];
+    assert_string_equal(found->flag, flag);
+    assert_string_equal(found->default_value != NULL ? found->default_value : "",
+                        default_value);
+    assert_int_equal(found->type, type);
+}
+
+static void options_are_declared_alike(void **state)
+{
+    UNUSED(state);
+    expect_option("p.add_argument('-l', '--lr', type=float, default=0.1)", "--lr",
+                  "0.1", SETTING_FLOAT);
+    expect_option(
+        "p.add_argument(\n    \"--n\", help=\"isn't (really) used\",  # a ) here\n"
+        "    default=3, type=int,\n)\nq(default=9)",
+        "--n", "3", SETTING_INT);
+    expect_option("make_option(c(\"-t\", \"--trees\"), type=\"integer\", default=100)",
+                  "--trees", "100", SETTING_INT);
+    expect_option("@click.option('--depth', type=click.IntRange(1, 8), default=2)",
+                  "--depth", "2", SETTING_ANY);
+    expect_option("p.add_argument('--size', default=4 * 16)", "--size", "",
+                  SETTING_ANY);
+    expect_option("p.add_argument('--lr', default=None, type=float)", "--lr", "",
+                  SETTING_FLOAT);
+}
+
+static void a_bool_that_is_always_true_is_known(void **state)
+{
+    UNUSED(state);
+    struct settings AUTO_SETTINGS settings;
+    settings_init(&settings);
+    source_read(STR_LIT("p.add_argument('--bias', type=bool, default=True)"), NULL,
+                &settings);
+    assert_true(settings.list.ptr[0].always_true);
+}
+
+static void expect_metric(const char *source, const char *metric, bool max, bool sure)
+{
+    struct inferred_objective guess = source_objective(str_from(source));
+    assert_string_equal(guess.metric, metric);
+    assert_int_equal(guess.max, max);
+    assert_int_equal(guess.sure, sure);
+}
+
+static void validation_comes_first(void **state)
+{
+    UNUSED(state);
+    expect_metric("print(f\"Epoch {e}/{n}, Train Loss: {a:.4f}, Val Loss: {b:.4f}, Val "
+                  "Acc: {c}\")",
+                  "Val Loss", false, true);
+    expect_metric("log.info(\"epoch=%d train_loss=%.4f val_acc=%.4f\", e, a, b)",
+                  "val_acc", true, true);
+    expect_metric("self.log(\"train_loss\", x)\nself.log(\"val_loss\", y)", "val_loss",
+                  false, true);
+    expect_metric("print(f\"\\nTest set: Accuracy: {x}\\tLoss: {y}\")", "Accuracy",
+                  true, false);
+    expect_metric("std::cout << \"epoch: \" << e << \" loss: \" << x * x;", "loss",
+                  false, true);
+    expect_metric("cat(\"Mean RMSE =\", mean(rmse), \"\\n\")", "Mean RMSE", false,
+                  true);
+    expect_metric("model.fit(x)  # keras", "loss", false, false);
+    expect_metric("import keras\nmodel.fit(x, validation_split=0.1)", "val_loss", false,
+                  true);
+    expect_metric("import xgboost\np = {'eval_metric': ['logloss', 'auc']}\n"
+                  "xgboost.train(p, d, evals=[(d, 'train'), (v, 'eval')])",
+                  "eval-auc", true, true);
+    expect_metric("print(f'Loss: {loss}, Train: {train_acc}, Val: {val_acc:.4f}')",
+                  "Val", true, true);
+    expect_metric("print('Accuracy of the network on 100 images: %d' % a)", "Accuracy",
+                  true, true);
+    expect_metric("loss.backward()\nprint(f'loss={loss}')", "loss", false, false);
+    expect_metric("print(\"done\")", "", false, false);
+}
+
+static void
+expect_origin(const char *source, const char *metric, enum metric_origin origin)
+{
+    struct inferred_objective guess = source_objective(str_from(source));
+    assert_string_equal(guess.metric, metric);
+    assert_int_equal(guess.origin, origin);
+}
+
+static void metrics_have_an_origin(void **state)
+{
+    UNUSED(state);
+    expect_origin("print(f'loss {x}')\nw.add_scalar('Loss/val', y, e)", "Loss/val",
+                  ORIGIN_TENSORBOARD);
+    expect_origin("w.add_scalar('val/loss', y)\nprint(f'val_loss={y}')", "val_loss",
+                  ORIGIN_OUTPUT);
+    expect_origin("m = {'val/acc': a}\nwandb.log(m, step=e)", "val/acc", ORIGIN_WANDB);
+    expect_origin("if args.track:\n    wandb.log({'val_loss': y})\nprint(f'acc={a}')",
+                  "acc", ORIGIN_OUTPUT);
+    expect_origin("w.writerow(['epoch', 'val_loss'])", "val_loss", ORIGIN_CSV);
+    expect_origin("self.log(f'{stage}/loss', x)", "val/loss", ORIGIN_LIGHTNING);
+    expect_origin("torch.save({'val_loss': y}, p)\nprint(f'Acc: {a}')", "Acc",
+                  ORIGIN_OUTPUT);
+    expect_origin("print(f'best_val_loss={b}')\nprint(f'val_loss={y}')", "val_loss",
+                  ORIGIN_OUTPUT);
+}
+
+/* `imported` is a module that the script imports. */
+static enum start_kind start_of(const char *script, const char *imported)
+{
+    struct strbuf AUTO_STRBUF source = STRBUF_INIT(SOURCE_BYTES_MAX);
+    python_statements(str_from(script), false, &source);
+    python_statements(str_from(imported), true, &source);
+    return source_start_python(strbuf_str(&source)).kind;
+}
+
+static void only_scripts_with_help_are_started(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *script;
+        enum start_kind kind;
+    } table[] = {
+        { "\"\"\"p.parse_args()\"\"\"\nprint(1)  # sys.argv\n", START_NO_ARGUMENTS },
+        { "lr = float(sys.argv[1])\n", START_NO_HELP },
+        { "from library import main\nmain()\n", START_NO_HELP },
+        { "p = ArgumentParser(add_help=False)\np.parse_known_args()\n", START_NO_HELP },
+        { "def unused():\n    return p.parse_args()\nprint(1)\n", START_NO_HELP },
+        { "a = p.parse_args(args=[])\n", START_FIXED },
+        { "fire.Fire(main)\n", START_FIRE },
+        { "a = "
+          "ArgumentParser(add_help=False)\nArgumentParser(parents=[a]).parse_args()\n",
+          START_HELP },
+        { "@hydra.main(\n  version_base=None)\ndef main(c):\n    m.fit(x)\nmain()\n",
+          START_HELP },
+        { "class Cli(LightningCLI):\n    pass\nCli()\n", START_HELP },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        assert_int_equal(start_of(table[i].script, ""), table[i].kind);
+    }
+    assert_int_equal(source_start_other(STR_LIT("x <- commandArgs()\n")).kind,
+                     START_NO_HELP);
+    assert_int_equal(source_start_other(STR_LIT("parse_args(OptionParser())\n")).kind,
+                     START_HELP);
+}
+
+static void work_before_the_parser_is_found(void **state)
+{
+    UNUSED(state);
+    static const char functions[] = "def train(a):\n    loss.backward()\n"
+                                    "def options():\n    return p.parse_args()\n";
+    assert_int_equal(start_of("train(options())\n", functions), START_HELP);
+    assert_int_equal(start_of("train(1)\noptions()\n", functions), START_WORKS_FIRST);
+    assert_int_equal(start_of("open('log', 'w')\np.parse_args()\n", ""),
+                     START_WORKS_FIRST);
+    assert_int_equal(start_of("p.parse_args()\n", "m.fit(x)\n"), START_WORKS_FIRST);
+    assert_int_equal(
+        start_of("p.parse_args()\n", "if __name__ == '__main__':\n    m.fit(x)\n"),
+        START_HELP);
+    assert_int_equal(
+        start_of("print(1)\n", "if __name__ == '__main__':\n    p.parse_args()\n"),
+        START_NO_ARGUMENTS);
+}
+
+static void statements_are_one_a_line(void **state)
+{
+    UNUSED(state);
+    struct strbuf AUTO_STRBUF out = STRBUF_INIT(SOURCE_BYTES_MAX);
+    python_statements(
+        STR_LIT(
+            "def f():\n  r'''a\nb'''\n  g('#(',  # it's\n    2)\n\nx = \\\n  1\ny = '"),
+        false, &out);
+    assert_string_equal(strbuf_cstr(&out),
+                        "def f():\n  g('#(',   2)\nx =  1\ny = '\n#\n");
+}
+
+static void paths_are_evaluated(void **state)
+{
+    UNUSED(state);
+    static const char *const table[][2] = {
+        { "os.path.join(args.log_dir, 'a.csv')", "logs/a.csv" },
+        { "base / f'{name}_{time.time()}'", "logs/x/*_*" },
+        { "'./runs/' + str(n)", "runs/*" },
+        { "'runs/%03d/{}'.format(n)", "runs/*/*" },
+        { "loop", "*" },
+    };
+    struct str source = STR_LIT("p.add_argument('--log-dir', default='logs')\n"
+                                "base = Path(args.log_dir) / 'x'\nloop = loop\n");
+    struct settings AUTO_SETTINGS settings;
+    settings_init(&settings);
+    source_read(source, NULL, &settings);
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        char *AUTO_FREE path = source_path(source, &settings, str_from(table[i][0]));
+        assert_string_equal(path, table[i][1]);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(options_are_declared_alike),
+        TEST(a_bool_that_is_always_true_is_known),
+        TEST(validation_comes_first),
+        TEST(metrics_have_an_origin),
+        TEST(only_scripts_with_help_are_started),
+        TEST(work_before_the_parser_is_found),
+        TEST(statements_are_one_a_line),
+        TEST(paths_are_evaluated),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

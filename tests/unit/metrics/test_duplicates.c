@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_duplicates.c – the curve of a metric that is both printed and logged. */
+#include "base/num.h"
+#include "base/strbuf.h"
+#include "metrics/duplicates.h"
+#include "tests/lib/test.h"
+
+/* A point is p (printed) or l (logged), a step, a colon and a value. */
+static const char *const cases[][2] = {
+    /* Keras counts printed epochs from 1, and logged ones from 0. */
+    { "p1:0.91 l0:0.912 p2:0.82 l1:0.823 p3:0.73 l2:0.734", "1:0.91 2:0.823 3:0.734 " },
+    { "l0:0.912 p1:0.91 l1:0.823 p2:0.82 p3:0.73 l2:0.734",
+      "0:0.912 1:0.823 2:0.734 " },
+    { "p1:0.91 l0:0.912 l1:0.823 p2:0.82", "1:0.91 2:0.823 " },
+    /* Logged in a batch, or never because the trial was stopped. */
+    { "p1:0.91 p2:0.82 l0:0.912 l1:0.823 p3:0.73", "1:0.91 2:0.82 3:0.73 " },
+    /* A logged result keeps its digits and stays last. */
+    { "p0:0.91 l0:0.912", "0:0.91 0:0.912 " },
+    { "p1:0.5 p2:0.7 l0:0.5", "1:0.5 2:0.7 0:0.5 " },
+    /* Different things under one name. */
+    { "p1:0.91 l1:0.52 p2:0.82 l2:0.82", "1:0.91 1:0.52 2:0.82 2:0.82 " },
+    { "p1:0.5 p2:0.5 p3:0.5", "1:0.5 2:0.5 3:0.5 " },
+};
+
+static void test_cases(void **state)
+{
+    UNUSED(state);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AUTO_STRBUF struct strbuf curve = STRBUF_INIT(1024);
+        struct duplicates duplicates = { 0 };
+        struct metric_points out = { 0 };
+        struct str rest = str_from(cases[i][0]);
+        for (struct str word; str_split_next(&rest, ' ', &word);) {
+            struct agent_point point = { .name = "loss", .step = word.ptr[1] - '0' };
+            assert_code(num_parse_f64(str_sub(word, 3, word.len), &point.value),
+                        ERR_OK);
+            duplicates_add(&duplicates,
+                           word.ptr[0] == 'l' ? POINT_LOGGED : POINT_PRINTED, &point,
+                           &out);
+        }
+        duplicates_finish(&duplicates, &out);
+        for (size_t k = 0; k < out.items.len; k++) {
+            strbuf_addf(&curve, "%d:%g ", (int)out.items.ptr[k].step,
+                        out.items.ptr[k].value);
+        }
+        assert_string_equal(strbuf_cstr(&curve), cases[i][1]);
+        duplicates_fini(&duplicates);
+        vec_fini(&out.items);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = { TEST(test_cases) };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
