@@ -48,7 +48,7 @@
 
 /* The chains are short, and the model lacks small interactions and sharp shapes. So it
  * takes 95 % of the draws, and this margin on each side, for an interval that contains
- * the true share nine times in ten (bench/importance.py). */
+ * the true share nine times in ten (bench/quality/importance.py). */
 #define INTERVAL_TAIL   0.025
 #define INTERVAL_MARGIN 0.01
 

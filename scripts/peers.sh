@@ -43,4 +43,4 @@ if [ -z "${WINNOW_UNDER_TEST-}" ]; then
     scripts/build.sh release winnow winnow-trial
     export WINNOW_UNDER_TEST="$PWD/build/winnow"
 fi
-PATH=$prefix/bin:$PATH PYTHONPATH=$PWD/tests/integration:$PWD/tests/lib exec python tests/peers/run.py "$@"
+PATH=$prefix/bin:$PATH PYTHONPATH=$PWD/tests/lib exec python tests/peers/run.py "$@"

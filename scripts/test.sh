@@ -71,8 +71,8 @@ WINNOW_WERROR=ON WINNOW_UNBUILT_TESTS=$(joined ';' "$sanitized_only") scripts/bu
 release_tests=$(list_tests release "$select_by" "$labels")
 root_tests=$(list_tests release --label-regex "$as_root")
 # The tests write no bytecode, so each Python process would compile the modules that it imports.
-python3 -m compileall -q python tests/lib tests/integration
-export WINNOW_OBSERVER="$PWD/build/winnow-observer" # see tests/integration/lab.py
+python3 -m compileall -q python tests/lib
+export WINNOW_OBSERVER="$PWD/build/winnow-observer" # see tests/lib/lab.py
 # Syncing to a disk also takes CPU time. Tests with the label `disk` unset TMPDIR.
 if [ -z "${TMPDIR-}" ] && shm_is_usable; then
     export TMPDIR=/dev/shm

@@ -12,35 +12,33 @@ endforeach()
 add_subdirectory(tidy)
 add_subdirectory(fuzz)
 
-# Adds each test_NAME.py of the calling directory as the test PREFIXNAME. These tests run the
-# whole program, with tests/lib and tests/integration on their path.
-function(add_python_tests prefix)
-  file(GLOB files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/test_*.py")
+# add_program_test(NAME COMMAND…) adds a test that runs the whole program.
+function(add_program_test name)
+  add_test(NAME ${name} COMMAND ${ARGN})
+  set_tests_properties(${name} PROPERTIES
+    TIMEOUT 600 LABELS "integration" SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
+    ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib")
+endfunction()
+
+# Adds the scripts of a directory: test_NAME.py as DIRECTORY_NAME, and tNNNN_NAME.py by its name.
+function(add_python_tests directory)
+  get_filename_component(feature "${directory}" NAME)
+  file(GLOB files CONFIGURE_DEPENDS "${directory}/test_*.py" "${directory}/t[0-9]*.py")
   foreach(file ${files})
     get_filename_component(name "${file}" NAME_WE)
-    string(REGEX REPLACE "^test_" "${prefix}" name "${name}")
-    if(TEST ${name})
-      continue() # added with settings of its own
+    string(REGEX REPLACE "^test_" "${feature}_" name "${name}")
+    if(NOT TEST ${name}) # else it has a command of its own
+      add_program_test(${name} Python3::Interpreter "${file}")
     endif()
-    add_test(NAME ${name} COMMAND Python3::Interpreter "${file}")
-    set_tests_properties(${name} PROPERTIES
-      TIMEOUT 600 LABELS "integration" SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
-      ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib:${PROJECT_SOURCE_DIR}/tests/integration")
   endforeach()
 endfunction()
 
-# These need the whole program.
+# These need the whole program. compat must be last, see there.
 if(TARGET winnow)
-  foreach(folder contract sim fault integration answers serving teams workflows monitoring pools search programs examples python web compat)
+  foreach(folder contract sim fault e2e compat)
     add_subdirectory(${folder})
   endforeach()
-  add_subdirectory(models)
-  add_subdirectory(mlflow)
-  if(TARGET winnow_shared)
-    add_subdirectory(install)
-  endif()
 endif()
-add_subdirectory(schedule)
 
 # scripts/test.sh runs these in another build.
 foreach(name ${WINNOW_UNBUILT_TESTS})

@@ -56,5 +56,5 @@ if(WINNOW_TESTS)
 endif()
 
 # bench_spawn HELPER: trials per second beside a bare posix_spawn loop.
-add_executable(bench_spawn EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/bench/spawn.c")
+add_executable(bench_spawn EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/bench/cluster/spawn.c")
 target_compile_definitions(bench_spawn PRIVATE _GNU_SOURCE)

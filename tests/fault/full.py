@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
-                                "..", "integration"))
+                                "..", "lib"))
 from faulty import faulty_env  # noqa: E402
 from lab import WINNOW, Lab, all_cells, cells, equal, grid, main  # noqa: E402
 

@@ -8,7 +8,7 @@ import signal
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "lib")]
+sys.path[:0] = [os.path.join(HERE, "..", "lib")]
 from lab import equal, main, wait_for  # noqa: E402
 from nodes import PretendedNodes  # noqa: E402
 

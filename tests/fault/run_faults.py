@@ -8,7 +8,7 @@ import random
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
-                                "..", "integration"))
+                                "..", "lib"))
 from faulty import faulty_env  # noqa: E402
 from lab import Lab, all_cells, cells, equal, grid  # noqa: E402
 

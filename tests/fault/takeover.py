@@ -18,7 +18,7 @@ import threading
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "lib")]
+sys.path[:0] = [os.path.join(HERE, "..", "lib")]
 from lab import equal, main, wait_for  # noqa: E402
 from mlflow_http import Client, Refused  # noqa: E402
 from nodes import MountedNodes, PretendedNodes  # noqa: E402

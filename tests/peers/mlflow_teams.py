@@ -13,7 +13,7 @@ from mlflow.utils.rest_utils import http_request_safe
 
 from lab import equal, repo
 
-sys.path.append(repo("tests", "teams"))
+sys.path.append(repo("tests", "e2e", "teams"))
 from certificates import Authority, https_coordinator  # noqa: E402
 
 

@@ -2,7 +2,7 @@
 """The parts of scripts/peers.sh. As a program: prints the packages that the named parts need.
 
 To add a part, add a row to PARTS. `check` names a function of a module in this directory. It gets
-a Lab (tests/integration/lab.py) and the part's `arguments`, and returns a line for the report.
+a Lab (tests/lib/lab.py) and the part's `arguments`, and returns a line for the report.
 """
 import sys
 from typing import NamedTuple

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_figure.c – labels, ticks, contours, and SVG for extreme input. The figures of
- * `winnow plot` are tested in tests/answers/test_plot_svg.py. */
+ * `winnow plot` are tested in tests/e2e/results/test_plot_svg.py. */
 #include "tests/lib/test.h"
 
 #include <float.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_visibility.c – guards that every table and statement is subject to the views of
- * a restricted reader. tests/teams/test_hidden.py compares the responses. */
+ * a restricted reader. tests/e2e/teams/test_hidden.py compares the responses. */
 #include "tests/unit/store/records.h"
 
 #include <string.h>

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+"""examples/first-sweep: from somebody's own script through `winnow init` to the best trial,
+whose place is known. PyTorch, Keras and R are played by play.py where they are missing."""
+
+import os
+import shutil
+import subprocess
+import sys
+
+from lab import main, repo
+
+
+def has_module(name):
+    return subprocess.run(["python", "-c", f"import {name}"], capture_output=True,
+                          check=False).returncode == 0 if shutil.which("python") else False
+
+
+def play(lab, name, is_there):
+    """Puts an interpreter of that name in front of the others, unless the real one will do."""
+    folder = lab.path("bin")
+    os.makedirs(folder)
+    if not is_there:
+        os.symlink(repo("tests", "e2e", "examples", "play.py"), os.path.join(folder, name))
+    lab.env["PATH"] = folder + os.pathsep + lab.env["PATH"]
+
+
+def sweep(lab, example, *command, trials=30):
+    """Writes the sweep file, leaves it as it is but for its budget, and runs it."""
+    shutil.copytree(repo("examples", example), lab.folder, dirs_exist_ok=True)
+    if "cpp" in example:
+        compiler = next(filter(shutil.which, ("c++", "g++", "clang++")), None)
+        if compiler is None:
+            print("skipped: no C++ compiler")
+            sys.exit(0)
+        subprocess.run([compiler, "train.cpp", "-o", "train"], check=True, cwd=lab.folder)
+    lab.winnow("init", "--force", *command)  # xgboost-digits has a sweep.yaml of its own
+    text = lab.read("sweep.yaml")
+    assert "CHECK" not in text, text
+    lab.winnow("plan", "sweep.yaml")
+    lab.write("sweep.yaml", text.replace("trials: 60", f"trials: {trials}"))
+    lab.winnow("run", "sweep.yaml", "--quiet")
+    return lab.json("best", "last")
+
+
+def pytorch(lab):
+    play(lab, "python", has_module("torch"))
+    best = sweep(lab, "first-sweep/pytorch", "python", "train.py")
+    assert 0.4 < best["params"]["lr"] < 0.6, best
+
+
+def keras(lab):
+    play(lab, "python", has_module("keras"))
+    best = sweep(lab, "first-sweep/keras", "python", "train.py")
+    assert 0.4 < best["params"]["learning_rate"] < 0.6, best
+
+
+def r(lab):
+    play(lab, "Rscript", shutil.which("Rscript"))
+    best = sweep(lab, "first-sweep/r", "Rscript", "train.R", "2")
+    assert best["params"] == {"arg1": 3}, best
+
+
+def cpp(lab):
+    best = sweep(lab, "first-sweep/cpp", "./train")
+    assert 0.4 < best["params"]["lr"] < 0.6, best
+
+
+def xgboost(lab):
+    """The program alone reaches 0.125, sweeps with 50 trials 0.084 to 0.101."""
+    if not shutil.which("xgboost"):
+        print("skipped: xgboost is not installed")
+        sys.exit(0)
+    best = sweep(lab, "xgboost-digits", "xgboost", "digits.conf", trials=50)
+    assert best["value"] < 0.11, best
+
+
+main({"pytorch": pytorch, "keras": keras, "r": r, "cpp": cpp, "xgboost": xgboost}[sys.argv[1]])

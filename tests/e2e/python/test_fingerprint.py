@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Changes to what a function depends on are noticed, and nothing else is."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+import unittest.mock
+import warnings
+
+MODULE = str(pathlib.Path(__file__).resolve().parents[3] / "python")
+sys.path.insert(0, MODULE)
+if "WINNOW_UNDER_TEST" in os.environ:
+    os.environ["WINNOW_PROGRAM"] = os.environ["WINNOW_UNDER_TEST"]
+
+import winnow  # noqa: E402
+from winnow._fingerprint import Fingerprint  # noqa: E402
+
+UNIT = {"x": winnow.uniform(0, 1)}
+IMPORTS = "import collections, dataclasses, fractions, functools, logging, os, random, threading\n"
+# In each, the function `f` depends on the number that replaces K.
+EDITS = (
+    "class C: n = K\ndef f(t): return C.n",
+    "class B:\n def g(self): return K\nclass C(B): pass\ndef f(t): return C().g()",
+    "class C:\n @property\n def g(self): return K\nc = C()\ndef f(t): return c.g",
+    "n = K\nclass C:\n @staticmethod\n def g(): return n\ndef f(t): return C.g()",
+    "@functools.lru_cache\ndef g(): return K\ndef f(t): return g()",
+    "class C:\n __slots__ = ['n']\nc = C(); c.n = K\ndef f(t): return [c][0].n",
+    "d = K\nfor _ in range(20): d = {'a': [d]}\ndef f(t): return d",
+    "d = [0] * 5000; d[2501] = K\ndef f(t): return d",
+    "d = collections.deque([K])\ndef f(t): return d",
+    "d = {frozenset([K, 'a'])}\ndef f(t): return d",
+    "d = fractions.Fraction(K, 7)\ndef f(t): return d",
+    "r = random.Random(K)\ndef f(t): return r",
+    "d = {'n': K}\ndef f(t):\n d['x'] = 1\n return d",
+    "class M:\n def get_params(self, deep): return dict(vars(self))\nm = [M()]; m[0].n = K\n"
+    "def f(t): return m",
+    "os.environ['FOLD'] = 'K'\ndef f(t): return os.environ.get('FOLD', 0)",
+    "def g(): return K\ndef f(t): return t and t.suggest_categorical('g', [g])",
+    "def f(t): return t and t.suggest_categorical('g', [lambda: K])",
+)
+SCRIPT = IMPORTS + """\
+import json, lib
+from winnow.optuna_runner import variables
+class Hostile:
+    def __getattribute__(self, name): raise RuntimeError
+    def __reduce_ex__(self, protocol): raise RuntimeError
+@functools.lru_cache
+def cached(): return 1
+loop = [object(), Hostile(), threading.Lock(), {"a", "b", "c", None}, dict.fromkeys({*"abcdef"})]
+loop.append(loop)
+log, hostile, rng, queue = logging.getLogger("x"), Hostile(), random.Random(0), collections.deque()
+draw = random.choice
+def f(t):
+    import late
+    log.info("%s", [cached(), draw([1, 2]), len(loop), id(hostile), os.getenv("WINNOW_TRIAL")])
+    lib.record(); queue.append(rng.random()); f.calls = 1
+before = variables.digests(variables.variables(f))
+f(None)
+print(json.dumps(before))
+print(*variables.differences(before, variables.digests(variables.variables(f))))
+"""
+
+
+def cell(source, number=0):
+    scope = {"__name__": "__main__"}
+    exec(IMPORTS + source.replace("K", str(number)), scope)
+    return scope
+
+
+def changes(first, second):
+    """Each argument makes a function. The first function is called once."""
+    function = first()
+    before = Fingerprint(function, {}, False)
+    function(None)
+    tag = before.tag(before.state(Fingerprint(function, {}, False)))
+    return Fingerprint(second(), {}, False).compare(tag)[1]
+
+
+class FingerprintTest(unittest.TestCase):
+    def setUp(self):
+        for context in (warnings.catch_warnings(), unittest.mock.patch.dict(os.environ)):
+            context.__enter__()
+            self.addCleanup(context.__exit__, None, None, None)
+        warnings.simplefilter("error", UserWarning)
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = pathlib.Path(directory.name)
+
+    def test_edits(self):
+        for source in EDITS:
+            with self.subTest(source):
+                one, two = (lambda n=n: cell(source, n)["f"] for n in (1, 2))
+                self.assertEqual(changes(one, one), [])
+                self.assertNotEqual(changes(one, two), [])
+
+    def test_module_imported_by_the_function(self):
+        def version(text):
+            (self.directory / "late_inner.py").write_text(text)
+            return cell("def f(t):\n if t:\n  from late_outer import n")["f"]
+
+        (self.directory / "late_outer.py").write_text("from late_inner import n\n")
+        with unittest.mock.patch.object(sys, "path", [str(self.directory), *sys.path]):
+            self.assertEqual(changes(lambda: version("n = 1"), lambda: version("n = 1 # a")), [])
+            self.assertEqual(changes(lambda: version("n = 1"), lambda: version("n = 2")),
+                             ["the code of 'import late_inner'"])
+
+    def test_variables_of_a_script(self):
+        (self.directory / "tune.py").write_text(SCRIPT)
+        (self.directory / "lib.py").write_text("seen = []\ndef record(): seen.append(1)\n")
+        (self.directory / "late.py").write_text("log = 1\n")
+        first, second = (subprocess.check_output(
+            [sys.executable, self.directory / "tune.py"], text=True,
+            env={**os.environ, "PYTHONPATH": MODULE, "PYTHONHASHSEED": n, "WINNOW_TRIAL": n})
+            for n in "12")
+        self.assertEqual(first, second)
+        self.assertEqual(first.splitlines()[1], "f.calls queue rng seen")
+
+    def test_every_version_with_results_is_compared(self):
+        def search(number, trials):
+            winnow.minimize(cell("def f(t): return t['x'] + K", number)["f"], UNIT, trials=trials,
+                            home=self.directory / "lab")
+
+        search(0, 1)
+        for number, trials in ((9, 2), (0, 3)):
+            with self.assertWarnsRegex(UserWarning, "changed: its code"):
+                search(number, trials)
+
+    def test_version_that_another_caller_adds_meanwhile(self):
+        def other(study, trial):
+            study.optimize(cell("def f(t): return 2")["f"], n_trials=1, check_function=False)
+
+        with winnow.Study(UNIT, home=self.directory / "lab") as study:
+            with self.assertWarnsRegex(UserWarning, "changed: its code"):
+                study.optimize(cell("def f(t): return 1")["f"], n_trials=1, callbacks=[other])
+
+    def test_study_without_a_home(self):
+        scope = cell("n, last = 1, [0]\ndef f(t):\n last[0] = t.number\n return n")
+        with winnow.Study(UNIT) as study:
+            for _ in range(2):
+                study.optimize(scope["f"], n_trials=2)
+            scope["n"] = 5
+            with self.assertWarnsRegex(UserWarning, r"changed: the value of 'n'\)"):
+                study.optimize(scope["f"], n_trials=1)
+
+
+if __name__ == "__main__":
+    unittest.main()
