@@ -6,10 +6,10 @@
 #ifndef CLIENT_ASK_TELL_REPORTED_VALUES_H
 #define CLIENT_ASK_TELL_REPORTED_VALUES_H
 
-#include "agent/engine/agent_core.h"
 #include "base/err.h"
 #include "base/json.h"
 #include "coordinator/engine/engine.h"
+#include "core/report.h"
 #include "core/spec/results.h"
 
 struct reported_values {

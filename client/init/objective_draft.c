@@ -171,6 +171,11 @@ static void write_sources(struct inference *init)
  * one episode is mostly noise. */
 static const char *choose_read(const struct inference *init)
 {
+    struct str metric = str_from(init->objective.metric);
+    if (finds("(?i)reward|return", metric)
+        && !finds("(?i)av(g|erage)|mean|running|eval|test", metric)) {
+        return "mean20";
+    }
     return contains_any(
                strbuf_str(&init->source),
                "restore_best_weights=True|load_best_model_at_end=True|save_best_only="
