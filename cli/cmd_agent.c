@@ -598,7 +598,7 @@ static void retire_work_dir(const struct work *work)
     }
 }
 
-int cmd_agent(const struct opts *opts)
+static int cmd_agent(const struct opts *opts)
 {
     struct work work = { .hub = NULL };
     struct err err = { 0 };
@@ -629,3 +629,21 @@ int cmd_agent(const struct opts *opts)
     mem_free(work.access_dir);
     return status;
 }
+
+/* clang-format off */
+const struct verb command_agent = {
+    .name = "agent", .fn = cmd_agent,
+    .options = OPTS(OPT_JOIN, OPT_CONNECT, OPT_KEY, OPT_WORK_DIR, OPT_TIME, OPT_LEAD_TIME,
+                    OPT_IDLE_EXIT, OFFER_OPTIONS, OPT_NODES, CACHE_OPTIONS),
+    .says = { { OPT_CONNECT, "address of the coordinator, tcp://HOST:PORT (default: $WINNOW_CONNECT)" },
+              { OPT_TIME, "exit after this long; start no longer trial (default: the job's limit)" } },
+    .summary = "Start an agent, which runs trials on this machine",
+    .text = "The agent retries while the coordinator is unreachable. On SIGTERM or SIGINT it\n"
+            "terminates its trials (SIGTERM, then SIGKILL after the grace period) and\n"
+            "notifies the coordinator, which requeues them immediately.\n\n"
+            "With --join, the agent receives its own key and saves it in its work directory.\n"
+            "Restart it with the same command or with `winnow agent` alone, even after the\n"
+            "token has expired.\n",
+    .example = "  winnow agent --connect tcp://10.0.0.5:5570 --slots 4 --key node7.key\n",
+};
+/* clang-format on */

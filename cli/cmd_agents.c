@@ -93,7 +93,7 @@ static enum err_code request(const struct opts *opts,
     return where_ask_running(opts, verb, args, "no agent is connected", out, err);
 }
 
-int cmd_agents(const struct opts *opts)
+static int cmd_agents(const struct opts *opts)
 {
     static const struct output_column columns[] = {
         { "id", "agent", OUTPUT_TEXT },
@@ -135,7 +135,7 @@ static void print_drained(const json_t *response, struct strbuf *out)
     }
 }
 
-int cmd_drain(const struct opts *opts)
+static int cmd_drain(const struct opts *opts)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
@@ -155,3 +155,28 @@ int cmd_drain(const struct opts *opts)
     }
     return output_flush_as(&out, format);
 }
+
+/* clang-format off */
+const struct verb command_agents = {
+    .name = "agents", .fn = cmd_agents, .options = OPTS(QUERY_OPTIONS),
+    .summary = "List agents with their resources and running trials",
+    .text = "The state of an agent is one of:\n"
+            "  working, idle       connected, with or without running trials\n"
+            "  draining, drained   gets no new trials; see `winnow drain`\n"
+            "  leaving             shutting down\n"
+            "  set aside           quarantined after repeated failures; see `winnow explain`\n"
+            "  away                disconnected\n",
+    .example = "  winnow agents --connect tcp://127.0.0.1:5570\n",
+};
+
+const struct verb command_drain = {
+    .name = "drain", .fn = cmd_drain, .args = "AGENT", .args_min = 1, .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_UNDO),
+    .says = { { OPT_UNDO, "assign trials to the agent again" } },
+    .summary = "Stop assigning trials to an agent, for example for maintenance",
+    .text = "Running trials are allowed to finish. The agent stays drained across restarts,\n"
+            "until you use --undo. AGENT is a name from `winnow agents`, or a prefix of one.\n",
+    .example = "  winnow drain node7\n"
+               "  winnow drain node7 --undo\n",
+};
+/* clang-format on */

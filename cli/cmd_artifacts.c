@@ -159,7 +159,7 @@ static enum err_code find_files(struct look *look,
     return choose(files, opts, chosen, err);
 }
 
-int cmd_artifacts(const struct opts *opts)
+static int cmd_artifacts(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *files = json_array();
@@ -191,3 +191,19 @@ int cmd_artifacts(const struct opts *opts)
     output_rows(files, columns, ARRAY_LEN(columns), format, output_width(), &out);
     return output_flush_as(&out, format);
 }
+
+/* clang-format off */
+const struct verb command_artifacts = {
+    .name = "artifacts", .fn = cmd_artifacts, .args = "RUN [PATH...]", .args_min = 1,
+    .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_TO),
+    .summary = "List or download the artifacts of a run",
+    .text = "PATH is a file, a directory or a pattern such as 'models/e*.pt'; the default is\n"
+            "all files. If RUN is a sweep, this covers all its trials, and --to creates one\n"
+            "directory per trial. The state of a file is `here` (stored), `coming` (still on\n"
+            "the agent) or `refused` (not enough space).\n\n"
+            REF_TEXT,
+    .example = "  winnow artifacts last/17\n"
+               "  winnow artifacts last/17 model.pt --to out\n"
+               "  winnow artifacts last/17 report.txt --to - | less\n",
+};
+/* clang-format on */

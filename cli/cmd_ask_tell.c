@@ -148,7 +148,7 @@ open_study(const struct opts *opts, struct ask_tell **out, struct err *err)
     return code;
 }
 
-int cmd_ask_tell(const struct opts *opts)
+static int cmd_ask_tell(const struct opts *opts)
 {
     struct ask_tell *study = NULL;
     struct err err = { 0 };
@@ -163,3 +163,37 @@ int cmd_ask_tell(const struct opts *opts)
     mem_free(lines.buf);
     return code == ERR_OK ? 0 : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_ask_tell = {
+    .name = "ask-tell", .fn = cmd_ask_tell, .args = "FILE", .args_min = 1,
+    .args_max = 1, .options = OPTS(OPT_HOME, OPT_NEW),
+    .says = { { OPT_HOME, "store the study in this directory (default: in memory)" } },
+    .summary = "Drive a sweep from your own program with JSON lines",
+    .text = "Your program evaluates the trials; no agents are used. Write one JSON request\n"
+            "per line to stdin, and read one response per line from stdout, in the same\n"
+            "order. Requests can be pipelined. `command`, `project` and `budget` are optional\n"
+            "in the sweep file.\n\n"
+            "  {\"ask\":true}                        {\"trial\":0,\"params\":{\"x\":0.5}}, or\n"
+            "                                      {\"wait\":\"outstanding\"}, {\"done\":\"budget\"}\n"
+            "  {\"report\":0,\"step\":1,\"value\":0.5}   {\"trial\":0,\"stop\":false}\n"
+            "  {\"tell\":0,\"value\":0.93}             {\"ok\":true}\n"
+            "  {\"tell\":0,\"values\":{\"a\":1,\"b\":2}}   {\"ok\":true}, with several objectives\n"
+            "  {\"tell\":0,\"state\":\"failed\"}         {\"ok\":true}\n"
+            "  {\"suggest\":0,\"name\":\"x\",           {\"value\":0.5}, see `winnow suggest`\n"
+            "   \"spec\":{\"float\":[0,1]}}\n"
+            "  {\"release\":0}                       {\"ok\":true}; ask returns it again\n"
+            "  {\"enqueue\":[{\"lr\":0.1}]}            {\"ok\":true}; runs these points next\n"
+            "  {\"best\":true}                       {\"trial\":0,\"value\":0.93}\n"
+            "  {\"info\":true}                       the sweep's id, objectives and space\n\n"
+            "A report also accepts \"values\", to send other objectives and constraints early.\n"
+            "A tell accepts \"tags\", a map of strings, and the \"cause\" of a failure.\n"
+            "After \"stop\":true, end the trial with {\"tell\":0,\"state\":\"pruned\"}. An invalid\n"
+            "request returns {\"error\":…}. At the end of its input, the command releases all\n"
+            "open trials and exits.\n\n"
+            "Without --home, the study is kept in memory. With --home, every change is on\n"
+            "disk before its response is printed, and restarting resumes the study. Trials\n"
+            "without a result are then returned first, as new attempts.\n",
+    .example = "  winnow ask-tell sweep.yaml --home lab\n",
+};
+/* clang-format on */

@@ -154,7 +154,7 @@ back_up(const char *home, const char *to, bool keep_going, struct err *err)
     return code;
 }
 
-int cmd_backup(const struct opts *opts)
+static int cmd_backup(const struct opts *opts)
 {
     struct where where;
     struct err err = { 0 };
@@ -176,3 +176,18 @@ int cmd_backup(const struct opts *opts)
     output_say("saved; use --home %s to read or resume the backup", to);
     return 0;
 }
+
+/* clang-format off */
+const struct verb command_backup = {
+    .name = "backup", .fn = cmd_backup, .args = "DIR", .args_min = 1, .args_max = 1,
+    .options = OPTS(OPT_HOME, OPT_KEEP_GOING),
+    .says = { { OPT_KEEP_GOING, "save the copy even if it is damaged" } },
+    .summary = "Back up a home, even while sweeps are running",
+    .text = "Creates DIR as a snapshot of the home. To restore, use it as --home. Trials that\n"
+            "were running restart, or resume from their checkpoints.\n\n"
+            "The database, artifacts and packages of the copy are verified. If any is damaged\n"
+            "or missing, DIR is not created and the exit status is 1. Artifacts that are\n"
+            "still being uploaded, or are deleted during the backup, only cause a warning.\n",
+    .example = "  winnow backup /mnt/backup/lab-monday\n",
+};
+/* clang-format on */

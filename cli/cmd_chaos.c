@@ -297,7 +297,7 @@ static enum err_code read_sweep(const char *path,
     return code == ERR_OK ? inputs_pin(file, spec, NULL, err) : code;
 }
 
-int cmd_chaos(const struct opts *opts)
+static int cmd_chaos(const struct opts *opts)
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     struct places places = { .exe = NULL };
@@ -338,7 +338,7 @@ int cmd_chaos(const struct opts *opts)
     return status;
 }
 
-int cmd_chaos_trial(const struct opts *opts)
+static int cmd_chaos_trial(const struct opts *opts)
 {
     struct err err = { 0 };
     int status = 0;
@@ -348,3 +348,35 @@ int cmd_chaos_trial(const struct opts *opts)
                ? status
                : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_chaos = {
+    .name = "chaos", .fn = cmd_chaos, .args = "FILE", .args_min = 1, .args_max = 1,
+    .options = OPTS(OPT_SEED, OPT_AGENTS, OPT_SLOTS, OPT_KILLS, OPT_PARTITIONS,
+                    OPT_FULL_DISK, OPT_LEASE, OPT_HOME, OPT_QUIET, OPT_OUTPUT),
+    .says = { { OPT_HOME, "new directory for the home (default: a temporary one)" },
+              { OPT_SLOTS, "concurrent trials per agent (default 2)" },
+              { OPT_LEASE, "reassign the trials of an agent that is silent this long (default 2s)" } },
+    .summary = "Test fault tolerance by running a sweep under injected failures",
+    .text = "Runs the sweep on a coordinator and agents in separate processes. Meanwhile it\n"
+            "randomly kills (SIGKILL), suspends (SIGSTOP, for longer than the lease) and\n"
+            "restarts them, and cuts or stalls their connections. It then audits the store\n"
+            "against a record that the trials wrote independently: every trial ended once,\n"
+            "every printed point is stored once, nothing else is stored, and no process is\n"
+            "left.\n\n"
+            "--full-disk also fills the disk at intervals. The home must then be on its own\n"
+            "file system, such as a tmpfs.\n\n"
+            "The default home is a temporary directory, which is kept only if the audit\n"
+            "fails. A home given with --home must be new, and is always kept. The seed\n"
+            "determines the target, duration and position of each fault, but not what a\n"
+            "process was doing at that moment.\n\n"
+            "Exit status: 0 passed; 1 the audit failed, or trials fail without any fault; 2\n"
+            "invalid sweep file; 130 interrupted.\n",
+    .example = "  winnow chaos examples/liblinear-digits/sweep.yaml --seed 7\n",
+};
+
+const struct verb command_chaos_trial = {
+    .name = "chaos-trial", .fn = cmd_chaos_trial, .raw = true,
+    .summary = "Run and record a trial of `winnow chaos`",
+};
+/* clang-format on */

@@ -497,7 +497,7 @@ static bool has_search(const struct compare *compare)
     return false;
 }
 
-int cmd_compare(const struct opts *opts)
+static int cmd_compare(const struct opts *opts)
 {
     struct compare compare = { .opts = opts,
                                .parents = json_object(),
@@ -529,3 +529,18 @@ int cmd_compare(const struct opts *opts)
     compare_fini(&compare);
     return code == ERR_OK ? status : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_compare = {
+    .name = "compare", .fn = cmd_compare, .args = "RUN RUN…", .args_min = 2,
+    .args_max = COMPARE_RUNS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, LIST_OPTIONS),
+    .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
+    .summary = "Compare the parameters and metrics of runs side by side",
+    .text = "The best value of the objective is marked with *. A sweep or an experiment is\n"
+            "represented by its best run. With --metric or --goal, so is a parent whose\n"
+            "children vary parameters.\n\n"
+            REF_TEXT,
+    .example = "  winnow compare last/3 last/17\n"
+               "  winnow compare study-a study-b --metric auc --goal max\n",
+};
+/* clang-format on */

@@ -103,7 +103,7 @@ read_request(struct convert_request *request, char **words, struct err *err)
     return ERR_OK;
 }
 
-int cmd_convert(const struct opts *opts)
+static int cmd_convert(const struct opts *opts)
 {
     struct err err = { 0 };
     struct convert_request request = { .path = NULL };
@@ -117,3 +117,21 @@ int cmd_convert(const struct opts *opts)
     int status = output_flush(&text);
     return status == 0 && code != ERR_OK ? output_fail(&err) : status;
 }
+
+/* clang-format off */
+const struct verb command_convert = {
+    .name = "convert", .fn = cmd_convert, .raw = true,
+    .args = "[--metric NAME] [--goal GOAL] [FILE] [COMMAND...]",
+    .summary = "Convert a W&B, Hydra or NNI sweep to a sweep file",
+    .text = "FILE is a W&B sweep.yaml, a Hydra config with sweeper settings, or an NNI\n"
+            "search_space.json or config.yml; - is stdin. COMMAND starts the program, if FILE\n"
+            "does not name it. Without FILE, COMMAND is a Hydra multirun with its overrides.\n"
+            "The sweep file is printed to stdout. Settings that cannot be converted are\n"
+            "reported on stderr and in comments.\n\n"
+            "  --metric NAME          the objective; repeat it for several objectives\n"
+            "  --goal GOAL            min or max; repeat it in the same order\n",
+    .example = "  winnow convert wandb.yaml >sweep.yaml\n"
+               "  winnow convert conf/hparams_search/optuna.yaml python train.py >sweep.yaml\n"
+               "  winnow convert --metric val_loss python train.py -m lr=0.1,0.01 model=a,b\n",
+};
+/* clang-format on */

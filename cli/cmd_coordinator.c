@@ -257,7 +257,7 @@ static enum err_code serve_open(struct serve *serve,
                             : r.code;
 }
 
-int cmd_coordinator(const struct opts *opts)
+static int cmd_coordinator(const struct opts *opts)
 {
     struct serve serve = { .status = 0 };
     struct where where;
@@ -285,3 +285,26 @@ int cmd_coordinator(const struct opts *opts)
     mem_free(serve.key);
     return serve.status;
 }
+
+/* clang-format off */
+const struct verb command_coordinator = {
+    .name = "coordinator", .fn = cmd_coordinator,
+    .options = OPTS(OPT_HOME, OPT_LISTEN, OPT_INVITE, OPT_SHARE, OPT_LEASE, OPT_HTTP,
+                    OPT_HTTP_CERT, OPT_HTTP_KEY,
+                    OPT_HTTP_TOKEN_FILE, OPT_HTTP_PREFIX, OPT_HTTP_USER_HEADER,
+                    OPT_HTTP_GROUPS_HEADER, OPT_HTTP_PROXY_SECRET_FILE,
+                    OPT_USER_SLOTS, OPT_ARTIFACTS,
+                    OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT, OPT_LOG_AGE),
+    .says = { { OPT_HTTP, "address of the web page and MLflow API (default 127.0.0.1:5000), or none" } },
+    .summary = "Start a coordinator, which schedules trials and stores results",
+    .text = "Prints one line to stdout when it is ready. It also serves the web page and is\n"
+            "an MLflow tracking server (MLFLOW_TRACKING_URI=http://127.0.0.1:5000).\n\n"
+            "Authentication: without keys it listens on loopback only, and accepts only you,\n"
+            "root and the accounts of `winnow users`. With keys it accepts their holders; see\n"
+            "`winnow keygen`. --invite creates its key if needed, listens on all addresses,\n"
+            "and prints the command to run on other machines; see `winnow invite`.\n\n"
+            "It exits on SIGTERM or SIGINT. Agents keep running their trials and reconnect\n"
+            "when it restarts.\n",
+    .example = "  winnow coordinator --home lab --listen tcp://127.0.0.1:5570\n",
+};
+/* clang-format on */

@@ -12,7 +12,7 @@ static const struct output_column check_columns[] = {
     { "detail", "detail", OUTPUT_TEXT },
 };
 
-int cmd_doctor(const struct opts *opts)
+static int cmd_doctor(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *checks = json_array();
@@ -29,3 +29,15 @@ int cmd_doctor(const struct opts *opts)
     int status = output_flush_as(&out, format);
     return passed ? status : 1;
 }
+
+/* clang-format off */
+const struct verb command_doctor = {
+    .name = "doctor", .fn = cmd_doctor, .options = OPTS(OPT_HOME, OPT_OUTPUT),
+    .summary = "Check this machine and the home for problems",
+    .text = "Checks resource limits, free space and the database, and verifies the hashes of\n"
+            "all artifacts and packages. Artifacts in a bucket are checked for up to 10\n"
+            "seconds.\n\n"
+            "Exit status: 0 if no check failed, 1 otherwise.\n",
+    .example = "  winnow doctor --home lab\n",
+};
+/* clang-format on */

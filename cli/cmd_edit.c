@@ -345,7 +345,7 @@ static void keep_or_remove(const struct edited *edited, bool done)
     }
 }
 
-int cmd_edit(const struct opts *opts)
+static int cmd_edit(const struct opts *opts)
 {
     AUTO_JSON json_t *answer = NULL;
     struct edited edited = { .id = NULL };
@@ -366,3 +366,25 @@ int cmd_edit(const struct opts *opts)
     edited_fini(&edited);
     return status;
 }
+
+/* clang-format off */
+const struct verb command_edit = {
+    .name = "edit", .fn = cmd_edit, .args = "SWEEP [FILE]", .args_min = 1, .args_max = 2,
+    .options = OPTS(QUERY_OPTIONS, OPT_SET, OPT_UNSET, OPT_RESUME, OPT_DRY_RUN),
+    .says = { { OPT_SET, "set a key, such as budget.trials=500 (repeatable)" } },
+    .summary = "Change the budget, search space or other settings of a sweep",
+    .text = "Pass a complete sweep file (- is stdin), or change single keys with --set and\n"
+            "--unset; values are YAML. With neither, the current file opens in $VISUAL or\n"
+            "$EDITOR. The sweep keeps all its trials and all revisions of its file\n"
+            "(`winnow show SWEEP --revisions`). The name, the experiment, the objective and\n"
+            "the space of a grid search cannot be changed.\n\n"
+            "Running attempts continue with the revision they started with. Queued trials\n"
+            "outside the new space are cancelled. A finished sweep runs again if its budget\n"
+            "is no longer exhausted. A paused sweep stays paused without --resume, and a\n"
+            "stopped or failed sweep can only be edited with --resume.\n\n"
+            REF_TEXT,
+    .example = "  winnow edit last --set budget.trials=500 --set run.parallel=4\n"
+               "  winnow edit svm --set 'space.C={float: [1e-4, 1e4], scale: log}' --dry-run\n"
+               "  winnow edit svm sweep.yaml\n",
+};
+/* clang-format on */

@@ -77,7 +77,7 @@ explain(const struct opts *opts, json_t **found_out, struct err *err)
     return ERR_OK;
 }
 
-int cmd_explain(const struct opts *opts)
+static int cmd_explain(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(ANSWER_BYTES_MAX);
     AUTO_JSON json_t *found = NULL;
@@ -94,3 +94,18 @@ int cmd_explain(const struct opts *opts)
     }
     return output_flush_as(&out, format);
 }
+
+/* clang-format off */
+const struct verb command_explain = {
+    .name = "explain", .fn = cmd_explain, .args = "[REF]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS),
+    .summary = "Explain why a sweep or trial is waiting, failed or ended",
+    .text = "REF is a sweep or a trial; the default is the last sweep. Prints its state, the\n"
+            "reason, and the command that would change it. The history follows, with the\n"
+            "agent and outcome of each attempt and the last output of a failed attempt. It\n"
+            "works whether or not a coordinator is running. Times are local.\n\n"
+            REF_TEXT,
+    .example = "  winnow explain last\n"
+               "  winnow explain last/17\n",
+};
+/* clang-format on */

@@ -245,7 +245,7 @@ static int to_mlflow(const struct opts *opts)
     return complete ? 0 : 1;
 }
 
-int cmd_export(const struct opts *opts)
+static int cmd_export(const struct opts *opts)
 {
     if (opt_given(opts, OPT_MLFLOW)) {
         return to_mlflow(opts);
@@ -276,3 +276,33 @@ int cmd_export(const struct opts *opts)
     export_fini(&export);
     return code == ERR_OK ? 0 : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_export = {
+    .name = "export", .fn = cmd_export, .args = "[SWEEP|RUN…]", .args_max = OPT_ARGS_MAX,
+    .options = OPTS(TARGET_OPTIONS, OPT_FORMAT, OPT_POINTS, OPT_FILTER, OPT_ORDER_BY,
+                    DESCENDANTS_OPTIONS, OPT_MLFLOW, OPT_QUIET),
+    .says = { { OPT_MLFLOW, "write an MLflow file store to this directory, such as mlruns" },
+              { OPT_DEPTH, DESCENDANTS_DEPTH } },
+    .summary = "Export runs or metrics as CSV, JSON lines or an MLflow store",
+    .text = "Writes one line per run, with its params, metrics and tags, or with --points one\n"
+            "line per metric point. A sweep exports its trials; without arguments, all runs\n"
+            "are exported. The output is streamed, so its size is not limited.\n\n"
+            "--descendants adds all runs below those, such as folds, repeats or the children\n"
+            "of a logged parent. Each follows its parent, and has the columns parent_id,\n"
+            "parent_name and depth.\n\n"
+            "In all CSV and TSV output, text that a spreadsheet would run as a formula is\n"
+            "prefixed with an apostrophe. `import` and `enqueue --file` remove it.\n\n"
+            "--mlflow writes an mlruns directory that MLflow can open without a server:\n"
+            "experiments, the model registry, prompts, and runs with their metrics, tags and\n"
+            "artifacts. Arguments or --filter limit it to those runs and their nested runs.\n"
+            "The directory must be new, empty or an earlier export. An earlier export is\n"
+            "updated, and changes made there are preserved. The exit status is 1 if something\n"
+            "was skipped because MLflow's file store cannot represent it.\n\n"
+            FILTER_TEXT REF_TEXT,
+    .example = "  winnow export last >trials.csv\n"
+               "  winnow export last --descendants --filter 'metrics.fold_loss > 0'\n"
+               "  winnow export last --points --format jsonl >curves.jsonl\n"
+               "  winnow export --mlflow mlruns\n",
+};
+/* clang-format on */

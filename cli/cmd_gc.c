@@ -96,7 +96,7 @@ static void say_removed(const json_t *what, bool dry_run, struct strbuf *out)
                 name[0] != '\0' ? name : json_text(what, "run"));
 }
 
-int cmd_rm(const struct opts *opts)
+static int cmd_rm(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     bool dry_run = opt_given(opts, OPT_DRY_RUN);
@@ -175,7 +175,7 @@ collect(const struct where *where, bool dry_run, json_t **answer_out, struct err
                : code;
 }
 
-int cmd_gc(const struct opts *opts)
+static int cmd_gc(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *answer = NULL;
@@ -204,3 +204,24 @@ int cmd_gc(const struct opts *opts)
                 dry_run ? "would be removed" : "removed", size);
     return output_flush_as(&out, format);
 }
+
+/* clang-format off */
+const struct verb command_rm = {
+    .name = "rm", .fn = cmd_rm, .args = "RUN …", .args_min = 1, .args_max = OPT_ARGS_MAX,
+    .options = OPTS(TARGET_OPTIONS, OPT_DRY_RUN),
+    .summary = "Permanently delete sweeps or MLflow runs and their files",
+    .text = "A sweep must have ended, and is deleted with all its trials. The source of a\n"
+            "registered model cannot be deleted until that model version is.\n\n"
+            REF_TEXT,
+    .example = "  winnow rm digits --dry-run\n",
+};
+
+const struct verb command_gc = {
+    .name = "gc", .fn = cmd_gc, .options = OPTS(QUERY_OPTIONS, OPT_DRY_RUN, OPT_DELETED),
+    .summary = "Delete project packages and inputs that no sweep uses",
+    .text = "Packages uploaded in the last hour are kept, because a new sweep may be about to\n"
+            "use them. With --deleted, it first purges runs and experiments that were marked\n"
+            "as deleted, which frees their files and names.\n",
+    .example = "  winnow gc --dry-run\n  winnow gc --deleted 30d\n",
+};
+/* clang-format on */

@@ -171,7 +171,7 @@ static enum err_code init_command(char **words, struct err *err)
     return ERR_OK;
 }
 
-int cmd_init(const struct opts *opts)
+static int cmd_init(const struct opts *opts)
 {
     struct err err = { 0 };
     if (init_has_from(opts->raw_argv)) {
@@ -179,3 +179,25 @@ int cmd_init(const struct opts *opts)
     }
     return init_command(opts->raw_argv, &err) == ERR_OK ? 0 : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_init = {
+    .name = "init", .fn = cmd_init, .raw = true, .args = "[-o FILE] [--force] COMMAND...",
+    .summary = "Generate a sweep file from a program's --help",
+    .text = "Runs COMMAND with --help (without a terminal, for at most 30 seconds) and writes\n"
+            "sweep.yaml with the hyperparameters it finds and a range around each default.\n"
+            "Values given in COMMAND replace the defaults. COMMAND can also be an MLproject\n"
+            "file, or a directory that contains one, followed by an entry point.\n\n"
+            "With --from instead of COMMAND, it writes a follow-up to SWEEP. Ranges are\n"
+            "widened where the best value is on a bound and narrowed where the results allow.\n"
+            "Parameters without effect are fixed, and the best trial becomes the initial\n"
+            "guess. If sweep.yaml exists, the file is named after the new sweep.\n\n"
+            "  -o, --output FILE      write FILE instead of sweep.yaml; - is stdout\n"
+            "  --force                overwrite an existing file\n"
+            "  --from SWEEP           follow up on SWEEP; accepts --home, --connect and --key\n"
+            "  --name NAME            with --from: name of the new sweep (default SWEEP-2)\n",
+    .example = "  winnow init python train.py --data digits\n"
+               "  winnow init -o lab.yaml ./train\n"
+               "  winnow init --from last -o next.yaml\n",
+};
+/* clang-format on */

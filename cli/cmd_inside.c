@@ -32,17 +32,34 @@ static int exec_helper(const char *verb, const struct opts *opts)
     return output_fail(&err);
 }
 
-int cmd_log(const struct opts *opts)
+static int cmd_log(const struct opts *opts)
 {
     return exec_helper("log", opts);
 }
 
-int cmd_suggest(const struct opts *opts)
+static int cmd_suggest(const struct opts *opts)
 {
     return exec_helper("suggest", opts);
 }
 
-int cmd_should_stop(const struct opts *opts)
+static int cmd_should_stop(const struct opts *opts)
 {
     return exec_helper("should-stop", opts);
 }
+
+/* clang-format off */
+const struct verb command_log = {
+    .name = "log", .fn = cmd_log, .raw = true,
+    .summary = "Log a metric, param, tag or artifact from inside a trial",
+};
+
+const struct verb command_suggest = {
+    .name = "suggest", .fn = cmd_suggest, .raw = true,
+    .summary = "Get a parameter's value from inside a trial",
+};
+
+const struct verb command_should_stop = {
+    .name = "should-stop", .fn = cmd_should_stop, .raw = true,
+    .summary = "Check from inside a trial whether it should stop early",
+};
+/* clang-format on */

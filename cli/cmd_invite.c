@@ -57,7 +57,7 @@ static int invite_remotely(const struct where *where,
     return output_flush(&out);
 }
 
-int cmd_invite(const struct opts *opts)
+static int cmd_invite(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -88,3 +88,19 @@ int cmd_invite(const struct opts *opts)
     output_say("%s", strbuf_cstr(&note));
     return output_flush(&out);
 }
+
+/* clang-format off */
+const struct verb command_invite = {
+    .name = "invite", .fn = cmd_invite,
+    .options = OPTS(OPT_HOME, OPT_CONNECT, OPT_KEY, OPT_FOR, OPT_USES, OPT_ADDRESS, OPT_USER),
+    .summary = "Print a command that adds another machine as an agent",
+    .text = "The printed command contains a token with the coordinator's addresses, its\n"
+            "public key and a secret. The token expires after --for, or when --uses agents\n"
+            "have joined. Each agent receives its own key, which stays valid after that and\n"
+            "only lets it work as an agent. Agents that a user invites, or an admin with\n"
+            "--user, run only that user's sweeps.\n",
+    .example = "  winnow invite --home lab\n"
+               "  winnow invite --for 3d --uses 1000\n"
+               "  winnow invite --address lab.example.org:15570\n",
+};
+/* clang-format on */

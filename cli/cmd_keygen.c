@@ -77,7 +77,7 @@ explain_user_key(const struct where *where, const char *file, const char *user)
     }
 }
 
-int cmd_keygen(const struct opts *opts)
+static int cmd_keygen(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_JSON json_t *response = NULL;
@@ -112,3 +112,19 @@ int cmd_keygen(const struct opts *opts)
     }
     return output_flush_as(&out, OUTPUT_TSV);
 }
+
+/* clang-format off */
+const struct verb command_keygen = {
+    .name = "keygen", .fn = cmd_keygen, .args = "NAME", .args_min = 1, .args_max = 1,
+    .options = OPTS(OPT_HOME, OPT_USER),
+    .says = { { OPT_USER, "the user whose permissions the key has (default: the user called NAME)" } },
+    .summary = "Create an authentication key for an agent or client",
+    .text = "Prints the path of the key file to copy to the other machine or user. The first\n"
+            "key also creates the coordinator's key pair. From the coordinator's next start,\n"
+            "every TCP connection requires a key. A key without a user has access to\n"
+            "everything except administration. To revoke a key, delete\n"
+            "HOME/keys/agents/NAME.pub.\n",
+    .example = "  winnow keygen node7 --home lab\n"
+               "  winnow keygen alice-laptop --user alice --home lab\n",
+};
+/* clang-format on */

@@ -110,7 +110,7 @@ static void add_subjects(const json_t *subjects, struct strbuf *out)
     }
 }
 
-int cmd_lineage(const struct opts *opts)
+static int cmd_lineage(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(LINEAGE_TEXT_BYTES_MAX);
     AUTO_LOOK struct look *look = NULL;
@@ -141,3 +141,19 @@ int cmd_lineage(const struct opts *opts)
     }
     return status;
 }
+
+/* clang-format off */
+const struct verb command_lineage = {
+    .name = "lineage", .fn = cmd_lineage, .args = "[REF]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS), .says = { { OPT_OUTPUT, "table (default) or json", "FORMAT" } },
+    .summary = "Trace a model to its data and code, or data to its models",
+    .text = "Prints what REF was made from, and what was made from it. REF is tried as these,\n"
+            "in this order; a prefix selects one kind:\n\n"
+            "  models:/   a model version: NAME/3, NAME/latest or NAME@ALIAS\n"
+            "  runs:/     a sweep, trial, workflow or logged run (default: last)\n"
+            "  data:      the name of an input or dataset, or 6 or more digits of its hash\n"
+            "  ./ or /    a local file or directory, which is hashed\n",
+    .example = "  winnow lineage digits@champion\n"
+               "  winnow lineage ./data/digits.csv -o json\n",
+};
+/* clang-format on */

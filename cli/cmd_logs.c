@@ -287,7 +287,7 @@ static enum err_code show(struct logs *logs, struct err *err)
                : err_set(err, ERR_USAGE, "--attempt needs a single trial, not a sweep");
 }
 
-int cmd_logs(const struct opts *opts)
+static int cmd_logs(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
     struct strbuf none = STRBUF_INIT(0);
@@ -311,3 +311,18 @@ int cmd_logs(const struct opts *opts)
     int status = output_flush(&none);
     return status == 0 && no_match ? EXIT_NO_MATCH : status;
 }
+
+/* clang-format off */
+const struct verb command_logs = {
+    .name = "logs", .fn = cmd_logs, .args = "REF", .args_min = 1, .args_max = 1,
+    .options = OPTS(TARGET_OPTIONS, OPT_FOLLOW, OPT_ATTEMPT, OPT_GREP, OPT_CONTEXT, OPT_TAIL),
+    .summary = "Print the stdout and stderr of trials",
+    .text = "REF is a run or a sweep. For a sweep, each line is prefixed with the trial\n"
+            "number (`17: `) and, after the first attempt, the attempt number (`17.2: `). By\n"
+            "default the latest attempt is shown; --grep searches all attempts. --follow\n"
+            "continues until the trial or sweep ends or its coordinator exits.\n\n"
+            REF_TEXT,
+    .example = "  winnow logs last/17 -f\n"
+               "  winnow logs last --grep 'Traceback|CUDA error' -C 5\n",
+};
+/* clang-format on */

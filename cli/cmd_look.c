@@ -354,7 +354,7 @@ static int print_sweep_table(const struct opts *opts, json_t *sweeps)
     return status;
 }
 
-int cmd_ls(const struct opts *opts)
+static int cmd_ls(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *args = json_object();
@@ -404,7 +404,7 @@ static int show_descendants(const struct opts *opts)
                                                  : status;
 }
 
-int cmd_show(const struct opts *opts)
+static int cmd_show(const struct opts *opts)
 {
     if (opt_given(opts, OPT_REVISIONS) && descendants_wanted(opts)) {
         output_say("--revisions cannot be used with --descendants or --depth");
@@ -458,7 +458,7 @@ find_trials(const struct opts *opts, struct pages *pages, struct err *err)
     return ERR_OK;
 }
 
-int cmd_trials(const struct opts *opts)
+static int cmd_trials(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_PAGES struct pages pages = { .verb = "search_trials", .member = "trials" };
@@ -621,7 +621,7 @@ static int best_found(const struct opts *opts, const json_t *args)
     return status;
 }
 
-int cmd_best(const struct opts *opts)
+static int cmd_best(const struct opts *opts)
 {
     AUTO_JSON json_t *args = objective_args(opts, arg_or_last(opts));
     json_put_optional(args, "read", opts->values[OPT_READ]);
@@ -696,7 +696,7 @@ static int look_points(const struct opts *opts, json_t *args)
                                                                  : output_fail(&err);
 }
 
-int cmd_metrics(const struct opts *opts)
+static int cmd_metrics(const struct opts *opts)
 {
     struct question question = { "metrics", NULL, metric_columns,
                                  ARRAY_LEN(metric_columns) };
@@ -712,3 +712,70 @@ int cmd_metrics(const struct opts *opts)
     return opts->args_len > 1 ? look_points(opts, args)
                               : look(opts, question, json_incref(args));
 }
+
+/* clang-format off */
+const struct verb command_ls = {
+    .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY_OPTIONS, OPT_INTERNAL, LIST_OPTIONS),
+    .says = { { OPT_QUIET, LIST_QUIET } },
+    .summary = "List sweeps, newest first", .text = INTERNAL_TEXT,
+    .example = "  winnow ls -o json\n",
+};
+
+const struct verb command_show = {
+    .name = "show", .fn = cmd_show, .args = "[REF]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_REVISIONS, DESCENDANTS_OPTIONS, OPT_QUIET),
+    .says = { { OPT_DEPTH, DESCENDANTS_DEPTH }, { OPT_QUIET, LIST_QUIET } },
+    .summary = "Show a sweep, or a trial with its attempts",
+    .text = "REF is a sweep or a run. The default is the last sweep. --descendants also lists\n"
+            "all runs below it, each after its parent. In CSV and TSV, REF is then the first\n"
+            "of these rows.\n\n"
+            REF_TEXT,
+    .example = "  winnow show last/17\n"
+               "  winnow show last/17 --descendants\n",
+};
+
+const struct verb command_trials = {
+    .name = "trials", .fn = cmd_trials, .args = "[SWEEP]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, SEARCH_OPTIONS, OPT_STATE, OPT_METRIC, OPT_GOAL, OPT_ALL_METRICS,
+                    LIST_OPTIONS),
+    .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
+    .summary = "List or search the trials of a sweep",
+    .text = TABLE_TEXT FILTER_TEXT LOGGED_TEXT REF_TEXT,
+    .example = "  winnow trials last --state failed\n"
+               "  winnow trials last --columns trial,lr,value,cause\n"
+               "  winnow trials last --columns lr,val_loss,system/memory_peak_mb\n"
+               "  winnow trials --filter 'params.lr < 0.01 and value > 0.9' --order-by 'value desc' -n 10\n"
+               "  winnow trials -o csv >trials.csv\n",
+};
+
+const struct verb command_best = {
+    .name = "best", .fn = cmd_best, .args = "[SWEEP]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_TOP, OPT_EXPECTED, OPT_PREFER, OPT_METRIC, OPT_GOAL,
+                    OPT_READ, LIST_OPTIONS),
+    .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
+    .summary = "Show the best trial of a sweep, or its Pareto front",
+    .text = "-k shows the N best trials in a table. For a sweep with several objectives, it\n"
+            "shows the Pareto front. --prefer selects one trial from the front: the best in\n"
+            "the first objective among those that meet the conditions.\n\n"
+            "If results are noisy, the best value is partly luck. --expected ranks trials by\n"
+            "a model of all results, and `winnow confirm` repeats the best trials.\n"
+            "--read ranks the stored curves as another `objective.read` would.\n\n"
+            LOGGED_TEXT REF_TEXT,
+    .example = "  winnow best last -k 10\n"
+               "  winnow best last --expected\n"
+               "  winnow best last --prefer 'latency < 20'\n"
+               "  winnow best optuna-study --metric auc --goal max\n"
+               "  winnow best last -o json\n",
+};
+
+const struct verb command_metrics = {
+    .name = "metrics", .fn = cmd_metrics, .args = "RUN [KEY]", .args_min = 1,
+    .args_max = 2, .options = OPTS(QUERY_OPTIONS, OPT_ATTEMPT),
+    .summary = "Show the latest metrics of a run, or the history of one metric",
+    .text = "A trial that resumed from a checkpoint has points from several attempts.\n"
+            "--attempt N shows the points of one attempt, and --attempt all those of every\n"
+            "attempt.\n\n"
+            REF_TEXT,
+    .example = "  winnow metrics last/17 val-mlogloss -o csv\n",
+};
+/* clang-format on */

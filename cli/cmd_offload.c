@@ -120,7 +120,7 @@ report_running(const char *home, const char *address, struct err *err)
     return ERR_OK;
 }
 
-int cmd_offload(const struct opts *opts)
+static int cmd_offload(const struct opts *opts)
 {
     struct where where;
     struct store *store = NULL;
@@ -147,3 +147,19 @@ int cmd_offload(const struct opts *opts)
     store_close(store);
     return code == ERR_OK ? 0 : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_offload = {
+    .name = "offload", .fn = cmd_offload, .args = "[s3://BUCKET/PREFIX]", .args_max = 1,
+    .options = OPTS(OPT_HOME, OPT_UNDO, OPT_QUIET),
+    .says = { { OPT_UNDO, "move all artifacts back and stop using the bucket" } },
+    .summary = "Move artifacts to an S3 bucket",
+    .text = "Later artifacts of this home are also stored there, as with\n"
+            "`winnow coordinator --artifacts`. All commands and MLflow clients find them as\n"
+            "before. Run it again to continue after an interruption. Credentials are read\n"
+            "from the standard AWS variables and files (AWS_ACCESS_KEY_ID,\n"
+            "~/.aws/credentials, …) and are never stored.\n",
+    .example = "  winnow offload s3://lab/winnow\n"
+               "  winnow offload --undo\n",
+};
+/* clang-format on */

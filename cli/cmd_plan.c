@@ -294,7 +294,7 @@ static enum err_code plan(const struct opts *opts,
     return code == ERR_OK ? plan_spec(&file, spec, &where, format, out, err) : code;
 }
 
-int cmd_plan(const struct opts *opts)
+static int cmd_plan(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(YAML_BYTES_MAX * 4);
     enum output_format format = OUTPUT_TABLE;
@@ -309,3 +309,34 @@ int cmd_plan(const struct opts *opts)
     /* What is printed is a sweep file: YAML in quotes has the escapes of JSON. */
     return code == ERR_OK ? output_flush_as(&out, OUTPUT_JSON) : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_plan = {
+    .name = "plan", .fn = cmd_plan, .args = "FILE", .args_min = 1, .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_SIMULATE, OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS,
+                    OPT_FROM, OPT_TRY, OPT_HTTP, OPT_SET, OPT_AGAIN, OPT_REUSE),
+    .says = { { OPT_FROM, "simulate on the learning curves of this sweep" },
+              { OPT_HTTP, "with --try: web page address (default 127.0.0.1:5000), or none" } },
+    .summary = "Validate a sweep file and preview its first trials",
+    .text = "Prints the sweep file with all defaults filled in, the size of the search space,\n"
+            "and the commands of the first trials. For a workflow, prints which steps would\n"
+            "run, and why.\n\n"
+            "--try runs one trial for at most a minute and stores nothing. It prints the\n"
+            "command, the last lines of output, each metric with the line it was read from,\n"
+            "and whether the program printed, saved or logged each parameter's value. The\n"
+            "exit status is 1 if the trial fails, the objective is missing, or the program\n"
+            "reports another value for a parameter.\n\n"
+            "--simulate estimates what early stopping would save and lose, by replaying\n"
+            "complete learning curves through the file's pruner and those in --rules. CURVES\n"
+            "is the output of `winnow export --points`, a table with the columns config,\n"
+            "step, value and optionally seconds (since the start), or JSON lines with one\n"
+            "point or one curve each:\n"
+            "  {\"id\": 1, \"steps\": [1, 2], \"values\": [0.5, 0.6]}\n"
+            "--from uses the finished trials of an earlier sweep instead of a file. For each\n"
+            "seed, the best result with pruning is compared with the best result without it.\n"
+            "The table shows the median, worst and mean gap.\n",
+    .example = "  winnow plan examples/xgboost-digits/sweep.yaml\n"
+               "  winnow plan sweep.yaml --try\n"
+               "  winnow plan sweep.yaml --simulate curves.csv --rules 'all; asha, min: 5'\n",
+};
+/* clang-format on */

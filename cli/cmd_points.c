@@ -168,7 +168,7 @@ static int print_enqueued(const struct opts *opts,
     return output_flush_as(&out, format);
 }
 
-int cmd_enqueue(const struct opts *opts)
+static int cmd_enqueue(const struct opts *opts)
 {
     AUTO_JSON json_t *points = NULL;
     AUTO_JSON json_t *answer = NULL;
@@ -360,10 +360,70 @@ static bool names_only_a_file(const struct opts *opts)
            || opt_given(opts, OPT_STUDY) || (fsx_exists(arg) && !fsx_is_dir(arg));
 }
 
-int cmd_import(const struct opts *opts)
+static int cmd_import(const struct opts *opts)
 {
     if (opt_given(opts, OPT_MLFLOW)) {
         return cmd_import_mlflow(opts);
     }
     return names_only_a_file(opts) ? cmd_import_study(opts) : import_points(opts);
 }
+
+/* clang-format off */
+const struct verb command_enqueue = {
+    .name = "enqueue", .fn = cmd_enqueue, .args = "SWEEP [NAME=VALUE …]",
+    .args_min = 1, .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_FILE, OPT_STUDY, TABLE_FORMAT_OPTIONS),
+    .summary = "Add trials with parameters that you choose",
+    .text = "Give a value for every active parameter, or read many points with --file: JSON\n"
+            "lines of parameters, or a table as for `winnow import`. If one point is invalid,\n"
+            "none is added. Prints the new trials.\n\n"
+            "Enqueued trials run before the sampler's suggestions, even if the budget is\n"
+            "exhausted. A sweep that has ended runs again for them.\n\n"
+            REF_TEXT,
+    .example = "  winnow enqueue last lr=0.1 kernel=rbf\n"
+               "  winnow enqueue last --file points.jsonl\n",
+};
+
+const struct verb command_import = {
+    .name = "import", .fn = cmd_import, .args = "[SWEEP] [FILE]", .args_max = 2,
+    .options = OPTS(QUERY_OPTIONS, OPT_FROM, OPT_RELATED, OPT_METRIC, OPT_GOAL, OPT_STUDY,
+                    OPT_MLFLOW, OPT_EXPERIMENT, OPT_ARTIFACTS,
+                    OPT_DRY_RUN, OPT_QUIET, TABLE_FORMAT_OPTIONS),
+    .says = { { OPT_ARTIFACTS, "with --mlflow: the directory that contains MLflow's artifacts", "DIR" } },
+    .summary = "Import earlier results into a sweep, or copy an Optuna or MLflow store",
+    .text = "Results come from another sweep with the same objective (--from) or from FILE (-\n"
+            "is stdin). FILE has JSON lines like {\"params\": {…}, \"value\": 0.9}, or is a table\n"
+            "with one column per parameter (NAME or params.NAME) and a result column. That\n"
+            "column is named `value`, or after the objective, or by --metric. Optional\n"
+            "columns are `step`, and `state`, `status`, `error` or `success`.\n\n"
+            "The output of `winnow trials` and `winnow export` is accepted, as are tables\n"
+            "from Optuna, Ax, MLflow, scikit-learn (cv_results_), Ray Tune and spreadsheets.\n"
+            "The delimiter and each column's decimal mark are detected, and gzip files are\n"
+            "decompressed. Failed and unfinished trials and points outside the search\n"
+            "space are counted and skipped; it is an error if none remain. Imported results\n"
+            "are not trials and do not count towards the budget.\n\n"
+            "The sampler trusts imported values, so they must come from the same task. If the\n"
+            "data, model or metric differs, pass --related: a few of the best points run\n"
+            "again as trials, and their old values are ignored. The old space may differ.\n\n"
+            "To import before the first trial, name the source in the sweep file:\n"
+            "  import: {sweep: OLD}      or      import: {file: old.csv, related: true}\n\n"
+            "FILE can also be an Optuna storage: an SQLite database, a journal file or a\n"
+            "database URL. It is only read, by the Python in PATH (or WINNOW_PYTHON), which\n"
+            "needs Optuna. Without SWEEP, the study is copied into the home with its curves\n"
+            "and attributes, for `winnow best`, `importance`, `plot` and the web page.\n\n"
+            "--mlflow copies an MLflow store instead: experiments, runs with their ids,\n"
+            "metric histories, artifacts, the model registry and prompts. STORE is a database\n"
+            "(mlflow.db), an mlruns directory or the URL of a tracking server. For\n"
+            "authentication, set MLFLOW_TRACKING_TOKEN, or MLFLOW_TRACKING_USERNAME and\n"
+            "MLFLOW_TRACKING_PASSWORD. Importing again copies only what is new. With\n"
+            "--experiment, the registry is not copied. Anything skipped, such as traces or\n"
+            "unknown tables, is listed and counted in left_out. The exit status is then 1.\n\n"
+            REF_TEXT,
+    .example = "  winnow import last old-results.csv\n"
+               "  winnow import wide --from narrow\n"
+               "  winnow import cifar100 --from cifar10 --related\n"
+               "  winnow import last cv.csv --related --metric mean_test_score --goal max\n"
+               "  winnow import last optuna.db --study resnet\n"
+               "  winnow import optuna.db\n"
+               "  winnow import --mlflow mlflow.db --home lab\n",
+};
+/* clang-format on */

@@ -91,7 +91,7 @@ print_run(struct look *look, const char *ref, const json_t *wanted, struct err *
     return export_points(look, run, print_page, run, err);
 }
 
-int cmd_points_of(const struct opts *opts)
+static int cmd_points_of(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *request = NULL;
@@ -115,3 +115,10 @@ int cmd_points_of(const struct opts *opts)
     }
     return code == ERR_OK ? 0 : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_points_of = {
+    .name = "points-of", .fn = cmd_points_of, .options = OPTS(TARGET_OPTIONS),
+    .summary = "Print the metric histories of the runs on stdin, for the Python module",
+};
+/* clang-format on */

@@ -67,7 +67,7 @@ static enum err_code view(const struct where *where,
     return ERR_OK;
 }
 
-int cmd_project(const struct opts *opts)
+static int cmd_project(const struct opts *opts)
 {
     enum output_format format = OUTPUT_TABLE;
     struct where where;
@@ -85,3 +85,18 @@ int cmd_project(const struct opts *opts)
     }
     return code == ERR_OK ? status : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_project = {
+    .name = "project", .fn = cmd_project, .args = "SWEEP [OTHER]", .args_min = 1,
+    .args_max = 2, .options = OPTS(QUERY_OPTIONS, OPT_TO),
+    .says = { { OPT_TO, "copy the files to this new directory" } },
+    .summary = "List, compare or download the project files of a sweep",
+    .text = "OTHER is a directory or another sweep to compare with; the exit status is 1 if\n"
+            "they differ. --to copies the files into a new directory.\n\n"
+            REF_TEXT,
+    .example = "  winnow project last\n"
+               "  winnow project last .\n"
+               "  winnow project svm --to old-svm\n",
+};
+/* clang-format on */

@@ -181,7 +181,7 @@ static enum err_code replay(const struct opts *opts,
     return code;
 }
 
-int cmd_replay(const struct opts *opts)
+static int cmd_replay(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(LOG_BYTES);
     enum output_format format = OUTPUT_TABLE;
@@ -194,3 +194,17 @@ int cmd_replay(const struct opts *opts)
     int status = output_flush_as(&out, format);
     return differences > 0 ? 1 : status;
 }
+
+/* clang-format off */
+const struct verb command_replay = {
+    .name = "replay", .fn = cmd_replay, .args = "[SWEEP]", .args_max = 1,
+    .options = OPTS(OPT_HOME, OPT_OUTPUT, OPT_CHECK),
+    .summary = "List the events of a sweep, or verify its decisions",
+    .text = "--check recomputes every sampler suggestion and pruner decision from the data\n"
+            "stored before it, compares them bit for bit, and replays all events in a new\n"
+            "scheduler. It only reads the home, so it is safe while sweeps are running.\n\n"
+            "Exit status: 0 if there are no differences, 1 if any are listed.\n\n"
+            REF_TEXT,
+    .example = "  winnow replay last --check\n",
+};
+/* clang-format on */

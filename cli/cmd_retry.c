@@ -110,7 +110,7 @@ print_answer(const struct opts *opts, const json_t *answer, enum output_format f
     return output_flush_as(&out, format);
 }
 
-int cmd_retry(const struct opts *opts)
+static int cmd_retry(const struct opts *opts)
 {
     struct trial_range ranges[RETRY_RANGES_MAX + 1];
     AUTO_FREE char *sweep = mem_strndup(opts->args[0], strcspn(opts->args[0], "/"));
@@ -148,3 +148,28 @@ int cmd_retry(const struct opts *opts)
     }
     return status;
 }
+
+/* clang-format off */
+const struct verb command_retry = {
+    .name = "retry", .fn = cmd_retry, .args = "SWEEP [TRIAL...]", .args_min = 1,
+    .args_max = 1 + RETRY_RANGES_MAX,
+    .options = OPTS(QUERY_OPTIONS, OPT_STATE, OPT_WHERE, OPT_DRY_RUN),
+    .summary = "Retry failed or cancelled trials",
+    .text = "Requeues trials as new attempts with the same numbers and parameters, and resets\n"
+            "their run.retry counts. By default it retries all failed trials. TRIAL is a\n"
+            "number or a range, such as 7 or 3-9, and may name cancelled trials. --state is\n"
+            "failed, cancelled or failed,cancelled.\n\n"
+            "A sweep that has ended runs again until these trials are done, even if its\n"
+            "budget is exhausted; it starts no others. A paused sweep stays paused. If no\n"
+            "coordinator is running, start the trials with `winnow resume`.\n\n"
+            "EXPR has the syntax of `when` in a sweep file. It can use the parameters,\n"
+            "`state`, `number` and `end`. `end` is the outcome of the last attempt: exited\n"
+            "(status 0 without the objective), failed, cancelled, lost, preempted, timeout or\n"
+            "oom.\n\n"
+            REF_TEXT,
+    .example = "  winnow retry last\n"
+               "  winnow retry last/3\n"
+               "  winnow retry last 3 7-9\n"
+               "  winnow retry svm --where 'end in [lost, oom] and C > 10' --dry-run\n",
+};
+/* clang-format on */

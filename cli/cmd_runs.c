@@ -199,7 +199,7 @@ static int print_runs(json_t *runs, bool tree, enum output_format format)
     return output_flush_as(&out, format);
 }
 
-int cmd_runs(const struct opts *opts)
+static int cmd_runs(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *runs = NULL;
@@ -237,3 +237,25 @@ int cmd_runs(const struct opts *opts)
     code = as_tree ? get_tree(&tree, &runs, &err) : pages_all(&pages, &runs, &err);
     return code == ERR_OK ? print_runs(runs, as_tree, format) : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_runs = {
+    .name = "runs", .fn = cmd_runs, .args = "[REF]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, SEARCH_OPTIONS, OPT_EXPERIMENT, OPT_PARENT, OPT_DESCENDANTS,
+                    OPT_TREE, OPT_DEPTH, OPT_INTERNAL, LIST_OPTIONS),
+    .says = { { OPT_QUIET, LIST_QUIET },
+              { OPT_EXPERIMENT, "only runs of the experiment with this name or id (repeatable)" },
+              { OPT_DESCENDANTS, "with --parent: all runs below it, at any depth" } },
+    .summary = "List or search all runs, including those of MLflow clients",
+    .text = "Lists runs with their params and metrics, newest first. REF limits the list to\n"
+            "that sweep or run and its nested runs. --tree shows top-level runs, each with\n"
+            "its number of children and their best value; name one or use --depth to expand\n"
+            "them.\n\n"
+            INTERNAL_TEXT "\n"
+            TABLE_TEXT FILTER_TEXT REF_TEXT,
+    .example = "  winnow runs --filter \"metrics.acc > 0.9 and tags.team = 'vision'\" -n 20\n"
+               "  winnow runs --order-by 'metrics.acc desc'\n"
+               "  winnow runs --tree\n"
+               "  winnow runs --tree last\n",
+};
+/* clang-format on */

@@ -13,7 +13,7 @@
 /* From cmake/Commit.cmake; empty if the commit is unknown. */
 extern const char build_commit[];
 
-int cmd_version(const struct opts *opts)
+static int cmd_version(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
     AUTO_JSON json_t *version = json_object();
@@ -39,3 +39,11 @@ int cmd_version(const struct opts *opts)
     output_object(version, format, &out);
     return output_flush_as(&out, format);
 }
+
+/* clang-format off */
+const struct verb command_version = {
+    .name = "version", .fn = cmd_version, .options = OPTS(OPT_OUTPUT),
+    .summary = "Print the versions of winnow, its protocol, store and libraries",
+    .example = "  winnow version -o json\n",
+};
+/* clang-format on */

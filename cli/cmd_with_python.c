@@ -8,7 +8,7 @@
 #include "cli/io/output.h"
 #include "client/project/python_code.h"
 
-int cmd_with_python(const struct opts *opts)
+static int cmd_with_python(const struct opts *opts)
 {
     struct err err = { 0 };
     if (opts->raw_argc == 0) {
@@ -18,3 +18,10 @@ int cmd_with_python(const struct opts *opts)
     }
     return output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_with_python = {
+    .name = "with-python", .fn = cmd_with_python, .raw = true,
+    .summary = "Run a Python interpreter that imports this program's Python packages",
+};
+/* clang-format on */

@@ -8,11 +8,26 @@
 
 #include "cli/io/opt.h"
 
-/* The options that say where a coordinator runs, for OPTS. */
-#define START_OPTIONS OPT_DETACH, OPT_COORDINATOR, OPT_COORDINATOR_ARGS
+enum command_group {
+    COMMANDS_START,
+    COMMANDS_RESULTS,
+    COMMANDS_DEBUG,
+    COMMANDS_CONTROL,
+    COMMANDS_CLUSTER,
+    COMMANDS_MODELS,
+    COMMANDS_TEAM,
+    COMMANDS_PROGRAM,
+    COMMANDS_HOME,
+    COMMANDS_HIDDEN /* winnow runs them itself */
+};
 
-/* All commands, including hidden ones. */
-const struct verb *commands_list(size_t *len);
+struct command_row {
+    const struct verb *verb;
+    enum command_group group;
+};
+
+/* The commands that are not hidden. */
+const struct command_row *commands_list(size_t *len);
 
 /* NULL if there is no such command. */
 const struct verb *commands_find(const char *name);

@@ -31,77 +31,41 @@ static const char overview_tail[] =
     "another directory, or --connect or WINNOW_CONNECT for a remote coordinator.\n"
     "See `winnow COMMAND --help` for the options of a command.\n";
 
-/* The overview groups commands by task. Those not named here join the last group. */
-static const struct {
-    const char *title;
-    const char *verbs;
-} groups[] = {
-    { "Start a sweep", "init convert plan run optuna" },
-    { "Examine results",
-      "ls best trials runs compare lineage importance plot report export" },
-    { "Inspect and debug trials",
-      "explain failures logs show metrics artifacts project replay" },
-    { "Control a sweep",
-      "top pause resume stop edit enqueue import retry confirm reproduce" },
-    { "Run on a cluster", "coordinator invite agent submit pool agents drain keygen" },
-    { "Register and serve models", "models serve score" },
-    { "Share with a team",
-      "users groups tokens grant revoke grants whoami audit webhooks" },
-    { "Call from your own program", "ask-tell log suggest should-stop" },
-    { "Maintain a home", "rm gc backup move-home offload doctor chaos version" },
+static const char *const group_titles[COMMANDS_HIDDEN] = {
+    [COMMANDS_START] = "Start a sweep",
+    [COMMANDS_RESULTS] = "Examine results",
+    [COMMANDS_DEBUG] = "Inspect and debug trials",
+    [COMMANDS_CONTROL] = "Control a sweep",
+    [COMMANDS_CLUSTER] = "Run on a cluster",
+    [COMMANDS_MODELS] = "Register and serve models",
+    [COMMANDS_TEAM] = "Share with a team",
+    [COMMANDS_PROGRAM] = "Call from your own program",
+    [COMMANDS_HOME] = "Maintain a home",
 };
-
-static void add_verb(const struct verb *verb, struct strbuf *out)
-{
-    strbuf_addf(out, "  %-12s %s\n", verb->name, verb->summary);
-}
-
-static void add_others(struct strbuf *out)
-{
-    size_t len = 0;
-    const struct verb *verbs = commands_list(&len);
-    for (size_t i = 0; i < len; i++) {
-        bool told = verbs[i].hidden;
-        for (size_t g = 0; g < ARRAY_LEN(groups) && !told; g++) {
-            told = str_list_has(str_from(groups[g].verbs), ' ', verbs[i].name);
-        }
-        if (!told) {
-            add_verb(&verbs[i], out);
-        }
-    }
-}
 
 static int overview(void)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    size_t len = 0;
+    const struct command_row *rows = commands_list(&len);
     strbuf_adds(&out, overview_head);
-    for (size_t g = 0; g < ARRAY_LEN(groups); g++) {
-        struct str rest = str_from(groups[g].verbs);
-        struct str word;
-        strbuf_addf(&out, "%s%s\n", g > 0 ? "\n" : "", groups[g].title);
-        while (str_split_next(&rest, ' ', &word)) {
-            AUTO_FREE char *name = mem_strndup(word.ptr, word.len);
-            const struct verb *verb = commands_find(name);
-            if (verb != NULL) {
-                add_verb(verb, &out);
-            }
+    for (size_t i = 0; i < len; i++) {
+        if (i == 0 || rows[i].group != rows[i - 1].group) {
+            strbuf_addf(&out, "%s%s\n", i > 0 ? "\n" : "", group_titles[rows[i].group]);
         }
+        strbuf_addf(&out, "  %-12s %s\n", rows[i].verb->name, rows[i].verb->summary);
     }
-    add_others(&out);
     strbuf_adds(&out, overview_tail);
     return output_flush(&out);
 }
 
 static int unknown_verb(const char *name)
 {
-    size_t verbs_len = 0;
-    const struct verb *verbs = commands_list(&verbs_len);
-    AUTO_FREE const char **names = mem_alloc_array(verbs_len, sizeof *names);
     size_t len = 0;
-    for (size_t i = 0; i < verbs_len; i++) {
-        if (!verbs[i].hidden) {
-            names[len++] = verbs[i].name;
-        }
+    const struct command_row *rows = commands_list(&len);
+    AUTO_FREE const char **names = mem_alloc_array(len, sizeof *names);
+    for (size_t i = 0; i < len; i++) {
+        names[i] = rows[i].verb->name;
     }
     const char *nearest = str_nearest(str_from(name), names, len);
     if (nearest != NULL) {

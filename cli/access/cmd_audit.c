@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_audit.c – `winnow audit`. */
-#include "cli/access/audit_commands.h"
 
 #include <string.h>
 
@@ -9,6 +8,7 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/text.h"
+#include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/where_options.h"
@@ -89,7 +89,7 @@ static void flatten_details(json_t *entry)
     json_put_str(entry, "details", strbuf_cstr(&text));
 }
 
-int cmd_audit(const struct opts *opts)
+static int cmd_audit(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_PAGES struct pages pages = { .endpoint = EP_AUDIT_LIST, .member = "entries" };
@@ -119,3 +119,18 @@ int cmd_audit(const struct opts *opts)
     output_rows(rows, columns, ARRAY_LEN(columns), format, output_width(), &out);
     return output_flush_as(&out, format);
 }
+
+/* clang-format off */
+const struct verb command_audit = {
+    .name = "audit", .fn = cmd_audit, .args = "[OBJECT]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_USER, OPT_ACTION, OPT_SINCE, OPT_UNTIL, OPT_LIMIT, OPT_PAGE),
+    .says = { { OPT_USER, "only changes by this verified user" } },
+    .summary = "Show who changed what, newest first",
+    .text = "Lists changes of the registry, users, tokens and grants, deletions, and the\n"
+            "control of sweeps, as far as you may read their objects. OBJECT is model:NAME,\n"
+            "sweep:NAME, experiment:NAME, user:NAME and so on, and may contain '*'.\n"
+            "See docs/guides/audit.md.\n",
+    .example = "  winnow audit model:digits\n"
+               "  winnow audit --user alice --action 'sweeps/*' --since 7d\n",
+};
+/* clang-format on */

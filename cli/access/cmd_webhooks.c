@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_webhooks.c – `winnow webhooks`. */
-#include "cli/access/audit_commands.h"
 
 #include <string.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
+#include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 
@@ -70,7 +70,7 @@ static enum err_code send_request(const struct opts *opts,
     return where_track(&where, id, request, out, err);
 }
 
-int cmd_webhooks(const struct opts *opts)
+static int cmd_webhooks(const struct opts *opts)
 {
     AUTO_JSON json_t *response = NULL;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(JSON_BYTES_MAX);
@@ -100,3 +100,19 @@ int cmd_webhooks(const struct opts *opts)
     }
     return output_flush_as(&out, format);
 }
+
+/* clang-format off */
+const struct verb command_webhooks = {
+    .name = "webhooks", .fn = cmd_webhooks, .args = "[COMMAND …]", .args_max = 3,
+    .options = OPTS(QUERY_OPTIONS, OPT_ACTION, OPT_OF_MODEL),
+    .says = { { OPT_ACTION, "deliver only these actions, separated by commas" } },
+    .summary = "List, add or remove webhooks for registry changes",
+    .text = "  ls             list the webhooks and their pending deliveries (the default)\n"
+            "  add NAME URL   add a webhook, and print its signing secret once\n"
+            "  rm NAME        remove a webhook and its pending deliveries\n"
+            "  skip NAME      give up the oldest pending delivery\n\n"
+            "The coordinator posts each change in order, and retries until it is accepted.\n"
+            "Only admins may use this command. See docs/guides/audit.md.\n",
+    .example = "  winnow webhooks add deploy https://ci.example.org/hook --model digits\n",
+};
+/* clang-format on */

@@ -17,11 +17,9 @@
 static void suggest_commands(struct suggestions *to)
 {
     size_t len = 0;
-    const struct verb *verbs = commands_list(&len);
+    const struct command_row *rows = commands_list(&len);
     for (size_t i = 0; i < len; i++) {
-        if (!verbs[i].hidden) {
-            suggestions_add(to, verbs[i].name, verbs[i].summary);
-        }
+        suggestions_add(to, rows[i].verb->name, rows[i].verb->summary);
     }
 }
 
@@ -61,7 +59,7 @@ static void suggest_all(const struct cursor *cursor, struct suggestions *to)
         return;
     case EXPECT_FORMAT:
         suggest_words(formats, to);
-        if (cursor->verb->fn == cmd_plot) {
+        if (cursor->verb == &command_plot) {
             suggestions_add(to, "svg", NULL);
         }
         return;
@@ -101,7 +99,7 @@ static void suggest_all(const struct cursor *cursor, struct suggestions *to)
     UNREACHABLE();
 }
 
-int cmd_complete(const struct opts *opts)
+static int cmd_complete(const struct opts *opts)
 {
     struct cursor cursor;
     char empty[] = "";
@@ -118,3 +116,10 @@ int cmd_complete(const struct opts *opts)
     strbuf_fini(&to.out);
     return status;
 }
+
+/* clang-format off */
+const struct verb command_complete = {
+    .name = "complete", .fn = cmd_complete, .raw = true,
+    .summary = "Print shell completions",
+};
+/* clang-format on */

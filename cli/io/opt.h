@@ -296,7 +296,7 @@ struct opts {
     char **raw_argv;
 };
 
-/* One row of the table in commands.c. */
+/* A command, which commands.def lists. */
 struct verb {
     const char *name;
     /* Carries it out; gives the process's exit status. */
@@ -305,8 +305,7 @@ struct verb {
     const char *args;       /* "FILE", "[SWEEP]" for help; NULL: none */
     size_t args_min;
     size_t args_max;
-    bool hidden; /* not told: for winnow itself */
-    bool raw;    /* fn parses raw_argv itself, --help included */
+    bool raw; /* fn parses raw_argv itself, --help included */
     /* Help texts that replace those of OPT_TABLE for this command. */
     struct {
         enum opt_id id;

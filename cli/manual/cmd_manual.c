@@ -22,25 +22,31 @@ static enum err_code write_pages(const char *dir, struct err *err)
 {
     AUTO_STRBUF struct strbuf page = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     size_t len = 0;
-    const struct verb *verbs = commands_list(&len);
+    const struct command_row *rows = commands_list(&len);
     enum err_code code = fsx_mkdirs(dir, 0755, err);
     if (code == ERR_OK) {
-        man_page_program(verbs, len, &page);
+        man_page_program(rows, len, &page);
         code = write_page(dir, "winnow", &page, err);
     }
     for (size_t i = 0; i < len && code == ERR_OK; i++) {
-        if (!verbs[i].hidden) {
-            AUTO_FREE char *name = mem_printf("winnow-%s", verbs[i].name);
-            strbuf_reset(&page);
-            man_page_verb(&verbs[i], &page);
-            code = write_page(dir, name, &page, err);
-        }
+        AUTO_FREE char *name = mem_printf("winnow-%s", rows[i].verb->name);
+        strbuf_reset(&page);
+        man_page_verb(rows[i].verb, &page);
+        code = write_page(dir, name, &page, err);
     }
     return code;
 }
 
-int cmd_manual(const struct opts *opts)
+static int cmd_manual(const struct opts *opts)
 {
     struct err err = { 0 };
     return write_pages(opts->args[0], &err) == ERR_OK ? 0 : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_manual = {
+    .name = "manual", .fn = cmd_manual, .args = "DIR", .args_min = 1,
+    .args_max = 1,
+    .summary = "Write the manual pages to a directory",
+};
+/* clang-format on */

@@ -4,6 +4,7 @@
 #include "cli/manual/man_page.h"
 
 #include "base/str.h"
+#include "cli/commands.h"
 
 /* Escapes characters so that they are rendered as ASCII and can be copied. */
 static void add_char(char c, struct strbuf *out)
@@ -131,7 +132,7 @@ void man_page_verb(const struct verb *verb, struct strbuf *out)
     strbuf_adds(out, ".SH SEE ALSO\n\\fBwinnow\\fR(1)\n");
 }
 
-void man_page_program(const struct verb *verbs, size_t verbs_len, struct strbuf *out)
+void man_page_program(const struct command_row *rows, size_t len, struct strbuf *out)
 {
     add_head("winnow", "run hyperparameter sweeps on one machine or a cluster", out);
     strbuf_adds(out, "\\fBwinnow\\fR \\fICOMMAND\\fR [OPTIONS] [ARGUMENTS]\n"
@@ -140,13 +141,11 @@ void man_page_program(const struct verb *verbs, size_t verbs_len, struct strbuf 
                      "and reads their metrics. "
                      "All data is stored in one directory, the home.\n"
                      ".SH COMMANDS\n");
-    for (size_t i = 0; i < verbs_len; i++) {
-        if (!verbs[i].hidden) {
-            strbuf_adds(out, ".TP\n\\fB");
-            add_text(str_from(verbs[i].name), out);
-            strbuf_adds(out, "\\fR\n");
-            add_line(str_from(verbs[i].summary), out);
-        }
+    for (size_t i = 0; i < len; i++) {
+        strbuf_adds(out, ".TP\n\\fB");
+        add_text(str_from(rows[i].verb->name), out);
+        strbuf_adds(out, "\\fR\n");
+        add_line(str_from(rows[i].verb->summary), out);
     }
     strbuf_adds(out,
                 ".SH ENVIRONMENT\n"

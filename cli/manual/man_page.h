@@ -4,12 +4,13 @@
 #define CLI_MANUAL_MAN_PAGE_H
 
 #include "base/strbuf.h"
+#include "cli/commands.h"
 #include "cli/io/opt.h"
 
 /* Appends the page of one command, winnow-COMMAND(1). */
 void man_page_verb(const struct verb *verb, struct strbuf *out);
 
 /* Appends winnow(1), which lists the others. */
-void man_page_program(const struct verb *verbs, size_t verbs_len, struct strbuf *out);
+void man_page_program(const struct command_row *rows, size_t len, struct strbuf *out);
 
 #endif

@@ -395,7 +395,7 @@ static enum err_code run_word(struct models *models, struct err *err)
     return word->fn(models, err);
 }
 
-int cmd_models(const struct opts *opts)
+static int cmd_models(const struct opts *opts)
 {
     struct models models = { .opts = opts,
                              .args = opts->args + 1,
@@ -411,3 +411,76 @@ int cmd_models(const struct opts *opts)
     look_close(models.look);
     return status;
 }
+
+/* clang-format off */
+#define CHECK_OPTIONS                                                                  \
+    OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
+        OPT_SERVED, OPT_LABELS, OPT_ID, OPT_QUIET, EVALUATE_OPTIONS
+
+const struct verb command_models = {
+    .name = "models", .fn = cmd_models, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX,
+    .options = OPTS(QUERY_OPTIONS, SEARCH_OPTIONS, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET, OPT_BY,
+                    OPT_BASE, OPT_PYTHON_ENV, OPT_IMAGE,
+                    OPT_APPROVALS, OPT_ALLOW_UNPINNED, CHECK_OPTIONS,
+                    PERMUTATION_OPTIONS),
+    .says = { { OPT_UNSET, "remove an alias or tag (repeatable)" },
+              { OPT_METRIC, "metric for importance (default: rmse, log_loss or accuracy)" },
+              { OPT_REPEATS, "shuffles of each column (default 5)" },
+              { OPT_SEED, "random seed of the shuffles and the sample (default 0)" },
+              { OPT_IMAGE, "name of the image (default: localhost/MODEL)", "NAME[:TAG]" },
+              { OPT_FILTER, "filter, such as \"name LIKE 'digits%'\"" },
+              { OPT_ORDER_BY, "sort order, such as 'name desc'" } },
+    .summary = "Manage the model registry: versions, aliases and stages",
+    .text = "Without COMMAND, lists the registered models.\n\n"
+            "  show MODEL              show a model and its versions, or one version\n"
+            "  versions [MODEL]        search the versions of one model or of all\n"
+            "  add NAME DIR            register a model directory as the next version\n"
+            "  add NAME RUN [PATH]     register a run's artifact as the next version\n"
+            "  alias VERSION ALIAS…    set aliases; remove one with --unset ALIAS\n"
+            "  tag MODEL KEY=VALUE…    tag a model or version; remove one with --unset KEY\n"
+            "  describe MODEL TEXT     set the description of a model or version\n"
+            "  stage VERSION STAGE     move to None, Staging, Production or Archived\n"
+            "  check VERSION           evaluate a version on --data, as a trial; the exit\n"
+            "                          status is 1 if a --require condition fails, and 3 if\n"
+            "                          the alias awaits approval; with --served and --labels,\n"
+            "                          measure its monitored predictions instead\n"
+            "  importance VERSION      rank the model's input columns by the loss of a metric\n"
+            "                          when each is shuffled in --data, as a trial\n"
+            "  drift MODEL [WINDOW]    compare the newest monitoring window, or that one, with\n"
+            "                          the data of check; the exit status is 1 for drift and 3\n"
+            "                          for too few rows to tell; -n N lists the last windows\n"
+            "  image VERSION           write a container image on --base to -o FILE.tar,\n"
+            "                          and print its Kubernetes Deployment\n"
+            "  protect MODEL NAME…     reserve aliases or stages for those named with --by\n"
+            "  unprotect MODEL NAME…   lift such protections\n"
+            "  protections [MODEL]     list them\n"
+            "  request VERSION NAME    request a stage or alias; a new alias is @ALIAS\n"
+            "  approve VERSION NAME    approve such a request\n"
+            "  reject VERSION NAME     reject such a request\n"
+            "  withdraw VERSION NAME   withdraw your own request\n"
+            "  requests [MODEL]        list the open requests\n"
+            "  rename MODEL NAME       rename a model\n"
+            "  rm MODEL                delete a model or version\n"
+            "  log [NAME]              show the audit log\n\n"
+            "MODEL is a name or a version: digits/3, digits/latest, digits/Production (the\n"
+            "newest in that stage) or digits@ALIAS. RUN is a run, or the URI of an external\n"
+            "model, such as s3://…; without PATH, the run must have exactly one MLflow model.\n"
+            "DIR contains an MLmodel file, or is an XGBoost, LightGBM or CatBoost model file.\n"
+            "An ambiguous argument is read as a run; write ./DIR for the directory.\n\n"
+            "The metrics of check are accuracy, balanced_accuracy, f1, precision, recall,\n"
+            "roc_auc, average_precision and log_loss, or rmse, mae and r2, and always rows\n"
+            "and rejected. With --served, label_coverage is the share of rows with a label.\n\n"
+            "--filter and --order-by accept name and tags.KEY, and for versions also run_id,\n"
+            "source_path and version_number.\n",
+    .example = "  winnow models add digits last/17 model -m 'more trees'\n"
+               "  winnow models add digits ./model\n"
+               "  winnow models alias digits/latest champion\n"
+               "  winnow models check digits/7 --data held-out.csv --against champion \\\n"
+               "    --require 'accuracy > champion + 0.002'\n"
+               "  winnow models importance digits/7 --data held-out.csv\n"
+               "  winnow models drift digits@champion --require 'missing < 0.01'\n"
+               "  winnow models check digits@champion --served 30d --labels labels.csv\n"
+               "  winnow models protect digits champion Production --by @leads --approvals 2\n"
+               "  winnow models show digits@champion\n",
+};
+/* clang-format on */

@@ -197,7 +197,7 @@ check_usage(const struct opts *opts, const struct kind *kind, struct err *err)
     return ERR_OK;
 }
 
-int cmd_plot(const struct opts *opts)
+static int cmd_plot(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf picture = STRBUF_INIT(PICTURE_BYTES_MAX);
     AUTO_FIGURE struct figure figure = { .title = NULL };
@@ -230,3 +230,30 @@ int cmd_plot(const struct opts *opts)
                          .figure = &figure };
     return kind->fn(&plot, &err) == ERR_OK ? print(&plot, format) : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_plot = {
+    .name = "plot", .fn = cmd_plot, .args = "KIND [SWEEP|PARAM…]", .args_min = 1,
+    .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
+    .says = { { OPT_OUTPUT, "output format: table (default), svg, json, csv or tsv" },
+              { OPT_GOAL, "min or max: whether low or high values are better" } },
+    .summary = "Plot the results of a sweep in the terminal or as SVG",
+    .text = "KIND is one of:\n"
+            "  history [SWEEP…]           results in order, with the best so far\n"
+            "  slice [SWEEP] [PARAM…]     results against each parameter\n"
+            "  contour [SWEEP] [A B]      results against two parameters\n"
+            "  curves [SWEEP]             learning curves of the objective or --metric\n"
+            "  front [SWEEP]              two objectives, with the Pareto front\n"
+            "  importance [SWEEP]         parameter importance\n"
+            "  rungs [SWEEP]              steps at which trials were pruned\n"
+            "  timeline [SWEEP]           trials on each agent over time\n\n"
+            "The default is the last sweep. SWEEP can also be a run with children or an\n"
+            "experiment, for which front takes two metrics: --metric A,B --goal max,min.\n\n"
+            "Without a terminal, the plot is plain text, 80 columns wide. -o svg prints a\n"
+            "figure for a paper, and -o json, csv and tsv print the plotted data.\n",
+    .example = "  winnow plot history\n"
+               "  winnow plot slice last lr depth\n"
+               "  winnow plot curves digits --metric val_loss\n"
+               "  winnow plot contour study --metric auc --goal max -o svg > auc.svg\n",
+};
+/* clang-format on */

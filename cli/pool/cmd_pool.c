@@ -202,7 +202,7 @@ static int change(const struct opts *opts)
                                                                   : output_fail(&err);
 }
 
-int cmd_pool(const struct opts *opts)
+static int cmd_pool(const struct opts *opts)
 {
     static const char *const verbs[] = { "add", "start", "stop", "remove" };
     if (opts->args_len == 0) {
@@ -220,3 +220,29 @@ int cmd_pool(const struct opts *opts)
         nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
     return err_exit_status(ERR_USAGE);
 }
+
+/* clang-format off */
+const struct verb command_pool = {
+    .name = "pool", .fn = cmd_pool, .args = "[add KIND | start NAME | stop NAME | remove NAME] [-- ARG...]",
+    .args_max = OPT_ARGS_MAX,
+    .options = OPTS(QUERY_OPTIONS, OPT_NAME, OPT_SLOTS, POOL_OPTIONS, OPT_IDLE_EXIT, OPT_DRY_RUN),
+    .says = { { OPT_SLOTS, "concurrent trials per job (default 1; with ssh, what the host fits)" },
+              { OPT_SET, "set any other pool key, such as queue=short (repeatable)" },
+              { OPT_DRY_RUN, "with add: print how a job would be submitted, and add nothing" },
+              { OPT_IDLE_EXIT, "end a job that has been idle this long (default 30s)" } },
+    .summary = "Manage pools, which start agents as batch jobs on demand",
+    .text = "A pool submits jobs while trials are waiting, and releases them when they are\n"
+            "idle. KIND is slurm, kubernetes, ssh, pbs, lsf, or the path of your own program.\n"
+            "\n"
+            "  (no arguments)   list pools and their jobs, and what each is waiting for\n"
+            "  add KIND         add a pool; arguments after -- are passed to the submit\n"
+            "                   command, such as sbatch\n"
+            "  stop NAME        submit no more jobs\n"
+            "  start NAME       submit jobs again\n"
+            "  remove NAME      remove the pool and cancel its jobs; their trials can save a\n"
+            "                   checkpoint and are requeued\n",
+    .example = "  winnow pool add slurm --partition short --time 1h --max-jobs 20 -- --account=lab\n"
+               "  winnow pool add slurm --dry-run\n"
+               "  winnow pool\n",
+};
+/* clang-format on */

@@ -304,7 +304,7 @@ static enum err_code check_project(const struct opts *opts,
     return project_check_config(where->home, steer->sweep, since_ms, err);
 }
 
-int cmd_confirm(const struct opts *opts)
+static int cmd_confirm(const struct opts *opts)
 {
     uint32_t numbers[RUNS_MAX];
     AUTO_JSON json_t *response = NULL;
@@ -364,3 +364,19 @@ int cmd_confirm(const struct opts *opts)
     confirm_fini(&confirm);
     return code == ERR_OK ? status : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_confirm = {
+    .name = "confirm", .fn = cmd_confirm, .args = "SWEEP", .args_min = 1, .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT,
+                    OPT_GUESS, OPT_HTTP, OPT_QUIET),
+    .says = { { OPT_TOP, "number of trials to compare (default 5)" },
+              { OPT_CURRENT, "run the current project files, not the stored ones" } },
+    .summary = "Repeat the best trials to test whether the winner is significant",
+    .text = "Runs each of the best trials with new seeds until it has --repeats additional\n"
+            "runs. Trials are ranked by these runs only, because the first run may have been\n"
+            "lucky. If no coordinator is running in the home, they run on this machine.\n\n"
+            REF_TEXT,
+    .example = "  winnow confirm last -k 5 --repeats 5\n",
+};
+/* clang-format on */

@@ -15,6 +15,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
+#include "cli/offer.h"
 #include "cli/run/resume.h"
 #include "cli/tables/kept_files.h"
 #include "client/project/code.h"
@@ -444,7 +445,7 @@ static int print_report(struct reproduction *repro, enum output_format format)
     return json_flag(report, "same") ? status : 1;
 }
 
-int cmd_reproduce(const struct opts *opts)
+static int cmd_reproduce(const struct opts *opts)
 {
     struct reproduction repro = { .trial = NULL };
     enum output_format format = OUTPUT_TABLE;
@@ -464,3 +465,18 @@ int cmd_reproduce(const struct opts *opts)
     reproduction_fini(&repro);
     return status;
 }
+
+/* clang-format off */
+const struct verb command_reproduce = {
+    .name = "reproduce", .fn = cmd_reproduce, .args = "RUN", .args_min = 1, .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT, OPT_HTTP, OPT_QUIET),
+    .summary = "Run a trial again and compare the results",
+    .text = "Starts a one-trial sweep with the parameters and project files of RUN, without\n"
+            "early stopping. It then compares the metrics point by point, and lists\n"
+            "differences in the host, the environment and the project files. The trial runs\n"
+            "on the coordinator's agents, or on this machine if no coordinator is running.\n\n"
+            "Exit status: 0 if the metrics are identical, 1 if they differ.\n\n"
+            REF_TEXT,
+    .example = "  winnow reproduce last/3\n",
+};
+/* clang-format on */

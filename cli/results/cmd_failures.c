@@ -57,7 +57,7 @@ static void print_cause(const json_t *cause, struct strbuf *out)
     strbuf_adds(out, more ? ", …\n" : "\n");
 }
 
-int cmd_failures(const struct opts *opts)
+static int cmd_failures(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(RESULT_BYTES_MAX);
     AUTO_JSON json_t *response = NULL;
@@ -80,3 +80,16 @@ int cmd_failures(const struct opts *opts)
     }
     return output_flush(&out);
 }
+
+/* clang-format off */
+const struct verb command_failures = {
+    .name = "failures", .fn = cmd_failures, .args = "[SWEEP]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
+    .says = { GOAL_HELP },
+    .summary = "Group failed trials by cause and show their common parameters",
+    .text = "A parameter condition is shown only if it is unlikely to be chance. Trials whose\n"
+            "result is infinite or an extreme outlier are listed as `diverged`.\n\n"
+            LOGGED_TEXT REF_TEXT,
+    .example = "  winnow failures last\n",
+};
+/* clang-format on */

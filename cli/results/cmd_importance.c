@@ -270,7 +270,7 @@ static int print_effects(const json_t *response, enum output_format format)
     return output_flush_as(&out, format);
 }
 
-int cmd_importance(const struct opts *opts)
+static int cmd_importance(const struct opts *opts)
 {
     AUTO_JSON json_t *response = NULL;
     enum output_format format = OUTPUT_TABLE;
@@ -302,3 +302,23 @@ int cmd_importance(const struct opts *opts)
     return effects ? print_effects(response, format)
                    : print_importance(response, named, format);
 }
+
+/* clang-format off */
+const struct verb command_importance = {
+    .name = "importance", .fn = cmd_importance, .args = "[SWEEP [PARAMETER [PARAMETER]]]",
+    .args_max = 3, .options = OPTS(QUERY_OPTIONS, OPT_FAST, OPT_METRIC, OPT_GOAL),
+    .says = { GOAL_HELP },
+    .summary = "Show parameter importance, or the effect of a parameter",
+    .text = "A parameter's importance is its share of the variation of the objective,\n"
+            "averaged over the other parameters. It is shown with a 90 % interval, and\n"
+            "interactions of two parameters are listed below. A conditional parameter is\n"
+            "assessed among the trials that have it. Pruned trials count with a forecast of\n"
+            "their final value. Each objective gets its own table; --metric selects one.\n\n"
+            "With one or two PARAMETERs, it lists the mean result for their values (partial\n"
+            "dependence). Rows where `trials` is 0 are estimates without nearby data.\n\n"
+            LOGGED_TEXT REF_TEXT,
+    .example = "  winnow importance last\n"
+               "  winnow importance last lr\n"
+               "  winnow importance experiment:churn --metric auc\n",
+};
+/* clang-format on */

@@ -11,7 +11,7 @@
 #include "cli/io/where_options.h"
 #include "client/reports/html_report.h"
 
-int cmd_report(const struct opts *opts)
+static int cmd_report(const struct opts *opts)
 {
     const char *ref = opts->args_len > 0 ? opts->args[0] : "last";
     const char *path =
@@ -41,3 +41,18 @@ int cmd_report(const struct opts *opts)
     }
     return 0;
 }
+
+/* clang-format off */
+const struct verb command_report = {
+    .name = "report", .fn = cmd_report, .args = "[SWEEP]", .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
+    .says = { { OPT_OUTPUT, "output file (default report.html); - is stdout", "FILE" },
+              GOAL_HELP },
+    .summary = "Save a sweep as a self-contained HTML report",
+    .text = "The report is the sweep's web page, and works offline. It contains up to 20,000\n"
+            "trials, the best first, with curves and logs for the best 50 and for 10 failed\n"
+            "trials.\n\n"
+            LOGGED_TEXT REF_TEXT,
+    .example = "  winnow report last -o digits.html\n",
+};
+/* clang-format on */

@@ -458,7 +458,7 @@ static uint32_t own_number(void)
                : 0;
 }
 
-int cmd_coordinator_job(const struct opts *opts)
+static int cmd_coordinator_job(const struct opts *opts)
 {
     struct where where;
     where_resolve_home(opts, &where);
@@ -480,3 +480,11 @@ int cmd_coordinator_job(const struct opts *opts)
     launch_fini(&job.launch);
     return status;
 }
+
+/* clang-format off */
+const struct verb command_coordinator_job = {
+    .name = "coordinator-job", .fn = cmd_coordinator_job, .args = "STEP [STATUS]",
+    .args_min = 1, .args_max = 2, .options = OPTS(OPT_HOME),
+    .summary = "Run a step of a detached coordinator's batch job",
+};
+/* clang-format on */

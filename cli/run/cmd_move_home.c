@@ -10,7 +10,7 @@
 #include "client/connection/default_home.h"
 #include "store/move_home.h"
 
-int cmd_move_home(const struct opts *opts)
+static int cmd_move_home(const struct opts *opts)
 {
     AUTO_FREE char *retired = NULL;
     struct where where;
@@ -35,3 +35,17 @@ int cmd_move_home(const struct opts *opts)
     }
     return 0;
 }
+
+/* clang-format off */
+const struct verb command_move_home = {
+    .name = "move-home", .fn = cmd_move_home, .args = "[DIR]", .args_max = 1,
+    .options = OPTS(OPT_HOME),
+    .summary = "Convert a local home to a shared home that any node can use",
+    .text = "Moves the home to DIR and converts it, with all sweeps, files and keys. Stop its\n"
+            "coordinator first. Earlier releases cannot open a shared home.\n\n"
+            "Without DIR, the home is converted in place. The exception is a home that an\n"
+            "earlier release put on the local disk because the project is on a network file\n"
+            "system; that home moves to ./.winnow.\n",
+    .example = "  winnow move-home\n  winnow move-home --home /var/tmp/lab /scratch/me/lab\n",
+};
+/* clang-format on */

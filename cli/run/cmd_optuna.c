@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_optuna.c – `winnow optuna`: checks the options, and replaces this process with
  * the Python that runs python/winnow/optuna_runner, or detaches it. */
-#include "cli/cmd_optuna.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,7 +14,7 @@
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
-#include "cli/commands.h"
+#include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/start.h"
@@ -77,7 +76,7 @@ static int skip_submit_words(int argc, char **argv, int first)
 static enum err_code
 parse_options(const struct opts *raw, int *count, struct opts *out, struct err *err)
 {
-    const struct verb *run = commands_find("run");
+    const struct verb *run = &command_run;
     struct verb verb = { .name = "optuna",
                          .options = run->options,
                          .args_max = OPT_ARGS_MAX };
@@ -188,7 +187,7 @@ static int start_script(const struct opts *opts, char **words, struct str file)
                             : exec_runner(&start, "driver");
 }
 
-int cmd_optuna(const struct opts *opts)
+static int cmd_optuna(const struct opts *opts)
 {
     struct opts parsed = { .args_len = 0 };
     struct err err = { 0 };
@@ -198,7 +197,7 @@ int cmd_optuna(const struct opts *opts)
     }
     if (opt_given(&parsed, OPT_HELP)) {
         AUTO_STRBUF struct strbuf help = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-        opt_help(commands_find("optuna"), &help);
+        opt_help(&command_optuna, &help);
         return output_flush(&help);
     }
     char **words = opts->raw_argv + count;
@@ -215,3 +214,30 @@ int cmd_optuna(const struct opts *opts)
     }
     return output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_optuna = {
+    .name = "optuna", .fn = cmd_optuna, .raw = true,
+    .args = "[OPTIONS] [PYTHON] SCRIPT [ARG...]",
+    .summary = "Run an unchanged Optuna script, with its trials on agents",
+    .text = "Runs SCRIPT, in which study.optimize starts a sweep and copies the results into\n"
+               "the script's own study. Each trial is a process that runs the script again up\n"
+               "to optimize and calls the objective once; `winnow logs` prints its output. If\n"
+               "the script is interrupted or killed, the same command resumes it.\n\n"
+               "OPTIONS are those of `winnow run`, and must precede SCRIPT:\n\n"
+               "  --slots N              concurrent trials (default: the number of CPUs)\n"
+               "  --pool KIND            run the trials in batch jobs, such as slurm\n"
+               "  --set KEY=VALUE        set a key of the sweep or the pool (repeatable), such as\n"
+               "                         run.resources.gpus=1 or search.sampler=gp\n"
+               "  --detach               return once it has started; with Slurm, PBS and LSF the\n"
+               "                         script runs in a job, otherwise in the background\n"
+               "  --new                  start again instead of resuming\n"
+               "  -- WORD...             arguments for sbatch or the like, up to PYTHON or a .py file\n\n"
+               "PYTHON needs Optuna 3.1 or later (default: $WINNOW_PYTHON, or python3 in PATH).\n"
+               "See docs/guides/optuna.md for the supported samplers and the limits.\n\n"
+               "Exit status: that of the script; 2 unsupported script or options; 130\n"
+               "interrupted.\n",
+    .example = "  winnow optuna tune.py --data digits\n"
+               "  winnow optuna --pool slurm -- --account=lab .venv/bin/python tune.py\n",
+};
+/* clang-format on */

@@ -8,6 +8,7 @@
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/local_run.h"
+#include "cli/offer.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/resume.h"
 #include "cli/run/workflow_run.h"
@@ -72,7 +73,7 @@ static void warn_shared_model_path(const struct sweep_spec *spec,
     }
 }
 
-int cmd_run(const struct opts *opts)
+static int cmd_run(const struct opts *opts)
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
@@ -133,3 +134,46 @@ int cmd_run(const struct opts *opts)
     }
     return resume_or_start(opts, &config);
 }
+
+/* clang-format off */
+#define SET_TEXT \
+    "--set overrides a key of FILE for this sweep; VALUE is YAML, and FILE is not\n" \
+    "changed. Pass the same --set options to resume the sweep, or use `winnow resume`.\n\n"
+
+const struct verb command_run = {
+    .name = "run", .fn = cmd_run, .args = "FILE [-- ARG...]", .args_min = 1,
+    .args_max = OPT_ARGS_MAX,
+    .options = OPTS(OPT_HOME, OFFER_OPTIONS, CACHE_OPTIONS, OPT_NEW, OPT_HTTP, OPT_QUIET,
+                    OPT_ARTIFACTS, OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT, OPT_LOG_AGE, OPT_POOL,
+                    OPT_LISTEN, POOL_OPTIONS, START_OPTIONS, OPT_AGAIN, OPT_REUSE, OPT_OUTPUT),
+    .says = { { OPT_LISTEN, "with --pool, the address for its agents" }, WORKFLOW_OUTPUT_HELP },
+    .summary = "Run a sweep or a workflow, or resume it",
+    .text = "Starts a coordinator and an agent in one process, shows progress, and prints the\n"
+            "best trial. If the home has a sweep of the same name, it is resumed, or shown if\n"
+            "it has finished. The first Ctrl-C lets running trials finish, and a second one\n"
+            "stops them. The sweep can be resumed in both cases.\n\n"
+            SET_TEXT
+            "With --pool, trials run in batch jobs that share this directory instead of on\n"
+            "this machine. Arguments after -- are passed to the submit command, such as\n"
+            "sbatch. The jobs are cancelled when the sweep ends or on a second Ctrl-C. After\n"
+            "SIGTERM or a lost terminal they keep running, and the same command reconnects to\n"
+            "them. --set then also takes the keys of a pool, such as queue=short.\n"
+            "--set name=X names the pool, and --set .name=X names the sweep. On Kubernetes,\n"
+            "`secrets` works in the same way.\n\n"
+            "With --detach, the sweep continues without a terminal. With a Slurm, PBS or LSF\n"
+            "pool, the coordinator runs as a one-CPU job that resubmits itself before its\n"
+            "time limit and after a crash. Otherwise it runs in the background on this\n"
+            "machine. Run the same command again to attach to the sweep.\n\n"
+            "A FILE with `steps` is a workflow. Each step that has changed runs as soon as\n"
+            "the steps that it refers to have finished, and a failure stops only the steps\n"
+            "that depend on it. A coordinator that is running in the home is used. After an\n"
+            "interruption, the same command continues. With --detach, a workflow always runs\n"
+            "in the background on this machine.\n\n"
+            "Exit status: 0 finished; 1 failed, stopped or paused automatically; 2 invalid\n"
+            "file; 99 a workflow's check refused the model; 130 interrupted.\n",
+    .example = "  winnow run examples/xgboost-digits/sweep.yaml --slots 2\n"
+               "  winnow run sweep.yaml --set budget.trials=6 --set space.epochs=1\n"
+               "  winnow run sweep.yaml --pool slurm -- --account=lab\n"
+               "  winnow run sweep.yaml --pool slurm --time 4h --detach\n",
+};
+/* clang-format on */

@@ -144,19 +144,19 @@ static int steer(const struct opts *opts, enum steer_verb verb, const char *caus
                : status;
 }
 
-int cmd_pause(const struct opts *opts)
+static int cmd_pause(const struct opts *opts)
 {
     return steer(opts, STEER_PAUSE, WHERE_CAUSE_PAUSED);
 }
 
-int cmd_stop(const struct opts *opts)
+static int cmd_stop(const struct opts *opts)
 {
     /* `winnow optuna` stops sweeps for the script, and says why. */
     return steer(opts, STEER_STOP,
                  environ_or("WINNOW_STOP_CAUSE", "stopped from the command line"));
 }
 
-int cmd_resume(const struct opts *opts)
+static int cmd_resume(const struct opts *opts)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *answer = NULL;
@@ -203,3 +203,34 @@ int cmd_resume(const struct opts *opts)
     }
     return print_answer(answer, format);
 }
+
+/* clang-format off */
+const struct verb command_pause = {
+    .name = "pause", .fn = cmd_pause, .args = "SWEEP", .args_min = 1, .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS),
+    .summary = "Pause a sweep; running trials continue",
+    .text = REF_TEXT,
+    .example = "  winnow pause last\n",
+};
+
+const struct verb command_resume = {
+    .name = "resume", .fn = cmd_resume, .args = "SWEEP", .args_min = 1, .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_HTTP, OPT_QUIET, START_OPTIONS),
+    .summary = "Resume a paused or interrupted sweep",
+    .text = "If no coordinator is running in the home, this starts one, as `winnow run` does.\n"
+            "Trials run in the pool that the sweep last used. They run on this machine if it\n"
+            "had no pool or if --slots is given.\n\n"
+            REF_TEXT,
+    .example = "  winnow resume last\n",
+};
+
+const struct verb command_stop = {
+    .name = "stop", .fn = cmd_stop, .args = "SWEEP", .args_min = 1, .args_max = 1,
+    .options = OPTS(QUERY_OPTIONS, OPT_DRAIN),
+    .summary = "Stop a sweep and cancel its queued and running trials",
+    .text = "Running trials get SIGTERM, then SIGKILL after the grace period (run.grace).\n"
+            "With --drain they are allowed to finish.\n\n"
+            REF_TEXT,
+    .example = "  winnow stop last --drain\n",
+};
+/* clang-format on */

@@ -112,7 +112,7 @@ static void say_changed(const struct opts *opts, const json_t *answer)
     }
 }
 
-int cmd_submit(const struct opts *opts)
+static int cmd_submit(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(1024);
     AUTO_JSON json_t *answer = NULL;
@@ -140,3 +140,19 @@ int cmd_submit(const struct opts *opts)
                ? local_run_result(&where, id, false, opt_given(opts, OPT_QUIET))
                : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_submit = {
+    .name = "submit", .fn = cmd_submit, .args = "FILE", .args_min = 1, .args_max = 1,
+    .options = OPTS(TARGET_OPTIONS, OPT_FOLLOW, OPT_NEW, OPT_QUIET, OPT_SET, OPT_AGAIN, OPT_REUSE,
+                    OPT_OUTPUT),
+    .says = { { OPT_FOLLOW, "show progress until the sweep ends" }, WORKFLOW_OUTPUT_HELP },
+    .summary = "Submit a sweep or a workflow to a running coordinator",
+    .text = "Prints the id of the sweep. Submitting the same file again returns the same\n"
+            "sweep. With --follow, it shows progress and exits with the same status as\n"
+            "`winnow run`. --set overrides a key of FILE, as for `winnow run`.\n\n"
+            "A workflow is always followed, because this command submits each step when its\n"
+            "inputs exist.\n",
+    .example = "  winnow submit sweep.yaml --connect tcp://127.0.0.1:5570 --follow\n",
+};
+/* clang-format on */

@@ -12,7 +12,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"
-#include "cli/commands.h"
+#include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
 #include "cli/run/attach.h"
@@ -396,7 +396,7 @@ void start_add_options(const struct opts *opts,
         enum opt_id id = (enum opt_id)i;
         size_t before = words->len;
         struct opt_about about;
-        if (!opt_given(opts, id) || !opt_about(commands_find("run"), id, &about)
+        if (!opt_given(opts, id) || !opt_about(&command_run, id, &about)
             || opts_have(except, id)) {
             continue;
         }

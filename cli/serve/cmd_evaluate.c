@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "cli/io/output.h"
+#include "cli/io/table_options.h"
 #include "cli/io/where_options.h"
 #include "cli/serve/check_options.h"
 
@@ -25,7 +26,7 @@ static int print_metrics(const struct metrics *metrics)
     return output_flush(&out);
 }
 
-int cmd_evaluate(const struct opts *opts)
+static int cmd_evaluate(const struct opts *opts)
 {
     AUTO_MODEL_FOLDER struct model_folder folder = { .name = NULL };
     struct evaluate_options options = { .params = NULL };
@@ -57,3 +58,11 @@ int cmd_evaluate(const struct opts *opts)
     output_chatter(words);
     return err_exit_status(code);
 }
+
+/* clang-format off */
+const struct verb command_evaluate = {
+    .name = "evaluate", .fn = cmd_evaluate, .args = "FILE [COLUMN]", .args_min = 1,
+    .args_max = 2, .options = OPTS(OPT_TO, EVALUATE_OPTIONS, PERMUTATION_OPTIONS),
+    .summary = "Evaluate a model inside a trial of `winnow models check`",
+};
+/* clang-format on */

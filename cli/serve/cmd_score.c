@@ -11,6 +11,8 @@
 #include "cli/end_signals.h"
 #include "cli/io/output.h"
 #include "cli/io/table_options.h"
+#include "cli/io/where_options.h"
+#include "cli/offer.h"
 #include "cli/serve/alert_options.h"
 #include "cli/serve/cluster.h"
 #include "cli/serve/score_progress.h"
@@ -188,7 +190,7 @@ static int score_run(struct score *score, const char *input)
     return result;
 }
 
-int cmd_score(const struct opts *opts)
+static int cmd_score(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf where_options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct score score = { .opts = opts };
@@ -209,3 +211,29 @@ int cmd_score(const struct opts *opts)
     ASSERT(closed == 0);
     return status;
 }
+
+/* clang-format off */
+const struct verb command_score = {
+    .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2,
+    .options = OPTS(TARGET_OPTIONS, OPT_OUTPUT, OPT_FORMAT, OPT_PARAMS, OPT_BATCH, OPT_KEEP_GOING,
+                    TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, OPT_WATCH_FILE, OPT_ID, OPT_KEEP,
+                    ALERT_OPTIONS,
+                    OPT_ENV, OPT_HTTP, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
+    .says = { { OPT_OUTPUT, "output file (default: stdout)", "FILE" },
+              { OPT_FORMAT, "output format: csv, tsv or jsonl" },
+              { OPT_REPLICAS, "number of model workers (default: one per slot)" },
+              { OPT_TIMEOUT, "timeout for each batch of rows (default 10min)" },
+              ALERT_REQUIRE_HELP },
+    .summary = "Run batch inference on a file of any size",
+    .text = "FILE is a CSV or TSV table or JSON lines; - or no FILE reads stdin. The output\n"
+            "has the input columns followed by `prediction`, or by one column per field if\n"
+            "predictions are objects. Its format is that of its extension (.csv, .tsv,\n"
+            ".jsonl) or of --format. If its name ends in .gz, it is compressed.\n\n"
+            "MODEL and the workers are as for `winnow serve`, with one worker per slot by\n"
+            "default. The output file appears only when it is complete. After Ctrl-C, a crash\n"
+            "or fixing an invalid row, the same command resumes where it stopped.\n",
+    .example = "  winnow score digits@champion rows.csv -o out.csv\n"
+               "  winnow score ./model rows.csv --params '{\"output_margin\": true}' -o out.csv.gz\n"
+               "  zcat rows.jsonl.gz | winnow score ./model --keep-going >out.jsonl\n",
+};
+/* clang-format on */

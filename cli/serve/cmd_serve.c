@@ -16,6 +16,8 @@
 #include "cli/io/http_token.h"
 #include "cli/io/output.h"
 #include "cli/io/tls_options.h"
+#include "cli/io/where_options.h"
+#include "cli/offer.h"
 #include "cli/serve/alert_options.h"
 #include "cli/serve/cluster.h"
 #include "serving/monitor/recorder.h"
@@ -234,7 +236,7 @@ static void serve_start(struct serve *serve, const struct model_server_config *c
     }
 }
 
-int cmd_serve(const struct opts *opts)
+static int cmd_serve(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf where_options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     struct serve serve = { .opts = opts };
@@ -263,3 +265,31 @@ int cmd_serve(const struct opts *opts)
     mem_free(serve.token);
     return serve.status;
 }
+
+/* clang-format off */
+const struct verb command_serve = {
+    .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1,
+    .options = OPTS(TARGET_OPTIONS, OPT_HTTP, OPT_HTTP_CERT, OPT_HTTP_KEY,
+                    OPT_HTTP_TOKEN_FILE, OPT_NO_AUTH, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV,
+                    OPT_WATCH, OPT_ID, OPT_KEEP, ALERT_OPTIONS,
+                    OPT_BATCH, OPT_WEB, OPT_ADDRESS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_QUIET),
+    .says = { { OPT_HTTP, "address for prediction requests (default 127.0.0.1:5001)" },
+              { OPT_SLOTS, "slots of the coordinator, if serve starts it (default: 2 per replica + 2)" },
+              ALERT_REQUIRE_HELP },
+    .summary = "Serve a model over HTTP for online inference",
+    .text = "The API is that of MLflow's scoring server: POST /invocations returns\n"
+            "predictions, and /ping, /version and /metrics report on the server. On Ctrl-C,\n"
+            "open requests are completed first.\n\n"
+            "MODEL is a registered model, such as digits@champion, digits/3 or\n"
+            "models:/digits/3, or a directory with an MLmodel file. The workers are trials of\n"
+            "a sweep named `serve-MODEL`. They run on the coordinator's agents, or in this\n"
+            "process if no coordinator is running or it exits. When an alias moves, the new\n"
+            "version takes over once it has predicted its input example, without failing any\n"
+            "request.\n",
+    .example = "  winnow serve digits@champion\n"
+               "  winnow serve digits@champion --http 0.0.0.0:5001 --http-token-file token \\\n"
+               "               --replicas 4\n"
+               "  winnow serve digits@champion --watch 1d --id order\n"
+               "  winnow serve ./model\n",
+};
+/* clang-format on */

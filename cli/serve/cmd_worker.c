@@ -33,7 +33,7 @@ static enum err_code find_token(const char *word, char **out, struct err *err)
     return ERR_OK;
 }
 
-int cmd_worker(const struct opts *opts)
+static int cmd_worker(const struct opts *opts)
 {
     struct err err = { 0 };
     uint64_t number = 0;
@@ -49,3 +49,11 @@ int cmd_worker(const struct opts *opts)
     code = code == ERR_OK ? worker_run(&config, &err) : code;
     return code == ERR_OK ? 0 : output_fail(&err);
 }
+
+/* clang-format off */
+const struct verb command_worker = {
+    .name = "worker", .fn = cmd_worker, .args = "DISPATCHER MODEL", .args_min = 2,
+    .args_max = 2,
+    .summary = "Run a model worker inside a trial of `winnow serve`",
+};
+/* clang-format on */

@@ -225,7 +225,7 @@ find_sweep(const struct where *where, const char *name, char **id_out, struct er
     return ERR_OK;
 }
 
-int cmd_top(const struct opts *opts)
+static int cmd_top(const struct opts *opts)
 {
     struct top top = { .busy = false };
     struct where where;
@@ -259,3 +259,18 @@ int cmd_top(const struct opts *opts)
     top_fetch_close(top.fetch);
     return top.status;
 }
+
+/* clang-format off */
+const struct verb command_top = {
+    .name = "top", .fn = cmd_top, .args = "[SWEEP]", .args_max = 1,
+    .options = OPTS(TARGET_OPTIONS),
+    .summary = "Monitor and control sweeps in the terminal",
+    .text = "Shows all sweeps and, for the selected one, the best value so far, throughput,\n"
+            "remaining time, agents, recent failures and trials. You can sort and filter\n"
+            "trials, open a learning curve or log, and pause, stop or retry. Press ? for the\n"
+            "keys and q to quit; sweeps keep running. Without a terminal, it prints one page\n"
+            "and exits.\n\n"
+            REF_TEXT,
+    .example = "  winnow top\n  winnow top digits --connect tcp://lab:5570\n",
+};
+/* clang-format on */
