@@ -87,6 +87,13 @@ void walk_skip_siblings(struct walk *walk)
     dir_close(&walk->dir);
 }
 
+enum err_code walk_check(const struct walk *walk, struct err *err)
+{
+    return walk->error == 0
+               ? ERR_OK
+               : err_set_errno(err, walk->error, "cannot read '%s'", walk->error_path);
+}
+
 void walk_close(struct walk *walk)
 {
     dir_close(&walk->dir);

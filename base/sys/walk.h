@@ -16,6 +16,7 @@
 
 #include <sys/stat.h>
 
+#include "base/err.h"
 #include "base/sys/dir.h"
 #include "base/vec.h"
 
@@ -43,6 +44,8 @@ bool walk_next(struct walk *walk);
 void walk_prune(struct walk *walk);
 /* Skips the remaining entries of the directory that holds the current one. */
 void walk_skip_siblings(struct walk *walk);
+/* Fails if an entry could not be read. */
+enum err_code walk_check(const struct walk *walk, struct err *err) MUST_USE;
 void walk_close(struct walk *walk);
 #define AUTO_WALK CLEANUP(walk_close)
 

@@ -10,8 +10,8 @@
 
 #include "base/limits.h"
 #include "base/num.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "base/text.h"
 #include "client/init/find.h"
 #include "client/init/meaning.h"
@@ -280,25 +280,12 @@ static const char *find_shared_file(struct inference *init)
 
 static bool is_small_project(void)
 {
-    VEC(char *) pending = { 0 };
+    AUTO_WALK struct walk walk = walk_open(".");
     int64_t bytes = 0;
-    vec_push(&pending, mem_strdup("."));
-    while (pending.len > 0) {
-        char *AUTO_FREE directory = vec_pop(&pending);
-        AUTO_DIR struct dir dir = dir_open(directory);
-        while (bytes <= COPY_BYTES_MAX && dir_next(&dir)) {
-            char *AUTO_FREE path = fsx_path_join(directory, dir.name);
-            struct stat found;
-            if (lstat(path, &found) != 0) {
-                continue;
-            }
-            bytes += found.st_size > ENTRY_BYTES_MIN ? found.st_size : ENTRY_BYTES_MIN;
-            if (S_ISDIR(found.st_mode)) {
-                vec_push(&pending, mem_take(&path));
-            }
-        }
+    while (bytes <= COPY_BYTES_MAX && walk_next(&walk)) {
+        bytes += walk.status.st_size > ENTRY_BYTES_MIN ? walk.status.st_size
+                                                       : ENTRY_BYTES_MIN;
     }
-    vec_fini(&pending);
     return bytes <= COPY_BYTES_MAX;
 }
 

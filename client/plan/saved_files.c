@@ -16,11 +16,12 @@
 #include "analysis/checks/words.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "core/spec/spec_config.h"
+#include "package/entry_kind.h"
 
 #define FILE_BYTES_MAX ((size_t)1024 * 1024)
 #define FILES_MAX      64u
@@ -124,8 +125,6 @@ struct search {
     struct saved_files *files;
     const char *root;
     enum pass pass;
-    size_t entries;
-    json_t *queue; /* directories, relative to the root */
 };
 
 static char *stamp_of(const struct stat *status)
@@ -167,65 +166,32 @@ visit_file(struct search *search, const char *path, const struct stat *status)
 }
 
 /* Homes hold the files of other trials, and environments those of packages. */
-static bool is_skipped(const struct dir *dir)
+static bool is_skipped(const struct walk *walk)
 {
-    static const char *const markers[] = { "store.db", "pyvenv.cfg", "conda-meta" };
-    for (size_t i = 0; i < ARRAY_LEN(markers); i++) {
-        AUTO_FREE char *path = fsx_path_join(dir->name, markers[i]);
-        struct stat status;
-        if (fstatat(dir->fd, path, &status, AT_SYMLINK_NOFOLLOW) == 0) {
-            return true;
-        }
-    }
-    return words_has(".git .winnow __pycache__ node_modules site-packages",
-                     str_from(dir->name));
-}
-
-static size_t depth_of(const char *path)
-{
-    size_t depth = 0;
-    for (const char *at = path; *at != '\0'; at++) {
-        depth += *at == '/';
-    }
-    return depth;
-}
-
-static void visit_directory(struct search *search, const char *relative)
-{
-    AUTO_FREE char *full = fsx_path_join(search->root, relative);
-    AUTO_DIR struct dir dir = dir_open(full);
-    for (size_t n = 0; n < DIRECTORY_ENTRIES_MAX && dir_next(&dir); n++) {
-        AUTO_FREE char *path = relative[0] != '\0' ? fsx_path_join(relative, dir.name)
-                                                   : mem_strdup(dir.name);
-        struct stat status;
-        search->entries++;
-        if (!str_is_utf8(str_from(full)) || !str_is_utf8(str_from(path))
-            || fstatat(dir.fd, dir.name, &status, AT_SYMLINK_NOFOLLOW) != 0) {
-            continue;
-        }
-        if (S_ISREG(status.st_mode)) {
-            visit_file(search, path, &status);
-        } else if (S_ISDIR(status.st_mode) && depth_of(path) < DEPTH_MAX
-                   && !is_skipped(&dir)) {
-            json_push(search->queue, json_string(path));
-        }
-    }
+    return entry_is_home(walk->path) || entry_is_environment(walk->path)
+           || words_has(".git .winnow __pycache__ node_modules site-packages",
+                        str_from(walk->name));
 }
 
 /* Breadth first, so that a large data set does not use up the limit before the results.
  */
 static void search_tree(struct saved_files *files, const char *root, enum pass pass)
 {
-    AUTO_JSON json_t *queue = json_array();
-    struct search search = {
-        .files = files, .root = root, .pass = pass, .queue = queue
-    };
-    if (root != NULL) {
-        json_push(queue, json_string(""));
+    if (root == NULL) {
+        return;
     }
-    for (size_t i = 0; i < json_array_size(queue) && search.entries < ENTRIES_MAX;
-         i++) {
-        visit_directory(&search, json_string_value(json_array_get(queue, i)));
+    struct search search = { .files = files, .root = root, .pass = pass };
+    AUTO_WALK struct walk walk = walk_open(root);
+    for (size_t n = 0; n < ENTRIES_MAX && walk_next(&walk) && walk.depth <= DEPTH_MAX;
+         n++) {
+        if (walk.index == DIRECTORY_ENTRIES_MAX) {
+            walk_skip_siblings(&walk);
+        }
+        if (S_ISREG(walk.status.st_mode) && str_is_utf8(str_from(walk.path))) {
+            visit_file(&search, walk.relative, &walk.status);
+        } else if (S_ISDIR(walk.status.st_mode) && is_skipped(&walk)) {
+            walk_prune(&walk);
+        }
     }
 }
 
