@@ -10,7 +10,8 @@ import re
 import sys
 import tempfile
 
-FOLDERS = ("docs", "examples", "bench", "tests")
+FOLDERS = ("docs", "examples", "bench", "tests", "agent", "client", "coordinator", "core",
+           "metrics", "package", "pruners", "serving", "store", "workflow")
 LINK = re.compile(r'\]\(([^)\s]+)\)|<img src="([^"]+)"')
 # Upper-case letters mark placeholders, as in test_NAME.c.
 SOURCE_PATH = re.compile(r"`((?:[a-z0-9_]+/)+(?:[a-z0-9_-]+\.(?:c|h|def|py|sh|txt|json|proto))?)`")

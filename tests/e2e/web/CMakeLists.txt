@@ -2,7 +2,7 @@
 # The web page: its types and lint (web_check), and each NAME.mjs as the test web_NAME, in
 # Debian's Chromium against a real coordinator. Needs node, npm and their packages
 # (web/package-lock.json); skipped where they are missing. The page's requests are also tested
-# with sanitizers (tests/answers, tests/integration); the page itself is the same then.
+# with sanitizers (tests/e2e/http, tests/e2e/results); the page itself is the same then.
 function(add_web_test name)
   add_test(NAME web_${name} COMMAND sh "${CMAKE_CURRENT_SOURCE_DIR}/run.sh"
     "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" ${ARGN})
