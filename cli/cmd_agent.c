@@ -631,7 +631,7 @@ static int cmd_agent(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_agent = {
+const struct verb cli_agent = {
     .name = "agent", .fn = cmd_agent,
     .options = OPTS(OPT_JOIN, OPT_CONNECT, OPT_KEY, OPT_WORK_DIR, OPT_TIME, OPT_LEAD_TIME,
                     OPT_IDLE_EXIT, OFFER_OPTIONS, OPT_NODES, CACHE_OPTIONS),

@@ -157,7 +157,7 @@ static int cmd_drain(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_agents = {
+const struct verb cli_agents = {
     .name = "agents", .fn = cmd_agents, .options = OPTS(QUERY_OPTIONS),
     .summary = "List agents with their resources and running trials",
     .text = "The state of an agent is one of:\n"
@@ -169,7 +169,7 @@ const struct verb command_agents = {
     .example = "  winnow agents --connect tcp://127.0.0.1:5570\n",
 };
 
-const struct verb command_drain = {
+const struct verb cli_drain = {
     .name = "drain", .fn = cmd_drain, .args = "AGENT", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_UNDO),
     .says = { { OPT_UNDO, "assign trials to the agent again" } },

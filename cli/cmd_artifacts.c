@@ -193,7 +193,7 @@ static int cmd_artifacts(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_artifacts = {
+const struct verb cli_artifacts = {
     .name = "artifacts", .fn = cmd_artifacts, .args = "RUN [PATH...]", .args_min = 1,
     .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_TO),
     .summary = "List or download the artifacts of a run",

@@ -165,7 +165,7 @@ static int cmd_ask_tell(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_ask_tell = {
+const struct verb cli_ask_tell = {
     .name = "ask-tell", .fn = cmd_ask_tell, .args = "FILE", .args_min = 1,
     .args_max = 1, .options = OPTS(OPT_HOME, OPT_NEW),
     .says = { { OPT_HOME, "store the study in this directory (default: in memory)" } },

@@ -178,7 +178,7 @@ static int cmd_backup(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_backup = {
+const struct verb cli_backup = {
     .name = "backup", .fn = cmd_backup, .args = "DIR", .args_min = 1, .args_max = 1,
     .options = OPTS(OPT_HOME, OPT_KEEP_GOING),
     .says = { { OPT_KEEP_GOING, "save the copy even if it is damaged" } },

@@ -350,7 +350,7 @@ static int cmd_chaos_trial(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_chaos = {
+const struct verb cli_chaos = {
     .name = "chaos", .fn = cmd_chaos, .args = "FILE", .args_min = 1, .args_max = 1,
     .options = OPTS(OPT_SEED, OPT_AGENTS, OPT_SLOTS, OPT_KILLS, OPT_PARTITIONS,
                     OPT_FULL_DISK, OPT_LEASE, OPT_HOME, OPT_QUIET, OPT_OUTPUT),
@@ -375,7 +375,7 @@ const struct verb command_chaos = {
     .example = "  winnow chaos examples/liblinear-digits/sweep.yaml --seed 7\n",
 };
 
-const struct verb command_chaos_trial = {
+const struct verb cli_chaos_trial = {
     .name = "chaos-trial", .fn = cmd_chaos_trial, .raw = true,
     .summary = "Run and record a trial of `winnow chaos`",
 };

@@ -531,7 +531,7 @@ static int cmd_compare(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_compare = {
+const struct verb cli_compare = {
     .name = "compare", .fn = cmd_compare, .args = "RUN RUN…", .args_min = 2,
     .args_max = COMPARE_RUNS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, LIST_OPTIONS),
     .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },

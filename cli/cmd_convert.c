@@ -119,7 +119,7 @@ static int cmd_convert(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_convert = {
+const struct verb cli_convert = {
     .name = "convert", .fn = cmd_convert, .raw = true,
     .args = "[--metric NAME] [--goal GOAL] [FILE] [COMMAND...]",
     .summary = "Convert a W&B, Hydra or NNI sweep to a sweep file",

@@ -287,7 +287,7 @@ static int cmd_coordinator(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_coordinator = {
+const struct verb cli_coordinator = {
     .name = "coordinator", .fn = cmd_coordinator,
     .options = OPTS(OPT_HOME, OPT_LISTEN, OPT_INVITE, OPT_SHARE, OPT_LEASE, OPT_HTTP,
                     OPT_HTTP_CERT, OPT_HTTP_KEY,

@@ -31,7 +31,7 @@ static int cmd_doctor(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_doctor = {
+const struct verb cli_doctor = {
     .name = "doctor", .fn = cmd_doctor, .options = OPTS(OPT_HOME, OPT_OUTPUT),
     .summary = "Check this machine and the home for problems",
     .text = "Checks resource limits, free space and the database, and verifies the hashes of\n"

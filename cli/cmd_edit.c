@@ -368,7 +368,7 @@ static int cmd_edit(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_edit = {
+const struct verb cli_edit = {
     .name = "edit", .fn = cmd_edit, .args = "SWEEP [FILE]", .args_min = 1, .args_max = 2,
     .options = OPTS(QUERY_OPTIONS, OPT_SET, OPT_UNSET, OPT_RESUME, OPT_DRY_RUN),
     .says = { { OPT_SET, "set a key, such as budget.trials=500 (repeatable)" } },

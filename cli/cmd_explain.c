@@ -96,7 +96,7 @@ static int cmd_explain(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_explain = {
+const struct verb cli_explain = {
     .name = "explain", .fn = cmd_explain, .args = "[REF]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS),
     .summary = "Explain why a sweep or trial is waiting, failed or ended",

@@ -278,7 +278,7 @@ static int cmd_export(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_export = {
+const struct verb cli_export = {
     .name = "export", .fn = cmd_export, .args = "[SWEEP|RUN…]", .args_max = OPT_ARGS_MAX,
     .options = OPTS(TARGET_OPTIONS, OPT_FORMAT, OPT_POINTS, OPT_FILTER, OPT_ORDER_BY,
                     DESCENDANTS_OPTIONS, OPT_MLFLOW, OPT_QUIET),

@@ -206,7 +206,7 @@ static int cmd_gc(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_rm = {
+const struct verb cli_rm = {
     .name = "rm", .fn = cmd_rm, .args = "RUN …", .args_min = 1, .args_max = OPT_ARGS_MAX,
     .options = OPTS(TARGET_OPTIONS, OPT_DRY_RUN),
     .summary = "Permanently delete sweeps or MLflow runs and their files",
@@ -216,7 +216,7 @@ const struct verb command_rm = {
     .example = "  winnow rm digits --dry-run\n",
 };
 
-const struct verb command_gc = {
+const struct verb cli_gc = {
     .name = "gc", .fn = cmd_gc, .options = OPTS(QUERY_OPTIONS, OPT_DRY_RUN, OPT_DELETED),
     .summary = "Delete project packages and inputs that no sweep uses",
     .text = "Packages uploaded in the last hour are kept, because a new sweep may be about to\n"

@@ -181,7 +181,7 @@ static int cmd_init(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_init = {
+const struct verb cli_init = {
     .name = "init", .fn = cmd_init, .raw = true, .args = "[-o FILE] [--force] COMMAND...",
     .summary = "Generate a sweep file from a program's --help",
     .text = "Runs COMMAND with --help (without a terminal, for at most 30 seconds) and writes\n"

@@ -48,17 +48,17 @@ static int cmd_should_stop(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_log = {
+const struct verb cli_log = {
     .name = "log", .fn = cmd_log, .raw = true,
     .summary = "Log a metric, param, tag or artifact from inside a trial",
 };
 
-const struct verb command_suggest = {
+const struct verb cli_suggest = {
     .name = "suggest", .fn = cmd_suggest, .raw = true,
     .summary = "Get a parameter's value from inside a trial",
 };
 
-const struct verb command_should_stop = {
+const struct verb cli_should_stop = {
     .name = "should-stop", .fn = cmd_should_stop, .raw = true,
     .summary = "Check from inside a trial whether it should stop early",
 };

@@ -90,7 +90,7 @@ static int cmd_invite(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_invite = {
+const struct verb cli_invite = {
     .name = "invite", .fn = cmd_invite,
     .options = OPTS(OPT_HOME, OPT_CONNECT, OPT_KEY, OPT_FOR, OPT_USES, OPT_ADDRESS, OPT_USER),
     .summary = "Print a command that adds another machine as an agent",

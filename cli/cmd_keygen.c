@@ -114,7 +114,7 @@ static int cmd_keygen(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_keygen = {
+const struct verb cli_keygen = {
     .name = "keygen", .fn = cmd_keygen, .args = "NAME", .args_min = 1, .args_max = 1,
     .options = OPTS(OPT_HOME, OPT_USER),
     .says = { { OPT_USER, "the user whose permissions the key has (default: the user called NAME)" } },

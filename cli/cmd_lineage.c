@@ -143,7 +143,7 @@ static int cmd_lineage(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_lineage = {
+const struct verb cli_lineage = {
     .name = "lineage", .fn = cmd_lineage, .args = "[REF]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS), .says = { { OPT_OUTPUT, "table (default) or json", "FORMAT" } },
     .summary = "Trace a model to its data and code, or data to its models",

@@ -313,7 +313,7 @@ static int cmd_logs(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_logs = {
+const struct verb cli_logs = {
     .name = "logs", .fn = cmd_logs, .args = "REF", .args_min = 1, .args_max = 1,
     .options = OPTS(TARGET_OPTIONS, OPT_FOLLOW, OPT_ATTEMPT, OPT_GREP, OPT_CONTEXT, OPT_TAIL),
     .summary = "Print the stdout and stderr of trials",

@@ -714,14 +714,14 @@ static int cmd_metrics(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_ls = {
+const struct verb cli_ls = {
     .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY_OPTIONS, OPT_INTERNAL, LIST_OPTIONS),
     .says = { { OPT_QUIET, LIST_QUIET } },
     .summary = "List sweeps, newest first", .text = INTERNAL_TEXT,
     .example = "  winnow ls -o json\n",
 };
 
-const struct verb command_show = {
+const struct verb cli_show = {
     .name = "show", .fn = cmd_show, .args = "[REF]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_REVISIONS, DESCENDANTS_OPTIONS, OPT_QUIET),
     .says = { { OPT_DEPTH, DESCENDANTS_DEPTH }, { OPT_QUIET, LIST_QUIET } },
@@ -734,7 +734,7 @@ const struct verb command_show = {
                "  winnow show last/17 --descendants\n",
 };
 
-const struct verb command_trials = {
+const struct verb cli_trials = {
     .name = "trials", .fn = cmd_trials, .args = "[SWEEP]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, SEARCH_OPTIONS, OPT_STATE, OPT_METRIC, OPT_GOAL, OPT_ALL_METRICS,
                     LIST_OPTIONS),
@@ -748,7 +748,7 @@ const struct verb command_trials = {
                "  winnow trials -o csv >trials.csv\n",
 };
 
-const struct verb command_best = {
+const struct verb cli_best = {
     .name = "best", .fn = cmd_best, .args = "[SWEEP]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_TOP, OPT_EXPECTED, OPT_PREFER, OPT_METRIC, OPT_GOAL,
                     OPT_READ, LIST_OPTIONS),
@@ -768,7 +768,7 @@ const struct verb command_best = {
                "  winnow best last -o json\n",
 };
 
-const struct verb command_metrics = {
+const struct verb cli_metrics = {
     .name = "metrics", .fn = cmd_metrics, .args = "RUN [KEY]", .args_min = 1,
     .args_max = 2, .options = OPTS(QUERY_OPTIONS, OPT_ATTEMPT),
     .summary = "Show the latest metrics of a run, or the history of one metric",

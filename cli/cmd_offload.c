@@ -149,7 +149,7 @@ static int cmd_offload(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_offload = {
+const struct verb cli_offload = {
     .name = "offload", .fn = cmd_offload, .args = "[s3://BUCKET/PREFIX]", .args_max = 1,
     .options = OPTS(OPT_HOME, OPT_UNDO, OPT_QUIET),
     .says = { { OPT_UNDO, "move all artifacts back and stop using the bucket" } },

@@ -311,7 +311,7 @@ static int cmd_plan(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_plan = {
+const struct verb cli_plan = {
     .name = "plan", .fn = cmd_plan, .args = "FILE", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_SIMULATE, OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS,
                     OPT_FROM, OPT_TRY, OPT_HTTP, OPT_SET, OPT_AGAIN, OPT_REUSE),

@@ -369,7 +369,7 @@ static int cmd_import(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_enqueue = {
+const struct verb cli_enqueue = {
     .name = "enqueue", .fn = cmd_enqueue, .args = "SWEEP [NAME=VALUE …]",
     .args_min = 1, .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_FILE, OPT_STUDY, TABLE_FORMAT_OPTIONS),
     .summary = "Add trials with parameters that you choose",
@@ -383,7 +383,7 @@ const struct verb command_enqueue = {
                "  winnow enqueue last --file points.jsonl\n",
 };
 
-const struct verb command_import = {
+const struct verb cli_import = {
     .name = "import", .fn = cmd_import, .args = "[SWEEP] [FILE]", .args_max = 2,
     .options = OPTS(QUERY_OPTIONS, OPT_FROM, OPT_RELATED, OPT_METRIC, OPT_GOAL, OPT_STUDY,
                     OPT_MLFLOW, OPT_EXPERIMENT, OPT_ARTIFACTS,

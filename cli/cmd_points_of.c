@@ -117,7 +117,7 @@ static int cmd_points_of(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_points_of = {
+const struct verb cli_points_of = {
     .name = "points-of", .fn = cmd_points_of, .options = OPTS(TARGET_OPTIONS),
     .summary = "Print the metric histories of the runs on stdin, for the Python module",
 };

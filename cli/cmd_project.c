@@ -87,7 +87,7 @@ static int cmd_project(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_project = {
+const struct verb cli_project = {
     .name = "project", .fn = cmd_project, .args = "SWEEP [OTHER]", .args_min = 1,
     .args_max = 2, .options = OPTS(QUERY_OPTIONS, OPT_TO),
     .says = { { OPT_TO, "copy the files to this new directory" } },

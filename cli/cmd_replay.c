@@ -196,7 +196,7 @@ static int cmd_replay(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_replay = {
+const struct verb cli_replay = {
     .name = "replay", .fn = cmd_replay, .args = "[SWEEP]", .args_max = 1,
     .options = OPTS(OPT_HOME, OPT_OUTPUT, OPT_CHECK),
     .summary = "List the events of a sweep, or verify its decisions",

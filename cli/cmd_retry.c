@@ -150,7 +150,7 @@ static int cmd_retry(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_retry = {
+const struct verb cli_retry = {
     .name = "retry", .fn = cmd_retry, .args = "SWEEP [TRIAL...]", .args_min = 1,
     .args_max = 1 + RETRY_RANGES_MAX,
     .options = OPTS(QUERY_OPTIONS, OPT_STATE, OPT_WHERE, OPT_DRY_RUN),

@@ -239,7 +239,7 @@ static int cmd_runs(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_runs = {
+const struct verb cli_runs = {
     .name = "runs", .fn = cmd_runs, .args = "[REF]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, SEARCH_OPTIONS, OPT_EXPERIMENT, OPT_PARENT, OPT_DESCENDANTS,
                     OPT_TREE, OPT_DEPTH, OPT_INTERNAL, LIST_OPTIONS),

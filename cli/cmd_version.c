@@ -41,7 +41,7 @@ static int cmd_version(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_version = {
+const struct verb cli_version = {
     .name = "version", .fn = cmd_version, .options = OPTS(OPT_OUTPUT),
     .summary = "Print the versions of winnow, its protocol, store and libraries",
     .example = "  winnow version -o json\n",

@@ -20,7 +20,7 @@ static int cmd_with_python(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_with_python = {
+const struct verb cli_with_python = {
     .name = "with-python", .fn = cmd_with_python, .raw = true,
     .summary = "Run a Python interpreter that imports this program's Python packages",
 };

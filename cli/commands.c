@@ -7,7 +7,7 @@
 #include "cli/io/cmd.h"
 
 static const struct command_row rows[] = {
-#define COMMAND(name, group) { &command_##name, COMMANDS_##group },
+#define COMMAND(name, group) { &cli_##name, COMMANDS_##group },
 #include "cli/io/commands.def"
 #undef COMMAND
 };

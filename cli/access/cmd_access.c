@@ -290,7 +290,7 @@ COMMAND(whoami)
 
 /* clang-format off */
 #define LIFETIME_HELP { OPT_FOR, "lifetime of the token, such as 30d, or never (default 365d)" }
-const struct verb command_users = {
+const struct verb cli_users = {
     .name = "users", .fn = cmd_users, .args = "[SUBCOMMAND …]", .args_max = 2,
     .options = OPTS(QUERY_OPTIONS, OPT_GROUPS, OPT_ADMIN, OPT_NO_ADMIN, OPT_ACCOUNT, OPT_FOR),
     .says = { LIFETIME_HELP },
@@ -305,7 +305,7 @@ const struct verb command_users = {
                "  winnow users set alice --account alice\n",
 };
 
-const struct verb command_groups = {
+const struct verb cli_groups = {
     .name = "groups", .fn = cmd_groups, .args = "[SUBCOMMAND …]", .args_max = OPT_ARGS_MAX,
     .options = OPTS(QUERY_OPTIONS),
     .summary = "List, add, change or remove groups of users",
@@ -316,7 +316,7 @@ const struct verb command_groups = {
     .example = "  winnow groups add leads alice bob\n",
 };
 
-const struct verb command_tokens = {
+const struct verb cli_tokens = {
     .name = "tokens", .fn = cmd_tokens, .args = "[SUBCOMMAND …]", .args_max = 2,
     .options = OPTS(QUERY_OPTIONS, OPT_USER, OPT_READ_ONLY, OPT_FOR, OPT_MESSAGE),
     .says = { LIFETIME_HELP, { OPT_MESSAGE, "description of the token" } },
@@ -331,7 +331,7 @@ const struct verb command_tokens = {
                "  winnow tokens create --user alice --for 30d\n",
 };
 
-const struct verb command_grant = {
+const struct verb cli_grant = {
     .name = "grant", .fn = cmd_grant, .args = "WHO LEVEL [OBJECT]", .args_min = 2,
     .args_max = 3, .options = OPTS(QUERY_OPTIONS, OPT_CREATE),
     .summary = "Set a permission on an experiment or model",
@@ -347,7 +347,7 @@ const struct verb command_grant = {
                "  winnow grant everybody NO_PERMISSIONS model:salaries\n",
 };
 
-const struct verb command_revoke = {
+const struct verb cli_revoke = {
     .name = "revoke", .fn = cmd_revoke, .args = "WHO [LEVEL] [OBJECT]", .args_min = 2,
     .args_max = 3, .options = OPTS(QUERY_OPTIONS),
     .summary = "Remove a grant",
@@ -357,7 +357,7 @@ const struct verb command_revoke = {
                "  winnow revoke alice RUN\n",
 };
 
-const struct verb command_grants = {
+const struct verb cli_grants = {
     .name = "grants", .fn = cmd_grants, .args = "[OBJECT]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS),
     .summary = "List grants",
@@ -365,7 +365,7 @@ const struct verb command_grants = {
     .example = "  winnow grants experiment:vision\n",
 };
 
-const struct verb command_whoami = {
+const struct verb cli_whoami = {
     .name = "whoami", .fn = cmd_whoami, .args = "[OBJECT]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_USER),
     .says = { { OPT_USER, "show the permissions of this user (admins only)" } },

@@ -121,7 +121,7 @@ static int cmd_audit(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_audit = {
+const struct verb cli_audit = {
     .name = "audit", .fn = cmd_audit, .args = "[OBJECT]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_USER, OPT_ACTION, OPT_SINCE, OPT_UNTIL, OPT_LIMIT, OPT_PAGE),
     .says = { { OPT_USER, "only changes by this verified user" } },

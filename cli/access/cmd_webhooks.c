@@ -102,7 +102,7 @@ static int cmd_webhooks(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_webhooks = {
+const struct verb cli_webhooks = {
     .name = "webhooks", .fn = cmd_webhooks, .args = "[COMMAND …]", .args_max = 3,
     .options = OPTS(QUERY_OPTIONS, OPT_ACTION, OPT_OF_MODEL),
     .says = { { OPT_ACTION, "deliver only these actions, separated by commas" } },

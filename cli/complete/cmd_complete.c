@@ -59,7 +59,7 @@ static void suggest_all(const struct cursor *cursor, struct suggestions *to)
         return;
     case EXPECT_FORMAT:
         suggest_words(formats, to);
-        if (cursor->verb == &command_plot) {
+        if (cursor->verb == &cli_plot) {
             suggestions_add(to, "svg", NULL);
         }
         return;
@@ -118,7 +118,7 @@ static int cmd_complete(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_complete = {
+const struct verb cli_complete = {
     .name = "complete", .fn = cmd_complete, .raw = true,
     .summary = "Print shell completions",
 };

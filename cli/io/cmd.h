@@ -7,7 +7,7 @@
 
 #include "cli/io/opt.h"
 
-#define COMMAND(name, group) extern const struct verb command_##name;
+#define COMMAND(name, group) extern const struct verb cli_##name;
 #include "cli/io/commands.def"
 #undef COMMAND
 

@@ -44,7 +44,7 @@ static int cmd_manual(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_manual = {
+const struct verb cli_manual = {
     .name = "manual", .fn = cmd_manual, .args = "DIR", .args_min = 1,
     .args_max = 1,
     .summary = "Write the manual pages to a directory",

@@ -417,7 +417,7 @@ static int cmd_models(const struct opts *opts)
     OPT_DATA, OPT_LABEL, OPT_AGAINST, OPT_REQUIRE, OPT_ALIAS, OPT_ENV, OPT_HTTP,       \
         OPT_SERVED, OPT_LABELS, OPT_ID, OPT_QUIET, EVALUATE_OPTIONS
 
-const struct verb command_models = {
+const struct verb cli_models = {
     .name = "models", .fn = cmd_models, .args = "[COMMAND …]", .args_max = OPT_ARGS_MAX,
     .options = OPTS(QUERY_OPTIONS, SEARCH_OPTIONS, OPT_MESSAGE, OPT_ARCHIVE, OPT_UNSET, OPT_BY,
                     OPT_BASE, OPT_PYTHON_ENV, OPT_IMAGE,

@@ -232,7 +232,7 @@ static int cmd_plot(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_plot = {
+const struct verb cli_plot = {
     .name = "plot", .fn = cmd_plot, .args = "KIND [SWEEP|PARAM…]", .args_min = 1,
     .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
     .says = { { OPT_OUTPUT, "output format: table (default), svg, json, csv or tsv" },

@@ -222,7 +222,7 @@ static int cmd_pool(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_pool = {
+const struct verb cli_pool = {
     .name = "pool", .fn = cmd_pool, .args = "[add KIND | start NAME | stop NAME | remove NAME] [-- ARG...]",
     .args_max = OPT_ARGS_MAX,
     .options = OPTS(QUERY_OPTIONS, OPT_NAME, OPT_SLOTS, POOL_OPTIONS, OPT_IDLE_EXIT, OPT_DRY_RUN),

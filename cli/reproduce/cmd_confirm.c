@@ -366,7 +366,7 @@ static int cmd_confirm(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_confirm = {
+const struct verb cli_confirm = {
     .name = "confirm", .fn = cmd_confirm, .args = "SWEEP", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT,
                     OPT_GUESS, OPT_HTTP, OPT_QUIET),

@@ -467,7 +467,7 @@ static int cmd_reproduce(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_reproduce = {
+const struct verb cli_reproduce = {
     .name = "reproduce", .fn = cmd_reproduce, .args = "RUN", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT, OPT_HTTP, OPT_QUIET),
     .summary = "Run a trial again and compare the results",

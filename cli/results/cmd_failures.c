@@ -82,7 +82,7 @@ static int cmd_failures(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_failures = {
+const struct verb cli_failures = {
     .name = "failures", .fn = cmd_failures, .args = "[SWEEP]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
     .says = { GOAL_HELP },

@@ -304,7 +304,7 @@ static int cmd_importance(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_importance = {
+const struct verb cli_importance = {
     .name = "importance", .fn = cmd_importance, .args = "[SWEEP [PARAMETER [PARAMETER]]]",
     .args_max = 3, .options = OPTS(QUERY_OPTIONS, OPT_FAST, OPT_METRIC, OPT_GOAL),
     .says = { GOAL_HELP },

@@ -43,7 +43,7 @@ static int cmd_report(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_report = {
+const struct verb cli_report = {
     .name = "report", .fn = cmd_report, .args = "[SWEEP]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
     .says = { { OPT_OUTPUT, "output file (default report.html); - is stdout", "FILE" },

@@ -482,7 +482,7 @@ static int cmd_coordinator_job(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_coordinator_job = {
+const struct verb cli_coordinator_job = {
     .name = "coordinator-job", .fn = cmd_coordinator_job, .args = "STEP [STATUS]",
     .args_min = 1, .args_max = 2, .options = OPTS(OPT_HOME),
     .summary = "Run a step of a detached coordinator's batch job",

@@ -37,7 +37,7 @@ static int cmd_move_home(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_move_home = {
+const struct verb cli_move_home = {
     .name = "move-home", .fn = cmd_move_home, .args = "[DIR]", .args_max = 1,
     .options = OPTS(OPT_HOME),
     .summary = "Convert a local home to a shared home that any node can use",

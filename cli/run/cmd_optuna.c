@@ -76,7 +76,7 @@ static int skip_submit_words(int argc, char **argv, int first)
 static enum err_code
 parse_options(const struct opts *raw, int *count, struct opts *out, struct err *err)
 {
-    const struct verb *run = &command_run;
+    const struct verb *run = &cli_run;
     struct verb verb = { .name = "optuna",
                          .options = run->options,
                          .args_max = OPT_ARGS_MAX };
@@ -197,7 +197,7 @@ static int cmd_optuna(const struct opts *opts)
     }
     if (opt_given(&parsed, OPT_HELP)) {
         AUTO_STRBUF struct strbuf help = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-        opt_help(&command_optuna, &help);
+        opt_help(&cli_optuna, &help);
         return output_flush(&help);
     }
     char **words = opts->raw_argv + count;
@@ -216,7 +216,7 @@ static int cmd_optuna(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_optuna = {
+const struct verb cli_optuna = {
     .name = "optuna", .fn = cmd_optuna, .raw = true,
     .args = "[OPTIONS] [PYTHON] SCRIPT [ARG...]",
     .summary = "Run an unchanged Optuna script, with its trials on agents",

@@ -140,7 +140,7 @@ static int cmd_run(const struct opts *opts)
     "--set overrides a key of FILE for this sweep; VALUE is YAML, and FILE is not\n" \
     "changed. Pass the same --set options to resume the sweep, or use `winnow resume`.\n\n"
 
-const struct verb command_run = {
+const struct verb cli_run = {
     .name = "run", .fn = cmd_run, .args = "FILE [-- ARG...]", .args_min = 1,
     .args_max = OPT_ARGS_MAX,
     .options = OPTS(OPT_HOME, OFFER_OPTIONS, CACHE_OPTIONS, OPT_NEW, OPT_HTTP, OPT_QUIET,

@@ -205,7 +205,7 @@ static int cmd_resume(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_pause = {
+const struct verb cli_pause = {
     .name = "pause", .fn = cmd_pause, .args = "SWEEP", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS),
     .summary = "Pause a sweep; running trials continue",
@@ -213,7 +213,7 @@ const struct verb command_pause = {
     .example = "  winnow pause last\n",
 };
 
-const struct verb command_resume = {
+const struct verb cli_resume = {
     .name = "resume", .fn = cmd_resume, .args = "SWEEP", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_HTTP, OPT_QUIET, START_OPTIONS),
     .summary = "Resume a paused or interrupted sweep",
@@ -224,7 +224,7 @@ const struct verb command_resume = {
     .example = "  winnow resume last\n",
 };
 
-const struct verb command_stop = {
+const struct verb cli_stop = {
     .name = "stop", .fn = cmd_stop, .args = "SWEEP", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_DRAIN),
     .summary = "Stop a sweep and cancel its queued and running trials",

@@ -142,7 +142,7 @@ static int cmd_submit(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_submit = {
+const struct verb cli_submit = {
     .name = "submit", .fn = cmd_submit, .args = "FILE", .args_min = 1, .args_max = 1,
     .options = OPTS(TARGET_OPTIONS, OPT_FOLLOW, OPT_NEW, OPT_QUIET, OPT_SET, OPT_AGAIN, OPT_REUSE,
                     OPT_OUTPUT),

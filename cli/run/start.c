@@ -396,7 +396,7 @@ void start_add_options(const struct opts *opts,
         enum opt_id id = (enum opt_id)i;
         size_t before = words->len;
         struct opt_about about;
-        if (!opt_given(opts, id) || !opt_about(&command_run, id, &about)
+        if (!opt_given(opts, id) || !opt_about(&cli_run, id, &about)
             || opts_have(except, id)) {
             continue;
         }

@@ -60,7 +60,7 @@ static int cmd_evaluate(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_evaluate = {
+const struct verb cli_evaluate = {
     .name = "evaluate", .fn = cmd_evaluate, .args = "FILE [COLUMN]", .args_min = 1,
     .args_max = 2, .options = OPTS(OPT_TO, EVALUATE_OPTIONS, PERMUTATION_OPTIONS),
     .summary = "Evaluate a model inside a trial of `winnow models check`",

@@ -213,7 +213,7 @@ static int cmd_score(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_score = {
+const struct verb cli_score = {
     .name = "score", .fn = cmd_score, .args = "MODEL [FILE]", .args_min = 1, .args_max = 2,
     .options = OPTS(TARGET_OPTIONS, OPT_OUTPUT, OPT_FORMAT, OPT_PARAMS, OPT_BATCH, OPT_KEEP_GOING,
                     TABLE_OPTIONS, OPT_REPLICAS, OPT_TIMEOUT, OPT_WATCH_FILE, OPT_ID, OPT_KEEP,

@@ -267,7 +267,7 @@ static int cmd_serve(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_serve = {
+const struct verb cli_serve = {
     .name = "serve", .fn = cmd_serve, .args = "MODEL", .args_min = 1, .args_max = 1,
     .options = OPTS(TARGET_OPTIONS, OPT_HTTP, OPT_HTTP_CERT, OPT_HTTP_KEY,
                     OPT_HTTP_TOKEN_FILE, OPT_NO_AUTH, OPT_REPLICAS, OPT_TIMEOUT, OPT_ENV,

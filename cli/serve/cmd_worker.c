@@ -51,7 +51,7 @@ static int cmd_worker(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_worker = {
+const struct verb cli_worker = {
     .name = "worker", .fn = cmd_worker, .args = "DISPATCHER MODEL", .args_min = 2,
     .args_max = 2,
     .summary = "Run a model worker inside a trial of `winnow serve`",

@@ -261,7 +261,7 @@ static int cmd_top(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb command_top = {
+const struct verb cli_top = {
     .name = "top", .fn = cmd_top, .args = "[SWEEP]", .args_max = 1,
     .options = OPTS(TARGET_OPTIONS),
     .summary = "Monitor and control sweeps in the terminal",

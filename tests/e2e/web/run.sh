@@ -40,7 +40,7 @@ install() {
 
 if [ "$3" = prepare ]; then
     rm -rf src
-    cp -r "$source/web/src" "$source/web/"*js "$source/web/"*.json "$source/tests/web/"*.mjs .
+    cp -r "$source/web/src" "$source/web/"*js "$source/web/"*.json "$source/tests/e2e/web/"*.mjs .
     installed || install || tail -3 npm.log
 fi
 if ! installed; then
