@@ -14,6 +14,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
+#include "base/sys/walk.h"
 #include "base/text.h"
 #include "core/config/trial_config.h"
 #include "package/entry_kind.h"
@@ -59,6 +60,33 @@ static struct ignore *read_ignore(const char *project)
     return ignore;
 }
 
+/* Gives the copies an entry of the user's directory `root`, by its present size. */
+static void add_by_weight(const struct trial *trial,
+                          const char *root,
+                          const char *name,
+                          uint64_t *copied)
+{
+    struct prepared *prepared = trial->prepared;
+    AUTO_FREE char *source = fsx_path_join(root, name);
+    bool will_grow =
+        is_home(trial->agent, source) || holds(source, trial->sweep->checkpoint_path);
+    enum entry_placement placement =
+        will_grow ? ENTRY_LINKED : ignored_data_place(root, name, copied);
+    work_copies_add(prepared->copies, name, source, placement);
+    if (placement != ENTRY_COPIED) {
+        prepared->shared_dir = root;
+    }
+    AUTO_WALK struct walk walk = walk_open(source);
+    while (placement == ENTRY_SPLIT && walk_next(&walk)) {
+        AUTO_FREE char *path = fsx_path_join(name, walk.relative);
+        enum entry_placement inner = ignored_data_place(root, path, copied);
+        work_copies_add(prepared->copies, path, walk.path, inner);
+        if (inner != ENTRY_SPLIT) {
+            walk_prune(&walk);
+        }
+    }
+}
+
 /* The user's own directory often has more than the program. A home cannot be copied,
  * and environments and data are not worth it for a copy that the user has not asked
  * for.
@@ -71,18 +99,17 @@ static void link_large_entries(const struct trial *trial)
     AUTO_DIR struct dir dir = dir_open(prepared->directory);
     while (dir_next(&dir)) {
         AUTO_FREE char *path = fsx_path_join(prepared->directory, dir.name);
-        bool is_own = ignore_matches(NULL, dir.name, true); /* .git, __pycache__ */
-        bool weighs = !trial->sweep->spec->project.needs_copy;
-        if (is_own || (!weighs && !fsx_is_dir(path))) {
+        if (ignore_matches(NULL, dir.name, true)) { /* .git, __pycache__ */
             continue;
         }
-        bool is_large =
-            entry_is_environment(path)
-            || (weighs ? !ignored_data_is_small(prepared->directory, dir.name)
-                             || holds(path, trial->sweep->checkpoint_path)
-                       : ignore_matches(ignore, dir.name, true));
-        if ((implied && is_large) || is_home(trial->agent, path)) {
-            work_copies_link(prepared->copies, dir.name);
+        bool for_config = trial->sweep->spec->project.needs_copy;
+        bool is_data =
+            for_config && fsx_is_dir(path) && ignore_matches(ignore, dir.name, true);
+        if (is_home(trial->agent, path)
+            || (implied && (is_data || entry_is_environment(path)))) {
+            work_copies_add(prepared->copies, dir.name, path, ENTRY_LINKED);
+        } else if (implied && !for_config) {
+            add_by_weight(trial, prepared->directory, dir.name, &(uint64_t){ 0 });
         }
     }
     ignore_destroy(ignore);
@@ -99,16 +126,15 @@ static void add_left_out(const struct trial *trial)
                                           show_path(list->directory).text);
         agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
     }
+    uint64_t copied[2] = { 0 }; /* large entries must not displace the small ones */
     for (size_t i = 0; i < list->entries.len; i++) {
         const struct left_out_entry *entry = &list->entries.ptr[i];
         AUTO_FREE char *source = fsx_path_join(list->directory, entry->path);
-        /* It may have grown since it was packaged, and homes and checkpoints will. */
-        bool is_copied = entry->kind == LEFT_OUT_SMALL && !is_home(trial->agent, source)
-                         && !holds(source, trial->sweep->checkpoint_path)
-                         && ignored_data_is_small(list->directory, entry->path);
-        work_copies_add(prepared->copies, entry->path, source, is_copied);
-        if (!is_copied && entry->kind != LEFT_OUT_LINKED) {
-            prepared->shared_dir = list->directory;
+        if (entry->kind == LEFT_OUT_LINKED) {
+            work_copies_add(prepared->copies, entry->path, source, ENTRY_LINKED);
+        } else {
+            add_by_weight(trial, list->directory, entry->path,
+                          &copied[entry->kind == LEFT_OUT_LARGE]);
         }
     }
 }

@@ -149,28 +149,37 @@ struct work_files work_files_take(const struct trial *trial, struct capture *cap
 
 /* ---- files outside the copy ---- */
 
+static bool runs_optuna_script(const struct trial *trial)
+{
+    const struct command_template *command = trial->sweep->spec->command;
+    bool found = false;
+    for (size_t i = 0; i < command_words_len(command) && !found; i++) {
+        found = strcmp(command_word(command, i), "winnow.optuna_runner") == 0;
+    }
+    return found;
+}
+
 bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out)
 {
     /* Other attempts may have written nothing, or to the paths of their first run. */
     bool counts = trial->end.outcome == HELPER_OUTCOME_ENDED
                   && trial->end.exit_code == 0 && !trial->stopping
                   && run_of_number(trial->key.trial).run == 1;
-    return counts && trial->prepared->shared_dir != NULL
+    bool is_as_by_hand = trial->agent->slots == 1 && trial->agent->job == NULL
+                         && runs_optuna_script(trial);
+    return counts && !is_as_by_hand && trial->prepared->shared_dir != NULL
            && trial->sweep->spec->keep_files.best > 0
            && write_watch_trial_finished(&trial->prepared->shared, scan_out);
 }
 
 static const char *remedy(const struct trial *trial)
 {
-    const struct command_template *command = trial->sweep->spec->command;
-    for (size_t i = 0; i < command_words_len(command); i++) {
-        if (strcmp(command_word(command, i), "winnow.optuna_runner") == 0) {
-            return "put trial.number in its name, or pass --slots 1";
-        }
+    if (runs_optuna_script(trial)) {
+        return "put trial.number in its name, or pass --slots 1";
     }
     return trial->project == NULL
                ? "write to {artifacts}, or add `keep_files: true` to run trials in "
-                 "copies"
+                 "copies of the project (paths that leave it must then be absolute)"
                : "write to {artifacts}, or add `project: {copy: true}`";
 }
 

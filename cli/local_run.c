@@ -681,6 +681,11 @@ static int local_result(struct local *local)
     if (local->did_run) {
         warn_changed_project(local, false);
     }
+    if (local->config->driver != NULL && local->config->driver->fd >= 0) {
+        /* A script discards the summary, which has the latest warnings. */
+        print_warnings(
+            local, live_warnings_read(&local->warnings, where.home, local->sweep_id));
+    }
     if (local->config->sweep_id_out != NULL) {
         *local->config->sweep_id_out = mem_take(&local->sweep_id);
         return local->status;

@@ -88,6 +88,7 @@ static void add_weight(struct weight *sum, const char *path, const struct stat *
     bool is_model = S_ISREG(mode) && entry_is_saved_model(path);
     sum->has_model |= is_model;
     sum->value += ENTRY_WEIGHT;
+    sum->entries++;
     if (S_ISREG(mode)) {
         sum->value += (uint64_t)status->st_size / (is_model ? MODEL_DISCOUNT : 1);
     } else if (!S_ISDIR(mode) && !S_ISLNK(mode)) {
@@ -95,27 +96,36 @@ static void add_weight(struct weight *sum, const char *path, const struct stat *
     }
 }
 
-/* Stops counting once the entry is large. */
+/* Stops counting after as many entries as a small one can have. */
 static struct weight weigh(const char *root, const char *path)
 {
     AUTO_FREE char *full = fsx_path_join(root, path);
     struct weight sum = { .value = 0 };
     struct stat status;
-    if (lstat(full, &status) != 0) {
-        return sum;
+    if (lstat(full, &status) != 0 || S_ISLNK(status.st_mode)) {
+        return (struct weight){ .value = SMALL_WEIGHT_MAX + 1 }; /* so it is linked */
     }
     add_weight(&sum, path, &status);
     AUTO_WALK struct walk walk = walk_open(full);
-    while (S_ISDIR(status.st_mode) && sum.value <= SMALL_WEIGHT_MAX
-           && walk_next(&walk)) {
+    for (size_t n = 0; S_ISDIR(status.st_mode) && n < SMALL_WEIGHT_MAX / ENTRY_WEIGHT
+                       && walk_next(&walk);
+         n++) {
         add_weight(&sum, walk.path + strlen(root), &walk.status);
     }
     return sum;
 }
 
-bool ignored_data_is_small(const char *root, const char *path)
+enum entry_placement
+ignored_data_place(const char *root, const char *path, uint64_t *copied)
 {
-    return weigh(root, path).value <= SMALL_WEIGHT_MAX;
+    struct weight weight = weigh(root, path);
+    if (*copied + weight.value <= SMALL_WEIGHT_MAX) {
+        *copied += weight.value;
+        return ENTRY_COPIED;
+    }
+    bool is_listed =
+        weight.entries > 1 && weight.entries <= SMALL_WEIGHT_MAX / ENTRY_WEIGHT;
+    return weight.has_model && is_listed ? ENTRY_SPLIT : ENTRY_LINKED;
 }
 
 static int lightest_first(const void *a, const void *b)

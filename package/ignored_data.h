@@ -17,6 +17,7 @@ struct gitignore_file {
 /* The cost of copying an entry. */
 struct weight {
     uint64_t value;
+    size_t entries;
     bool has_model;
 };
 
@@ -43,8 +44,17 @@ bool ignored_data_git_ignores(const struct ignored_data *data,
 /* Sets is_small of the entries from this index on, the lightest first, as long as all
  * small ones together are quickly copied. */
 void ignored_data_weigh(struct ignored_data *data, size_t from);
-/* Whether this entry alone is still quickly copied. */
-bool ignored_data_is_small(const char *root, const char *path);
+
+/* How a working copy gets an entry of the user's directory. */
+enum entry_placement {
+    ENTRY_COPIED,
+    ENTRY_LINKED,
+    ENTRY_SPLIT /* a large directory with saved models, whose entries are placed singly
+                 */
+};
+/* `copied` starts at 0, and adds up the weight of the copied entries. */
+enum entry_placement
+ignored_data_place(const char *root, const char *path, uint64_t *copied);
 void ignored_data_fini(struct ignored_data *data);
 
 #endif

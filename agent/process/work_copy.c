@@ -56,7 +56,7 @@ struct work_copy {
 
 struct addition {
     char *path, *source;
-    bool is_copied;
+    enum entry_placement placement;
 };
 
 struct work_copies {
@@ -68,7 +68,6 @@ struct work_copies {
     bool is_closed;
     bool has_outer_links; /* possibly; a package has none */
     VEC(struct work_copy *) kept;
-    VEC(char *) links; /* top-level names that are not copied */
     VEC(struct addition) additions;
 };
 
@@ -232,7 +231,10 @@ add(const struct work_copy *copy, const struct addition *addition, struct err *e
     if (inside < 0 || !fsx_exists(addition->source)) {
         return ERR_OK;
     }
-    if (addition->is_copied) {
+    if (addition->placement == ENTRY_SPLIT) {
+        return fsx_mkdirs(path, 0777, err);
+    }
+    if (addition->placement == ENTRY_COPIED) {
         return fsx_is_dir(addition->source)
                    ? fsx_copy_tree(addition->source, path, NULL, 0, err)
                    : fsx_copy_file(addition->source, path, err);
@@ -245,11 +247,11 @@ add(const struct work_copy *copy, const struct addition *addition, struct err *e
 static enum err_code copy_and_link(const struct work_copy *copy, struct err *err)
 {
     const struct work_copies *copies = copy->copies;
-    size_t len = ARRAY_LEN(skip) + copies->links.len;
+    size_t len = ARRAY_LEN(skip) + copies->additions.len;
     AUTO_FREE const char **left_out = mem_alloc_array(len, sizeof *left_out);
     for (size_t i = 0; i < len; i++) {
-        left_out[i] =
-            i < copies->links.len ? copies->links.ptr[i] : skip[i - copies->links.len];
+        left_out[i] = i < copies->additions.len ? copies->additions.ptr[i].path
+                                                : skip[i - copies->additions.len];
     }
     enum err_code code = fsx_copy_tree(copies->from, copy->dir, left_out, len, err);
     for (size_t i = 0; i < copies->additions.len && code == ERR_OK; i++) {
@@ -285,7 +287,6 @@ static void copies_free(struct work_copies *copies)
 {
     vec_destroy_all(&copies->kept, work_copy_free);
     tree_remove_later(copies->loop, mem_take(&copies->dir));
-    vec_destroy_all(&copies->links, mem_free);
     for (size_t i = 0; i < copies->additions.len; i++) {
         mem_free(copies->additions.ptr[i].source);
     }
@@ -356,17 +357,10 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
 void work_copies_add(struct work_copies *copies,
                      const char *path,
                      const char *source,
-                     bool is_copied)
+                     enum entry_placement placement)
 {
-    struct addition addition = { mem_strdup(path), mem_strdup(source), is_copied };
+    struct addition addition = { mem_strdup(path), mem_strdup(source), placement };
     vec_push(&copies->additions, addition);
-}
-
-void work_copies_link(struct work_copies *copies, const char *name)
-{
-    AUTO_FREE char *source = fsx_path_join(copies->from, name);
-    vec_push(&copies->links, mem_strdup(name));
-    work_copies_add(copies, name, source, false);
 }
 
 void work_copies_inherit_group(const struct work_copies *copies, const char *dir)

@@ -11,6 +11,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "package/ignored_data.h"
 
 #include <stdbool.h>
 
@@ -26,15 +27,12 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
                                        const char *from,
                                        const char *parent,
                                        struct err *err) MUST_USE;
-/* Copies get a link to this top-level entry instead of its contents. Before the first
- * copy is taken. */
-void work_copies_link(struct work_copies *copies, const char *name);
-/* Copies get `source`, which is not in the directory, at this relative path: a link to
- * it, or with `is_copied` its contents. Before the first copy is taken. */
+/* Copies get `source` at this relative path, instead of a top-level entry of that name.
+ * Before the first copy is taken, and parents first. */
 void work_copies_add(struct work_copies *copies,
                      const char *path,
                      const char *source,
-                     bool is_copied);
+                     enum entry_placement placement);
 /* If `dir` passes its group on to new files, so do the copies. */
 void work_copies_inherit_group(const struct work_copies *copies, const char *dir);
 /* Relative links that leave the directory keep their targets in copies. Before the

@@ -12,11 +12,12 @@
 #include "package/entry_kind.h"
 
 /* These bound the cost for a whole sweep, whatever the directory holds. */
-#define SCANS_MAX    8
-#define ENTRIES_MAX  4096
-#define SIBLINGS_MAX 256
-#define FILES_MAX    512
-#define HEAD_BYTES   4096
+#define FIRST_SCANS    8 /* then each time that the number of trials has doubled */
+#define TRIALS_WATCHED 512
+#define ENTRIES_MAX    4096
+#define SIBLINGS_MAX   256
+#define FILES_MAX      512
+#define HEAD_BYTES     4096
 
 struct written_file {
     char *path;
@@ -118,10 +119,15 @@ void write_watch_trial_started(struct write_watch *watch, struct timespec now)
 
 bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out)
 {
-    if (watch->has_reported || watch->trials == SCANS_MAX) {
+    size_t trials = ++watch->trials;
+    /* Trials that start together also end together, and leave one version of a file. */
+    bool is_due = trials <= FIRST_SCANS || (trials & (trials - 1)) == 0;
+    if (watch->has_reported || !is_due || trials > TRIALS_WATCHED) {
         return false;
     }
-    *scan_out = (struct write_scan){ .trials = ++watch->trials, .since = watch->since };
+    *scan_out =
+        (struct write_scan){ .trials = trials < FIRST_SCANS ? trials : FIRST_SCANS,
+                             .since = watch->since };
     return true;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* write_watch.h – detects that trials which share a directory write the same path.
  *
- * The directory is scanned after each of the first trials. A file is shared if it was
+ * The directory is scanned after some of the first trials. A file is shared if it was
  * replaced between two scans, and there are too few files like it for each trial to
  * have its own. So a download, a log that grows and the checkpoint of a trial that is
  * still running are not reported. */
@@ -16,7 +16,7 @@
 /* The files of a directory that were written since some time. */
 struct write_scan {
     VEC(struct written_file) files;
-    size_t trials; /* that had finished */
+    size_t trials; /* at least so many had finished */
     struct timespec since;
 };
 

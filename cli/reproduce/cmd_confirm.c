@@ -11,6 +11,8 @@
 #include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/run/resume.h"
+#include "cli/tables/final_report.h"
+#include "cli/tables/kept_files.h"
 #include "client/project/inputs.h"
 #include "client/project/project_changes.h"
 #include "client/reports/confirm.h"
@@ -304,6 +306,25 @@ static enum err_code check_project(const struct opts *opts,
     return project_check_config(where->home, steer->sweep, since_ms, err);
 }
 
+/* The winner may have changed, and with it the files and the model to register. */
+static void
+report_files(const struct where *where, const char *name, const json_t *best)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *sweep = NULL;
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(TEXT_BYTES_MAX);
+    if (look_open(where, &look, NULL) == ERR_OK
+        && look_ask(look, "show", "ref", name, &sweep, NULL) == ERR_OK) {
+        const struct final_report report = { .look = look,
+                                             .where = where,
+                                             .sweep = sweep };
+        final_report_files(&report, &out);
+        output_chatter(strbuf_cstr(&out));
+        kept_files_warn_gone(look, best, name);
+        IGNORE_ERR(final_report_warn(&report), "the trials are confirmed anyway");
+    }
+}
+
 static int cmd_confirm(const struct opts *opts)
 {
     uint32_t numbers[RUNS_MAX];
@@ -360,6 +381,7 @@ static int cmd_confirm(const struct opts *opts)
     }
     if (code == ERR_OK && status == 0) {
         status = print(&confirm, format);
+        report_files(&where, steer.sweep, json_array_get(confirm.best, 0));
     }
     confirm_fini(&confirm);
     return code == ERR_OK ? status : output_fail(&err);

@@ -311,7 +311,9 @@ static bool is_inside(const char *path)
 
 static bool leaves_project(struct inference *init)
 {
-    return str_contains(strbuf_str(&init->source), "../")
+    return contains_any(
+               strbuf_str(&init->source),
+               "../|\"..\"|'..'|.parent.parent|.parents[|dirname(os.path.dirname(")
            || strstr(inference_command(init), "../") != NULL;
 }
 

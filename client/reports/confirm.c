@@ -199,6 +199,27 @@ static size_t add_trials(
     return len;
 }
 
+static size_t count_artifacts(struct look *look, const json_t *trial)
+{
+    AUTO_JSON json_t *files = NULL;
+    IGNORE_ERR(
+        look_ask(look, "artifacts", "run", json_text(trial, "run_id"), &files, NULL),
+        "then it has none");
+    return json_array_size(files);
+}
+
+/* Only the trials with the best values keep their files, and a winner needs its model.
+ */
+static bool have_lost_files(struct look *look, const json_t *trials, const json_t *best)
+{
+    size_t expected = count_artifacts(look, best);
+    bool found = false;
+    for (size_t i = 0; expected > 0 && i < json_array_size(trials) && !found; i++) {
+        found = count_artifacts(look, json_array_get(trials, i)) < expected;
+    }
+    return found;
+}
+
 size_t confirm_choose(const struct where *where,
                       const struct ev_steer *steer,
                       uint32_t numbers[RUNS_MAX])
@@ -211,12 +232,14 @@ size_t confirm_choose(const struct where *where,
     json_put_str(args, "sweep", steer->sweep);
     json_put_i64(args, "count", steer->confirm.best);
     if (look_open(where, &look, NULL) != ERR_OK
-        || look_query(look, "best", args, &best, NULL) != ERR_OK) {
+        || look_query(look, "best", args, &best, NULL) != ERR_OK
+        || json_flag(json_array_get(best, 0), "confirmed")) {
         return 0;
     }
     json_put_bool(args, "expected", true);
     if (look_query(look, "best", args, &expected, NULL) != ERR_OK
-        || json_object_get(json_array_get(expected, 0), "expected") == NULL) {
+        || json_object_get(json_array_get(expected, 0), "expected") == NULL
+        || have_lost_files(look, expected, json_array_get(best, 0))) {
         return 0;
     }
     size_t len = add_trials(expected, 1, numbers, 0, most);

@@ -36,6 +36,12 @@ json_t *live_warnings_poll(struct live_warnings *live,
         return NULL;
     }
     live->last = now;
+    return live_warnings_read(live, home, sweep_id);
+}
+
+json_t *
+live_warnings_read(struct live_warnings *live, const char *home, const char *sweep_id)
+{
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *warnings = NULL;
     const struct where where = { .home = home };

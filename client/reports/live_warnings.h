@@ -18,6 +18,10 @@ json_t *live_warnings_poll(struct live_warnings *live,
                            const char *home,
                            const char *sweep_id,
                            struct mono now) MUST_USE;
+/* The same, regardless of the interval. */
+json_t *live_warnings_read(struct live_warnings *live,
+                           const char *home,
+                           const char *sweep_id) MUST_USE;
 
 /* Marks a kind of warning as reported in another way. */
 void live_warnings_skip(struct live_warnings *live, const char *kind);

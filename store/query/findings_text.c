@@ -74,8 +74,8 @@ static void print_lead(const json_t *findings, const json_t *lead, struct strbuf
 {
     if (json_flag(lead, "by_repeats")) {
         strbuf_addf(out,
-                    "trial %.0f has a better value than trial %.0f, but repeats have "
-                    "not confirmed it",
+                    "trial %.0f has a better value than trial %.0f, but that may be "
+                    "luck: repeats decide the ranking",
                     number_at(lead, "over"), number_at(findings, "trial"));
     } else if (json_flag(lead, "within_noise")) {
         strbuf_addf(out, "the lead of trial %.0f over trial %.0f, %.2g, ",

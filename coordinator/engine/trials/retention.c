@@ -250,10 +250,16 @@ uint64_t keep_bytes_of(const struct revision *revision)
 static struct artifact_rule rule_at(const struct sweep *sweep, size_t i)
 {
     const struct sweep_spec *spec = sweep->spec;
-    if (i < spec->artifacts_len) {
-        return spec->artifacts[i];
-    }
     bool selects = keep_bytes_of(sweep_newest(sweep)) > 0 && !spec->once;
+    if (i < spec->artifacts_len) {
+        struct artifact_rule rule = spec->artifacts[i];
+        /* `model` keeps no less than `keep_files`: confirming may change the winner. */
+        if (rule.implied && selects && sweep->rules >= 5 && spec->outputs_len == 0
+            && rule.keep_len < spec->keep_files.best) {
+            rule.keep_len = spec->keep_files.best;
+        }
+        return rule;
+    }
     return (struct artifact_rule){ .path = unconst(WORK_FILES_PATTERN),
                                    .keep = selects ? KEEP_BEST : KEEP_ALL,
                                    .keep_len = spec->keep_files.best };

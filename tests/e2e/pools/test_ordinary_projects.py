@@ -221,7 +221,7 @@ def test_large_ignored_data(lab):
 def test_ignored_models_of_an_earlier_run(lab):
     lab.write("p/.gitignore", "out/\n*.pth\n")
     earlier = [lab.write(path, "") for path in ("p/out/model.pt", "p/last.pth")]
-    for path in earlier:
+    for path in earlier + [lab.write("p/out/events", "")]:
         os.truncate(path, LARGE)
     code = f"factor = os.path.getsize('last.pth') // {LARGE}\nopen('last.pth', 'w').write(str(x))"
     write_project(lab, "p", f"{PYTHON} train.py", code)

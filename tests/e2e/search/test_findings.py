@@ -200,6 +200,17 @@ def best_after_confirm(lab):
         equal(lab.json("best", goal)["number"], 8)
 
 
+def model_after_confirm(lab):
+    """x = 2 is lucky in its first run, and x = 1 is better."""
+    lab.write("p/t.sh", f"echo $1 >model.txt; mkdir {lab.path('ran')}$1 && [ $1 = 2 ]"
+                        " && echo y=0 || echo y=$1")
+    lab.winnow("run", "--http", "none", lab.write(
+        "p/s.yaml", "sweep: 1\nname: m\ncommand: sh t.sh {x}\nobjective: {metric: y}\n"
+        "space: {x: [1, 2, 3]}\nsearch: {sampler: grid}\nmodel: model.txt\nkeep_files: true\n"))
+    equal(confirm(lab, "m", 2, 2)[0][0], (0, "best"))
+    assert lab.json("best", "m")["run_id"] in lab.winnow("models", "show", "m/2", "-o", "json").out
+
+
 def other_reads(lab):
     def curves(name, value, goal="min"):
         program = f'for (i = 1; i <= 40; i++) print "step=" i, "y=" ({value})'
@@ -224,4 +235,5 @@ def other_reads(lab):
 main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
      stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
      rough_objective_with_repeats, collapsed_run, near_zero_and_edited, best_after_confirm,
+     model_after_confirm,
      other_reads)
