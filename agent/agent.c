@@ -406,6 +406,7 @@ static void agent_free(struct agent *agent)
     vec_free_members(&agent->failures, cause);
     vec_fini(&agent->lost);
     map_u64_fini(&agent->sweeps);
+    write_watches_fini(&agent->write_watches);
     map_u64_fini(&agent->trials);
     map_str_fini(&agent->by_name);
     agent_effects_fini(&agent->effects);

@@ -26,6 +26,7 @@
 #include "agent/process/scratch.h"
 #include "agent/process/trial_log.h"
 #include "agent/process/work_copy.h"
+#include "agent/process/write_watch.h"
 #include "agent/publisher.h"
 #include "agent/recovery.h"
 #include "agent/run_files.h"
@@ -177,6 +178,7 @@ struct agent {
     struct mono dir_checked_at, claims_refreshed_at;
     bool dir_broken; /* it cannot be made again, and that was logged */
     uint32_t slots;
+    struct write_watches write_watches;
     int64_t trial_ms;            /* the longest trial that ended by itself */
     struct mono whole_job_start; /* see agent_note_time_limit; 0 until then */
     uint64_t boot;

@@ -426,7 +426,8 @@ void artifacts_from_now(struct trial *trial)
 {
     notify_observer(trial, false);
     trial->since = file_clock();
-    write_watch_trial_started(&trial->prepared->shared, trial->since);
+    write_watch_trial_started(
+        write_watch_of(&trial->agent->write_watches, trial->key.sweep), trial->since);
     if (trial->checkpoint_dir != NULL) {
         recovery_mark(trial);
     }

@@ -169,7 +169,9 @@ bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out
                          && runs_optuna_script(trial);
     return counts && !is_as_by_hand && trial->prepared->shared_dir != NULL
            && trial->sweep->spec->keep_files.best > 0
-           && write_watch_trial_finished(&trial->prepared->shared, scan_out);
+           && write_watch_trial_finished(
+               write_watch_of(&trial->agent->write_watches, trial->key.sweep),
+               scan_out);
 }
 
 static const char *remedy(const struct trial *trial)
@@ -186,7 +188,8 @@ static const char *remedy(const struct trial *trial)
 /* An agent's log is rarely read, so the warning goes to the sweep. */
 void work_files_report_shared(struct trial *trial, struct write_scan *scan)
 {
-    AUTO_FREE char *path = write_watch_compare(&trial->prepared->shared, scan);
+    AUTO_FREE char *path = write_watch_compare(
+        write_watch_of(&trial->agent->write_watches, trial->key.sweep), scan);
     if (path != NULL) {
         AUTO_FREE char *text =
             mem_printf("'%s' was overwritten by several trials, so it may not be the "

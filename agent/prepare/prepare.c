@@ -52,7 +52,6 @@ void prepared_unref(struct prepared *prepared)
     environment_destroy(prepared->env);
     cache_close(&prepared->project);
     left_out_fini(&prepared->left_out);
-    write_watch_fini(&prepared->shared);
     prepared_inputs_fini(&prepared->inputs);
     strbuf_fini(&prepared->config);
     mem_free(prepared->directory);

@@ -18,7 +18,6 @@
 #include "agent/prepare/prepare_inputs.h"
 #include "agent/prepare/tool.h"
 #include "agent/process/secret_mask.h"
-#include "agent/process/write_watch.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/list.h"
@@ -50,8 +49,7 @@ struct prepared {
     char *directory; /* absolute: where they work, or which they get a copy of */
     struct cache_entry project; /* holds it, if it is in the cache */
     struct left_out left_out;   /* of the package */
-    const char *shared_dir;    /* where all trials can write; borrowed; NULL: nowhere */
-    struct write_watch shared; /* of shared_dir */
+    const char *shared_dir; /* where all trials can write; borrowed; NULL: nowhere */
     struct work_copies *copies; /* of directory; NULL: none was needed */
     struct environment *env;    /* NULL: the agent's own */
     struct prepared_inputs inputs;

@@ -14,6 +14,7 @@
 /* These bound the cost for a whole sweep, whatever the directory holds. */
 #define FIRST_SCANS    8 /* then each time that the number of trials has doubled */
 #define TRIALS_WATCHED 512
+#define SWEEPS_MAX     256
 #define ENTRIES_MAX    4096
 #define SIBLINGS_MAX   256
 #define FILES_MAX      512
@@ -122,7 +123,8 @@ bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *sc
     size_t trials = ++watch->trials;
     /* Trials that start together also end together, and leave one version of a file. */
     bool is_due = trials <= FIRST_SCANS || (trials & (trials - 1)) == 0;
-    if (watch->has_reported || !is_due || trials > TRIALS_WATCHED) {
+    if (watch->since.tv_sec == 0 || watch->has_reported || !is_due
+        || trials > TRIALS_WATCHED) {
         return false;
     }
     *scan_out =
@@ -154,7 +156,26 @@ void write_scan_fini(struct write_scan *scan)
     vec_free_members(&scan->files, path);
 }
 
-void write_watch_fini(struct write_watch *watch)
+struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep)
 {
-    write_scan_fini(&watch->last);
+    struct write_watch *watch = map_u64_get(&watches->by_sweep, sweep);
+    if (watch == NULL) {
+        if (map_u64_len(&watches->by_sweep) == SWEEPS_MAX) {
+            write_watches_fini(watches); /* nearly all of them have ended */
+        }
+        watch = mem_alloc(sizeof *watch);
+        map_u64_set(&watches->by_sweep, sweep, watch);
+    }
+    return watch;
+}
+
+void write_watches_fini(struct write_watches *watches)
+{
+    void *item = NULL;
+    for (size_t at = 0; map_u64_next(&watches->by_sweep, &at, NULL, &item);) {
+        struct write_watch *watch = item;
+        write_scan_fini(&watch->last);
+        mem_free(watch);
+    }
+    map_u64_fini(&watches->by_sweep);
 }

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <time.h>
 
+#include "base/map.h"
 #include "base/vec.h"
 
 /* The files of a directory that were written since some time. */
@@ -28,6 +29,13 @@ struct write_watch {
     bool has_reported;
 };
 
+/* One for each sweep, whatever its revision. Starts zeroed. */
+struct write_watches {
+    struct map_u64 by_sweep;
+};
+
+/* Valid until the next call. */
+struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep);
 void write_watch_trial_started(struct write_watch *watch, struct timespec now);
 /* True if the caller is to run the scan and pass it to write_watch_compare. */
 bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out);
@@ -38,6 +46,6 @@ void write_scan_run(struct write_scan *scan, const char *dir);
 char *write_watch_compare(struct write_watch *watch, struct write_scan *scan) MUST_USE;
 
 void write_scan_fini(struct write_scan *scan);
-void write_watch_fini(struct write_watch *watch);
+void write_watches_fini(struct write_watches *watches);
 
 #endif

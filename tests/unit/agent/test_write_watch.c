@@ -45,18 +45,19 @@ static void test_cases(void **state)
         AUTO_TMPDIR struct tmpdir dir;
         tmpdir_init(&dir);
         AUTO_STRBUF struct strbuf reported = STRBUF_INIT(1024);
-        struct write_watch watch = { .trials = 0 };
+        struct write_watches watches = { 0 };
+        struct write_watch *watch = write_watch_of(&watches, 1);
         for (time_t k = 0; k < TRIALS; k++) {
             struct write_scan scan;
-            write_watch_trial_started(&watch, (struct timespec){ 100 + k, 0 });
+            write_watch_trial_started(watch, (struct timespec){ 100 + k, 0 });
             write_files(&dir, str_from(cases[i].writes[k]), 100 + k);
-            if (write_watch_trial_finished(&watch, &scan)) {
+            if (write_watch_trial_finished(watch, &scan)) {
                 write_scan_run(&scan, dir.path);
-                AUTO_FREE char *path = write_watch_compare(&watch, &scan);
+                AUTO_FREE char *path = write_watch_compare(watch, &scan);
                 strbuf_adds(&reported, text_or(path, ""));
             }
         }
-        write_watch_fini(&watch);
+        write_watches_fini(&watches);
         assert_string_equal(strbuf_cstr(&reported), cases[i].reported);
     }
 }
