@@ -8,6 +8,7 @@
 #include "base/str.h"
 #include "base/text.h"
 #include "cli/commands.h"
+#include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/option_rules.h"
 #include "store/store.h"
@@ -15,47 +16,66 @@
 static const char overview_head[] =
     "usage: winnow COMMAND [OPTIONS] [ARGUMENTS]\n"
     "\n"
-    "winnow runs hyperparameter sweeps on one machine or a cluster, tracks their\n"
-    "results, and serves the trained models.\n"
-    "\n";
+    "winnow runs hyperparameter sweeps on one machine or a cluster.\n";
 
 static const char overview_tail[] =
     "\n"
-    "A sweep is given by name, by id or as `last`; a trial as SWEEP/NUMBER:\n"
-    "    winnow best digits               the best trial of the sweep digits\n"
-    "    winnow explain last/17           why trial 17 was stopped\n"
-    "    winnow logs last/17 --attempt 1  the output of its first attempt\n"
-    "    winnow importance last           which parameters matter\n"
-    "\n"
-    "Data is stored in the home, ./.winnow by default. Use --home or WINNOW_HOME for\n"
-    "another directory, or --connect or WINNOW_CONNECT for a remote coordinator.\n"
-    "See `winnow COMMAND --help` for the options of a command.\n";
+    "A sweep is given by name, by id or as `last`; a trial as SWEEP/NUMBER.\n"
+    "Data is stored in ./.winnow, or where --home or --connect point.\n"
+    "See `winnow COMMAND --help` for options, and `winnow help --all` for more.\n";
 
-static const char *const group_titles[COMMANDS_HIDDEN] = {
-    [COMMANDS_START] = "Start a sweep",
-    [COMMANDS_RESULTS] = "Examine results",
-    [COMMANDS_DEBUG] = "Inspect and debug trials",
-    [COMMANDS_CONTROL] = "Control a sweep",
-    [COMMANDS_CLUSTER] = "Run on a cluster",
-    [COMMANDS_MODELS] = "Register and serve models",
-    [COMMANDS_TEAM] = "Share with a team",
-    [COMMANDS_PROGRAM] = "Call from your own program",
-    [COMMANDS_HOME] = "Maintain a home",
+/* The overview describes these, and only names the others. */
+static const struct verb *const everyday[] = {
+    &cli_init, &cli_plan,   &cli_run,  &cli_resume,    &cli_stop,    &cli_ls,
+    &cli_best, &cli_trials, &cli_logs, &cli_artifacts, &cli_explain, &cli_report
 };
 
-static int overview(void)
+static const char *const group_titles[COMMANDS_HIDDEN] = {
+    [COMMANDS_START] = "Starting",   [COMMANDS_RESULTS] = "Results",
+    [COMMANDS_DEBUG] = "Debugging",  [COMMANDS_CONTROL] = "Control",
+    [COMMANDS_CLUSTER] = "Clusters", [COMMANDS_MODELS] = "Models",
+    [COMMANDS_TEAM] = "Teams",       [COMMANDS_PROGRAM] = "Programs",
+    [COMMANDS_HOME] = "Homes",
+};
+
+static bool is_everyday(const struct verb *verb)
+{
+    bool found = false;
+    for (size_t i = 0; i < ARRAY_LEN(everyday) && !found; i++) {
+        found = everyday[i] == verb;
+    }
+    return found;
+}
+
+static void describe_verb(const struct verb *verb, struct strbuf *out)
+{
+    strbuf_addf(out, "\n  %-12s %s", verb->name, verb->summary);
+}
+
+static int overview(bool describes_all)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     size_t len = 0;
     const struct command_row *rows = commands_list(&len);
     strbuf_adds(&out, overview_head);
-    for (size_t i = 0; i < len; i++) {
-        if (i == 0 || rows[i].group != rows[i - 1].group) {
-            strbuf_addf(&out, "%s%s\n", i > 0 ? "\n" : "", group_titles[rows[i].group]);
-        }
-        strbuf_addf(&out, "  %-12s %s\n", rows[i].verb->name, rows[i].verb->summary);
+    for (size_t i = 0; i < ARRAY_LEN(everyday) && !describes_all; i++) {
+        describe_verb(everyday[i], &out);
     }
-    strbuf_adds(&out, overview_tail);
+    for (size_t i = 0; i < len; i++) {
+        bool starts_group = i == 0 || rows[i].group != rows[i - 1].group;
+        const char *title = group_titles[rows[i].group];
+        if (starts_group && describes_all) {
+            strbuf_addf(&out, "%s\n%s", i > 0 ? "\n" : "", title);
+        } else if (starts_group) {
+            strbuf_addf(&out, "%s\n  %-12s", i == 0 ? "\n" : "", title);
+        }
+        if (describes_all) {
+            describe_verb(rows[i].verb, &out);
+        } else if (!is_everyday(rows[i].verb)) {
+            strbuf_addf(&out, " %s", rows[i].verb->name);
+        }
+    }
+    strbuf_addf(&out, "\n%s", overview_tail);
     return output_flush(&out);
 }
 
@@ -113,13 +133,14 @@ int main(int argc, char **argv)
     if (strcmp(name, "--version") == 0) {
         name = "version";
     }
-    if (strcmp(name, "help") == 0 && argc > 2) {
+    bool all = argc > 2 && strcmp(argv[2], "--all") == 0;
+    if (strcmp(name, "help") == 0 && argc > 2 && !all) {
         const struct verb *about = commands_find(argv[2]);
         return about == NULL ? unknown_verb(argv[2]) : verb_help(about);
     }
     if (strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0
         || strcmp(name, "help") == 0) {
-        return overview();
+        return overview(all);
     }
     store_report_changes(output_say);
     const struct verb *verb = commands_find(name);

@@ -16,7 +16,7 @@ def ask(program, *args):
 
 
 def pages(program):
-    verbs = re.findall(r"^  ([a-z-]+) ", ask(program, "--help"), re.M)
+    verbs = re.findall(r"^  ([a-z-]+) ", ask(program, "help", "--all"), re.M)
     parts = [MARK]
     for verb in verbs:
         parts.append(f"\n## {verb}\n\n```text\n{ask(program, verb, '--help')}```\n")

@@ -15,8 +15,10 @@ users groups tokens grant revoke grants whoami audit webhooks""".split()
 def overview(lab):
     for args in ([], ["--help"], ["-h"], ["help"]):
         text = lab.winnow(*args).out
-        listed = re.findall(r"^  ([a-z-]+) ", text, re.M)
-        equal(sorted(listed), sorted(VERBS), "verbs of the overview")
+        assert len(text.splitlines()) <= 30 and max(map(len, text.splitlines())) <= 80, text
+        equal(set(VERBS) - set(text.split()), set(), "commands that the overview lacks")
+    listed = re.findall(r"^  ([a-z-]+) ", lab.winnow("help", "--all").out, re.M)
+    equal(sorted(listed), sorted(VERBS), "verbs of the overview")
 
 
 def help_of_each(lab):

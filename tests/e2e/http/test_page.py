@@ -40,7 +40,7 @@ def main():
         found += 1
     assert found >= 5, f"{found} commands"
     # The way there begins with the overview.
-    overview = lab.winnow("--help").out
+    overview = lab.winnow("help", "--all").out
     for verb in ("best", "explain", "logs"):
         assert f"    winnow {verb} " in overview, overview
 

@@ -90,7 +90,7 @@ class Prefix(unittest.TestCase):
 
     def test_manual_has_a_page_for_each_verb(self):
         pages = os.listdir(self.find("winnow.1"))
-        overview = run(os.path.join(BUILD, "winnow"), "--help")
+        overview = run(os.path.join(BUILD, "winnow"), "help", "--all")
         verbs = re.findall(r"^  ([a-z-]+) ", overview, re.M)
         self.assertEqual(sorted(pages), sorted(["winnow.1"] + [f"winnow-{v}.1" for v in verbs]))
 

@@ -58,7 +58,7 @@ CLUSTER_WARNINGS = [
 
 def options_in_help(lab):
     found = set()
-    for command in re.findall(r"^  ([a-z-]+) ", lab.winnow("--help").out, re.M):
+    for command in re.findall(r"^  ([a-z-]+) ", lab.winnow("help", "--all").out, re.M):
         text = lab.winnow(command, "--help").out
         listed = re.findall(r"(?:^  (?:-\w, )?|\[)(--[a-z-]+)", text, re.M)
         found |= {(command, name) for name in listed if name != "--help"}
