@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* usage.c – what a trial uses, as points of its run.
  *
- * Owns their names (docs/guides/resources.md lists them). Where MLflow's own client has
+ * Owns their names (docs/reference/agents.md lists them). Where MLflow's own client has
  * a name for the same thing it is used, so that its pages draw them together. Knows the
  * news of the helper and who else measures. Does not know what becomes of points. */
 #include "agent/usage.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* shared_home.h – homes that several machines use in turn (docs/guides/shared-home.md).
+/* shared_home.h – homes that several machines use in turn
+ * (docs/reference/sweep-changes.md).
  *
  * SQLite is not safe on a network file system. A shared home therefore keeps its
  * database as a journal in HOME/journal, and each process works on a local copy.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* delivery.h – checks that a trial's parameters reached its program, by comparing them
- * with what the program printed, saved and logged. docs/guides/checking-a-sweep.md has
+ * with what the program printed, saved and logged. docs/reference/init.md has
  * the rules.
  *
  * Add all parameters, then read each source, then get the report. */

@@ -112,7 +112,7 @@ const struct verb cli_webhooks = {
             "  rm NAME        remove a webhook and its pending deliveries\n"
             "  skip NAME      give up the oldest pending delivery\n\n"
             "The coordinator posts each change in order, and retries until it is accepted.\n"
-            "Only admins may use this command. See docs/guides/audit.md.\n",
+            "Only admins may use this command. See docs/guides/teams.md.\n",
     .example = "  winnow webhooks add deploy https://ci.example.org/hook --model digits\n",
 };
 /* clang-format on */

@@ -10,7 +10,7 @@
 char *check_task_reason(const struct check *check) MUST_USE;
 /* Whether the alias has moved; NULL: the check has no alias. */
 char *check_alias_text(const struct check *check) MUST_USE;
-/* The fields of docs/guides/model-validation.md. */
+/* The fields of docs/reference/model-checks.md. */
 json_t *check_json(const struct check *check) MUST_USE;
 
 #endif

@@ -28,7 +28,7 @@
 #define TAG_BATCH     "winnow.serve.batch"
 #define CAUSE_STOPPED "not served any more"
 /* Finished sweeps that are kept for their logs: of one model and command, and of all
- * directories with the same name. docs/guides/serving.md states both. */
+ * directories with the same name. docs/reference/serving.md states both. */
 #define KEPT_PER_MODEL 10u
 #define KEPT_PER_NAME  100u
 /* The end of a worker's log that is searched for its key. */

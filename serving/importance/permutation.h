@@ -26,7 +26,7 @@ enum err_code permutation_parse_metric(const char *name,
                                        enum task *task,
                                        struct err *err) MUST_USE;
 
-/* Writes PERMUTATION_FILE, which docs/guides/feature-importance.md describes, to
+/* Writes PERMUTATION_FILE, which docs/reference/model-checks.md describes, to
  * config->results, if that is set. *out: the metrics without shuffling. */
 enum err_code permutation_compute(const struct evaluate_config *config,
                                   const struct permutation_options *options,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* prometheus.c – formats the statistics of all versions for Prometheus, which
- * requires the lines of a metric to be adjacent. docs/guides/serving.md lists the
+ * requires the lines of a metric to be adjacent. docs/reference/serving.md lists the
  * names. */
 #include "serving/server/prometheus.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* run_report.c – logs statistics as an MLflow batch. docs/guides/serving.md and
+/* run_report.c – logs statistics as an MLflow batch. docs/reference/serving.md and
  * web/src/models/served.tsx depend on the names of these metrics and tags. */
 #include "serving/server/run_report.h"
 

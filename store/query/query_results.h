@@ -17,7 +17,7 @@ void put_ranked_trial(const struct trial_ranking *ranking, size_t i, json_t *tri
 
 /* The best `count` trials as `best` lists them, with violated constraints in `missed`.
  * 0: the Pareto front. `prefer`: a condition that filters the front, see
- * docs/guides/multi-objective.md; NULL: none. */
+ * docs/guides/results.md; NULL: none. */
 json_t *ranking_best(struct store_reader *reader,
                      const struct trial_ranking *ranking,
                      int64_t count,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* site.c – a batch system, simulated.
  * Owns the queue, which job runs where, and calls of its program that are under way.
- * Knows what docs/guides/pools.md says of such programs. Does not know what a
+ * Knows what docs/reference/pools.md says of such programs. Does not know what a
  * coordinator makes of the answers. */
 #include "tests/sim/site.h"
 
