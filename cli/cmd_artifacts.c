@@ -6,7 +6,6 @@
 #include "cli/io/cmd.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -85,16 +84,9 @@ write_file(struct look *look, const json_t *file, const char *path, struct err *
     if (code != ERR_OK) {
         return code;
     }
-    AUTO_FD int fd =
-        open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0666);
-    if (fd < 0) {
-        return err_set_errno(err, errno, "cannot write '%s'", part);
-    }
-    code = look_receive(look, json_text(file, "hash"), fd, err);
+    code = look_download(look, json_text(file, "hash"), part, 0666, err);
     if (code == ERR_OK && rename(part, path) != 0) {
         code = err_set_errno(err, errno, "cannot write '%s'", path);
-    }
-    if (code != ERR_OK) {
         unlink(part);
     }
     return code;

@@ -49,10 +49,8 @@ static void edited_fini(struct edited *edited)
 static enum err_code
 show(const struct where *where, const char *ref, struct edited *edited, struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *args = json_object_with("ref", ref);
-    if (look_open(where, &look, err) != ERR_OK
-        || look_query(look, "show", args, &edited->shown, err) != ERR_OK) {
+    if (where_call(where, "show", args, &edited->shown, err) != ERR_OK) {
         return err->code;
     }
     if (json_object_get(edited->shown, "revision") == NULL) {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_gc.c – `winnow rm` and `winnow gc`: what is removed for good, and the packages
- * that no sweep names then. Knows who may do it: the process that holds the home, else
- * whoever locks it. Does not know which files go (coordinator/files/packages.c,
- * store/remove.c). */
+ * that no sweep names then. */
 #include "cli/io/cmd.h"
 
 #include <string.h>
@@ -12,9 +10,7 @@
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
-#include "coordinator/coordinator.h"
 #include "coordinator/files/packages.h"
-#include "store/store.h"
 
 /* ---- removing runs ---- */
 
@@ -24,19 +20,13 @@ remove_one(const struct where *where, const json_t *what, struct err *err)
 {
     static const char *const members[] = { "run", "experiment" };
     AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *answer = NULL;
     for (size_t i = 0; i < ARRAY_LEN(members); i++) {
         json_t *id = json_object_get(what, members[i]);
         if (id != NULL) {
             json_put(args, members[i], json_incref(id));
         }
     }
-    struct err held = { 0 };
-    enum err_code code = where_request(where, "remove", args, &answer, &held);
-    if (code == ERR_CLOSED && where->connect == NULL) {
-        return coordinator_offline_remove(where->home, args, &answer, err);
-    }
-    return code == ERR_OK ? code : err_set(err, code, "%s", held.msg);
+    return where_call(where, "remove", args, NULL, err);
 }
 
 /* Other errors mean that no coordinator with users runs, so nothing is denied. */
@@ -44,10 +34,9 @@ static enum err_code
 check_permission(const struct where *where, const json_t *what, struct err *err)
 {
     AUTO_JSON json_t *args = json_object_with("run", json_text(what, "run"));
-    AUTO_JSON json_t *answer = NULL;
     struct err why = { 0 };
     json_put_bool(args, "dry_run", true);
-    return where_request(where, "remove", args, &answer, &why) == ERR_DENIED
+    return where_call(where, "remove", args, NULL, &why) == ERR_DENIED
                ? err_set(err, ERR_DENIED, "%s", why.msg)
                : ERR_OK;
 }
@@ -56,12 +45,8 @@ check_permission(const struct where *where, const json_t *what, struct err *err)
 static enum err_code
 find_run(const struct where *where, const char *ref, json_t **out, struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *found = NULL;
-    json_put_str(args, "ref", ref);
-    if (look_open(where, &look, err) != ERR_OK
-        || look_query(look, "resolve", args, &found, err) != ERR_OK) {
+    if (where_ask(where, "resolve", "ref", ref, &found, err) != ERR_OK) {
         return err->code;
     }
     const char *kind = json_text(found, "kind");
@@ -128,12 +113,10 @@ static enum err_code remove_deleted(const struct where *where,
                                     struct strbuf *out,
                                     struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *found = NULL;
     json_put_i64(args, "before", clock_wall().ms - age_ms);
-    if (look_open(where, &look, err) != ERR_OK
-        || look_query(look, "deleted", args, &found, err) != ERR_OK) {
+    if (where_call(where, "deleted", args, &found, err) != ERR_OK) {
         return err->code;
     }
     for (size_t i = 0; i < json_array_size(found); i++) {
@@ -149,32 +132,6 @@ static enum err_code remove_deleted(const struct where *where,
     return ERR_OK;
 }
 
-/* ---- packages ---- */
-
-static enum err_code
-collect_here(const char *home, bool dry_run, json_t **answer_out, struct err *err)
-{
-    struct store *store = NULL; /* keeps other writers out */
-    enum err_code code = store_open_for(home, dry_run, &store, err);
-    code = code == ERR_OK ? package_collect(home, dry_run, answer_out, err) : code;
-    store_close(store);
-    return code;
-}
-
-static enum err_code
-collect(const struct where *where, bool dry_run, json_t **answer_out, struct err *err)
-{
-    AUTO_JSON json_t *args = json_object();
-    json_put_bool(args, "dry_run", dry_run);
-    enum err_code code = where->connect == NULL ? where_check_home(where, err) : ERR_OK;
-    if (code == ERR_OK) {
-        code = where_request(where, PACKAGE_COLLECT_VERB, args, answer_out, err);
-    }
-    return code == ERR_CLOSED && where->connect == NULL
-               ? collect_here(where->home, dry_run, answer_out, err)
-               : code;
-}
-
 static int cmd_gc(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -183,6 +140,8 @@ static int cmd_gc(const struct opts *opts)
     struct where where;
     struct err err = { 0 };
     bool dry_run = opt_given(opts, OPT_DRY_RUN);
+    AUTO_JSON json_t *args = json_object();
+    json_put_bool(args, "dry_run", dry_run);
     char size[NUM_TEXT_SIZE];
     int64_t age_ms = 0;
     struct opt_reader r = { .opts = opts, .err = &err };
@@ -190,7 +149,7 @@ static int cmd_gc(const struct opts *opts)
     where_resolve(opts, &where);
     if (r.code != ERR_OK || output_format_get(opts, &format, &err) != ERR_OK
         || (age_ms > 0 && remove_deleted(&where, age_ms, dry_run, &out, &err) != ERR_OK)
-        || collect(&where, dry_run, &answer, &err) != ERR_OK) {
+        || where_call(&where, PACKAGE_COLLECT_VERB, args, &answer, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (format != OUTPUT_TABLE) {

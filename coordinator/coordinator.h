@@ -188,27 +188,13 @@ enum err_code coordinator_offline_steer(const char *home,
                                         char **json_out,
                                         struct err *err) MUST_USE;
 
-/* Carries out a writing request of the tracking interface, with the arguments of
- * `track` (coordinator/requests/requests.h), on a home that no coordinator holds.
- * Answer and errors as above; *json_out is never NULL on ERR_OK. */
-enum err_code coordinator_offline_track(const char *home,
-                                        json_t *args,
-                                        char **json_out,
-                                        struct err *err) MUST_USE;
-
-/* As the request `remove`, of a home that nobody holds. */
-enum err_code coordinator_offline_remove(const char *home,
-                                         const json_t *args,
-                                         json_t **out,
-                                         struct err *err) MUST_USE;
-
-/* As explain_json (coordinator/requests/explain.h) from what a home's store holds, for
- * when no coordinator can be asked; reads only, also while the home is being written.
- */
-enum err_code coordinator_offline_explain(const char *home,
-                                          const char *sweep,
-                                          const uint32_t *trial,
-                                          json_t **out,
-                                          struct err *err) MUST_USE;
+/* Whether the request has an offline handler in core/requests.def. */
+bool coordinator_has_offline(const char *verb);
+/* Runs that handler on a home without a coordinator. Errors are as above. */
+enum err_code coordinator_offline(const char *home,
+                                  const char *verb,
+                                  const json_t *args,
+                                  json_t **out,
+                                  struct err *err) MUST_USE;
 
 #endif

@@ -14,7 +14,7 @@
 
 struct sweep_spec;
 
-/* All fields are borrowed. */
+/* All fields are borrowed. For files, the home's owner needs no policy. */
 struct home_caller {
     const char *home;
     struct policy *policy;

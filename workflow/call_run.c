@@ -239,11 +239,9 @@ void call_run_fini(struct call_run *self)
 
 json_t *call_run_find(const struct where *where, const char *ref)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *run = NULL;
     struct err err = { 0 };
-    bool found = look_open(where, &look, &err) == ERR_OK
-                 && look_ask(look, "show", "ref", ref, &run, &err) == ERR_OK
+    bool found = where_ask(where, "show", "ref", ref, &run, &err) == ERR_OK
                  && json_str(json_object_get(run, "tags"), TAG_CALL) != NULL;
     return found ? mem_take(&run) : NULL;
 }

@@ -150,7 +150,7 @@ put_options(const struct opts *opts, json_t *request, struct err *err)
 static enum err_code create_home(const struct where *where, struct err *err)
 {
     struct store *store = NULL;
-    if (where->connect != NULL || where_check_home(where, NULL) != ERR_NOTFOUND) {
+    if (where_check_home(where, NULL) != ERR_NOTFOUND) {
         return ERR_OK;
     }
     enum err_code code = where_prepare_home(where, err);

@@ -108,10 +108,7 @@ enum err_code where_ask_running(const struct opts *opts,
 {
     struct where where;
     where_resolve(opts, &where);
-    enum err_code code = where.connect == NULL ? where_check_home(&where, err) : ERR_OK;
-    if (code == ERR_OK) {
-        code = where_request(&where, verb, args, out, err);
-    }
+    enum err_code code = where_call(&where, verb, args, out, err);
     return code == ERR_CLOSED && where.connect == NULL
                ? err_set(err, code, "no coordinator is running in the home '%s', so %s",
                          where.home, without)

@@ -33,7 +33,7 @@ static enum err_code create_home(const struct models *models, struct err *err)
     bool is_files = model_path(from) != NULL || fsx_exists(from);
     bool is_uri = strstr(from, "://") != NULL;
     struct store *store = NULL;
-    if (where->connect != NULL || models->args_len > 2 || (!is_files && !is_uri)
+    if (models->args_len > 2 || (!is_files && !is_uri)
         || where_check_home(where, NULL) != ERR_NOTFOUND) {
         return ERR_OK;
     }

@@ -3,8 +3,6 @@
  * the project files it had, and prints the differences. */
 #include "cli/io/cmd.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -178,16 +176,8 @@ static enum err_code download(struct reproduction *repro,
         return code;
     }
     *path_out = mem_printf("%s/%s.tar", repro->scratch, hash->hex);
-    AUTO_FD int fd = open(*path_out, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return err_set_errno(err, errno, "cannot write '%s'", *path_out);
-    }
-    code = look_receive(look, hash->hex, fd, err);
-    if (code == ERR_NOTFOUND) {
-        unlink(*path_out);
-        return ERR_OK;
-    }
-    return code;
+    code = look_download(look, hash->hex, *path_out, 0600, err);
+    return code == ERR_NOTFOUND ? ERR_OK : code;
 }
 
 /* Where the package lies, if it was kept. */

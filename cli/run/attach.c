@@ -74,11 +74,10 @@ void attach_await_exit(const char *home)
 static json_t *find_sweep(const struct local_run_config *config,
                           const struct where *where)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
     const char *ref = config->file != NULL ? config->spec->name : config->sweep;
-    if (config->force_new || look_open(where, &look, NULL) != ERR_OK
-        || look_ask(look, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
+    if (config->force_new
+        || where_ask(where, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
         return NULL;
     }
     const char *state = json_text(sweep, "state");

@@ -78,12 +78,9 @@ static bool find_command(const struct where *where, const char *ref, struct laun
 
 static json_t *running_sweeps(const struct where *where, const struct launch *launch)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweeps = NULL;
     json_t *ids = json_array();
-    if (look_open(where, &look, NULL) == ERR_OK) {
-        IGNORE_ERR(look_query(look, "ls", NULL, &sweeps, NULL), "then there are none");
-    }
+    IGNORE_ERR(where_call(where, "ls", NULL, &sweeps, NULL), "then there are none");
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         const json_t *sweep = json_array_get(sweeps, i);
         if (strcmp(json_text(sweep, "state"), "running") == 0
@@ -165,7 +162,7 @@ static int cmd_resume(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
-        || (where.connect == NULL && where_check_home(&where, &err) != ERR_OK)) {
+        || where_check_home(&where, &err) != ERR_OK) {
         return output_fail(&err);
     }
     AUTO_JSON json_t *call = call_run_find(&where, opts->args[0]);

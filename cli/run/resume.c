@@ -109,11 +109,9 @@ bool revision_has_program(const json_t *revision)
 static enum err_code
 check_has_program(const struct where *where, const char *ref, struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *revisions = NULL;
     AUTO_JSON json_t *response = NULL;
-    if (look_open(where, &look, NULL) != ERR_OK
-        || look_ask(look, "revisions", "sweep", ref, &revisions, NULL) != ERR_OK
+    if (where_ask(where, "revisions", "sweep", ref, &revisions, NULL) != ERR_OK
         || revision_has_program(
             json_array_get(revisions, json_array_size(revisions) - 1))) {
         return ERR_OK;

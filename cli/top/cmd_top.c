@@ -211,10 +211,8 @@ static int print(struct top *top)
 static enum err_code
 find_sweep(const struct where *where, const char *name, char **id_out, struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
-    if (look_open(where, &look, err) != ERR_OK
-        || look_ask(look, "resolve", "ref", name, &found, err) != ERR_OK) {
+    if (where_ask(where, "resolve", "ref", name, &found, err) != ERR_OK) {
         return err->code;
     }
     if (strcmp(json_text(found, "kind"), "sweep") != 0) {

@@ -6,6 +6,7 @@
 
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
+#include "coordinator/coordinator.h"
 #include "coordinator/files/packages.h"
 
 /* While another caller stages the same file. */
@@ -19,17 +20,12 @@ static enum err_code stage_some(const struct where *where,
 {
     AUTO_JSON json_t *args = json_object_with("hash", json_text(file, "hash"));
     AUTO_JSON json_t *response = NULL;
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ERR_MSG_SIZE);
-    enum err_code code = ERR_CLOSED;
     json_put_i64(args, "size", json_int(file, "size"));
     json_put_bool(args, "from_artifact", true);
-    if (where->connect != NULL || json_str(file, "place") != NULL) {
-        code = where_request(where, PACKAGE_PUT_VERB, args, &response, err);
-    }
-    if (code == ERR_CLOSED && where->connect == NULL) {
-        code = package_put(where->home, args, STR_LIT(""), &text, err);
-        code = code == ERR_OK ? json_parse(text.ptr, text.len, &response, err) : code;
-    }
+    enum err_code code =
+        where->connect != NULL || json_str(file, "place") != NULL
+            ? where_call(where, PACKAGE_PUT_VERB, args, &response, err)
+            : coordinator_offline(where->home, PACKAGE_PUT_VERB, args, &response, err);
     *whole_out = json_flag(response, "whole");
     return code;
 }
@@ -56,12 +52,8 @@ enum err_code where_outputs(const struct where *where,
                             json_t **out,
                             struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *response = NULL;
-    enum err_code code = look_open(where, &look, err);
-    if (code == ERR_OK) {
-        code = look_ask(look, "outputs", "sweep", sweep, &response, err);
-    }
+    enum err_code code = where_ask(where, "outputs", "sweep", sweep, &response, err);
     const json_t *files = stage && strcmp(json_text(response, "state"), "ready") == 0
                               ? json_object_get(response, "files")
                               : NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* upload.c – sends a file to a coordinator, piece by piece.
+/* upload.c – sends a file to a coordinator or a home, piece by piece.
  * Owns: the connection while it sends. Knows: how the verbs of
  * coordinator/files/packages.h answer. Does not know: what the file is.
  *
@@ -18,6 +18,8 @@
 #include "base/sys/fsx.h"
 #include "client/connection/client.h"
 #include "coordinator/files/packages.h"
+#include "store/access/snapshot.h"
+#include "store/rights.h"
 
 #define PIECE_MIN ((size_t)64 * 1024)
 #define QUICK_MS  500
@@ -34,6 +36,7 @@ struct upload {
     size_t piece_len;
     char *piece;
     bool whole;
+    bool has_asked; /* how much is there, since the last error */
     bool connected; /* it was, at some time */
     int corrupt;    /* times that the coordinator threw away what it had */
 };
@@ -51,6 +54,23 @@ static enum err_code read_piece(struct upload *upload, size_t *len_out, struct e
     return ERR_OK;
 }
 
+/* The directories of a home take files from any process, without its coordinator. */
+static enum err_code put(const struct upload *upload,
+                         const json_t *args,
+                         struct str piece,
+                         json_t **out,
+                         struct err *err)
+{
+    if (upload->client != NULL) {
+        return client_send_piece(upload->client, upload->verb, args, piece, out, err);
+    }
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ERR_MSG_SIZE);
+    const struct principal owner = store_owner();
+    const struct home_caller caller = { .home = upload->where->home, .who = &owner };
+    enum err_code code = package_put_as(&caller, upload->verb, args, piece, &text, err);
+    return code == ERR_OK ? json_parse(text.ptr, text.len, out, err) : code;
+}
+
 /* Sends the next piece, or asks when `len` is 0. */
 static enum err_code send_piece(struct upload *upload, size_t len, struct err *err)
 {
@@ -60,8 +80,7 @@ static enum err_code send_piece(struct upload *upload, size_t len, struct err *e
     json_put_i64(args, "size", (int64_t)upload->file->size);
     json_put_i64(args, "offset", (int64_t)upload->have);
     enum err_code code =
-        client_send_piece(upload->client, upload->verb, args,
-                          str_from_n(upload->piece, len), &answer, err);
+        put(upload, args, str_from_n(upload->piece, len), &answer, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -80,8 +99,12 @@ static enum err_code send_piece(struct upload *upload, size_t len, struct err *e
 /* One step forward: connects and asks, or sends a piece. */
 static enum err_code step(struct upload *upload, struct err *err)
 {
-    if (upload->client == NULL) {
-        enum err_code code = where_open_client(upload->where, &upload->client, err);
+    if (!upload->has_asked) {
+        enum err_code code =
+            upload->where->connect != NULL
+                ? where_open_client(upload->where, &upload->client, err)
+                : ERR_OK;
+        upload->has_asked = true;
         upload->connected = upload->connected || code == ERR_OK;
         return code == ERR_OK ? send_piece(upload, 0, err) : code;
     }
@@ -130,6 +153,7 @@ static enum err_code send_all(struct upload *upload, struct err *err)
              * early lets small pieces through. */
             client_close(upload->client);
             upload->client = NULL;
+            upload->has_asked = false;
             upload->piece_len = PIECE_MIN;
             clock_sleep_ms(PAUSE_MS);
         }

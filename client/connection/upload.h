@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* upload.h – sends a file to a coordinator, see coordinator/files/packages.h. */
+/* upload.h – sends a file to a coordinator or a home, see coordinator/files/packages.h.
+ */
 #ifndef CLIENT_CONNECTION_UPLOAD_H
 #define CLIENT_CONNECTION_UPLOAD_H
 

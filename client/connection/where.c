@@ -6,6 +6,7 @@
 #include "client/connection/where.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,6 +21,8 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/s3_read.h"
+#include "coordinator/requests/steer_args.h"
+#include "coordinator/requests/verbs.h"
 #include "package/blob.h"
 #include "store/access/snapshot.h"
 #include "store/s3/bucket.h"
@@ -110,6 +113,9 @@ home_lets(const struct where *where, const char *name, int how, struct err *err)
 
 enum err_code where_check_home(const struct where *where, struct err *err)
 {
+    if (where->connect != NULL) {
+        return ERR_OK;
+    }
     AUTO_FREE char *db = fsx_path_join(where->home, "store.db");
     enum err_code code = home_lets(where, "store.db", R_OK, err);
     warn_of_second_home(where);
@@ -260,9 +266,11 @@ static enum err_code query_once(struct look *look,
     AUTO_JSON json_t *extended = json_deep_copy(args);
     json_put_bool(extended, "as_typed", true);
     enum err_code code = send_query(look, verb, extended, out, &problem);
-    if (code != ERR_OK && strstr(problem.msg, "unknown argument 'as_typed'") != NULL) {
-        look->keeps_spelling = false; /* an older coordinator */
-        return send_query(look, verb, args, out, err);
+    if (code == ERR_UNSUPPORTED) {
+        /* An older coordinator does not know the argument, or else the verb. */
+        code = send_query(look, verb, args, out, err);
+        look->keeps_spelling = code != ERR_OK;
+        return code;
     }
     return code == ERR_OK ? ERR_OK : err_set(err, code, "%s", problem.msg);
 }
@@ -344,24 +352,6 @@ char *where_user(void)
     return user_name(getuid());
 }
 
-/* Through the coordinator, or else in the store. */
-static enum err_code
-track_once(const struct where *where, json_t *args, json_t **out, struct err *err)
-{
-    AUTO_FREE char *text = NULL;
-    struct client *client = NULL;
-    enum err_code code = where_open_client(where, &client, err);
-    if (code == ERR_CLOSED && where->connect == NULL) {
-        code = coordinator_offline_track(where->home, args, &text, err);
-        return code == ERR_OK ? answer_parse(str_from(text), out, err) : code;
-    }
-    if (code == ERR_OK) {
-        code = client_request(client, "track", args, out, err);
-    }
-    client_close(client);
-    return code;
-}
-
 enum err_code where_track(const struct where *where,
                           enum endpoint_id id,
                           json_t *request,
@@ -372,11 +362,10 @@ enum err_code where_track(const struct where *where,
     AUTO_FREE char *user = where_user();
     struct mono deadline = mono_add_ms(clock_mono(), LOCKED_MS);
     json_put_str(args, "user", user);
-    enum err_code code = where->connect == NULL ? where_check_home(where, err) : ERR_OK;
-    code = code == ERR_OK ? track_once(where, args, out, err) : code;
+    enum err_code code = where_call(where, "track", args, out, err);
     while (code == ERR_LOCKED && mono_before(clock_mono(), deadline)) {
         clock_sleep_ms(LOCKED_POLL_MS);
-        code = track_once(where, args, out, err);
+        code = where_call(where, "track", args, out, err);
     }
     return code;
 }
@@ -444,6 +433,21 @@ enum err_code look_receive(struct look *look, const char *hash, int fd, struct e
                : code;
 }
 
+enum err_code look_download(
+    struct look *look, const char *hash, const char *path, mode_t mode, struct err *err)
+{
+    AUTO_FD int fd =
+        open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode);
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot write '%s'", path);
+    }
+    enum err_code code = look_receive(look, hash, fd, err);
+    if (code != ERR_OK) {
+        unlink(path);
+    }
+    return code;
+}
+
 bool look_is_held(const struct look *look)
 {
     return look->client != NULL || store_reader_is_held(look->reader);
@@ -483,15 +487,64 @@ enum err_code where_request(const struct where *where,
     return code;
 }
 
-/* Puts "project" and "tags" into the arguments of a request. */
-static void where_put_origin(const struct origin *origin, json_t *args)
+/* To the coordinator, or else to the offline handler. */
+static enum err_code dispatch(const struct where *where,
+                              const char *verb,
+                              const json_t *args,
+                              bool *held_out,
+                              json_t **out,
+                              struct err *err)
 {
-    json_t *tags = json_object();
-    for (size_t i = 0; i < origin->tags_len; i++) {
-        json_put_str(tags, origin->tags[i].name, origin->tags[i].value);
+    enum err_code code = where_check_home(where, err);
+    if (code != ERR_OK) {
+        return code;
     }
-    json_put(args, "tags", tags);
-    json_put_optional(args, "project", origin->package);
+    struct client *client = NULL;
+    struct err why = { 0 };
+    code = where_open_client(where, &client, &why);
+    bool is_absent = code == ERR_CLOSED;
+    code = code == ERR_OK ? client_request(client, verb, args, out, &why) : code;
+    client_close(client);
+    /* Only reads are repeated: a write without a response may have been carried out. */
+    if (verb_get(verb_id_of(verb))->object == VERB_ON_VISIBLE) {
+        is_absent =
+            code == ERR_CLOSED || (code == ERR_TIMEOUT && home_is_shared(where->home));
+    }
+    bool is_offline = is_absent && where->connect == NULL;
+    if (held_out != NULL) {
+        *held_out = !is_offline;
+    }
+    if (is_offline && coordinator_has_offline(verb)) {
+        return coordinator_offline(where->home, verb, args, out, err);
+    }
+    return code == ERR_OK ? code : err_set(err, code, "%s", why.msg);
+}
+
+enum err_code where_call(const struct where *where,
+                         const char *verb,
+                         const json_t *args,
+                         json_t **out,
+                         struct err *err)
+{
+    AUTO_JSON json_t *unused = NULL;
+    AUTO_LOOK struct look *look = NULL;
+    out = out != NULL ? out : &unused;
+    if (!verb_get(verb_id_of(verb))->is_query) {
+        return dispatch(where, verb, args, NULL, out, err);
+    }
+    enum err_code code = look_open(where, &look, err);
+    return code == ERR_OK ? look_query(look, verb, args, out, err) : code;
+}
+
+enum err_code where_ask(const struct where *where,
+                        const char *verb,
+                        const char *arg,
+                        const char *value,
+                        json_t **out,
+                        struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with(arg, value);
+    return where_call(where, verb, args, out, err);
 }
 
 enum err_code where_submit(const struct where *where,
@@ -507,123 +560,15 @@ enum err_code where_submit(const struct where *where,
     json_put_optional(args, "imports", submit->imports);
     json_put_optional(args, "imports_error", submit->imports_error);
     json_put_bool(args, "new", submit->force_new);
-    where_put_origin(&submit->origin, args);
+    origin_write(&submit->origin, args);
     return where_request(where, "submit", args, out, err);
-}
-
-static const char *steer_name(enum steer_verb verb)
-{
-    switch (verb) {
-    case STEER_PAUSE:
-        return "pause";
-    case STEER_RESUME:
-        return "resume";
-    case STEER_STOP:
-        return "stop";
-    case STEER_RETRY:
-        return "retry";
-    case STEER_ENQUEUE:
-        return "enqueue";
-    case STEER_IMPORT:
-        return "import";
-    case STEER_EDIT:
-        return "edit";
-    case STEER_REPRODUCE:
-        return "reproduce";
-    case STEER_CONFIRM:
-        return "confirm";
-    case STEER_PROJECT: /* only said by a coordinator's own process */
-    case STEER_VERB_NR:
-        break;
-    }
-    UNREACHABLE();
-}
-
-static void retry_args(const struct steer_retry *retry, json_t *args)
-{
-    json_t *states = json_array();
-    json_t *trials = json_array();
-    for (unsigned i = 0; i < TRIAL_STATE_NR; i++) {
-        if ((retry->states >> i & 1u) != 0) {
-            json_array_append_new(states,
-                                  json_string(trial_state_name((enum trial_state)i)));
-        }
-    }
-    for (size_t i = 0; i < retry->ranges_len; i++) {
-        json_t *pair = json_array();
-        json_array_append_new(pair, json_integer(retry->ranges[i].first));
-        json_array_append_new(pair, json_integer(retry->ranges[i].last));
-        json_array_append_new(trials, pair);
-    }
-    json_put(args, "states", states);
-    json_put(args, "trials", trials);
-    json_put_bool(args, "dry_run", retry->dry_run);
-    json_put_optional(args, "where", retry->where);
-}
-
-static void edit_args(const struct steer_edit *edit, json_t *args)
-{
-    json_put_str(args, "text", edit->text);
-    json_put_str(args, "source", edit->source);
-    json_put_i64(args, "revision", edit->revision);
-    json_put_bool(args, "resume", edit->resume);
-    json_put_bool(args, "dry_run", edit->dry_run);
-    where_put_origin(&edit->origin, args);
-    json_put_optional(args, "mlproject", edit->mlproject);
-}
-
-static json_t *steer_args(const struct ev_steer *steer)
-{
-    json_t *args = json_object_with("sweep", steer->sweep);
-    json_put_str(args, "cause", steer->cause);
-    if (steer->verb == STEER_STOP) {
-        json_put_bool(args, "drain", steer->drain);
-    }
-    if (steer->verb == STEER_RETRY) {
-        retry_args(&steer->retry, args);
-    }
-    if (steer->verb == STEER_CONFIRM) {
-        json_t *trials = json_array();
-        json_put(args, "trials", trials);
-        for (size_t i = 0; i < steer->confirm.trials_len; i++) {
-            json_push(trials, json_integer(steer->confirm.trials[i]));
-        }
-        json_put_i64(args, "best", steer->confirm.best);
-        json_put_i64(args, "repeats", steer->confirm.runs);
-    }
-    if (steer->points != NULL) {
-        json_t *points = NULL;
-        IGNORE_ERR(json_parse(steer->points, steer->points_len, &points, NULL),
-                   "the engine says what is wrong with no points");
-        json_put(args, "points", points != NULL ? points : json_array());
-    }
-    if (steer->verb == STEER_EDIT) {
-        edit_args(&steer->edit, args);
-    }
-    return args;
-}
-
-static enum err_code steer_offline(const struct where *where,
-                                   const struct ev_steer *steer,
-                                   json_t **out,
-                                   struct err *err)
-{
-    AUTO_FREE char *text = NULL;
-    enum err_code code = coordinator_offline_steer(where->home, steer, &text, err);
-    if (code != ERR_OK) {
-        return code;
-    }
-    struct str view = str_from(text);
-    return json_parse(view.ptr, view.len, out, err);
 }
 
 enum err_code
 where_explain_not_found(const struct where *where, const char *ref, struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
-    if (look_open(where, &look, NULL) != ERR_OK
-        || look_ask(look, "subject", "sweep", ref, &found, NULL) != ERR_OK
+    if (where_ask(where, "subject", "sweep", ref, &found, NULL) != ERR_OK
         || strcmp(json_text(found, "kind"), "sweep") == 0) {
         return ERR_NOTFOUND;
     }
@@ -642,25 +587,9 @@ enum err_code where_steer(const struct where *where,
                           json_t **out,
                           struct err *err)
 {
-    AUTO_JSON json_t *args = steer_args(steer);
-    bool has_home = where->connect == NULL;
-    enum err_code code = has_home ? where_check_home(where, err) : ERR_OK;
-    if (code != ERR_OK) {
-        return code;
-    }
-    struct client *client = NULL;
-    code = where_open_client(where, &client, err);
-    bool held = code != ERR_CLOSED || !has_home;
-    if (code == ERR_OK) {
-        code = client_request(client, steer_name(steer->verb), args, out, err);
-    }
-    client_close(client);
-    if (!held) {
-        code = steer_offline(where, steer, out, err);
-    }
-    if (held_out != NULL) {
-        *held_out = held;
-    }
+    AUTO_JSON json_t *args = steer_args_write(steer);
+    enum err_code code =
+        dispatch(where, steer_request_name(steer->verb), args, held_out, out, err);
     return code == ERR_NOTFOUND ? where_explain_not_found(where, steer->sweep, err)
                                 : code;
 }
@@ -675,11 +604,5 @@ enum err_code where_explain(const struct where *where,
     if (trial != NULL) {
         json_put_i64(args, "trial", *trial);
     }
-    struct err held = { 0 };
-    enum err_code code = where_request(where, "explain", args, out, &held);
-    bool unreachable = code == ERR_TIMEOUT && home_is_shared(where->home);
-    if ((code == ERR_CLOSED || unreachable) && where->connect == NULL) {
-        return coordinator_offline_explain(where->home, sweep, trial, out, err);
-    }
-    return code == ERR_OK ? code : err_set(err, code, "%s", held.msg);
+    return where_call(where, "explain", args, out, err);
 }

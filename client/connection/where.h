@@ -17,6 +17,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 /* Cause of a pause that a person asked for; a sweep that paused itself has another. */
 #define WHERE_CAUSE_PAUSED "paused from the command line"
@@ -34,7 +35,24 @@ struct where {
  * host. */
 enum err_code where_prepare_home(const struct where *where, struct err *err) MUST_USE;
 
-/* An opened place to look at; ERR_NOTFOUND when the home holds no store. */
+/* Carries out a request of core/requests.def. A query reads the home's store, or goes
+ * to the coordinator. Any other request goes to the running coordinator, or else to its
+ * offline handler; ERR_CLOSED if it has none. `out` may be NULL. */
+enum err_code where_call(const struct where *where,
+                         const char *verb,
+                         const json_t *args,
+                         json_t **out,
+                         struct err *err) MUST_USE;
+/* The same with one string argument. */
+enum err_code where_ask(const struct where *where,
+                        const char *verb,
+                        const char *arg,
+                        const char *value,
+                        json_t **out,
+                        struct err *err) MUST_USE;
+
+/* Keeps the store or connection open for several queries. ERR_NOTFOUND when the home
+ * holds no store. */
 struct look;
 enum err_code
 look_open(const struct where *where, struct look **out, struct err *err) MUST_USE;
@@ -66,6 +84,12 @@ enum err_code look_track(struct look *look,
 /* Writes an artifact's or a package's bytes to fd; ERR_CORRUPT when they are others. */
 enum err_code
 look_receive(struct look *look, const char *hash, int fd, struct err *err) MUST_USE;
+/* The same into a file, which is removed after an error. */
+enum err_code look_download(struct look *look,
+                            const char *hash,
+                            const char *path,
+                            mode_t mode,
+                            struct err *err) MUST_USE;
 /* Whether some process holds the place, so that what it shows may change. */
 bool look_is_held(const struct look *look);
 /* NULL is fine. */
@@ -79,8 +103,8 @@ enum err_code where_open_client(const struct where *where,
                                 struct client **out,
                                 struct err *err) MUST_USE;
 
-/* Sends a verb to the process that holds the place, waits for the answer. With a home
- * that nobody holds: ERR_CLOSED. */
+/* As where_call, for callers that need a running coordinator: ERR_CLOSED without one.
+ */
 enum err_code where_request(const struct where *where,
                             const char *verb,
                             const json_t *args,
@@ -129,7 +153,7 @@ enum err_code where_explain(const struct where *where,
                             struct err *err) MUST_USE;
 
 /* ERR_NOTFOUND with a proposal when the home holds no store, ERR_DENIED when it is
- * another user's. */
+ * another user's. With `connect`, there is nothing to check. */
 enum err_code where_check_home(const struct where *where, struct err *err) MUST_USE;
 
 #endif

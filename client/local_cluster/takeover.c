@@ -65,10 +65,8 @@ struct takeover {
 static json_t *list_sweeps(const char *home)
 {
     const struct where where = { .home = home };
-    AUTO_LOOK struct look *look = NULL;
     json_t *sweeps = NULL;
-    bool found = look_open(&where, &look, NULL) == ERR_OK
-                 && look_query(look, "ls", NULL, &sweeps, NULL) == ERR_OK;
+    bool found = where_call(&where, "ls", NULL, &sweeps, NULL) == ERR_OK;
     return found ? sweeps : NULL;
 }
 

@@ -119,13 +119,10 @@ enum err_code inputs_check(const char *text,
 /* NULL if there is none; the caller's next request reports why. */
 static json_t *show_sweep(const struct where *where, const char *ref)
 {
-    AUTO_LOOK struct look *look = NULL;
     json_t *shown = NULL;
     struct err ignored = { 0 };
-    return look_open(where, &look, &ignored) == ERR_OK
-                   && look_ask(look, "show", "ref", ref, &shown, &ignored) == ERR_OK
-               ? shown
-               : NULL;
+    return where_ask(where, "show", "ref", ref, &shown, &ignored) == ERR_OK ? shown
+                                                                            : NULL;
 }
 
 enum err_code

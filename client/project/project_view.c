@@ -3,9 +3,6 @@
  * the coordinator if necessary. */
 #include "client/project/project_view.h"
 
-#include <errno.h>
-#include <fcntl.h>
-
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -42,22 +39,6 @@ static void viewer_fini(struct viewer *viewer)
 
 /* ---- getting a package ---- */
 
-/* Brings a package from a coordinator to the scratch folder. */
-static enum err_code download(struct viewer *viewer,
-                              const struct blob_hash *hash,
-                              char **path_out,
-                              struct err *err)
-{
-    AUTO_FREE char *path = mem_printf("%s/%s.tar", viewer->scratch, hash->hex);
-    AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return err_set_errno(err, errno, "cannot write '%s'", path);
-    }
-    enum err_code code = look_receive(viewer->look, hash->hex, fd, err);
-    *path_out = code == ERR_OK ? mem_take(&path) : NULL;
-    return code;
-}
-
 /* Path of the sweep's package on this machine; mem_free. */
 static enum err_code
 find_package(struct viewer *viewer, const char *ref, char **path_out, struct err *err)
@@ -80,7 +61,8 @@ find_package(struct viewer *viewer, const char *ref, char **path_out, struct err
                        why != NULL ? why : "");
     }
     if (viewer->where->connect != NULL) {
-        return download(viewer, &hash, path_out, err);
+        *path_out = mem_printf("%s/%s.tar", viewer->scratch, hash.hex);
+        return look_download(viewer->look, hash.hex, *path_out, 0600, err);
     }
     AUTO_FREE char *blobs = fsx_path_join(viewer->where->home, BLOB_FOLDER);
     *path_out = blob_path(blobs, &hash);

@@ -213,11 +213,9 @@ enum err_code spec_file_parse(const struct spec_file *file,
 
 static bool sweep_exists(const struct where *where, const char *name)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *shown = NULL;
     struct err ignored = { 0 };
-    return look_open(where, &look, &ignored) == ERR_OK
-           && look_ask(look, "show", "ref", name, &shown, &ignored) == ERR_OK;
+    return where_ask(where, "show", "ref", name, &shown, &ignored) == ERR_OK;
 }
 
 enum err_code spec_file_read_imports(struct spec_file *file,

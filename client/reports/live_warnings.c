@@ -42,12 +42,10 @@ json_t *live_warnings_poll(struct live_warnings *live,
 json_t *
 live_warnings_read(struct live_warnings *live, const char *home, const char *sweep_id)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *warnings = NULL;
     const struct where where = { .home = home };
     struct err err = { 0 };
-    if (look_open(&where, &look, &err) != ERR_OK
-        || look_ask(look, "warnings", "sweep", sweep_id, &warnings, &err) != ERR_OK) {
+    if (where_ask(&where, "warnings", "sweep", sweep_id, &warnings, &err) != ERR_OK) {
         return NULL; /* the final report has them too */
     }
     json_t *texts = json_array();

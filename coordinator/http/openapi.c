@@ -186,9 +186,9 @@ static json_t *field_schema(const char *name)
                                                     : ARG_TEXT);
 }
 
-static void describe_fields(json_t *described, const struct v1_route *route)
+static void
+describe_fields(json_t *described, const struct verb_route *route, const char *fields)
 {
-    const char *fields = v1_fields(route);
     struct str rest = str_from(fields);
     struct str field;
     while (fields != NULL && str_split_next(&rest, ' ', &field)) {
@@ -203,21 +203,21 @@ static void describe_fields(json_t *described, const struct v1_route *route)
     }
 }
 
-static void describe_route(json_t *paths, const struct v1_route *route)
+static void
+describe_route(json_t *paths, const struct verb_route *route, const char *fields)
 {
     AUTO_FREE char *path = mem_printf(V1_PREFIX "%s", route->path);
     json_t *described = operation(route->summary);
     json_t *parameters = json_array();
     json_put(described, "parameters", parameters);
     push_places(parameters, route->path);
-    describe_fields(described, route);
+    describe_fields(described, route, fields);
     json_put(member(paths, path), strcmp(route->method, "GET") == 0 ? "get" : "post",
              described);
 }
 
 json_t *openapi_describe(void)
 {
-    size_t len = 0;
     json_t *page = json_object_with("openapi", "3.0.3");
     json_put_str(member(page, "info"), "title", "winnow");
     json_put_str(member(page, "info"), "version", WINNOW_VERSION);
@@ -225,9 +225,11 @@ json_t *openapi_describe(void)
     for (size_t i = 0; i < EP_NR; i++) {
         describe_endpoint(paths, endpoint_get((enum endpoint_id)i));
     }
-    const struct v1_route *routes = v1_routes(&len);
-    for (size_t i = 0; i < len; i++) {
-        describe_route(paths, &routes[i]);
+    for (enum verb_id id = 0; id < VERB_NR; id++) {
+        const struct verb *verb = verb_get(id);
+        for (const struct verb_route *at = verb->routes; at->path != NULL; at++) {
+            describe_route(paths, at, verb->fields);
+        }
     }
     return page;
 }

@@ -217,14 +217,14 @@ static void answer_v1(struct http_thread *http, struct http_request *request)
         http_thread_answer_err(http, ticket, code, err.msg);
         return;
     }
-    const struct v1_route *route =
+    const struct verb *verb =
         v1_find(method, v1_path(http_request_path(request)), args);
-    ASSERT(route != NULL);
+    ASSERT(verb != NULL);
     http_request_pack(request);
-    if (!v1_gives_list(route)) {
-        http_thread_ask(http, request, route->verb, args); /* the main loop checks it */
-    } else if (authorize(http, request, verb_get(route->verb_id)->action)) {
-        http_thread_list(http, request, route->verb, args);
+    if (!verb->is_streamed) {
+        http_thread_ask(http, request, verb->name, args); /* the main loop checks it */
+    } else if (authorize(http, request, verb->action)) {
+        http_thread_list(http, request, verb->name, args);
     }
 }
 
@@ -264,7 +264,7 @@ static bool v1_has_route(const char *method, const char *path)
 #define MAY_ANYBODY MAY_NR
 
 /* The routes other than MLflow's endpoints, and what they need on the home. Files and
- * verbs also need what their rows of endpoints.def and verbs.def declare. No route
+ * verbs also need what their rows of endpoints.def and requests.def declare. No route
  * accepts OPTIONS, so a preflight request from another site always fails. */
 #define ROUTE(path, handler, action)                                                   \
     {                                                                                  \

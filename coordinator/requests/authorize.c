@@ -20,18 +20,6 @@
 #include "core/step_tags.h"
 #include "store/store.h"
 
-#define VERB(name, handler, action, object) { MAY_##action, VERB_ON_##object },
-static const struct verb VERBS[] = {
-#include "coordinator/requests/verbs.def"
-};
-#undef VERB
-
-const struct verb *verb_get(enum verb_id id)
-{
-    ASSERT((unsigned)id < VERB_NR);
-    return &VERBS[id];
-}
-
 struct home_caller request_caller(const struct request *request)
 {
     return (struct home_caller){ .home = request->c->home,

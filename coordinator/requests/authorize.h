@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* authorize.h – checks that the caller of a verb has the permissions that verbs.def
+/* authorize.h – checks that the caller of a verb has the permissions that requests.def
  * declares. On the loop's thread. The errors are those of policy_check. */
 #ifndef COORDINATOR_REQUESTS_AUTHORIZE_H
 #define COORDINATOR_REQUESTS_AUTHORIZE_H

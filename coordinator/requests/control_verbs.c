@@ -15,6 +15,7 @@
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/origin.h"
 #include "coordinator/requests/request.h"
+#include "coordinator/requests/steer_args.h"
 #include "coordinator/requests/sweep_scope.h"
 #include "store/store.h"
 
@@ -134,14 +135,6 @@ static void check_cause(struct json_reader *r, const char *cause)
     }
 }
 
-/* Which sweep, and why. */
-static void read_target(struct json_reader *r, struct ev_steer *ev)
-{
-    ev->sweep = json_read_str(r, "sweep");
-    json_read_opt_str(r, "cause", &ev->cause);
-    check_cause(r, ev->cause);
-}
-
 /* Steers, unless something was wrong with the arguments. */
 static enum err_code steer_read(const struct request *request,
                                 struct json_reader *r,
@@ -152,22 +145,6 @@ static enum err_code steer_read(const struct request *request,
         requests_steer(request->c, ev, &pending);
     }
     return r->code;
-}
-
-static enum err_code
-steer(const struct request *request, enum steer_verb verb, struct err *err)
-{
-    struct ev_steer ev = { .verb = verb, .cause = "by user" };
-    struct json_reader r = json_reader(request->args, err);
-    read_target(&r, &ev);
-    json_read_opt_bool(&r, "drain", &ev.drain);
-    if (ev.drain && verb != STEER_STOP) {
-        json_reader_fail(&r, ERR_INVALID, "drain: only valid with 'stop'");
-    }
-    if (verb == STEER_RESUME) {
-        check_not_exiting(&r, request->c);
-    }
-    return steer_read(request, &r, &ev);
 }
 
 enum err_code on_drain(const struct request *request, struct err *err)
@@ -189,101 +166,6 @@ enum err_code on_drain(const struct request *request, struct err *err)
     return r.code;
 }
 
-/* "trials": [[first, last], …]; their number. */
-static size_t read_ranges(struct json_reader *r,
-                          struct trial_range ranges[RETRY_RANGES_MAX])
-{
-    const json_t *list = NULL;
-    json_read_opt_array(r, "trials", &list);
-    size_t len = json_array_size(list);
-    if (len > RETRY_RANGES_MAX) {
-        json_reader_fail(r, ERR_TOOBIG, "trials: more than %d ranges",
-                         RETRY_RANGES_MAX);
-        return 0;
-    }
-    for (size_t i = 0; i < len; i++) {
-        const json_t *pair = json_array_get(list, i);
-        const json_t *first = json_array_get(pair, 0);
-        const json_t *last = json_array_get(pair, 1);
-        bool good =
-            json_is_integer(first) && json_is_integer(last)
-            && u32_from_i64(json_integer_value(first), &ranges[i].first) == ERR_OK
-            && u32_from_i64(json_integer_value(last), &ranges[i].last) == ERR_OK;
-        if (!good) {
-            json_reader_fail(r, ERR_INVALID, "trials[%zu]: expected two numbers", i);
-        }
-    }
-    return len;
-}
-
-/* "states": ["failed", …] */
-static unsigned read_states(struct json_reader *r)
-{
-    const json_t *list = NULL;
-    unsigned states = 0;
-    json_read_opt_array(r, "states", &list);
-    for (size_t i = 0; i < json_array_size(list) && r->code == ERR_OK; i++) {
-        const char *text = json_string_value(json_array_get(list, i));
-        enum trial_state state = TRIAL_STATE_NR;
-        r->code = trial_state_parse(text != NULL ? text : "", &state, r->err);
-        states |= r->code == ERR_OK ? 1u << state : 0;
-    }
-    return states;
-}
-
-enum err_code on_retry(const struct request *request, struct err *err)
-{
-    struct trial_range ranges[RETRY_RANGES_MAX];
-    struct ev_steer ev = { .verb = STEER_RETRY,
-                           .cause = "retried by user",
-                           .retry.ranges = ranges };
-    struct json_reader r = json_reader(request->args, err);
-    read_target(&r, &ev);
-    json_read_opt_str(&r, "where", &ev.retry.where);
-    json_read_opt_bool(&r, "dry_run", &ev.retry.dry_run);
-    ev.retry.states = read_states(&r);
-    ev.retry.ranges_len = read_ranges(&r, ranges);
-    return steer_read(request, &r, &ev);
-}
-
-/* "trials": [N, …] */
-static size_t read_numbers(struct json_reader *r, uint32_t numbers[RUNS_MAX])
-{
-    const json_t *list = NULL;
-    json_read_opt_array(r, "trials", &list);
-    size_t len = json_array_size(list);
-    if (len > RUNS_MAX) {
-        json_reader_fail(r, ERR_TOOBIG, "trials: at most %u are allowed", RUNS_MAX);
-        return 0;
-    }
-    for (size_t i = 0; i < len; i++) {
-        const json_t *number = json_array_get(list, i);
-        if (!json_is_integer(number)
-            || u32_from_i64(json_integer_value(number), &numbers[i]) != ERR_OK) {
-            json_reader_fail(r, ERR_INVALID, "trials[%zu]: expected a trial number", i);
-        }
-    }
-    return len;
-}
-
-enum err_code on_confirm(const struct request *request, struct err *err)
-{
-    uint32_t numbers[RUNS_MAX] = { 0 };
-    struct ev_steer ev = { .verb = STEER_CONFIRM,
-                           .cause = "confirmed by user",
-                           .confirm = { .trials = numbers, .best = 5, .runs = 5 } };
-    struct json_reader r = json_reader(request->args, err);
-    read_target(&r, &ev);
-    ev.confirm.trials_len = read_numbers(&r, numbers);
-    json_read_opt_u32(&r, "best", &ev.confirm.best);
-    json_read_opt_u32(&r, "repeats", &ev.confirm.runs);
-    if (ev.confirm.best == 0 || ev.confirm.runs == 0 || ev.confirm.runs >= RUNS_MAX) {
-        json_reader_fail(&r, ERR_INVALID,
-                         "'best' must be at least 1, and 'repeats' from 1 to 31");
-    }
-    return steer_read(request, &r, &ev);
-}
-
 enum err_code on_reproduce(const struct request *request, struct err *err)
 {
     uint8_t random[16];
@@ -301,68 +183,22 @@ enum err_code on_reproduce(const struct request *request, struct err *err)
     return steer_read(request, &r, &ev);
 }
 
-/* {"sweep", "cause"?, "points": […]}; the engine looks at the points. */
-static enum err_code
-on_points(const struct request *request, enum steer_verb verb, struct err *err)
+enum err_code on_steer(const struct request *request, struct err *err)
 {
-    struct ev_steer ev = { .verb = verb, .cause = "by user" };
-    struct json_reader r = json_reader(request->args, err);
-    read_target(&r, &ev);
-    const json_t *points = json_read_array(&r, "points");
-    AUTO_FREE char *text = points != NULL ? json_dump_line(points) : NULL;
-    ev.points = text;
-    ev.points_len = text != NULL ? strlen(text) : 0;
-    return steer_read(request, &r, &ev);
-}
-
-enum err_code on_enqueue(const struct request *request, struct err *err)
-{
-    return on_points(request, STEER_ENQUEUE, err);
-}
-
-enum err_code on_import(const struct request *request, struct err *err)
-{
-    return on_points(request, STEER_IMPORT, err);
-}
-
-enum err_code on_edit(const struct request *request, struct err *err)
-{
-    AUTO_ORIGIN_ARGS struct origin_args held = { .tags = NULL };
-    struct ev_steer ev = { .verb = STEER_EDIT,
-                           .cause = "edited by user",
-                           .edit.source = "sweep.yaml" };
-    struct json_reader r = json_reader(request->args, err);
-    read_target(&r, &ev);
-    ev.edit.text = json_read_str(&r, "text");
-    json_read_opt_str(&r, "source", &ev.edit.source);
-    json_read_opt_str(&r, "mlproject", &ev.edit.mlproject);
-    json_read_opt_u32(&r, "revision", &ev.edit.revision);
-    json_read_opt_bool(&r, "resume", &ev.edit.resume);
-    json_read_opt_bool(&r, "dry_run", &ev.edit.dry_run);
+    AUTO_STEER_ARGS struct steer_args args = { .points = NULL };
+    struct ev_steer *ev = &args.event;
     const struct home_caller caller = request_caller(request);
-    origin_read(&r, &caller, &held, &ev.edit.origin);
-    if (r.code == ERR_OK) {
-        r.code = sweep_size_check(ev.edit.text, ev.edit.mlproject, err);
+    struct json_reader r = json_reader(request->args, err);
+    steer_args_read(&r, request->verb, &caller, &args);
+    check_cause(&r, ev->cause);
+    if (ev->verb == STEER_RESUME) {
+        check_not_exiting(&r, request->c);
     }
-    if (r.code == ERR_OK) {
-        r.code = request_authorize_edit(request, &ev, err);
+    if (ev->verb == STEER_EDIT && r.code == ERR_OK) {
+        r.code = sweep_size_check(ev->edit.text, ev->edit.mlproject, err);
+        r.code = r.code == ERR_OK ? request_authorize_edit(request, ev, err) : r.code;
     }
-    return steer_read(request, &r, &ev);
-}
-
-enum err_code on_pause(const struct request *request, struct err *err)
-{
-    return steer(request, STEER_PAUSE, err);
-}
-
-enum err_code on_resume(const struct request *request, struct err *err)
-{
-    return steer(request, STEER_RESUME, err);
-}
-
-enum err_code on_stop_sweep(const struct request *request, struct err *err)
-{
-    return steer(request, STEER_STOP, err);
+    return steer_read(request, &r, ev);
 }
 
 /* Pools act in the name of the coordinator's user. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* offline.c – steers a home that nobody holds, and asks its engine.
+/* offline.c – the offline handlers of core/requests.def.
  *
  * Owns: store and engine for the length of one call. Knows: that a change is made by
  * the same engine that a coordinator runs, so nothing is decided twice. Does not know:
@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/bits.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
@@ -15,15 +16,35 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/engine/explain/explain.h"
 #include "coordinator/engine/outbox.h"
+#include "coordinator/files/packages.h"
 #include "coordinator/requests/control_audit.h"
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/removals.h"
+#include "coordinator/requests/steer_args.h"
+#include "coordinator/requests/verbs.h"
 #include "coordinator/wiring.h"
 #include "store/access/snapshot.h"
 #include "store/home_place.h"
 #include "store/store.h"
 
 #define REPLY_TOKEN 1
+
+struct offline_request {
+    const char *home;
+    const char *verb;
+    const json_t *args;
+    json_t **out;
+};
+
+/* Not json_parse: a response may be longer than a document from outside. */
+static enum err_code
+respond(const struct offline_request *request, const char *text, struct err *err)
+{
+    *request->out = json_loads(text, JSON_DECODE_ANY, NULL);
+    return *request->out != NULL
+               ? ERR_OK
+               : err_set(err, ERR_INTERNAL, "the response is not valid JSON");
+}
 
 /* `audit` goes into the first transaction, if it has a request. */
 static enum err_code commit_all(struct store *store,
@@ -143,6 +164,43 @@ enum err_code coordinator_offline_steer(const char *home,
     return code;
 }
 
+static enum err_code offline_steer(const struct offline_request *request,
+                                   struct err *err)
+{
+    AUTO_STEER_ARGS struct steer_args args = { .points = NULL };
+    AUTO_FREE char *text = NULL;
+    const struct principal owner = store_owner();
+    const struct home_caller caller = { .home = request->home, .who = &owner };
+    struct json_reader r = json_reader(request->args, err);
+    steer_args_read(&r, request->verb, &caller, &args);
+    enum err_code code = json_reader_end(&r);
+    if (code == ERR_OK) {
+        code = coordinator_offline_steer(request->home, &args.event, &text, err);
+    }
+    return code == ERR_OK ? respond(request, text, err) : code;
+}
+
+static enum err_code offline_gc(const struct offline_request *request, struct err *err)
+{
+    struct store *store = NULL; /* keeps other writers out */
+    bool dry_run = json_flag(request->args, "dry_run");
+    enum err_code code = store_open_for(request->home, dry_run, &store, err);
+    if (code == ERR_OK) {
+        code = package_collect(request->home, dry_run, request->out, err);
+    }
+    store_close(store);
+    return code;
+}
+
+static enum err_code offline_blob(const struct offline_request *request,
+                                  struct err *err)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(ERR_MSG_SIZE);
+    enum err_code code =
+        package_put(request->home, request->args, STR_LIT(""), &text, err);
+    return code == ERR_OK ? respond(request, strbuf_cstr(&text), err) : code;
+}
+
 /* Of a run or logged model that is made: its id and key. */
 static enum err_code name_run(struct store *store, struct track_op *op, struct err *err)
 {
@@ -155,16 +213,14 @@ static enum err_code name_run(struct store *store, struct track_op *op, struct e
     return store_next_run_key(store, &op->run_key, err);
 }
 
-enum err_code coordinator_offline_track(const char *home,
-                                        json_t *args,
-                                        char **json_out,
-                                        struct err *err)
+static enum err_code offline_track(const struct offline_request *request,
+                                   struct err *err)
 {
     struct store *store = NULL;
     struct track_op *op = NULL;
-    enum err_code code = track_op_parse(args, &op, err);
+    enum err_code code = track_op_parse(unconst(request->args), &op, err);
     if (code == ERR_OK) {
-        code = open_existing(home, false, &store, err);
+        code = open_existing(request->home, false, &store, err);
     }
     if (code == ERR_OK) {
         struct store_batch batch = { .ops = &op, .ops_len = 1 };
@@ -177,24 +233,25 @@ enum err_code coordinator_offline_track(const char *home,
     if (code == ERR_OK && op->code != ERR_OK) {
         code = err_set(err, op->code, "%s", op->text);
     } else if (code == ERR_OK) {
-        *json_out = mem_take(&op->text);
+        code = respond(request, op->text, err);
     }
     track_op_destroy(op);
     return code;
 }
 
-enum err_code coordinator_offline_remove(const char *home,
-                                         const json_t *args,
-                                         json_t **out,
-                                         struct err *err)
+static enum err_code offline_remove(const struct offline_request *request,
+                                    struct err *err)
 {
+    if (json_flag(request->args, "dry_run")) { /* the owner has every permission */
+        return respond(request, "{}", err);
+    }
     struct store *store = NULL;
-    struct json_reader r = json_reader(args, err);
+    struct json_reader r = json_reader(request->args, err);
     struct removal *removal = removal_read(&r);
     if (removal == NULL) {
         return r.code;
     }
-    enum err_code code = open_existing(home, false, &store, err);
+    enum err_code code = open_existing(request->home, false, &store, err);
     if (code == ERR_OK) {
         struct store_batch batch = { .removal = removal };
         removal->who = store_owner();
@@ -204,7 +261,7 @@ enum err_code coordinator_offline_remove(const char *home,
     if (code == ERR_OK) {
         AUTO_FREE char *text = removal_print(removal);
         code = removal->code != ERR_OK ? err_set(err, removal->code, "%s", text)
-                                       : json_parse(text, strlen(text), out, err);
+                                       : respond(request, text, err);
     }
     removal_destroy(removal);
     return code;
@@ -256,20 +313,23 @@ static enum err_code explain_sweep(struct store_reader *reader,
     return code;
 }
 
-enum err_code coordinator_offline_explain(const char *home,
-                                          const char *sweep,
-                                          const uint32_t *trial,
-                                          json_t **out,
-                                          struct err *err)
+/* Only reads, so it also works while the home is being written. */
+static enum err_code offline_explain(const struct offline_request *request,
+                                     struct err *err)
 {
+    const char *sweep = json_text(request->args, "sweep");
+    uint32_t number = (uint32_t)json_int(request->args, "trial");
+    const uint32_t *trial =
+        json_object_get(request->args, "trial") != NULL ? &number : NULL;
+    json_t **out = request->out;
     struct store_reader *reader = NULL;
     struct engine *engine = NULL;
     struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT };
-    enum err_code code = store_reader_open(home, &reader, err);
+    enum err_code code = store_reader_open(request->home, &reader, err);
     if (code != ERR_OK) {
         return code;
     }
-    uint32_t at = trial != NULL ? *trial : 0;
+    uint32_t at = number;
     if (trial == NULL && explain_sweep(reader, &options, sweep, out, NULL) == ERR_OK) {
         store_reader_close(reader);
         return ERR_OK;
@@ -287,4 +347,26 @@ enum err_code coordinator_offline_explain(const char *home,
     }
     store_reader_close(reader);
     return code;
+}
+
+static enum err_code (*const HANDLERS[])(const struct offline_request *,
+                                         struct err *) = {
+#define REQUEST(name, handler, offline, ...) offline,
+#include "core/requests.def"
+};
+
+bool coordinator_has_offline(const char *verb)
+{
+    return HANDLERS[verb_id_of(verb)] != NULL;
+}
+
+enum err_code coordinator_offline(const char *home,
+                                  const char *verb,
+                                  const json_t *args,
+                                  json_t **out,
+                                  struct err *err)
+{
+    const struct offline_request request = { home, verb, args, out };
+    ASSERT(coordinator_has_offline(verb));
+    return HANDLERS[verb_id_of(verb)](&request, err);
 }

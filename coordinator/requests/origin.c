@@ -79,3 +79,13 @@ void origin_read(struct json_reader *r,
         read_tags(r, tags, held, out);
     }
 }
+
+void origin_write(const struct origin *origin, json_t *args)
+{
+    json_t *tags = json_object();
+    for (size_t i = 0; i < origin->tags_len; i++) {
+        json_put_str(tags, origin->tags[i].name, origin->tags[i].value);
+    }
+    json_put(args, "tags", tags);
+    json_put_optional(args, "project", origin->package);
+}

@@ -22,4 +22,7 @@ void origin_read(struct json_reader *r,
                  struct origin_args *held,
                  struct origin *out);
 
+/* Puts "project" and "tags" into the arguments of a request. */
+void origin_write(const struct origin *origin, json_t *args);
+
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* request.h – one request of a client, as the handlers of verbs.def receive it. */
+/* request.h – one request of a client, as the handlers of requests.def receive it. */
 #ifndef COORDINATOR_REQUESTS_REQUEST_H
 #define COORDINATOR_REQUESTS_REQUEST_H
 
@@ -27,10 +27,9 @@ struct request {
 
 /* A handler replies, now or later. On an error it has done nothing, and its caller
  * replies. */
-#define VERB(name, handler, action, object)                                            \
+#define REQUEST(name, handler, ...)                                                    \
     enum err_code handler(const struct request *request, struct err *err) MUST_USE;
-#include "coordinator/requests/verbs.def"
-#undef VERB
+#include "core/requests.def"
 
 /* Replies now. */
 void request_reply(const struct request *request, const json_t *value);

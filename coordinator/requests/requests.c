@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* requests.c – the verbs of clients.
  *
- * Dispatches the rows of verbs.def, and answers those that do not need the engine (see
- * control_verbs.c). Queries go to the store unread. Does not know: sockets.
+ * Dispatches the rows of requests.def, and answers those that do not need the engine
+ * (see control_verbs.c). Queries go to the store unread. Does not know: sockets.
  *
  * Every error names the verb's argument; nothing happens on an error. */
 #include "coordinator/requests/requests.h"
@@ -251,31 +251,10 @@ enum err_code on_blob(const struct request *request, struct err *err)
     return ERR_OK;
 }
 
-#define VERB(name, ...) #name,
-static const char *const VERB_NAMES[] = {
-#include "coordinator/requests/verbs.def"
-};
-#undef VERB
-#define VERB(name, handler, ...) handler,
 static const verb_fn VERB_FNS[] = {
-#include "coordinator/requests/verbs.def"
+#define REQUEST(name, handler, ...) handler,
+#include "core/requests.def"
 };
-#undef VERB
-
-static enum err_code verb_find(const char *verb, enum verb_id *id_out, struct err *err)
-{
-    for (size_t i = 0; i < ARRAY_LEN(VERB_NAMES); i++) {
-        if (strcmp(VERB_NAMES[i], verb) == 0) {
-            *id_out = (enum verb_id)i;
-            return ERR_OK;
-        }
-    }
-    const char *near = str_nearest(str_from(verb), VERB_NAMES, ARRAY_LEN(VERB_NAMES));
-    return near == NULL
-               ? err_set(err, ERR_UNSUPPORTED, "unknown verb '%.64s'", verb)
-               : err_set(err, ERR_UNSUPPORTED,
-                         "unknown verb '%.64s', did you mean '%s'?", verb, near);
-}
 
 static enum err_code request_run(struct request *request, struct err *err)
 {

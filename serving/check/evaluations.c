@@ -146,10 +146,8 @@ static enum err_code read_run(const struct where *where,
                               struct metrics *out,
                               struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *shown = NULL;
-    if (look_open(where, &look, err) != ERR_OK
-        || look_ask(look, "show", "ref", run, &shown, err) != ERR_OK) {
+    if (where_ask(where, "show", "ref", run, &shown, err) != ERR_OK) {
         return err->code;
     }
     const json_t *metrics = json_object_get(shown, "metrics");

@@ -16,7 +16,6 @@
 #include "base/sys/memory_file.h"
 #include "base/text.h"
 #include "client/connection/upload.h"
-#include "coordinator/files/artifact_files.h"
 #include "coordinator/files/packages.h"
 #include "package/scan.h"
 #include "serving/model/mlmodel.h"
@@ -187,33 +186,6 @@ enum err_code model_files_find(const char *path,
 
 /* ---- into the home ---- */
 
-/* Writes the bytes to the home's artifact directory, in chunks as a coordinator
- * does. */
-static enum err_code
-store_in_home(const char *home, const struct upload_file *file, struct err *err)
-{
-    struct blob_part *part = NULL;
-    AUTO_FREE char *chunk = mem_alloc(PACKAGE_PIECE_MAX);
-    AUTO_FREE char *dir = artifact_files_dir(home);
-    enum err_code code = artifact_files_fit(home, file->size, err);
-    if (code != ERR_OK || artifact_files_have(home, &file->hash)) {
-        return code;
-    }
-    code = blob_part_open(dir, &file->hash, file->size, &part, err);
-    while (code == ERR_OK && blob_part_have(part) < file->size) {
-        uint64_t at = blob_part_have(part);
-        ssize_t n = pread(file->fd, chunk, PACKAGE_PIECE_MAX, (off_t)at);
-        code = n > 0 ? blob_part_write(part, at, chunk, (size_t)n, err)
-                     : err_set(err, ERR_IO,
-                               "the file was truncated while it was being copied");
-    }
-    if (code == ERR_OK) {
-        code = blob_part_finish(part, err);
-    }
-    blob_part_close(part);
-    return code == ERR_EXISTS ? ERR_OK : code;
-}
-
 /* An open file; -1 with errno. */
 static int open_file(const struct model_file *file)
 {
@@ -254,11 +226,7 @@ enum err_code model_file_store(const struct where *where,
                    ? where_track(where, EP_ARTIFACT_KEEP, request, &response, err)
                    : code;
     }
-    if (code != ERR_OK) {
-        return code;
-    }
-    return where->connect != NULL ? upload_file(where, ARTIFACT_PUT_VERB, &bytes, err)
-                                  : store_in_home(where->home, &bytes, err);
+    return code == ERR_OK ? upload_file(where, ARTIFACT_PUT_VERB, &bytes, err) : code;
 }
 
 /* Names of logged models allow less than those of registered ones. */

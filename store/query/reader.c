@@ -9,7 +9,6 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/migrated_copy.h"
-#include "store/query/browse/browse.h"
 #include "store/query/browse/browse_cache.h"
 #include "store/query/cache.h"
 #include "store/query/logged/members.h"
@@ -19,45 +18,9 @@ static const struct verb {
     const char *name;
     query_fn fn;
 } verbs[] = {
-    { "ls", query_ls },
-    { "show", query_show },
-    { "revisions", query_revisions },
-    { "trials", query_trials },
-    { "best", query_best },
-    { "runs", query_runs },
-    { "descendants", query_descendants },
-    { "lineage", query_lineage },
-    { "metrics", query_metrics },
-    { "log", query_log },
-    { "logs", query_logs },
-    { "artifacts", query_artifacts },
-    { "progress", query_progress },
-    { "summary", query_summary },
-    { "subject", query_subject },
-    { "resolve", query_resolve },
-    { "history", query_history },
-    { "events", query_events },
-    { "search", query_search },
-    { "names", query_names },
-    { "experiments", query_experiments },
-    { "tree", query_tree },
-    { "groups", query_groups },
-    { "keys", query_keys },
-    { "bulk_plan", query_bulk_plan },
-    { "columns", query_columns },
-    { "curves", query_curves },
-    { "timeline", query_timeline },
-    { "order", query_order },
-    { "rows", query_rows },
-    { "outputs", query_outputs },
-    { "search_trials", query_search_trials },
-    { "deleted", query_deleted },
-    { "importance", query_importance },
-    { "results", query_results },
-    { "effects", query_effects },
-    { "failures", query_failures },
-    { "findings", query_findings },
-    { "warnings", query_warnings },
+#define INTERNAL_QUERY(name) { #name, query_##name },
+#define QUERY(name, ...)     INTERNAL_QUERY(name)
+#include "core/requests.def"
 };
 
 static const char reader_pragmas[] = "PRAGMA query_only = 1;"

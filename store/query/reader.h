@@ -92,40 +92,10 @@ struct stmt *trials_of(struct store_reader *reader,
 
 typedef json_t *(*query_fn)(struct store_reader *reader, struct json_reader *args);
 
-json_t *query_artifacts(struct store_reader *reader, struct json_reader *args);
-json_t *query_best(struct store_reader *reader, struct json_reader *args);
-json_t *query_columns(struct store_reader *reader, struct json_reader *args);
-json_t *query_curves(struct store_reader *reader, struct json_reader *args);
-json_t *query_deleted(struct store_reader *reader, struct json_reader *args);
-json_t *query_descendants(struct store_reader *reader, struct json_reader *args);
-json_t *query_effects(struct store_reader *reader, struct json_reader *args);
-json_t *query_events(struct store_reader *reader, struct json_reader *args);
-json_t *query_failures(struct store_reader *reader, struct json_reader *args);
-json_t *query_findings(struct store_reader *reader, struct json_reader *args);
-json_t *query_history(struct store_reader *reader, struct json_reader *args);
-json_t *query_results(struct store_reader *reader, struct json_reader *args);
-json_t *query_importance(struct store_reader *reader, struct json_reader *args);
-json_t *query_lineage(struct store_reader *reader, struct json_reader *args);
-json_t *query_log(struct store_reader *reader, struct json_reader *args);
-json_t *query_logs(struct store_reader *reader, struct json_reader *args);
-json_t *query_ls(struct store_reader *reader, struct json_reader *args);
-json_t *query_metrics(struct store_reader *reader, struct json_reader *args);
-json_t *query_names(struct store_reader *reader, struct json_reader *args);
-json_t *query_order(struct store_reader *reader, struct json_reader *args);
-json_t *query_outputs(struct store_reader *reader, struct json_reader *args);
-json_t *query_progress(struct store_reader *reader, struct json_reader *args);
-json_t *query_resolve(struct store_reader *reader, struct json_reader *args);
-json_t *query_revisions(struct store_reader *reader, struct json_reader *args);
-json_t *query_rows(struct store_reader *reader, struct json_reader *args);
-json_t *query_runs(struct store_reader *reader, struct json_reader *args);
-json_t *query_search(struct store_reader *reader, struct json_reader *args);
-json_t *query_search_trials(struct store_reader *reader, struct json_reader *args);
-json_t *query_show(struct store_reader *reader, struct json_reader *args);
-json_t *query_subject(struct store_reader *reader, struct json_reader *args);
-json_t *query_summary(struct store_reader *reader, struct json_reader *args);
-json_t *query_timeline(struct store_reader *reader, struct json_reader *args);
-json_t *query_trials(struct store_reader *reader, struct json_reader *args);
-json_t *query_warnings(struct store_reader *reader, struct json_reader *args);
+#define INTERNAL_QUERY(name)                                                           \
+    json_t *query_##name(struct store_reader *reader, struct json_reader *args);
+#define QUERY(name, ...) INTERNAL_QUERY(name)
+#include "core/requests.def"
 
 /* Of an answer that is this array: rows so far need not stay in memory. */
 void reader_spill(struct store_reader *reader, json_t *rows);

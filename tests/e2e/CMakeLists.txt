@@ -25,6 +25,12 @@ foreach(feature ${features})
   endif()
 endforeach()
 
+add_executable(send_request teams/send_request.c)
+target_link_libraries(send_request PRIVATE client)
+target_link_options(send_request PRIVATE ${WINNOW_FAST_LINKER})
+set_property(TEST teams_transports APPEND PROPERTY
+  ENVIRONMENT "SEND_REQUEST=$<TARGET_FILE:send_request>")
+
 label_tests(no_sanitizers monitoring_image monitoring_retraining pools_pool_programs
   pools_pool_slurm pools_pool_ssh programs_convert programs_frameworks programs_options
   search_import_optuna serving_differential storage_bucket_profiles t1000_help t1001_docs

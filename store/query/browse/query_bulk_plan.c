@@ -5,7 +5,7 @@
  * Ancestors come first, and a run that one of them takes along gets no request. The
  * store then records one deletion for a whole subtree, whatever the order of the ids.
  */
-#include "store/query/browse/browse.h"
+#include "store/query/reader.h"
 
 #include <string.h>
 

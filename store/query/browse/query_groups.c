@@ -5,7 +5,7 @@
  * Parameters that are equal numbers form one group, named by its first run. Statistics
  * are computed only for the groups on the page, and for a metric that decides the
  * order. */
-#include "store/query/browse/browse.h"
+#include "store/query/reader.h"
 
 #include <math.h>
 #include <stdlib.h>

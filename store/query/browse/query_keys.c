@@ -6,7 +6,7 @@
  * then supply the names that the sample lacks, and settle whether a parameter varies,
  * so both are exact. If that takes long because most entries belong to other runs, the
  * sample is extended to all runs instead. */
-#include "store/query/browse/browse.h"
+#include "store/query/reader.h"
 
 #include <stdlib.h>
 #include <string.h>

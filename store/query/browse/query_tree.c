@@ -3,7 +3,7 @@
  * match at any depth, with their number. */
 #include "base/text.h"
 #include "core/tracking/param_match.h"
-#include "store/query/browse/browse.h"
+#include "store/query/reader.h"
 
 #include <math.h>
 #include <string.h>

@@ -279,7 +279,7 @@ VERBS = {
                   run_ids=["{parent}"])],
     **{verb: case(READ, **S) for verb in """explain revisions trials best logs outputs progress
        summary search_trials order columns importance failures findings curves
-       timeline""".split()},
+       timeline subject warnings""".split()},
     **{verb: case(READ, ref="{sweep}") for verb in ("show", "resolve", "history")},
     **{verb: case(READ, run="{trial}") for verb in ("descendants", "lineage", "metrics", "log",
                                                     "artifacts")},

@@ -11,14 +11,13 @@ from lab import main, repo
 
 # (the file that is compiled, the file with the table, a row, that row without a declaration)
 ROWS = [
-    ("coordinator/requests/authorize.c", "coordinator/requests/verbs.def",
-     r"(VERB\(ping, on_ping), \w+, \w+\)", r"\1)"),
+    ("coordinator/requests/verbs.c", "core/requests.def",
+     r"(REQUEST\(ping, on_ping, NULL,) \w+, \w+,", r"\1"),
+    ("coordinator/requests/verbs.c", "core/requests.def", r"(QUERY\(ls,) \w+,", r"\1"),
     ("core/tracking/endpoint_table.c", "core/tracking/endpoints.def",
      r"(ENDPOINT\(RUN_CREATE,[^(]*)MAY\(\w+, \w+\),", r"\1"),
     ("coordinator/http/routes.c", "coordinator/http/routes.c",
      r'(ROUTE\("/metrics", \w+), \w+\)', r"\1)"),
-    ("coordinator/http/v1.c", "coordinator/http/v1.c",
-     r'(ROUTE\("GET", "ping"), ping,', r"\1, undeclared,"),
 ]
 
 

@@ -11,6 +11,7 @@ import shutil
 import urllib.parse
 
 from lab import DEADLINE_S, equal, grid, main, repo, wait_for
+from request_table import ROUTES, ROWS
 from team_clients import OK, Zmq
 
 MLFLOW = "/api/2.0/mlflow/"
@@ -172,7 +173,7 @@ def mlflow_reads(objects):
                                                       "path": "file"}
 
 
-V1_ROUTES = re.findall(r'ROUTE\("GET", "([^"]+)", (\w+)', source("coordinator", "http", "v1.c"))
+V1_ROUTES = [(path, verb) for method, path, verb in ROUTES if method == "GET"]
 
 
 def references(objects):
@@ -217,6 +218,7 @@ def unrouted_queries(objects):
     return {
         "descendants": each("run"), "search_trials": each("sweep"), "resolve": each("ref"),
         "logs": each("sweep"), "outputs": each("sweep"), "deleted": [{}],
+        "subject": each("sweep"), "warnings": each("sweep"),
         "search": [{}, {"filter": "metrics.loss > 0", "max_results": 2}, *each("below")],
         "names": [{}, {"among": "secret_param, secret_metric, loss"}, *each("of")],
         "artifacts": each("run") + [{"run": one["logged"]} for one in objects],
@@ -271,8 +273,7 @@ def test_two_homes_that_differ_in_hidden_objects_look_alike(lab):
             equal(denied, absent, f"{verb} {args}")
         assert any(absent.kind == OK for _, absent, _ in outcomes), (verb, outcomes)
         assert any(hers != denied for hers, _, denied in outcomes), verb
-    queries = set(re.findall(r"VERB\((\w+), on_query, READ",
-                             source("coordinator", "requests", "verbs.def")))
+    queries = {row.name for row in ROWS if row.is_query}
     assert len(queries) > 25, queries
     equal(queries - {verb for _, verb in V1_ROUTES} - set(unrouted), set(),
           "queries that this test does not send")

@@ -15,6 +15,7 @@ import re
 import sqlite3
 
 import matrix_cases as cases
+import request_table
 from lab import equal, main, repo, wait_for
 from team_clients import (DENIED, MISSING, OK, UNAUTHENTICATED, Http, Outcome, Team, Zmq,
                           wire_kind)
@@ -305,8 +306,8 @@ def operations(world):
     """(name, case, whether it writes, ways) for everything that the program serves."""
     endpoints = table("core/tracking/endpoints.def",
                       r'^ENDPOINT\((\w+), (\w+),\s+"([^"]*)",\s+(\w+),')
-    verbs = table("coordinator/requests/verbs.def", r"^VERB\((\w+),")
-    v1 = table("coordinator/http/v1.c", r'^\s+ROUTE\("(\w+)", "([^"]*)", (\w+),')
+    verbs = [row.name for row in request_table.ROWS]
+    v1 = request_table.ROUTES
     routes = (table("coordinator/http/routes.c", r"^\s+ROUTES?\(([^,]*),")
               + table("coordinator/http/file_links.c", r'"(?:GET|POST)",\s+"([^"]*)"'))
     equal({row[0] for row in endpoints} ^ set(cases.ENDPOINTS), set(), "endpoints without a case")
