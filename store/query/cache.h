@@ -37,7 +37,4 @@ bool cache_search(struct store_reader *reader,
                   const struct search *search,
                   json_t *numbers);
 
-/* A comparison operator applied to two numbers; false if either is NaN. */
-bool filter_compare_numbers(enum filter_op op, double a, double b);
-
 #endif

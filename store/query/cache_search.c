@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "core/states.h"
-#include "core/tracking/param_match.h"
+#include "core/tracking/filter_match.h"
 #include "store/query/cache.h"
 #include "store/query/logged/members.h"
 
@@ -125,60 +125,15 @@ static bool see(struct store_reader *reader,
 
 /* ---- filter ---- */
 
-bool filter_compare_numbers(enum filter_op op, double a, double b)
-{
-    return op == FILTER_EQ   ? a == b
-           : op == FILTER_NE ? a < b || a > b
-           : op == FILTER_GT ? a > b
-           : op == FILTER_GE ? a >= b
-           : op == FILTER_LT ? a < b
-                             : a <= b;
-}
-
-static double number_of(const char *text)
-{
-    double number = (double)NAN;
-    IGNORE_ERR(num_parse_f64_ext(str_from(text), &number), "then it is none");
-    return number;
-}
-
-static bool
-is_listed(const struct filter_clause *clause, enum value_kind kind, const char *text)
-{
-    for (size_t i = 0; i < clause->list.len; i++) {
-        if (param_matches(kind, text, clause->list.ptr[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool
-text_fits(const struct filter_clause *clause, const struct sight *sight, size_t i)
-{
-    const char *text = sight->texts[i];
-    enum value_kind kind = sight->choices != NULL ? sight->choices[i].kind : VALUE_STR;
-    if (clause->op == FILTER_IN || clause->op == FILTER_NOT_IN) {
-        return is_listed(clause, kind, text) == (clause->op == FILTER_IN);
-    }
-    return clause->text == NULL
-               ? filter_compare_numbers(clause->op, number_of(text), clause->number)
-               : param_matches(kind, text, clause->text) == (clause->op == FILTER_EQ);
-}
-
 /* Whether the columns suffice for the search. A NaN result is not a missing one. */
 static bool is_known(const struct filter_clause *clause, const struct sight *sight)
 {
-    bool texts = sight->texts != NULL;
-    bool number = clause->op <= FILTER_LE && clause->text == NULL;
-    bool equal = clause->op == FILTER_EQ || clause->op == FILTER_NE;
     bool nan =
         clause->op == FILTER_NE
         && (clause->key.field == FIELD_VALUE || clause->key.entity == FILTER_METRIC);
-    return number ? !nan
-                  : texts
-                        && ((equal && clause->text != NULL) || clause->op == FILTER_IN
-                            || clause->op == FILTER_NOT_IN);
+    return filter_is_numeric(clause)
+               ? !nan
+               : sight->texts != NULL && filter_is_text_equality(clause);
 }
 
 static bool filter_rows(struct store_reader *reader,
@@ -192,19 +147,28 @@ static bool filter_rows(struct store_reader *reader,
     }
     AUTO_FREE bool *fits = mem_alloc_array(sight.texts_len + 1, sizeof *fits);
     for (size_t i = 0; i < sight.texts_len; i++) {
-        fits[i] = text_fits(clause, &sight, i);
+        enum value_kind kind =
+            sight.choices != NULL ? sight.choices[i].kind : VALUE_STR;
+        fits[i] = filter_matches_text(clause, kind, sight.texts[i]);
     }
     for (size_t i = 0; i < columns->rows; i++) {
         double value = sight.values[i];
         keep[i] = keep[i] && !isnan(value)
                   && (sight.texts != NULL
                           ? (size_t)value < sight.texts_len && fits[(size_t)value]
-                          : filter_compare_numbers(clause->op, value, clause->number));
+                          : filter_matches_number(clause, value));
     }
     return true;
 }
 
 /* ---- order ---- */
+
+static double number_of(const char *text)
+{
+    double number = (double)NAN;
+    IGNORE_ERR(num_parse_f64_ext(str_from(text), &number), "then it is none");
+    return number;
+}
 
 /* Texts become their places in the order: by size if all are numbers. */
 static void rank_texts(const struct sight *sight, size_t rows)

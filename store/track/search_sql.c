@@ -20,7 +20,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "core/states.h"
-#include "core/tracking/param_match.h"
+#include "core/tracking/filter_match.h"
 #include "store/track/nesting.h"
 #include "store/track/track.h"
 
@@ -213,10 +213,7 @@ void search_add_comparison(struct sql *sql, const struct filter_clause *clause)
 /* The clause tests a parameter for equality with strings. */
 static bool is_param_match(const struct filter_clause *clause)
 {
-    bool is_list = clause->op == FILTER_IN || clause->op == FILTER_NOT_IN;
-    bool is_equality = clause->op == FILTER_EQ || clause->op == FILTER_NE;
-    return clause->key.entity == FILTER_PARAM
-           && (is_list || (is_equality && clause->text != NULL));
+    return clause->key.entity == FILTER_PARAM && filter_is_text_equality(clause);
 }
 
 /* Such a clause, for the row `x` of params. */
@@ -249,7 +246,7 @@ static void add_param_range(struct sql *sql, const char *text)
 void search_add_entry_clause(struct sql *sql, const struct filter_clause *clause)
 {
     enum filter_entity entity = clause->key.entity;
-    bool number = clause->text == NULL && clause->op <= FILTER_LE;
+    bool number = filter_is_numeric(clause);
     if (clause->op == FILTER_IS_NULL || clause->op == FILTER_IS_NOT_NULL) {
         return;
     }
@@ -499,8 +496,7 @@ void search_add_clause(struct db *db,
         sql_add_i64(sql, search_name(db, key->name));
         sql_add(sql, ")");
     } else if (!add_parent(db, sql, clause)) {
-        bool as_number =
-            key->name != NULL && clause->text == NULL && clause->op <= FILTER_LE;
+        bool as_number = key->name != NULL && filter_is_numeric(clause);
         sql_add(sql, as_number ? "text_number(" : "(");
         search_add_value(db, sql, key);
         sql_add(sql, ")");

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* track_match.c – see track_match.h.
- * Owns what the operators of a filter mean for a text or a number. Knows which
- * statement has a thing's tags. Does not know how anything is shown. */
+ * Knows which statement has a thing's tags. Does not know how anything is shown. */
 #include "store/track/track_match.h"
 
 #include <stdlib.h>
@@ -10,7 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/owned.h"
-#include "base/text.h"
+#include "core/tracking/filter_match.h"
 
 /* Models that hold prompts are left out unless a filter names this tag. */
 #define PROMPT_TAG "mlflow.prompt.is_prompt"
@@ -78,92 +77,20 @@ static struct match_value value_of(const struct matches *matches,
     return (struct match_value){ .missing = true };
 }
 
-/* ---- operators ---- */
-
-static char folded(char c, bool fold)
+static bool is_prompt_tag(const struct filter_key *key)
 {
-    return fold && c >= 'A' && c <= 'Z' ? (char)(c + 'a' - 'A') : c;
-}
-
-/* `%` stands for any characters, `_` for one. Goes back to the last `%` only, which is
- * enough, so no pattern is slow. */
-static bool is_like(const char *text, const char *pattern, bool fold)
-{
-    const char *star = NULL;
-    const char *from = text;
-    while (*text != '\0') {
-        if (*pattern == '%') {
-            star = ++pattern;
-            from = text;
-        } else if (*pattern == '_' || folded(*pattern, fold) == folded(*text, fold)) {
-            pattern++;
-            text++;
-        } else if (star != NULL) {
-            pattern = star;
-            text = ++from;
-        } else {
-            return false;
-        }
-    }
-    while (*pattern == '%') {
-        pattern++;
-    }
-    return *pattern == '\0';
-}
-
-static bool is_in(const struct filter_clause *clause, const char *text)
-{
-    return text_is_one_of(text, (const char *const *)clause->list.ptr,
-                          clause->list.len);
-}
-
-static bool compares(enum filter_op op, double order)
-{
-    switch (op) {
-    case FILTER_EQ:
-        return order >= 0 && order <= 0;
-    case FILTER_NE:
-        return order < 0 || order > 0;
-    case FILTER_GT:
-        return order > 0;
-    case FILTER_GE:
-        return order >= 0;
-    case FILTER_LT:
-        return order < 0;
-    case FILTER_LE:
-        return order <= 0;
-    case FILTER_LIKE:
-    case FILTER_ILIKE:
-    case FILTER_IN:
-    case FILTER_NOT_IN:
-    case FILTER_IS_NULL:
-    case FILTER_IS_NOT_NULL:
-    case FILTER_OP_NR:
-        break;
-    }
-    return false;
+    return key->entity == FILTER_TAG && strcmp(key->name, PROMPT_TAG) == 0;
 }
 
 static bool holds(const struct filter_clause *clause, const struct match_value *value)
 {
-    if (clause->op == FILTER_IS_NULL || clause->op == FILTER_IS_NOT_NULL) {
-        return value->missing == (clause->op == FILTER_IS_NULL);
+    if (value->missing) {
+        /* Clients use `!=` to ask for models that are not prompts. */
+        return filter_matches_missing(clause)
+               || (clause->op == FILTER_NE && is_prompt_tag(&clause->key));
     }
-    if (value->missing) { /* clients ask so for models that are no prompts */
-        return clause->op == FILTER_NE && clause->key.entity == FILTER_TAG
-               && strcmp(clause->key.name, PROMPT_TAG) == 0;
-    }
-    if (value->text == NULL) {
-        return compares(clause->op, value->number - clause->number);
-    }
-    if (clause->op == FILTER_IN || clause->op == FILTER_NOT_IN) {
-        return is_in(clause, value->text) == (clause->op == FILTER_IN);
-    }
-    const char *wanted = clause->text != NULL ? clause->text : "";
-    if (clause->op == FILTER_LIKE || clause->op == FILTER_ILIKE) {
-        return is_like(value->text, wanted, clause->op == FILTER_ILIKE);
-    }
-    return compares(clause->op, strcmp(value->text, wanted));
+    return value->text != NULL ? filter_matches_text(clause, VALUE_STR, value->text)
+                               : filter_matches_number(clause, value->number);
 }
 
 /* ---- the request ---- */
@@ -196,8 +123,7 @@ void match_begin(struct matches *matches,
 static bool names_prompts(const struct filter *filter)
 {
     for (size_t i = 0; i < filter->clauses.len; i++) {
-        const struct filter_key *key = &filter->clauses.ptr[i].key;
-        if (key->entity == FILTER_TAG && strcmp(key->name, PROMPT_TAG) == 0) {
+        if (is_prompt_tag(&filter->clauses.ptr[i].key)) {
             return true;
         }
     }

@@ -2,8 +2,8 @@
 /* query_tree.c – the `tree` query: a page of one level of runs, or of the runs that
  * match at any depth, with their number. */
 #include "base/text.h"
-#include "core/tracking/param_match.h"
 #include "store/query/reader.h"
+#include "core/tracking/filter_match.h"
 
 #include <math.h>
 #include <string.h>

@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/text.h"
 #include "core/states.h"
+#include "core/tracking/filter_match.h"
 #include "store/query/cache.h"
 #include "store/query/logged/best_params.h"
 #include "store/track/search.h"
@@ -56,7 +57,7 @@ static const struct logged_column *column_of(struct subject *subject,
 
 /* ---- filter ---- */
 
-/* The values that a clause lists. */
+/* The values that a clause lists, parsed once in the same way as the cells. */
 struct listed_values {
     bool *labels; /* indexed like the label of a cell in the searched column */
     struct logged_column given;
@@ -101,14 +102,11 @@ static bool cell_matches(const struct filter_clause *clause,
                          const struct listed_values *listed,
                          const struct logged_cell *cell)
 {
-    bool present = cell->label != 0 || !isnan(cell->number);
-    if (!present || clause->op == FILTER_IS_NULL || clause->op == FILTER_IS_NOT_NULL) {
-        return present != (clause->op == FILTER_IS_NULL);
+    if (cell->label == 0 && isnan(cell->number)) {
+        return filter_matches_missing(clause);
     }
-    if (clause->op <= FILTER_LE && clause->text == NULL) {
-        return cell->label != 0
-                   ? clause->op == FILTER_NE
-                   : filter_compare_numbers(clause->op, cell->number, clause->number);
+    if (!filter_is_text_equality(clause)) {
+        return filter_matches_number(clause, cell->number);
     }
     return is_listed(listed, cell)
            == (clause->op == FILTER_EQ || clause->op == FILTER_IN);
@@ -151,9 +149,7 @@ static void
 apply_clause(struct subject *subject, const struct filter_clause *clause, bool *keep)
 {
     const struct filter_key *key = &clause->key;
-    bool by_spelling =
-        clause->op == FILTER_LIKE || clause->op == FILTER_ILIKE
-        || (clause->text != NULL && clause->op != FILTER_EQ && clause->op != FILTER_NE);
+    bool by_spelling = clause->text != NULL && !filter_is_text_equality(clause);
     if (by_spelling && is_in_columns(key)) {
         db_fail(&subject->reader->db, ERR_INVALID,
                 "filter: compare the state of these runs with =, != or IN");
