@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "core/vocabulary.h"
 
 /* These may also end a longer word, as in "mlogloss". */
 static const char *const low_endings[] = {
@@ -32,16 +33,10 @@ static const char *const reversing_words[] = { "negative",    "minus",    "drop"
                                                "reduction",   "decrease", "gap",
                                                "delta",       "diff",     "change",
                                                "improvement", NULL };
-static const char *const counter_words[] = {
-    "epoch",     "epochs",  "step",   "steps",   "iter",     "iteration", "iterations",
-    "timestamp", "runtime", "second", "seconds", "duration", "lr",        "learning",
-    "pid",       "done",    "norm",   "samples", NULL
-};
-static const char *const training_words[] = { "train", "training", "batch", "running",
-                                              NULL };
-static const char *const validation_words[] = { "val",  "valid", "validation",
-                                                "eval", "dev",   "holdout",
-                                                "cv",   "oob",   NULL };
+static const char *const bookkeeping_words[] = { "timestamp", "runtime",  "second",
+                                                 "seconds",   "duration", "lr",
+                                                 "learning",  "pid",      "done",
+                                                 "norm",      "samples",  NULL };
 static const char *const objective_names[] = { "value", "objective",
                                                "objective_value" };
 
@@ -89,22 +84,47 @@ static bool is_of_one_fold(struct str name)
     return ascii_is_digit(str_at(rest, str_at(rest, 0) == '_' ? 1 : 0));
 }
 
+struct name_words {
+    bool phases[DATA_PHASE_NR];
+    bool step;
+};
+
+static struct name_words classify_words(struct str name)
+{
+    struct name_words found = { .step = false };
+    for (size_t at = 0; at < name.len; at++) {
+        size_t begin = at;
+        while (ascii_is_letter(str_at(name, at))) {
+            at++;
+        }
+        struct str word = str_sub(name, begin, at - begin);
+        found.phases[word_phase(word)] = true;
+        found.step |= metric_is_step(word_singular(word));
+    }
+    /* These imply a split only as part of a name. */
+    found.phases[DATA_PHASE_TRAIN] |=
+        has_part(name, "batch", true) || has_part(name, "running", true);
+    found.phases[DATA_PHASE_VALIDATION] |= has_part(name, "oob", true);
+    return found;
+}
+
 enum metric_role metric_role_of(struct str name)
 {
+    const struct name_words words = classify_words(name);
     bool known = false;
     (void)metric_is_max(name, &known);
     if (str_starts(name, STR_LIT("system/")) || is_of_one_fold(name)
         || has_any(name, derived_words, true)
-        || (!known && has_any(name, counter_words, true))) {
+        || (!known && (words.step || has_any(name, bookkeeping_words, true)))) {
         return METRIC_ROLE_AUXILIARY;
     }
     if (str_is_one_of(name, objective_names, ARRAY_LEN(objective_names))) {
         return METRIC_ROLE_OBJECTIVE;
     }
-    return has_any(name, training_words, true)     ? METRIC_ROLE_TRAINING
-           : has_any(name, validation_words, true) ? METRIC_ROLE_VALIDATION
-           : has_part(name, "test", true)          ? METRIC_ROLE_TEST
-           : str_eq_nocase_c(name, "loss")         ? METRIC_ROLE_LOSS
-           : known                                 ? METRIC_ROLE_RESULT
-                                                   : METRIC_ROLE_UNKNOWN;
+    return words.phases[DATA_PHASE_TRAIN]        ? METRIC_ROLE_TRAINING
+           : words.phases[DATA_PHASE_VALIDATION] ? METRIC_ROLE_VALIDATION
+           : words.phases[DATA_PHASE_TEST]       ? METRIC_ROLE_TEST
+           : str_eq_nocase_c(name, "loss")       ? METRIC_ROLE_LOSS
+           : known                               ? METRIC_ROLE_RESULT
+                                                 : METRIC_ROLE_UNKNOWN;
 }

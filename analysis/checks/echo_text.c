@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "core/vocabulary.h"
 
 #define DEPTH_MAX 32u
 /* Longer names and values are no parameters. */
@@ -414,7 +415,7 @@ static void scan_row_below_header(struct scanner *s,
 {
     enum echo_kind kind = words_number_len(row->at[0]) > 0 ? ECHO_SETTING : ECHO_LOOSE;
     for (size_t i = 0; i < names->len; i++) {
-        kind = words_is_counter(names->at[i]) ? ECHO_PROGRESS : kind;
+        kind = word_is_counter(names->at[i]) ? ECHO_PROGRESS : kind;
     }
     for (size_t i = 0; i < names->len; i++) {
         emit_as(s, names->at[i], (struct echo){ .value = row->at[i], .kind = kind });
@@ -496,7 +497,7 @@ static bool is_progress(struct str line)
         while (is_one_of(str_at(line, at), " :=[(#'\"")) {
             at++;
         }
-        counts = ascii_is_digit(str_at(line, at)) && words_is_counter(word);
+        counts = ascii_is_digit(str_at(line, at)) && word_is_counter(word);
         at += at == begin ? 1 : 0;
     }
     return counts && values <= PROGRESS_VALUES_MAX && !str_contains(line, "Namespace(");

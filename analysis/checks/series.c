@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "core/vocabulary.h"
 
 #define NAME_WORDS_MAX 16u
 /* The number follows the name within so many bytes. */
@@ -16,10 +17,6 @@
 /* Longer lines are data. The limit keeps the search linear in the output. */
 #define SERIES_LINE_BYTES_MAX 2048u
 
-static const char *const phases[] = {
-    "val valid validation validate eval evaluation dev", "train training trn",
-    "test testing"
-};
 static const char *const abbreviations[] = { "acc accuracy", "avg average mean",
                                              "ppl perplexity", "err error" };
 /* These make another quantity of a metric. */
@@ -31,24 +28,14 @@ struct name {
     struct str words[NAME_WORDS_MAX];
     size_t len;
     size_t head; /* the word that is searched for: "loss" of "val_loss" */
-    int phase;   /* an index into `phases`; -1: none */
+    bool has_phase;
 };
 
 /* ---- names ---- */
 
-static int find_list(const char *const *lists, size_t len, struct str word)
+static bool is_phase(struct str word)
 {
-    for (size_t i = 0; i < len; i++) {
-        if (words_has(lists[i], word)) {
-            return (int)i;
-        }
-    }
-    return -1;
-}
-
-static int phase_of(struct str word)
-{
-    return find_list(phases, ARRAY_LEN(phases), word);
+    return word_phase(word) != DATA_PHASE_NONE;
 }
 
 static bool same_word(struct str a, struct str b)
@@ -56,20 +43,22 @@ static bool same_word(struct str a, struct str b)
     if (a.len == 0 || b.len == 0 || str_eq_nocase(a, b)) {
         return a.len == b.len;
     }
-    int phase = phase_of(a);
-    int abbreviation = find_list(abbreviations, ARRAY_LEN(abbreviations), a);
-    return (phase >= 0 && words_has(phases[phase], b))
-           || (abbreviation >= 0 && words_has(abbreviations[abbreviation], b));
+    for (size_t i = 0; i < ARRAY_LEN(abbreviations); i++) {
+        if (words_has(abbreviations[i], a)) {
+            return words_has(abbreviations[i], b);
+        }
+    }
+    return is_phase(a) && word_phase(a) == word_phase(b);
 }
 
 static struct name name_split(struct str text)
 {
-    struct name name = { .phase = -1 };
+    struct name name = { .len = 0 };
     size_t at = 0;
     struct str word;
     while (name.len < NAME_WORDS_MAX && words_next(text, &at, &word)) {
-        name.phase = phase_of(word) >= 0 ? phase_of(word) : name.phase;
-        if (phase_of(word) < 0 && !ascii_is_digit(word.ptr[0])) {
+        name.has_phase = name.has_phase || is_phase(word);
+        if (!is_phase(word) && !ascii_is_digit(word.ptr[0])) {
             name.head = name.len;
         }
         name.words[name.len++] = word;
@@ -171,7 +160,7 @@ bool series_is_step(struct str line, size_t at, struct str *counter_out)
         before--;
     }
     *counter_out = identifier_before(line, before);
-    if (words_is_counter(*counter_out)) {
+    if (word_is_counter(*counter_out)) {
         return true;
     }
     while (ascii_is_digit(str_at(line, after))) {
@@ -182,7 +171,8 @@ bool series_is_step(struct str line, size_t at, struct str *counter_out)
     }
     *counter_out =
         str_sub(line, after + 1, identifier_end(line, after + 1) - after - 1);
-    return words_has("epochs steps iterations rounds episodes updates", *counter_out);
+    struct str singular = word_singular(*counter_out);
+    return singular.len < counter_out->len && word_is_counter(singular);
 }
 
 /* Extends the label over words of the name that precede it, as in "Val loss". */
@@ -237,7 +227,7 @@ static enum connector find_connector(const struct name *name, struct str between
     char end = str_at(between, between.len - 1);
     /* Otherwise the words start another label. */
     if (first.len > 0 && !str_contains(opening, "(") && !str_contains(opening, "[")
-        && word_bits(name, first) == 0 && phase_of(first) < 0
+        && word_bits(name, first) == 0 && !is_phase(first)
         && !words_has("is was of on at after for in over value score reached equals",
                       first)) {
         return CONNECTOR_NONE;
@@ -319,7 +309,7 @@ static struct str find_phase(struct str line, struct str label)
     size_t at = 0;
     while (words_next(before, &at, &word)) {
         bool alone = !is_joiner(str_at(line, at)) || !words_is_word_byte(line, at + 1);
-        found = alone && phase_of(word) >= 0 ? word : found;
+        found = alone && is_phase(word) ? word : found;
     }
     return found;
 }
@@ -355,14 +345,14 @@ judge_label(const struct name *name, struct str head, struct series_value *value
     value->number = find_number(name, line, value->label);
     uint32_t bits = text_bits(name, value->label, &foreign);
     if (foreign || words_has(other_quantities, value->before)
-        || (name->phase >= 0 && phase_of(value->before) >= 0)) {
+        || (name->has_phase && is_phase(value->before))) {
         return FIT_OTHER_NAME;
     }
     if (value->number.len > 0) {
         bits |= text_bits(name, series_between(value), &foreign);
     }
     struct str phase = find_phase(line, value->label);
-    if (name->phase < 0 || (word_bits(name, phase) & ~bits) != 0) {
+    if (!name->has_phase || (word_bits(name, phase) & ~bits) != 0) {
         value->context = phase.ptr != value->before.ptr ? phase : value->context;
         bits |= word_bits(name, phase);
     }
@@ -373,8 +363,8 @@ judge_label(const struct name *name, struct str head, struct series_value *value
         return FIT_NO_NUMBER;
     }
     /* An unqualified value does not win against one that is qualified by its phase. */
-    return qualifies(name, value) && phase_of(value->before) < 0 ? FIT_QUALIFIED
-                                                                 : FIT_EXACT;
+    return qualifies(name, value) && !is_phase(value->before) ? FIT_QUALIFIED
+                                                              : FIT_EXACT;
 }
 
 static void add_value(struct series_search *search,
@@ -438,7 +428,7 @@ static bool scan_row(const struct name *name,
             value.column = i;
             value.columns = row.len;
             value.row_name = str_sub(row.at[0], 0, named ? row.at[0].len : 0);
-            value.first_is_step = !named && i > 0 && words_is_counter(names.at[0]);
+            value.first_is_step = !named && i > 0 && word_is_counter(names.at[0]);
             /* A row for all classes stands for those of single classes. */
             bool is_total =
                 words_has("all total overall mean avg average", value.row_name);
@@ -476,7 +466,7 @@ static struct str find_first_phase(struct str text)
     size_t at = 0;
     struct str word;
     while (words_next(text, &at, &word)) {
-        if (phase_of(word) >= 0) {
+        if (is_phase(word)) {
             return word;
         }
     }

@@ -60,13 +60,6 @@ bool words_has(const char *list, struct str word)
     return false;
 }
 
-bool words_is_counter(struct str word)
-{
-    return words_has("epoch ep step global_step iter iteration it round episode update "
-                     "generation",
-                     word);
-}
-
 static size_t skip_digits(struct str text, size_t at)
 {
     while (ascii_is_digit(str_at(text, at))) {

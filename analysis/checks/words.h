@@ -21,9 +21,6 @@ bool words_next(struct str text, size_t *at, struct str *word_out);
 /* Whether the space-separated `list` has the word, in any case. */
 bool words_has(const char *list, struct str word);
 
-/* Whether the word names a training step, such as "epoch" or "iter". */
-bool words_is_counter(struct str word);
-
 /* The length of the decimal number, "nan" or "inf" that starts the text; 0: none. */
 size_t words_number_len(struct str text);
 

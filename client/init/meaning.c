@@ -9,6 +9,7 @@
 #include "base/glob.h"
 #include "base/text.h"
 #include "client/init/find.h"
+#include "core/vocabulary.h"
 
 enum {
     NAME_SIZE = 160
@@ -251,10 +252,22 @@ static const struct meaning *find_named(const struct setting *setting, struct st
     return NULL;
 }
 
+static bool is_outside_training(const struct setting *setting)
+{
+    char buffer[NAME_SIZE];
+    struct str rest = snake_case(str_from(setting->flag), buffer);
+    struct str word = { 0 };
+    while (str_split_next(&rest, '_', &word)) {
+        if (word_phase(word) >= DATA_PHASE_TEST) {
+            return true;
+        }
+    }
+    return has_word(setting, "predict infer inference log logger logging callbacks");
+}
+
 const struct meaning *meaning_find(const struct setting *setting)
 {
-    if (has_word(setting, "test eval evaluation val valid validation dev predict infer "
-                          "inference log logger logging callbacks")) {
+    if (is_outside_training(setting)) {
         return NULL;
     }
     const struct meaning *meaning = find_named(setting, setting_leaf(setting));

@@ -8,28 +8,16 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "core/vocabulary.h"
 
 /* So many such words are part of a name. */
 #define HEADING_WORDS_MAX 3
 /* A sentence that names what it measures is no longer. */
 #define SENTENCE_MAX 120u
 
-static const struct {
-    const char *word;
-    enum qualifier qualifier;
-} headings[] = {
-    { "train", QUALIFIER_TRAIN },        { "training", QUALIFIER_TRAIN },
-    { "learn", QUALIFIER_TRAIN },        { "val", QUALIFIER_TEST },
-    { "valid", QUALIFIER_TEST },         { "validation", QUALIFIER_TEST },
-    { "test", QUALIFIER_TEST },          { "testing", QUALIFIER_TEST },
-    { "eval", QUALIFIER_TEST },          { "evaluation", QUALIFIER_TEST },
-    { "dev", QUALIFIER_TEST },           { "holdout", QUALIFIER_TEST },
-    { "mean", QUALIFIER_AGGREGATE },     { "average", QUALIFIER_AGGREGATE },
-    { "avg", QUALIFIER_AGGREGATE },      { "median", QUALIFIER_AGGREGATE },
-    { "best", QUALIFIER_AGGREGATE },     { "final", QUALIFIER_AGGREGATE },
-    { "macro", QUALIFIER_AGGREGATE },    { "micro", QUALIFIER_AGGREGATE },
-    { "weighted", QUALIFIER_AGGREGATE }, { "balanced", QUALIFIER_AGGREGATE },
-};
+static const char *const aggregates[] = { "mean",     "average", "avg",   "median",
+                                          "best",     "final",   "macro", "micro",
+                                          "weighted", "balanced" };
 
 /* What a sentence may be about. */
 static const char *const measures[] = {
@@ -44,10 +32,17 @@ static enum qualifier heading_of(struct str word)
     while (word.len > 0 && strchr("._0123456789", word.ptr[word.len - 1]) != NULL) {
         word.len--;
     }
-    for (size_t i = 0; i < ARRAY_LEN(headings) && word.len > 2; i++) {
-        if (ascii_lower(word.ptr[0]) == headings[i].word[0]
-            && str_eq_nocase_c(word, headings[i].word)) {
-            return headings[i].qualifier;
+    if (word.len <= 2) {
+        return QUALIFIER_NONE;
+    }
+    enum data_phase phase = name_prefix_phase(word);
+    if (phase != DATA_PHASE_NONE) {
+        return phase == DATA_PHASE_TRAIN ? QUALIFIER_TRAIN : QUALIFIER_TEST;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(aggregates); i++) {
+        if (ascii_lower(word.ptr[0]) == aggregates[i][0]
+            && str_eq_nocase_c(word, aggregates[i])) {
+            return QUALIFIER_AGGREGATE;
         }
     }
     return QUALIFIER_NONE;

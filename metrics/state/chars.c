@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* chars.c – character classes for names in a program's output, in any script. Pure.
+/* chars.c – names and words in a program's output, in any script. Pure.
  *
  * A rough table of non-ASCII symbols decides where a name begins and ends, because a
  * regular expression would be too slow. Whether a name can be stored is decided by
@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/text.h"
+#include "core/vocabulary.h"
 
 /* Marks, symbols, spaces and pictures; in order. */
 static const struct {
@@ -54,4 +55,59 @@ bool metric_parse_value(struct str text, double *out)
 {
     bool is_signed_nan = str_eq_nocase_c(text, "-nan") || str_eq_nocase_c(text, "+nan");
     return num_parse_f64_ext(is_signed_nan ? STR_LIT("nan") : text, out) == ERR_OK;
+}
+
+/* An apostrophe counts only inside a word: "constant's". */
+static inline bool is_in_word(struct str text, size_t at)
+{
+    if (ascii_is_lower(text.ptr[at])) {
+        return true;
+    }
+    if (text.ptr[at] == '\'') {
+        return at > 0 && at + 1 < text.len && ascii_is_letter(text.ptr[at - 1])
+               && ascii_is_letter(text.ptr[at + 1]);
+    }
+    return (unsigned char)text.ptr[at] < 0x80 && metric_is_name_char(text.ptr[at]);
+}
+
+bool next_word(struct str text, size_t *at, struct str *word_out)
+{
+    for (size_t i = *at; i < text.len; i++) {
+        size_t begin = i;
+        while (i < text.len && is_in_word(text, i)) {
+            i++;
+        }
+        if (i > begin && ascii_is_letter(text.ptr[begin])) {
+            *word_out = str_from_n(text.ptr + begin, i - begin);
+            *at = i;
+            return true;
+        }
+    }
+    return false;
+}
+
+struct str trailing_word(struct str text)
+{
+    while (text.len > 0 && ascii_is_blank(text.ptr[text.len - 1])) {
+        text.len--;
+    }
+    size_t begin = text.len;
+    while (begin > 0 && is_in_word(text, begin - 1)) {
+        begin--;
+    }
+    bool is_word = begin < text.len && ascii_is_letter(text.ptr[begin]);
+    return is_word ? str_from_n(text.ptr + begin, text.len - begin) : STR_LIT("");
+}
+
+bool names_phase_or_step(struct str text)
+{
+    struct str word;
+    for (size_t at = 0; next_word(text, &at, &word);) {
+        enum word_kind kind = word_kind_of(word);
+        if (kind == WORD_EPOCH || kind == WORD_BATCH
+            || word_kind_phase(kind) != DATA_PHASE_NONE) {
+            return true;
+        }
+    }
+    return false;
 }

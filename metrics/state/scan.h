@@ -6,12 +6,12 @@
 
 #include "base/map.h"
 #include "base/strbuf.h"
+#include "core/vocabulary.h"
 #include "metrics/state/chars.h"
 #include "metrics/state/epoch_steps.h"
 #include "metrics/state/fold_sums.h"
 #include "metrics/state/metric_names.h"
 #include "metrics/state/series.h"
-#include "metrics/state/step_names.h"
 
 /* A name of an attempt; points refer to `text`. */
 struct name_entry {

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/vec.h"
-#include "metrics/state/vocabulary.h"
+#include "core/vocabulary.h"
 
 struct name_entry;
 struct wanted_name;

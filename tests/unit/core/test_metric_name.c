@@ -41,6 +41,11 @@ static void validation_metrics_are_preferred(void **state)
         assert_true(metric_role_of(str_from(ascending[i - 1]))
                     < metric_role_of(str_from(ascending[i])));
     }
+    assert_int_equal(metric_role_of(STR_LIT("evaluation/acc")), METRIC_ROLE_VALIDATION);
+    assert_int_equal(metric_role_of(STR_LIT("oob_score")), METRIC_ROLE_VALIDATION);
+    assert_int_equal(metric_role_of(STR_LIT("trn_acc")), METRIC_ROLE_TRAINING);
+    assert_int_equal(metric_role_of(STR_LIT("val_steps")), METRIC_ROLE_AUXILIARY);
+    assert_int_equal(metric_role_of(STR_LIT("ep_rew_mean")), METRIC_ROLE_UNKNOWN);
     assert_int_equal(metric_role_of(STR_LIT("eval_runtime")), METRIC_ROLE_AUXILIARY);
     assert_int_equal(metric_role_of(STR_LIT("mean_score_time")), METRIC_ROLE_AUXILIARY);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* vocabulary.h – words on a line that describe what a value was measured on. */
-#ifndef METRICS_STATE_VOCABULARY_H
-#define METRICS_STATE_VOCABULARY_H
+/* vocabulary.h – the words for data splits and steps in programs' output, metric
+ * names and options. */
+#ifndef CORE_VOCABULARY_H
+#define CORE_VOCABULARY_H
 
 #include "base/str.h"
 
@@ -37,11 +38,25 @@ enum data_phase word_kind_phase(enum word_kind kind);
 /* The phase that is part of a name, as in "val_loss" or "Loss/train". */
 enum data_phase name_phase(struct str name);
 
-/* Finds the next word from *at on, skipping numbers and their units. False: none. */
-bool next_word(struct str text, size_t *at, struct str *word_out);
-/* The last word of the text, if only blanks follow it; else empty. */
-struct str trailing_word(struct str text);
-/* Whether one of its words is a phase, or counts epochs or batches. */
-bool names_phase_or_step(struct str text);
+/* The split that exactly this word names, in any case: not "valid_0" or "warmup". */
+enum data_phase word_phase(struct str word);
+/* The same for words that become part of the next name, as in "val loss: 0.3". */
+enum data_phase name_prefix_phase(struct str word);
+
+/* ---- steps ---- */
+
+#define STEP_NAMES_LEN 5u
+#define STEP_NONE      STEP_NAMES_LEN
+#define STEP_EPOCH     1u
+
+/* The rank of the name; the lowest on a line gives the step. STEP_NONE: it is not a
+ * step name. */
+size_t metric_step_rank(struct str name);
+/* Also true for names such as global_step, which give the step if no other does. */
+bool metric_is_step(struct str name);
+/* Whether a number after the word shows progress, even if it does not give the step. */
+bool word_is_counter(struct str word);
+/* "epoch" for "epochs". Short words such as "eps" and "its" are not plurals. */
+struct str word_singular(struct str word);
 
 #endif

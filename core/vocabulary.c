@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* vocabulary.c – classifies the words around a metric. Pure. */
-#include "metrics/state/vocabulary.h"
+#include "core/vocabulary.h"
 
 #include <stdint.h>
 #include <string.h>
 
+#include "base/ascii.h"
+#include "base/assert.h"
 #include "base/text.h"
-#include "metrics/state/chars.h"
 
 /* Longer words are in no list. */
 #define WORD_BYTES_MAX 16u
@@ -130,57 +131,72 @@ enum data_phase name_phase(struct str name)
     return phase;
 }
 
-/* An apostrophe counts only inside a word: "constant's". */
-static inline bool is_in_word(struct str text, size_t at)
+enum data_phase word_phase(struct str word)
 {
-    if (ascii_is_lower(text.ptr[at])) {
-        return true;
-    }
-    if (text.ptr[at] == '\'') {
-        return at > 0 && at + 1 < text.len && ascii_is_letter(text.ptr[at - 1])
-               && ascii_is_letter(text.ptr[at + 1]);
-    }
-    return (unsigned char)text.ptr[at] < 0x80 && metric_is_name_char(text.ptr[at]);
+    enum word_kind kind = word_kind_of(word);
+    return kind != WORD_WARMUP && ascii_is_letter(str_at(word, word.len - 1))
+               ? word_kind_phase(kind)
+               : DATA_PHASE_NONE;
 }
 
-bool next_word(struct str text, size_t *at, struct str *word_out)
+static bool is_listed(struct str word, const char *const *list, size_t len)
 {
-    for (size_t i = *at; i < text.len; i++) {
-        size_t begin = i;
-        while (i < text.len && is_in_word(text, i)) {
-            i++;
-        }
-        if (i > begin && ascii_is_letter(text.ptr[begin])) {
-            *word_out = str_from_n(text.ptr + begin, i - begin);
-            *at = i;
+    char initial = ascii_lower(str_at(word, 0));
+    for (size_t i = 0; i < len; i++) {
+        if (initial == list[i][0] && str_eq_nocase_c(word, list[i])) {
             return true;
         }
     }
     return false;
 }
 
-struct str trailing_word(struct str text)
+enum data_phase name_prefix_phase(struct str word)
 {
-    while (text.len > 0 && ascii_is_blank(text.ptr[text.len - 1])) {
-        text.len--;
-    }
-    size_t begin = text.len;
-    while (begin > 0 && is_in_word(text, begin - 1)) {
-        begin--;
-    }
-    bool is_word = begin < text.len && ascii_is_letter(text.ptr[begin]);
-    return is_word ? str_from_n(text.ptr + begin, text.len - begin) : STR_LIT("");
+    /* Adding a word would rename the metrics of existing sweeps. */
+    static const char *const prefixes[] = { "train", "training",   "learn", "val",
+                                            "valid", "validation", "test",  "testing",
+                                            "eval",  "evaluation", "dev",   "holdout" };
+    return is_listed(word, prefixes, ARRAY_LEN(prefixes)) ? word_phase(word)
+                                                          : DATA_PHASE_NONE;
 }
 
-bool names_phase_or_step(struct str text)
+/* ---- steps ---- */
+
+static const char *const step_names[] = { "step", "epoch", "iter", "iteration",
+                                          "round" };
+static_assert(ARRAY_LEN(step_names) == STEP_NAMES_LEN, "STEP_NONE is behind the last");
+
+size_t metric_step_rank(struct str name)
 {
-    struct str word;
-    for (size_t at = 0; next_word(text, &at, &word);) {
-        enum word_kind kind = word_kind_of(word);
-        if (kind == WORD_EPOCH || kind == WORD_BATCH
-            || word_kind_phase(kind) != DATA_PHASE_NONE) {
-            return true;
-        }
+    if (name.len < 4 || name.len > 9) {
+        return STEP_NONE; /* most are neither */
     }
-    return false;
+    char initial = ascii_lower(name.ptr[0]);
+    size_t rank = 0;
+    while (rank < STEP_NONE
+           && (initial != step_names[rank][0]
+               || !str_eq_nocase_c(name, step_names[rank]))) {
+        rank++;
+    }
+    return rank;
+}
+
+bool metric_is_step(struct str name)
+{
+    return metric_step_rank(name) < STEP_NONE || str_eq_nocase_c(name, "global_step")
+           || str_eq_nocase_c(name, "trainer/global_step")
+           || str_eq_nocase_c(name, "training_iteration");
+}
+
+bool word_is_counter(struct str word)
+{
+    static const char *const others[] = { "ep", "it", "episode", "update",
+                                          "generation" };
+    return metric_is_step(word) || is_listed(word, others, ARRAY_LEN(others));
+}
+
+struct str word_singular(struct str word)
+{
+    word.len -= word.len > 3 && ascii_lower(word.ptr[word.len - 1]) == 's' ? 1 : 0;
+    return word;
 }
