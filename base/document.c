@@ -5,6 +5,8 @@
 #include "base/document.h"
 #include "base/assert.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 #include <yaml.h>
 
@@ -14,9 +16,15 @@
 #include "base/owned.h"
 #include "base/text.h"
 
+static void node_fini(struct doc_node *node)
+{
+    mem_free(node->text);
+    mem_free(node->full_tag);
+}
+
 void document_fini(struct document *doc)
 {
-    vec_free_members(&doc->nodes, text);
+    vec_fini_all(&doc->nodes, node_fini);
     *doc = (struct document){ 0 };
 }
 
@@ -25,7 +33,7 @@ bool document_add(struct document *doc, struct doc_node node)
     bool opens = node.kind == DOC_LIST || node.kind == DOC_MAP;
     if (doc->nodes.len == YAML_NODES_MAX
         || (opens && doc->depth == DOCUMENT_DEPTH_MAX)) {
-        mem_free(node.text);
+        node_fini(&node);
         return false;
     }
     uint32_t index = (uint32_t)doc->nodes.len;
@@ -80,6 +88,19 @@ struct reader {
     size_t documents;
 };
 
+static enum err_code PRINTF_LIKE(3, 4)
+    fail_at(const struct reader *r, yaml_mark_t mark, const char *fmt, ...)
+{
+    char text[ERR_MSG_SIZE];
+    va_list args;
+    va_start(args, fmt);
+    int n = vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    ASSERT(n >= 0);
+    return err_set(r->err, ERR_INVALID, "%s:%zu:%zu: %s", r->source, mark.line + 1,
+                   mark.column + 1, text);
+}
+
 static bool continues_character(char c)
 {
     return ((unsigned char)c & 0xC0U) == 0x80U;
@@ -117,18 +138,19 @@ static uint32_t tag_end(struct str text, uint32_t at)
 /* Finds the anchor and the tag, in either order, and the body after them. */
 static void read_properties(struct reader *r,
                             const yaml_char_t *anchor,
-                            bool has_tag,
+                            const yaml_char_t *tag,
                             struct doc_node *node)
 {
     struct str text = r->doc->text;
     uint32_t at = node->start;
-    for (int left = (anchor != NULL) + has_tag; left > 0; left--) {
+    for (int left = (anchor != NULL) + (tag != NULL); left > 0; left--) {
         bool is_anchor = anchor != NULL && str_at(text, at) == '&';
         uint32_t end = is_anchor ? at + 1 + (uint32_t)strlen((const char *)anchor)
                                  : tag_end(text, at);
         *(is_anchor ? &node->anchor : &node->tag) = str_sub(text, at, end - at);
         at = document_skip_space(text, end);
     }
+    node->full_tag = tag != NULL ? mem_strdup((const char *)tag) : NULL;
     node->body = node->kind == DOC_SCALAR && at > node->end ? node->end : at;
     if (anchor != NULL) {
         uint32_t index = (uint32_t)r->doc->nodes.len;
@@ -162,7 +184,7 @@ read_scalar(struct reader *r, const yaml_event_t *event, struct doc_node *node)
     node->text_len = event->data.scalar.length;
     node->text = mem_alloc(node->text_len + 1);
     memcpy(node->text, event->data.scalar.value, node->text_len);
-    read_properties(r, event->data.scalar.anchor, event->data.scalar.tag != NULL, node);
+    read_properties(r, event->data.scalar.anchor, event->data.scalar.tag, node);
     if (node->start == node->end) {
         place_empty_value(r, node);
     }
@@ -173,12 +195,11 @@ read_alias(struct reader *r, const yaml_event_t *event, struct doc_node *node)
 {
     const char *name = (const char *)event->data.alias.anchor;
     const uint32_t *index = map_str_get(&r->anchors, str_from(name));
-    if (index == NULL) {
-        return err_set(r->err, ERR_INVALID, "%s:%u: undefined anchor '&%.100s'",
-                       r->source, node->line, name);
-    }
     node->kind = DOC_ALIAS;
-    node->target = *index;
+    node->target = index != NULL ? *index : DOC_NONE;
+    if (index == NULL) {
+        return fail_at(r, event->start_mark, "undefined anchor '&%.100s'", name);
+    }
     r->doc->nodes.ptr[node->target].aliases++;
     return ERR_OK;
 }
@@ -186,7 +207,9 @@ read_alias(struct reader *r, const yaml_event_t *event, struct doc_node *node)
 static enum err_code on_node(struct reader *r, const yaml_event_t *event)
 {
     struct doc_node node = { .start = offset_of(r, event->start_mark),
-                             .line = (uint32_t)event->start_mark.line + 1 };
+                             .line = (uint32_t)event->start_mark.line + 1,
+                             .col = (uint32_t)event->start_mark.column + 1 };
+    enum err_code code = ERR_OK;
     node.body = node.start;
     node.end = offset_of(r, event->end_mark);
     if (event->type == YAML_SCALAR_EVENT) {
@@ -195,21 +218,23 @@ static enum err_code on_node(struct reader *r, const yaml_event_t *event)
         node.kind = DOC_MAP;
         node.flow = event->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE;
         read_properties(r, event->data.mapping_start.anchor,
-                        event->data.mapping_start.tag != NULL, &node);
+                        event->data.mapping_start.tag, &node);
     } else if (event->type == YAML_SEQUENCE_START_EVENT) {
         node.kind = DOC_LIST;
         node.flow = event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE;
         read_properties(r, event->data.sequence_start.anchor,
-                        event->data.sequence_start.tag != NULL, &node);
-    } else if (read_alias(r, event, &node) != ERR_OK) {
-        return ERR_INVALID;
+                        event->data.sequence_start.tag, &node);
+    } else {
+        code = read_alias(r, event, &node);
     }
     r->last_end = node.end;
-    return document_add(r->doc, node)
-               ? ERR_OK
-               : err_set(r->err, ERR_INVALID,
-                         "%s:%u: more than %d nesting levels or %d values", r->source,
-                         node.line, DOCUMENT_DEPTH_MAX, YAML_NODES_MAX);
+    if (document_add(r->doc, node)) {
+        return code;
+    }
+    return r->doc->nodes.len == YAML_NODES_MAX
+               ? fail_at(r, event->start_mark, "more than %d values", YAML_NODES_MAX)
+               : fail_at(r, event->start_mark, "more than %d nesting levels",
+                         DOCUMENT_DEPTH_MAX);
 }
 
 /* Only a closing bracket has a width. */
@@ -232,11 +257,7 @@ static enum err_code on_event(struct reader *r, const yaml_event_t *event)
     case YAML_DOCUMENT_START_EVENT:
         return ++r->documents == 1
                    ? ERR_OK
-                   : err_set(
-                       r->err, ERR_INVALID,
-                       "%s:%zu: a second YAML document starts here; the file must "
-                       "have only one",
-                       r->source, event->start_mark.line + 1);
+                   : fail_at(r, event->start_mark, "more than one document");
     case YAML_ALIAS_EVENT:
     case YAML_SCALAR_EVENT:
     case YAML_SEQUENCE_START_EVENT:
@@ -250,22 +271,58 @@ static enum err_code on_event(struct reader *r, const yaml_event_t *event)
     UNREACHABLE();
 }
 
-static enum err_code fail_syntax(struct reader *r, const yaml_parser_t *parser)
+/* libyaml gives no line for bytes it cannot decode, only their offset. */
+static yaml_mark_t mark_at(struct str text, size_t offset)
 {
-    struct str text = r->doc->text;
-    const char *problem = text_or(parser->problem, "out of memory");
-    if (parser->error == YAML_READER_ERROR) {
-        size_t line = 1;
-        for (size_t i = 0; i < parser->problem_offset && i < text.len; i++) {
-            line += text.ptr[i] == '\n';
+    yaml_mark_t mark = { 0 };
+    for (size_t i = 0; i < offset && i < text.len; i++) {
+        if (text.ptr[i] == '\n') {
+            mark.line++;
+            mark.column = 0;
+        } else if (!continues_character(text.ptr[i])) {
+            mark.column++;
         }
-        return err_set(r->err, ERR_INVALID, "%s:%zu: %s; save the file as UTF-8",
-                       r->source, line, problem);
     }
-    bool tab = str_at(text, offset_of(r, parser->problem_mark)) == '\t';
-    return err_set(r->err, ERR_INVALID, "%s:%zu:%zu: invalid YAML: %s", r->source,
-                   parser->problem_mark.line + 1, parser->problem_mark.column + 1,
-                   tab ? "the line is indented with a tab instead of spaces" : problem);
+    return mark;
+}
+
+/* What people have in such files and YAML has not, on the line of the fault or the one
+ * before; "" for nothing. */
+static const char *strange_sign(struct str text, size_t line)
+{
+    struct str one;
+    for (size_t i = 0; i <= line && str_split_next(&text, '\n', &one); i++) {
+        struct str plain = str_trim(one);
+        if (i + 1 < line) {
+            continue;
+        }
+        if (str_find(one, STR_LIT("\xc2\xa0")) < one.len) {
+            return "; replace the no-break space with an ordinary space";
+        }
+        if (str_starts(plain, STR_LIT("```"))) {
+            return "; remove the Markdown code fences (```)";
+        }
+        if (i == line && str_chr(one, '\t') < (size_t)(plain.ptr - one.ptr)) {
+            return "; the line is indented with a tab, but YAML needs spaces";
+        }
+    }
+    return "";
+}
+
+static enum err_code fail_syntax(const struct reader *r, const yaml_parser_t *p)
+{
+    const char *problem = text_or(p->problem, "malformed document");
+    if (p->error == YAML_MEMORY_ERROR) {
+        return err_set(r->err, ERR_NOMEM, "%s: out of memory", r->source);
+    }
+    if (p->error == YAML_READER_ERROR) {
+        return fail_at(r, mark_at(r->doc->text, p->problem_offset),
+                       "not valid UTF-8 text: %s", problem);
+    }
+    const char *hint = strange_sign(r->doc->text, p->problem_mark.line);
+    return p->context != NULL
+               ? fail_at(r, p->problem_mark, "%s (%s)%s", problem, p->context, hint)
+               : fail_at(r, p->problem_mark, "%s%s", problem, hint);
 }
 
 enum err_code document_parse_yaml(struct str text,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* document.h – another program's YAML or JSON file as a tree with byte offsets, for
- * editing its text in place. Unlike base/yaml.h it interprets nothing: tags, anchors,
- * aliases, `<<` and duplicate keys stay as they are written. */
+/* document.h – a YAML or JSON file as a tree with byte offsets, so that its text can be
+ * edited in place. Tags, anchors, aliases, `<<` and duplicate keys stay as they are
+ * written; base/yaml.h interprets them. */
 #ifndef BASE_DOCUMENT_H
 #define BASE_DOCUMENT_H
 
@@ -33,6 +33,7 @@ struct doc_node {
     uint32_t start;  /* byte offset of its anchor or tag, or else of its body */
     uint32_t body, end;
     uint32_t line;    /* from 1 */
+    uint32_t col;     /* from 1, in characters; YAML only */
     uint32_t target;  /* of an alias */
     uint32_t aliases; /* that refer to it */
     bool is_key;
@@ -40,6 +41,7 @@ struct doc_node {
     bool plain;             /* a scalar without quotes, `|` or `>` */
     bool block;             /* a scalar after `|` or `>` */
     struct str anchor, tag; /* as written, with & or !; empty: none */
+    char *full_tag;         /* with its prefix expanded; NULL: none */
     char *text;             /* a scalar's value */
     size_t text_len;
 };
@@ -55,7 +57,7 @@ struct document {
 
 /* The text is UTF-8 without a byte-order mark, at most YAML_BYTES_MAX long, and has one
  * document. Errors start with "source:line:". Call document_fini also after an error.
- */
+ * The nodes up to the error remain; an undefined alias has the target DOC_NONE. */
 enum err_code document_parse_yaml(struct str text,
                                   const char *source,
                                   struct document *doc,

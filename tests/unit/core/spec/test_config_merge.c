@@ -130,8 +130,7 @@ static void test_errors(void **state)
           "f.yaml:1: cannot add 'a.1', because the list there has no such item" },
         { "a: [1]\n", "a=[2];a.0=1",
           "f.yaml:1: 'a' and 'a.0' set the same value; remove one" },
-        { "a: 1\n---\nb: 1\n", "a=1",
-          "f.yaml:2: a second YAML document starts here; the file must have only one" },
+        { "a: 1\n---\nb: 1\n", "a=1", "f.yaml:2:1: more than one document" },
         { "a: &a {b: *a, c: 1}\n", "a.c=2",
           "f.yaml:1: cannot set a value that is shared through '*a', because the alias "
           "refers to itself" },
