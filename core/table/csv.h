@@ -25,13 +25,6 @@ enum err_code csv_parse(struct str text,
                         char delimiter,
                         struct csv_table *out,
                         struct err *err) MUST_USE;
-/* Moves to the header that csv_parse would find, sets the separator, and returns the
- * number of known names. The text must be NUL-terminated. */
-size_t
-csv_find_header(struct cell_reader *csv, const struct map_str *known, char delimiter);
-/* Whether the row at the current position begins with a row name, for which R writes no
- * column name: it then has one cell more than the header, and the first is quoted. */
-bool csv_has_row_names(struct cell_reader csv, size_t names);
 void csv_table_fini(struct csv_table *table);
 #define AUTO_CSV_TABLE CLEANUP(csv_table_fini)
 

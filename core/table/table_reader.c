@@ -9,8 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "core/table/cell_text.h"
-#include "core/table/csv.h"
-#include "core/table/titles.h"
+#include "core/table/header.h"
 
 /* Each column takes some hundred bytes, however short its name is. */
 #define COLUMNS_MAX 100000
@@ -107,16 +106,16 @@ static void find_header(struct table_reader *table, const struct table_config *c
         return;
     }
     char delimiter = config->options->delimiter;
-    table->has_known_names = csv_find_header(csv, config->known, delimiter) > 0;
+    table->has_known_names = header_find(csv, config->known, delimiter) > 0;
     size_t line = csv->line;
     if (csv->sep == SEP_NONE && (delimiter == '\0' || delimiter == SEP_BLANKS)
-        && titles_has_spaced_cells(*csv, table->has_known_names)) {
+        && header_has_spaced_cells(*csv, table->has_known_names)) {
         csv->sep = SEP_BLANKS;
         table->has_guessed_spaces = delimiter == '\0';
     } else if (!table->has_known_names) {
-        titles_skip(csv, delimiter);
+        header_skip_titles(csv, delimiter);
     }
-    table->has_guessed_title = csv->line != line || titles_look_like_rows(*csv, 0);
+    table->has_guessed_title = csv->line != line || header_has_rows_above(*csv, 0);
     if (csv->sep == '|') {
         const char *header = csv->text.ptr + csv->at;
         size_t len = strcspn(header, "\r\n");
@@ -194,7 +193,7 @@ enum err_code table_reader_open(struct table_reader *table,
         return config->is_request ? code
                                   : err_wrap(err, "line %zu", table->header_line);
     }
-    if (!config->is_request && csv_has_row_names(*csv, table->names.len)) {
+    if (!config->is_request && header_omits_row_names(*csv, table->names.len)) {
         vec_push(&table->columns, ((struct typed_column){ .name = "" }));
     }
     for (size_t i = 0; i < table->names.len; i++) {
