@@ -230,9 +230,8 @@ json_t *steer_args_write(const struct ev_steer *steer)
         json_put_i64(args, "repeats", steer->confirm.runs);
     }
     if (steer->points != NULL) {
-        json_t *points = NULL;
-        IGNORE_ERR(json_parse(steer->points, steer->points_len, &points, NULL),
-                   "the engine says what is wrong with no points");
+        /* Not json_parse: without a coordinator, its limit on size does not apply. */
+        json_t *points = json_loadb(steer->points, steer->points_len, 0, NULL);
         json_put(args, "points", points != NULL ? points : json_array());
     }
     if (steer->verb == STEER_EDIT) {
