@@ -42,6 +42,11 @@ wire_read_log(const Winnow__Log *from, struct msg_log *out, struct err *err)
 
 /* ---- assign ---- */
 
+#define ASSIGN_FIELDS(X)                                                               \
+    X(IF_SET, prefetch)                                                                \
+    X(IF_SET, fresh)                                                                   \
+    X(ALWAYS, revision)
+
 enum err_code wire_pack_assign(const struct msg_assign *assign,
                                uint8_t **data_out,
                                size_t *len_out,
@@ -58,20 +63,15 @@ enum err_code wire_pack_assign(const struct msg_assign *assign,
     body.n_params = assign->x_len;
     body.gpus = gpus;
     body.n_gpus = wire_gpus_write(assign->gpu_mask, gpus);
-    WIRE_FLAG(&body, prefetch, assign->prefetch);
-    WIRE_FLAG(&body, fresh, assign->fresh);
-    WIRE_PUT(&body, revision, assign->revision);
+    WIRE_WRITE(ASSIGN_FIELDS, &body, assign);
     return codec_pack(&env, data_out, len_out, err);
 }
 
 enum err_code
 wire_read_assign(const Winnow__Assign *from, struct msg_assign *out, struct err *err)
 {
-    *out = (struct msg_assign){ .x = from->params,
-                                .x_len = from->n_params,
-                                .prefetch = from->prefetch != 0,
-                                .fresh = from->fresh != 0,
-                                .revision = from->revision };
+    *out = (struct msg_assign){ .x = from->params, .x_len = from->n_params };
+    WIRE_READ(ASSIGN_FIELDS, out, from);
     enum err_code code = wire_gpus_read(from->gpus, from->n_gpus, &out->gpu_mask, err);
     if (code != ERR_OK) {
         return code;
@@ -115,6 +115,11 @@ wire_read_stop(const Winnow__Stop *from, struct msg_stop *out, struct err *err)
 
 /* ---- acknowledgement of reports ---- */
 
+#define ACK_FIELDS(X)                                                                  \
+    X(ALWAYS, seq)                                                                     \
+    X(IF_SET, resend)                                                                  \
+    X(IF_SET, drop_checkpoint)
+
 enum err_code wire_pack_ack(const struct msg_ack *ack,
                             uint8_t **data_out,
                             size_t *len_out,
@@ -125,18 +130,15 @@ enum err_code wire_pack_ack(const struct msg_ack *ack,
     Winnow__AttemptKey key;
     codec_init_ack(&env, &body);
     body.key = wire_key_write(&key, ack->key);
-    WIRE_PUT(&body, seq, ack->seq);
-    WIRE_FLAG(&body, resend, ack->resend);
-    WIRE_FLAG(&body, drop_checkpoint, ack->drop_checkpoint);
+    WIRE_WRITE(ACK_FIELDS, &body, ack);
     return codec_pack(&env, data_out, len_out, err);
 }
 
 enum err_code
 wire_read_ack(const Winnow__Ack *from, struct msg_ack *out, struct err *err)
 {
-    *out = (struct msg_ack){ .seq = from->seq,
-                             .resend = from->resend != 0,
-                             .drop_checkpoint = from->drop_checkpoint != 0 };
+    *out = (struct msg_ack){ 0 };
+    WIRE_READ(ACK_FIELDS, out, from);
     return wire_key_read(from->key, &out->key, err);
 }
 
@@ -165,29 +167,25 @@ wire_read_log_ack(const Winnow__LogAck *from, struct msg_log_ack *out, struct er
 
 /* ---- limits ---- */
 
+#define LIMIT_FIELDS(X)                                                                \
+    X(TEXT, rule)                                                                      \
+    X(ALWAYS, rung)                                                                    \
+    X(IF_SET, reports)                                                                 \
+    X(ALWAYS, step)                                                                    \
+    X(IF_SET, every)                                                                   \
+    X(ALWAYS, value)
+
 static void limit_write(Winnow__Limit *to, const struct limit *from)
 {
     winnow__limit__init(to);
-    to->rule = unconst(from->rule);
+    WIRE_WRITE(LIMIT_FIELDS, to, from);
     WIRE_PUT(to, kind, (uint32_t)from->kind);
-    WIRE_PUT(to, rung, from->rung);
-    to->has_reports = from->reports != 0;
-    to->reports = from->reports;
-    WIRE_PUT(to, step, from->step);
-    to->has_every = from->every != 0;
-    to->every = from->every;
-    WIRE_PUT(to, value, from->value);
 }
 
 static bool limit_read(const Winnow__Limit *from, struct limit *out)
 {
-    *out = (struct limit){ .rule = from->rule,
-                           .kind = (enum limit_kind)from->kind,
-                           .rung = from->rung,
-                           .reports = from->reports,
-                           .step = from->step,
-                           .every = from->every,
-                           .value = from->value };
+    *out = (struct limit){ .kind = (enum limit_kind)from->kind };
+    WIRE_READ(LIMIT_FIELDS, out, from);
     return from->rule != NULL && from->kind < LIMIT_KIND_NR && from->every >= 0;
 }
 

@@ -7,6 +7,11 @@
 
 /* ---- an agent asks for a piece ---- */
 
+#define BLOB_GET_FIELDS(X)                                                             \
+    X(TEXT, hash)                                                                      \
+    X(ALWAYS, offset)                                                                  \
+    X(ALWAYS, window)
+
 enum err_code wire_pack_blob_get(const struct msg_blob_get *get,
                                  uint8_t **data_out,
                                  size_t *len_out,
@@ -15,9 +20,7 @@ enum err_code wire_pack_blob_get(const struct msg_blob_get *get,
     Winnow__Envelope env;
     Winnow__BlobGet body;
     codec_init_blob_get(&env, &body);
-    body.hash = unconst(get->hash);
-    WIRE_PUT(&body, offset, get->offset);
-    WIRE_PUT(&body, window, get->window);
+    WIRE_WRITE(BLOB_GET_FIELDS, &body, get);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -25,15 +28,19 @@ enum err_code wire_read_blob_get(const Winnow__BlobGet *from,
                                  struct msg_blob_get *out,
                                  struct err *err)
 {
-    *out = (struct msg_blob_get){ .hash = from->hash,
-                                  .offset = from->offset,
-                                  .window = from->window };
+    *out = (struct msg_blob_get){ 0 };
+    WIRE_READ(BLOB_GET_FIELDS, out, from);
     return wire_is_hash(from->hash) && from->offset <= INT64_MAX && from->window != 0
                ? ERR_OK
                : err_set(err, ERR_INVALID, "invalid file chunk");
 }
 
 /* ---- and gets it ---- */
+
+#define BLOB_DATA_FIELDS(X)                                                            \
+    X(ALWAYS, offset)                                                                  \
+    X(ALWAYS, size)                                                                    \
+    X(TEXT, error)
 
 enum err_code wire_pack_blob_data(const struct msg_blob_data *piece,
                                   uint8_t **data_out,
@@ -44,23 +51,20 @@ enum err_code wire_pack_blob_data(const struct msg_blob_data *piece,
     Winnow__BlobData body;
     codec_init_blob_data(&env, &body);
     body.hash = unconst(piece->hash);
-    WIRE_PUT(&body, offset, piece->offset);
-    WIRE_PUT(&body, size, piece->size);
+    WIRE_WRITE(BLOB_DATA_FIELDS, &body, piece);
     body.has_data = piece->len > 0;
     body.data.data = unconst(piece->data);
     body.data.len = piece->len;
-    body.error = unconst(piece->error);
     return codec_pack(&env, data_out, len_out, err);
 }
 
 struct msg_blob_data wire_read_blob_data(const Winnow__BlobData *from)
 {
-    return (struct msg_blob_data){ .hash = from->hash != NULL ? from->hash : "",
-                                   .offset = from->offset,
-                                   .size = from->size,
-                                   .data = from->data.data,
-                                   .len = from->data.len,
-                                   .error = from->error };
+    struct msg_blob_data out = { .hash = from->hash != NULL ? from->hash : "",
+                                 .data = from->data.data,
+                                 .len = from->data.len };
+    WIRE_READ(BLOB_DATA_FIELDS, &out, from);
+    return out;
 }
 
 /* ---- an agent offers a file, or sends a piece ---- */
@@ -100,6 +104,12 @@ enum err_code wire_read_blob_put(const Winnow__BlobPut *from,
 
 /* ---- and hears how much is there ---- */
 
+#define BLOB_HAVE_FIELDS(X)                                                            \
+    X(TEXT, hash)                                                                      \
+    X(ALWAYS, have)                                                                    \
+    X(IF_SET, resend)                                                                  \
+    X(TEXT, text)
+
 enum err_code wire_pack_blob_have(const struct msg_blob_have *have,
                                   uint8_t **data_out,
                                   size_t *len_out,
@@ -108,12 +118,9 @@ enum err_code wire_pack_blob_have(const struct msg_blob_have *have,
     Winnow__Envelope env;
     Winnow__BlobHave body;
     codec_init_blob_have(&env, &body);
-    body.hash = unconst(have->hash);
-    WIRE_PUT(&body, have, have->have);
-    WIRE_FLAG(&body, resend, have->resend);
+    WIRE_WRITE(BLOB_HAVE_FIELDS, &body, have);
     body.has_refused = have->refused != ERR_OK;
     body.refused = (uint32_t)have->refused;
-    body.text = unconst(have->text);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -121,11 +128,8 @@ enum err_code wire_read_blob_have(const Winnow__BlobHave *from,
                                   struct msg_blob_have *out,
                                   struct err *err)
 {
-    *out = (struct msg_blob_have){ .hash = from->hash,
-                                   .have = from->have,
-                                   .resend = from->resend != 0,
-                                   .refused = (enum err_code)from->refused,
-                                   .text = from->text };
+    *out = (struct msg_blob_have){ .refused = (enum err_code)from->refused };
+    WIRE_READ(BLOB_HAVE_FIELDS, out, from);
     return from->hash != NULL
                ? ERR_OK
                : err_set(err, ERR_INVALID, "invalid file hash in a response");

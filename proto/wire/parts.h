@@ -22,6 +22,29 @@
 #define WIRE_FLAG(message, field, flag)                                                \
     ((message)->has_##field = (flag), (message)->field = (flag))
 
+/* A field list names the fields that a message and its struct share unchanged:
+ *
+ *     #define ACK_FIELDS(X) X(ALWAYS, seq) X(IF_SET, resend) X(TEXT, cause)
+ *
+ * IF_SET omits 0 and false, and TEXT omits NULL. Nothing is cast, so a field that would
+ * be narrowed is a compiler warning; its decoder must check and convert it. */
+#define WIRE_WRITE(FIELDS, message, object)                                            \
+    WIRE_COPY(FIELDS(WIRE_WRITE_FIELD), message, object)
+#define WIRE_READ(FIELDS, object, message)                                             \
+    WIRE_COPY(FIELDS(WIRE_READ_FIELD), object, message)
+
+#define WIRE_COPY(statements, to, from)                                                \
+    do {                                                                               \
+        __typeof__(to) to_ = (to);                                                     \
+        __typeof__(from) from_ = (from);                                               \
+        statements                                                                     \
+    } while (0)
+#define WIRE_READ_FIELD(how, f)  to_->f = from_->f;
+#define WIRE_WRITE_FIELD(how, f) WIRE_WRITE_##how(f);
+#define WIRE_WRITE_ALWAYS(f)     WIRE_PUT(to_, f, from_->f)
+#define WIRE_WRITE_IF_SET(f)     (to_->has_##f = from_->f != 0, to_->f = from_->f)
+#define WIRE_WRITE_TEXT(f)       (to_->f = unconst(from_->f))
+
 /* Gives `to`, filled. */
 Winnow__AttemptKey *wire_key_write(Winnow__AttemptKey *to, struct attempt_key key);
 /* ERR_INVALID: it is missing, or names no attempt. */

@@ -17,19 +17,22 @@
 
 /* ---- started ---- */
 
+#define STARTED_FIELDS(X)                                                              \
+    X(ALWAYS, time_ms)                                                                 \
+    X(ALWAYS, pid)                                                                     \
+    X(ALWAYS, resumed)
+
 static void started_write(Winnow__Started *to, const struct rec_started *from)
 {
     winnow__started__init(to);
-    WIRE_PUT(to, time_ms, from->time_ms);
-    WIRE_PUT(to, pid, from->pid);
-    WIRE_PUT(to, resumed, from->resumed);
+    WIRE_WRITE(STARTED_FIELDS, to, from);
 }
 
 static struct rec_started started_read(const Winnow__Started *from)
 {
-    return (struct rec_started){ .time_ms = from->time_ms,
-                                 .pid = from->pid,
-                                 .resumed = from->resumed != 0 };
+    struct rec_started out = { 0 };
+    WIRE_READ(STARTED_FIELDS, &out, from);
+    return out;
 }
 
 /* ---- points ---- */
@@ -226,28 +229,29 @@ static void notes_read(struct wire_memory *memory,
 
 /* ---- the end ---- */
 
+#define ENDED_FIELDS(X)                                                                \
+    X(ALWAYS, exit_status)                                                             \
+    X(ALWAYS, signal)                                                                  \
+    X(ALWAYS, user_cpu_ms)                                                             \
+    X(ALWAYS, system_cpu_ms)                                                           \
+    X(ALWAYS, max_rss_bytes)                                                           \
+    X(ALWAYS, points_thinned)                                                          \
+    X(ALWAYS, names_refused)                                                           \
+    X(IF_SET, unprepared)                                                              \
+    X(IF_SET, checkpoint_changed)                                                      \
+    X(IF_SET, steps_counted)                                                           \
+    X(IF_SET, whole_job)
+
 static void ended_write(Winnow__Ended *to, const struct report *report)
 {
     const struct rec_ended *from = &report->ended;
     winnow__ended__init(to);
     WIRE_PUT(to, end, (uint32_t)from->end);
     WIRE_PUT(to, time_ms, from->end_ms);
-    WIRE_PUT(to, exit_status, from->exit_status);
-    WIRE_PUT(to, signal, from->signal);
+    WIRE_WRITE(ENDED_FIELDS, to, from);
     to->cause = unconst(report->cause);
-    WIRE_PUT(to, user_cpu_ms, from->user_cpu_ms);
-    WIRE_PUT(to, system_cpu_ms, from->system_cpu_ms);
-    WIRE_PUT(to, max_rss_bytes, from->max_rss_bytes);
-    WIRE_PUT(to, points_thinned, from->points_thinned);
-    WIRE_PUT(to, names_refused, from->names_refused);
     if (from->log_actions != 0) {
         WIRE_PUT(to, log_actions, from->log_actions);
-    }
-    WIRE_FLAG(to, checkpoint_changed, from->checkpoint_changed);
-    WIRE_FLAG(to, steps_counted, from->steps_counted);
-    WIRE_FLAG(to, whole_job, from->whole_job);
-    if (from->unprepared) {
-        WIRE_PUT(to, unprepared, 1);
     }
 }
 
@@ -258,30 +262,23 @@ ended_read(const Winnow__Ended *from, struct rec_ended *out, struct err *err)
         return err_set(err, ERR_INVALID, "unknown end %u", from->end);
     }
     *out = (struct rec_ended){ .end = (enum attempt_end)from->end,
-                               .exit_status = from->exit_status,
-                               .signal = from->signal,
                                .end_ms = from->time_ms,
-                               .user_cpu_ms = from->user_cpu_ms,
-                               .system_cpu_ms = from->system_cpu_ms,
-                               .max_rss_bytes = from->max_rss_bytes,
-                               .points_thinned = from->points_thinned,
-                               .names_refused = from->names_refused,
-                               .unprepared = from->unprepared != 0,
-                               .checkpoint_changed = from->checkpoint_changed != 0,
-                               .steps_counted = from->steps_counted != 0,
-                               .whole_job = from->whole_job != 0,
                                .log_actions = from->log_actions & LOG_ACTIONS_OF_ENDS };
+    WIRE_READ(ENDED_FIELDS, out, from);
     return ERR_OK;
 }
+
+#define STOPPED_FIELDS(X)                                                              \
+    X(TEXT, rule)                                                                      \
+    X(ALWAYS, rung)                                                                    \
+    X(ALWAYS, step)                                                                    \
+    X(ALWAYS, value)                                                                   \
+    X(ALWAYS, threshold)
 
 static void stopped_write(Winnow__StoppedBy *to, const struct rec_verdict *from)
 {
     winnow__stopped_by__init(to);
-    to->rule = unconst(from->rule);
-    WIRE_PUT(to, rung, from->rung);
-    WIRE_PUT(to, step, from->step);
-    WIRE_PUT(to, value, from->value);
-    WIRE_PUT(to, threshold, from->threshold);
+    WIRE_WRITE(STOPPED_FIELDS, to, from);
 }
 
 static enum err_code
@@ -292,11 +289,8 @@ stopped_read(const Winnow__StoppedBy *from, struct rec_verdict *out, struct err 
         return err_set(err, ERR_INVALID, "a rule's name must have 1 to %d characters",
                        NAME_BYTES_MAX);
     }
-    *out = (struct rec_verdict){ .rule = from->rule,
-                                 .rung = from->rung,
-                                 .step = from->step,
-                                 .value = from->value,
-                                 .threshold = from->threshold };
+    *out = (struct rec_verdict){ 0 };
+    WIRE_READ(STOPPED_FIELDS, out, from);
     return ERR_OK;
 }
 

@@ -20,24 +20,25 @@ struct held_block {
     Winnow__AttemptKey key;
 };
 
+#define HELD_FIELDS(X)                                                                 \
+    X(ALWAYS, started)                                                                 \
+    X(ALWAYS, ended)                                                                   \
+    X(ALWAYS, next_seq)                                                                \
+    X(ALWAYS, boot)
+
 static Winnow__Held *held_write(struct held_block *to, const struct held_attempt *from)
 {
     winnow__held__init(&to->held);
     to->held.key = wire_key_write(&to->key, from->key);
-    WIRE_PUT(&to->held, started, from->started);
-    WIRE_PUT(&to->held, ended, from->ended);
-    WIRE_PUT(&to->held, next_seq, from->next_seq);
-    WIRE_PUT(&to->held, boot, from->boot);
+    WIRE_WRITE(HELD_FIELDS, &to->held, from);
     return &to->held;
 }
 
 static enum err_code
 held_read(const Winnow__Held *from, struct held_attempt *out, struct err *err)
 {
-    *out = (struct held_attempt){ .started = from->started != 0,
-                                  .ended = from->ended != 0,
-                                  .next_seq = from->next_seq,
-                                  .boot = from->boot };
+    *out = (struct held_attempt){ 0 };
+    WIRE_READ(HELD_FIELDS, out, from);
     return wire_key_read(from->key, &out->key, err);
 }
 
@@ -62,6 +63,19 @@ held_read_all(struct wire_memory *memory, const Winnow__Hello *from, struct err 
 
 /* ---- hello ---- */
 
+#define HELLO_FIELDS(X)                                                                \
+    X(TEXT, program)                                                                   \
+    X(TEXT, job)                                                                       \
+    X(ALWAYS, boot)                                                                    \
+    X(ALWAYS, time_ms)                                                                 \
+    X(ALWAYS, pid)                                                                     \
+    X(ALWAYS, slots)                                                                   \
+    X(ALWAYS, cpus)                                                                    \
+    X(ALWAYS, memory_bytes)                                                            \
+    X(IF_SET, sets_experiment)                                                         \
+    X(TEXT, variables)                                                                 \
+    X(TEXT, home_id)
+
 enum err_code wire_pack_hello(const struct msg_hello *hello,
                               uint8_t **data_out,
                               size_t *len_out,
@@ -78,29 +92,19 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
         unconst(hello->key_name != NULL ? hello->key_name : hello->agent_id);
     body.own_id = unconst(hello->key_name != NULL ? hello->agent_id : NULL);
     body.host = unconst(hello->host);
-    body.program = unconst(hello->program);
-    body.job = unconst(hello->job);
+    WIRE_WRITE(HELLO_FIELDS, &body, hello);
     body.job_id = unconst(hello->job_id);
     body.job_node = unconst(hello->job_node);
-    body.variables = unconst(hello->variables);
     WIRE_FLAG(&body, may_take_name, hello->may_take_name);
-    WIRE_FLAG(&body, sets_experiment, hello->sets_experiment);
     uint32_t rules = hello->rules != 0 ? hello->rules : SWEEP_RULES;
     WIRE_PUT(&body, rules, rules);
     WIRE_FLAG(&body, keeps_spelling, rules >= 4);
     WIRE_FLAG(&body, suggests, rules >= 4);
-    WIRE_PUT(&body, boot, hello->boot);
-    WIRE_PUT(&body, time_ms, hello->time_ms);
-    WIRE_PUT(&body, slots, hello->slots);
-    WIRE_PUT(&body, cpus, hello->cpus);
-    WIRE_PUT(&body, memory_bytes, hello->memory_bytes);
-    WIRE_PUT(&body, pid, hello->pid);
     if (hello->nodes > 1) {
         WIRE_PUT(&body, nodes, hello->nodes);
     }
     body.gpus = gpus;
     body.n_gpus = wire_gpus_write(hello->gpu_mask, gpus);
-    body.home_id = unconst(hello->home_id);
     for (size_t i = 0; i < len; i++) {
         list[i] = held_write(&blocks[i], &hello->held[i]);
     }
@@ -181,28 +185,23 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .key_name = has_own ? from->agent_id : NULL,
                                .may_take_name = has_own && from->may_take_name != 0,
                                .host = from->host != NULL ? from->host : "",
-                               .program = from->program,
-                               .job = from->job,
                                .job_id = name_or_null(from->job_id),
                                .job_node = name_or_null(from->job_node),
-                               .boot = from->boot,
-                               .time_ms = from->time_ms,
-                               .pid = from->pid,
-                               .slots = from->slots,
-                               .cpus = from->cpus,
-                               .memory_bytes = from->memory_bytes,
                                .gpu_mask = gpu_mask,
                                .nodes = from->nodes,
-                               .sets_experiment = from->sets_experiment != 0,
                                .rules = hello_rules(from),
-                               .variables = from->variables,
-                               .home_id = from->home_id,
                                .held = memory->held.ptr,
                                .held_len = memory->held.len };
+    WIRE_READ(HELLO_FIELDS, out, from);
     return ERR_OK;
 }
 
 /* ---- heartbeat ---- */
+
+#define HEARTBEAT_FIELDS(X)                                                            \
+    X(ALWAYS, boot)                                                                    \
+    X(ALWAYS, leaving)                                                                 \
+    X(ALWAYS, time_ms)
 
 enum err_code wire_pack_heartbeat(const struct msg_heartbeat *heartbeat,
                                   uint8_t **data_out,
@@ -212,17 +211,15 @@ enum err_code wire_pack_heartbeat(const struct msg_heartbeat *heartbeat,
     Winnow__Envelope env;
     Winnow__Heartbeat body;
     codec_init_heartbeat(&env, &body);
-    WIRE_PUT(&body, boot, heartbeat->boot);
-    WIRE_PUT(&body, leaving, heartbeat->leaving);
-    WIRE_PUT(&body, time_ms, heartbeat->time_ms);
+    WIRE_WRITE(HEARTBEAT_FIELDS, &body, heartbeat);
     return codec_pack(&env, data_out, len_out, err);
 }
 
 struct msg_heartbeat wire_read_heartbeat(const Winnow__Heartbeat *from)
 {
-    return (struct msg_heartbeat){ .boot = from->boot,
-                                   .leaving = from->leaving != 0,
-                                   .time_ms = from->time_ms };
+    struct msg_heartbeat out = { 0 };
+    WIRE_READ(HEARTBEAT_FIELDS, &out, from);
+    return out;
 }
 
 /* ---- bye ---- */
@@ -281,6 +278,14 @@ static bool verdict_read(const Winnow__Verdict *from, struct verdict *out)
            && wire_key_read(from->key, &out->key, NULL) == ERR_OK;
 }
 
+#define WELCOME_FIELDS(X)                                                              \
+    X(TEXT, home_id)                                                                   \
+    X(ALWAYS, lease_ms)                                                                \
+    X(ALWAYS, window_bytes)                                                            \
+    X(ALWAYS, log_window_bytes)                                                        \
+    X(IF_SET, counts_characters)                                                       \
+    X(IF_SET, has_key_name)
+
 enum err_code wire_pack_welcome(const struct msg_welcome *welcome,
                                 uint8_t **data_out,
                                 size_t *len_out,
@@ -297,12 +302,7 @@ enum err_code wire_pack_welcome(const struct msg_welcome *welcome,
     }
     body.verdicts = list;
     body.n_verdicts = len;
-    body.home_id = unconst(welcome->home_id);
-    WIRE_PUT(&body, lease_ms, welcome->lease_ms);
-    WIRE_PUT(&body, window_bytes, welcome->window_bytes);
-    WIRE_PUT(&body, log_window_bytes, welcome->log_window_bytes);
-    WIRE_FLAG(&body, counts_characters, welcome->counts_characters);
-    WIRE_FLAG(&body, has_key_name, welcome->has_key_name);
+    WIRE_WRITE(WELCOME_FIELDS, &body, welcome);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -319,13 +319,8 @@ enum err_code wire_read_welcome(struct wire_memory *memory,
         }
     }
     *out = (struct msg_welcome){ .verdicts = memory->verdicts.ptr,
-                                 .verdicts_len = memory->verdicts.len,
-                                 .home_id = from->home_id,
-                                 .lease_ms = from->lease_ms,
-                                 .window_bytes = from->window_bytes,
-                                 .log_window_bytes = from->log_window_bytes,
-                                 .counts_characters = from->counts_characters != 0,
-                                 .has_key_name = from->has_key_name != 0 };
+                                 .verdicts_len = memory->verdicts.len };
+    WIRE_READ(WELCOME_FIELDS, out, from);
     return from->home_id != NULL
                ? ERR_OK
                : err_set(err, ERR_INVALID, "a welcome without a home");

@@ -39,6 +39,21 @@ wire_read_kept(const Winnow__Kept *from, struct msg_kept *out, struct err *err)
 /* The newest rules of a coordinator that does not send them. */
 #define RULES_UNSENT 3u
 
+#define SWEEP_FIELDS(X)                                                                \
+    X(ALWAYS, sweep)                                                                   \
+    X(ALWAYS, revision)                                                                \
+    X(TEXT, sweep_id)                                                                  \
+    X(TEXT, name)                                                                      \
+    X(TEXT, spec)                                                                      \
+    X(TEXT, mlproject)                                                                 \
+    X(TEXT, directory)                                                                 \
+    X(TEXT, project)                                                                   \
+    X(IF_SET, project_bytes)                                                           \
+    X(IF_SET, kept_bytes)                                                              \
+    X(TEXT, experiment)                                                                \
+    X(IF_SET, experiment_id)                                                           \
+    X(TEXT, experiment_location)
+
 enum err_code wire_pack_sweep(const struct msg_sweep *sweep,
                               uint8_t **data_out,
                               size_t *len_out,
@@ -47,42 +62,16 @@ enum err_code wire_pack_sweep(const struct msg_sweep *sweep,
     Winnow__Envelope env;
     Winnow__Sweep body;
     codec_init_sweep(&env, &body);
-    WIRE_PUT(&body, sweep, sweep->sweep);
-    WIRE_PUT(&body, revision, sweep->revision);
+    WIRE_WRITE(SWEEP_FIELDS, &body, sweep);
     WIRE_PUT(&body, rules, sweep->rules);
-    body.sweep_id = unconst(sweep->sweep_id);
-    body.name = unconst(sweep->name);
-    body.spec = unconst(sweep->spec);
-    body.directory = unconst(sweep->directory);
-    body.mlproject = unconst(sweep->mlproject);
-    body.project = unconst(sweep->project);
-    body.has_project_bytes = sweep->project_bytes > 0;
-    body.project_bytes = sweep->project_bytes;
-    body.has_kept_bytes = sweep->kept_bytes > 0;
-    body.kept_bytes = sweep->kept_bytes;
-    body.experiment = unconst(sweep->experiment);
-    body.has_experiment_id = sweep->experiment_id != 0;
-    body.experiment_id = sweep->experiment_id;
-    body.experiment_location = unconst(sweep->experiment_location);
     return codec_pack(&env, data_out, len_out, err);
 }
 
 struct msg_sweep wire_read_sweep(const Winnow__Sweep *from)
 {
-    return (struct msg_sweep){ .sweep = from->sweep,
-                               .revision = from->revision,
-                               .rules = from->has_rules ? from->rules : RULES_UNSENT,
-                               .sweep_id = from->sweep_id,
-                               .name = from->name,
-                               .spec = from->spec,
-                               .mlproject = from->mlproject,
-                               .directory = from->directory,
-                               .project = from->project,
-                               .project_bytes = from->project_bytes,
-                               .kept_bytes = from->kept_bytes,
-                               .experiment = from->experiment,
-                               .experiment_id = from->experiment_id,
-                               .experiment_location = from->experiment_location };
+    struct msg_sweep out = { .rules = from->has_rules ? from->rules : RULES_UNSENT };
+    WIRE_READ(SWEEP_FIELDS, &out, from);
+    return out;
 }
 
 /* ---- drop ---- */

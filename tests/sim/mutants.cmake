@@ -143,8 +143,8 @@ mutant(full_is_done store/apply.c
 
 # In runs whose messages cross the network as bytes.
 mutant(ack_read_wrongly proto/wire/attempt.c
-  [==[    *out = (struct msg_ack){ .seq = from->seq,]==]
-  [==[    *out = (struct msg_ack){ .seq = from->seq + (from->seq % 7 == 6),]==]
+  [==[    WIRE_READ(ACK_FIELDS, out, from);]==]
+  [==[    WIRE_READ(ACK_FIELDS, out, from); out->seq += from->seq % 7 == 6;]==]
   --seeds 43..1042)
 
 # Found by deriving every decision again at the end.
