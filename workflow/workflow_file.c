@@ -82,8 +82,7 @@ static void add_faults(const struct workflow *workflow,
         struct err fault = found->list[i];
         size_t at = 0;
         step_locate(workflow, step, text, source, &fault);
-        const char *end = strstr(fault.msg, ": step '");
-        size_t len = end != NULL ? (size_t)(end - fault.msg) + 1 : sizeof fault.msg;
+        size_t len = (size_t)(step_error_text(&fault, workflow->source) - fault.msg);
         while (at < earlier && strncmp(all->list[at].msg, fault.msg, len) != 0) {
             at++;
         }
@@ -335,6 +334,7 @@ static void warn_of_mistakes(const struct workflow_file *file,
 /* Positions in the changed text mean nothing to the user. Reports the errors of the
  * file itself if it has any, and else blames the overrides. */
 static void blame_overrides(const char *original,
+                            const char *source,
                             const char *path,
                             const char *real,
                             struct spec_faults *faults)
@@ -345,9 +345,7 @@ static void blame_overrides(const char *original,
     workflow_file_fini(&file);
     for (size_t i = 0; i < faults->len && i < SPEC_FAULTS_MAX; i++) {
         struct err *fault = &faults->list[i];
-        const char *rest = strstr(fault->msg, "--set):");
-        rest = rest != NULL ? rest + strlen("--set):") : fault->msg;
-        rest += strspn(rest, "0123456789: ");
+        const char *rest = step_error_text(fault, source);
         size_t at = 0;
         size_t len = own.len < SPEC_FAULTS_MAX ? own.len : SPEC_FAULTS_MAX;
         while (at < len && strstr(own.list[at].msg, rest) == NULL) {
@@ -393,7 +391,7 @@ enum err_code workflow_file_read(const char *path,
     }
     workflow_file_fini(&file);
     if (overrides->len > 0) {
-        blame_overrides(strbuf_cstr(&original), path, real, &faults);
+        blame_overrides(strbuf_cstr(&original), source, path, real, &faults);
     }
     size_t last = (faults.len < SPEC_FAULTS_MAX ? faults.len : SPEC_FAULTS_MAX) - 1;
     for (size_t i = 0; i < last && overrides->warn != NULL; i++) {

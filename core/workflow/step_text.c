@@ -263,6 +263,12 @@ take_position(const char *message, const char *source, struct yaml_node *place)
     return message + strspn(message, " ");
 }
 
+const char *step_error_text(const struct err *fault, const char *source)
+{
+    struct yaml_node place = { .line = 0 };
+    return take_position(fault->msg, source, &place);
+}
+
 static bool starts_by(const struct yaml_node *node, const struct yaml_node *place)
 {
     return node->line != place->line ? node->line < place->line

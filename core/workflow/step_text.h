@@ -19,6 +19,9 @@ enum err_code step_input_resolve(const struct workflow *workflow,
                                  struct input_spec *out,
                                  struct err *err) MUST_USE;
 
+/* The part of the message after "SOURCE:LINE:COLUMN: ", or all of it. */
+const char *step_error_text(const struct err *fault, const char *source);
+
 /* Rewrites a message about the step's `text`, which was parsed under the name `source`,
  * so that it has a position in the workflow file. */
 void step_locate(const struct workflow *workflow,

@@ -16,6 +16,7 @@
 #include "serving/check/evaluations.h"
 #include "serving/check/held_out.h"
 #include "serving/check/result_files.h"
+#include "serving/model/booster.h"
 #include "serving/model/table_inputs.h"
 #include "serving/monitor/reference.h"
 #include "serving/monitor/window.h"
@@ -353,9 +354,9 @@ static void add_warnings(const struct side *side, json_t *all)
     }
 }
 
-static bool runs_with(const struct side *side, const char *text)
+static enum column_matching matching(const struct side *side)
 {
-    return strstr(json_text(side->summary, "runtime"), text) != NULL;
+    return booster_matching_of(json_text(side->summary, "runtime"));
 }
 
 /* The order of the columns may suit only a peer that finds them by name. That of served
@@ -365,10 +366,10 @@ static void
 warn_by_position(struct check *check, const struct side *side, const struct side *peer)
 {
     const struct signature *signature = side->folder.model.signature;
-    bool is_in_doubt =
-        check->config.served_ms > 0
-            ? side == &check->other && !runs_with(side, "by name")
-            : runs_with(side, "by position") && !runs_with(peer, "by position");
+    bool is_in_doubt = check->config.served_ms > 0
+                           ? side == &check->other && matching(side) != MATCHING_BY_NAME
+                           : matching(side) == MATCHING_BY_POSITION
+                                 && matching(peer) != MATCHING_BY_POSITION;
     AUTO_HELD_OUT struct held_out file = { .reader = NULL };
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(TEXT_BYTES_MAX);
     struct err err = { 0 };

@@ -313,6 +313,17 @@ static void describe_categories(const struct booster *self, struct strbuf *out)
     }
 }
 
+/* These are stored in evaluations and read back, so they must not be reworded. */
+#define BY_NAME     ", columns by name"
+#define BY_POSITION ", columns by position"
+
+enum column_matching booster_matching_of(const char *description)
+{
+    return strstr(description, BY_NAME) != NULL       ? MATCHING_BY_NAME
+           : strstr(description, BY_POSITION) != NULL ? MATCHING_BY_POSITION
+                                                      : MATCHING_UNKNOWN;
+}
+
 void booster_describe(const struct booster *booster, struct strbuf *out)
 {
     static const char *const names[BOOSTER_CLASS_NR] = {
@@ -330,7 +341,6 @@ void booster_describe(const struct booster *booster, struct strbuf *out)
     if (!isnan(booster->missing)) {
         strbuf_addf(out, ", missing=%g", booster->missing);
     }
-    strbuf_adds(out, booster->has_real_names ? ", columns by name"
-                                             : ", columns by position");
+    strbuf_adds(out, booster->has_real_names ? BY_NAME : BY_POSITION);
     describe_categories(booster, out);
 }

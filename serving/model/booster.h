@@ -85,6 +85,14 @@ const struct feature *booster_feature(const struct booster *booster,
 /* Appends how the model is applied: "XGBClassifier, class labels, best iteration 7". */
 void booster_describe(const struct booster *booster, struct strbuf *out);
 
+enum column_matching {
+    MATCHING_UNKNOWN,
+    MATCHING_BY_NAME,
+    MATCHING_BY_POSITION
+};
+/* Decodes a runtime's description, which is all that stored evaluations have. */
+enum column_matching booster_matching_of(const char *description);
+
 #define BOOSTER_SAMPLE_MAX 16
 
 /* The values that a feature has in a batch. */
