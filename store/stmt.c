@@ -149,6 +149,49 @@ static void current_user(sqlite3_context *context, int len, sqlite3_value **valu
     sqlite3_result_text(context, db->user, -1, SQLITE_STATIC);
 }
 
+struct sweep_facts db_sweep_facts(struct db *db, const char *text)
+{
+    if (text == NULL) {
+        return sweep_facts_of(NULL);
+    }
+    if (db->facts_text == NULL || strcmp(db->facts_text, text) != 0) {
+        mem_free(db->facts_text);
+        db->facts_text = mem_strdup(text);
+        db->facts = sweep_facts_of(text);
+    }
+    return db->facts;
+}
+
+/* has_objective(TEXT) and has_keep_rule(TEXT), for a sweep file. */
+static void has_objective(sqlite3_context *context, int len, sqlite3_value **values)
+{
+    ASSERT(len == 1);
+    const char *text = (const char *)sqlite3_value_text(values[0]);
+    sqlite3_result_int(context,
+                       db_sweep_facts(sqlite3_user_data(context), text).has_objective);
+}
+
+static void has_keep_rule(sqlite3_context *context, int len, sqlite3_value **values)
+{
+    ASSERT(len == 1);
+    const char *text = (const char *)sqlite3_value_text(values[0]);
+    sqlite3_result_int(context,
+                       db_sweep_facts(sqlite3_user_data(context), text).has_keep_rule);
+}
+
+static const struct {
+    const char *name;
+    int arguments;
+    int flags;
+    void (*call)(sqlite3_context *context, int len, sqlite3_value **values);
+} functions[] = {
+    { "text_number", 1, SQLITE_DETERMINISTIC, text_number },
+    { "param_matches", 3, SQLITE_DETERMINISTIC, sql_param_matches },
+    { "current_user", 0, 0, current_user },
+    { "has_objective", 1, SQLITE_DETERMINISTIC, has_objective },
+    { "has_keep_rule", 1, SQLITE_DETERMINISTIC, has_keep_rule },
+};
+
 static enum err_code open_file(struct db *db,
                                const char *path,
                                const char *uri,
@@ -166,19 +209,10 @@ static enum err_code open_file(struct db *db,
         return db_error(db, rc, "open", err);
     }
     rc = sqlite3_busy_timeout(db->raw, DB_BUSY_TIMEOUT_MS);
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_create_function_v2(db->raw, "text_number", 1,
-                                        SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
-                                        text_number, NULL, NULL, NULL);
-    }
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_create_function_v2(db->raw, "param_matches", 3,
-                                        SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
-                                        sql_param_matches, NULL, NULL, NULL);
-    }
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_create_function_v2(db->raw, "current_user", 0, SQLITE_UTF8, db,
-                                        current_user, NULL, NULL, NULL);
+    for (size_t i = 0; i < ARRAY_LEN(functions) && rc == SQLITE_OK; i++) {
+        rc = sqlite3_create_function_v2(
+            db->raw, functions[i].name, functions[i].arguments,
+            SQLITE_UTF8 | functions[i].flags, db, functions[i].call, NULL, NULL, NULL);
     }
     return rc == SQLITE_OK ? ERR_OK : db_error(db, rc, "open", err);
 }
@@ -221,6 +255,7 @@ void db_close(struct db *db)
         ASSERT(rc == SQLITE_OK);
         db->raw = NULL;
     }
+    mem_free(mem_take(&db->facts_text));
     mem_free(db->path);
     db->path = NULL;
 }

@@ -25,6 +25,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "core/spec/spec_facts.h"
 
 struct sqlite3;
 struct sqlite3_stmt;
@@ -66,7 +67,12 @@ struct db {
      */
     char *(*translate)(const char *sql);
     struct stmt stmts[SQL_NR];
+    char *facts_text; /* the sweep file that `facts` were read from; NULL: none yet */
+    struct sweep_facts facts;
 };
+
+/* sweep_facts_of, which remembers the last file: a query may ask for each trial. */
+struct sweep_facts db_sweep_facts(struct db *db, const char *text);
 
 /* For the whole process, before the first connection; later it changes nothing. */
 void db_setup(void);

@@ -12,22 +12,12 @@
 #include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
 #include "cli/io/where_options.h"
+#include "core/spec/spec_keys.h"
 
 /* Maximum number of trials suggested. */
 #define TRIALS_SHOWN 500
 /* Metric names are collected from this many trials of a sweep. */
 #define TRIALS_SAMPLED 100
-
-/* Keys that people change while a sweep runs; `space.NAME` comes from its file. */
-static const char *const settings[] = {
-    "budget.trials=",         "budget.time=",          "budget.target=",
-    "budget.patience=",       "budget.gain=",          "budget.failures.max=",
-    "budget.failures.first=", "run.parallel=",         "run.weight=",
-    "run.priority=",          "run.time_limit=",       "run.grace=",
-    "run.retry.failed=",      "run.retry.oom=",        "run.retry.timeout=",
-    "run.resources.cpus=",    "run.resources.memory=", "run.resources.gpus=",
-    "run.checkpoint=",
-};
 
 static bool is_plain(const char *name)
 {
@@ -249,8 +239,10 @@ void suggest_from_home(const struct cursor *cursor, struct suggestions *to)
     } else if (cursor->kind == EXPECT_MODEL) {
         models(look, to);
     } else if (cursor->kind == EXPECT_SETTING) {
-        for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-            suggestions_add(to, settings[i], NULL);
+        const struct spec_key_names keys = spec_keys_with(KEY_COMPLETED);
+        for (size_t i = 0; i < keys.len; i++) {
+            AUTO_FREE char *word = mem_printf("%s=", keys.ptr[i]);
+            suggestions_add(to, word, NULL);
         }
         params(look, of, "space.", to);
     }

@@ -15,6 +15,7 @@
 #include "cli/top/failures.h"
 #include "cli/top/model.h"
 #include "client/connection/client.h"
+#include "core/spec/spec_facts.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -143,7 +144,7 @@ static void read_file(struct top_fetch *fetch, struct top_update *out)
                                       .pruners = &pruner_registry_all,
                                       .command_optional = true,
                                       .rules = &rules };
-    fetch->objective.read = objective_read_of(text);
+    fetch->objective.read = sweep_facts_of(text).read;
     if (sweep_spec_parse(&input, &spec, NULL) == ERR_OK) {
         out->total = sweep_spec_trials(spec);
         sweep_spec_destroy(spec);

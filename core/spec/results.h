@@ -71,8 +71,6 @@ void results_from_record(const struct sweep_spec *spec,
 /* Of a sweep file that was taken before: a spec with nothing but its objectives and
  * constraints. NULL: it has one objective and no constraint. */
 struct sweep_spec *sweep_spec_results(const char *text);
-/* Of such a file: the most runs that `repeats` gives a trial. */
-uint32_t sweep_spec_usual_runs(const char *text);
 /* "size < 20e3, acc > 0.9", also with `and`, as the constraints of such a spec; NULL
  * with the error set. */
 struct sweep_spec *sweep_spec_conditions(const char *text, struct err *err);

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_print.c – a spec as a canonical sweep file.
- * Owns nothing. Knows the order of keys and how text is quoted so that YAML reads it
+/* spec_print.c – sections of a spec as in a canonical sweep file.
+ * Owns nothing. Knows how text is quoted so that YAML reads it
  * back as what it was. Does not know defaults: every value is printed. */
-#include "core/spec/spec_config.h"
 #include "core/spec/spec_option.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/sweep_spec.h"
 
 #include "base/compiler.h"
 #include "base/json.h"
-#include "base/num.h"
 #include "base/yaml.h"
 #include "core/spec/expr.h"
-#include "core/spec/gpu_share.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -52,7 +49,7 @@ void spec_print_text(const char *text, struct strbuf *out)
     }
 }
 
-static void put_number(double number, struct strbuf *out)
+void spec_print_number(double number, struct strbuf *out)
 {
     value_print((struct value){ .kind = VALUE_FLOAT, .as.real = number }, out);
 }
@@ -67,26 +64,9 @@ static void put_value(struct value value, struct strbuf *out)
     }
 }
 
-static void put_duration(int64_t ms, struct strbuf *out)
-{
-    char text[NUM_TEXT_SIZE];
-    strbuf_add(out, text, num_format_duration_ms(ms, text));
-}
-
-static void put_share(double share, struct strbuf *out)
-{
-    double percent = nearbyint(share * 1e8) / 1e6;
-    if (percent / 100.0 == share) {
-        put_number(percent, out);
-        strbuf_addc(out, '%');
-    } else {
-        put_number(share, out);
-    }
-}
-
 /* ---- program ---- */
 
-static void put_program(const struct sweep_spec *spec, struct strbuf *out)
+void spec_print_program(const struct sweep_spec *spec, struct strbuf *out)
 {
     /* Without a command (ask-tell) a default project would ask for an MLproject file.
      */
@@ -212,104 +192,6 @@ void sweep_spec_print_space(const struct sweep_spec *spec, struct strbuf *out)
 
 /* ---- options ---- */
 
-static void put_patience(const struct patience *patience, struct strbuf *out)
-{
-    if (patience->trials != 0) {
-        strbuf_addf(out, "patience: %" PRIu32 ", ", patience->trials);
-    }
-    if (patience->gain > 0.0) {
-        strbuf_adds(out, "gain: ");
-        put_number(patience->gain, out);
-        strbuf_adds(out, patience->relative ? "%, " : ", ");
-    }
-}
-
-static void put_budget(const struct budget *budget, struct strbuf *out)
-{
-    strbuf_adds(out, "budget: {");
-    if (budget->trials != 0) {
-        strbuf_addf(out, "trials: %" PRIu32 ", ", budget->trials);
-    }
-    strbuf_adds(out, budget->count_failed ? "count: all, " : "");
-    if (budget->time_ms != 0) {
-        strbuf_adds(out, "time: ");
-        put_duration(budget->time_ms, out);
-        strbuf_adds(out, ", ");
-    }
-    if (budget->has_target) {
-        strbuf_adds(out, "target: ");
-        put_number(budget->target, out);
-        strbuf_adds(out, ", ");
-    }
-    put_patience(&budget->patience, out);
-    strbuf_adds(out, "failures: {max: ");
-    put_share(budget->failures_share, out);
-    strbuf_addf(out, ", first: %" PRIu32 "}}\n", budget->failures_first);
-}
-
-static void put_checkpoint(const struct run_options *run, struct strbuf *out)
-{
-    switch (run->checkpoint) {
-    case CHECKPOINT_NONE:
-        strbuf_adds(out, "none\n");
-        return;
-    case CHECKPOINT_LOCAL:
-        strbuf_adds(out, "local\n");
-        return;
-    case CHECKPOINT_PATH:
-        strbuf_adds(out, "{path: ");
-        spec_print_text(run->checkpoint_path, out);
-        strbuf_adds(out, "}\n");
-        return;
-    case CHECKPOINT_NR:
-        break;
-    }
-    UNREACHABLE();
-}
-
-static void put_run(const struct run_options *run, struct strbuf *out)
-{
-    char memory[NUM_TEXT_SIZE];
-    (void)num_format_size_bytes(run->resources.memory_bytes, memory);
-    strbuf_adds(out, "run:\n  parallel: ");
-    if (run->parallel_auto) {
-        strbuf_adds(out, "auto");
-    } else if (run->parallel == 0) {
-        strbuf_adds(out, "all");
-    } else {
-        strbuf_addf(out, "%" PRIu32, run->parallel);
-    }
-    strbuf_adds(out, "\n  weight: ");
-    put_number(run->weight, out);
-    strbuf_addf(out, "\n  priority: %" PRId32 "\n  resources: {cpus: ", run->priority);
-    if (run->resources.cpus_share) {
-        strbuf_adds(out, "share");
-    } else {
-        strbuf_addf(out, "%" PRIu32, run->resources.cpus);
-    }
-    strbuf_addf(out, ", gpus: %g",
-                (double)gpu_amount(run->resources.gpus, run->resources.gpu_share)
-                    / GPU_PARTS);
-    strbuf_addf(out, ", memory: %s, nodes: %" PRIu32 "}\n  time_limit: ", memory,
-                run->resources.nodes);
-    if (run->time_limit_ms == 0) {
-        strbuf_adds(out, "none");
-    } else {
-        put_duration(run->time_limit_ms, out);
-    }
-    strbuf_adds(out, "\n  grace: ");
-    put_duration(run->grace_ms, out);
-    strbuf_addf(out,
-                "\n  retry: {failed: %" PRIu32 ", lost: %" PRIu32
-                ", preempted: %" PRIu32 ", oom: %" PRIu32 ", timeout: %" PRIu32
-                ", backoff: ",
-                run->retry.failed, run->retry.lost, run->retry.preempted,
-                run->retry.oom, run->retry.timeout);
-    put_duration(run->retry.backoff_ms, out);
-    strbuf_adds(out, "}\n  checkpoint: ");
-    put_checkpoint(run, out);
-}
-
 static void put_path(const char *kind, const char *path, struct strbuf *out)
 {
     strbuf_addf(out, "  - {%s: ", kind);
@@ -317,7 +199,7 @@ static void put_path(const char *kind, const char *path, struct strbuf *out)
     strbuf_adds(out, "}\n");
 }
 
-static void put_metrics(const struct sweep_spec *spec, struct strbuf *out)
+void spec_print_metrics(const struct sweep_spec *spec, struct strbuf *out)
 {
     strbuf_adds(out, "metrics:\n");
     for (size_t i = 0; i < spec->metrics_len; i++) {
@@ -330,7 +212,7 @@ static void put_metrics(const struct sweep_spec *spec, struct strbuf *out)
             strbuf_adds(out, "  - {pattern: ");
             json_emit_str(str_from(source->text), out);
             strbuf_adds(out, ", scale: ");
-            put_number(source->scale, out);
+            spec_print_number(source->scale, out);
             strbuf_adds(out, "}\n");
             continue;
         case METRIC_PRESET:
@@ -384,7 +266,7 @@ void sweep_spec_print_enqueue(const struct sweep_spec *spec, struct strbuf *out)
     }
 }
 
-static void put_tags(const struct sweep_spec *spec, struct strbuf *out)
+void spec_print_tags(const struct sweep_spec *spec, struct strbuf *out)
 {
     if (spec->tags_len > 0) {
         strbuf_adds(out, "tags:\n");
@@ -398,7 +280,7 @@ static void put_tags(const struct sweep_spec *spec, struct strbuf *out)
     }
 }
 
-static void put_search(const struct sweep_spec *spec, struct strbuf *out)
+void spec_print_search(const struct sweep_spec *spec, struct strbuf *out)
 {
     const struct sampler_ops *ops = spec->sampler;
     strbuf_addf(out, "search: {sampler: %s", ops->name);
@@ -408,36 +290,20 @@ static void put_search(const struct sweep_spec *spec, struct strbuf *out)
                 spec->avoid_duplicates ? "avoid" : "allow");
 }
 
-void sweep_spec_print(const struct sweep_spec *spec, struct strbuf *out)
+void spec_print_version(const struct sweep_spec *spec, struct strbuf *out)
 {
-    strbuf_adds(out, "sweep: 1\nname: ");
+    UNUSED(spec);
+    strbuf_addc(out, '1');
+}
+
+void spec_print_name(const struct sweep_spec *spec, struct strbuf *out)
+{
     spec_print_text(spec->name, out);
-    strbuf_addc(out, '\n');
-    spec_print_experiment(spec, out);
-    put_program(spec, out);
-    spec_print_files(spec, out);
-    spec_print_config(spec, out);
-    spec_print_wandb(spec, out);
-    spec_print_objectives(spec, out);
-    spec_print_constraints(spec, out);
-    sweep_spec_print_space(spec, out);
+}
+
+void spec_print_spelling_rule(const struct sweep_spec *spec, struct strbuf *out)
+{
     if (spec->space->overrides_spelling) {
-        strbuf_addf(out, "spelling: %s\n",
-                    spec->space->keeps_spelling ? "typed" : "canonical");
+        strbuf_adds(out, spec->space->keeps_spelling ? "typed" : "canonical");
     }
-    put_search(spec, out);
-    spec_print_stop(spec, out);
-    put_budget(&spec->budget, out);
-    spec_print_repeats(spec, out);
-    put_run(&spec->run, out);
-    put_metrics(spec, out);
-    spec_print_log(spec, out);
-    sweep_spec_print_enqueue(spec, out);
-    sweep_spec_print_imports(spec, out);
-    spec_print_secrets(spec, out);
-    spec_print_artifacts(spec, out);
-    spec_print_model(spec, out);
-    spec_print_notify(spec, out);
-    spec_print_pools(spec, out);
-    put_tags(spec, out);
 }

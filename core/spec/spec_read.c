@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/json.h"
+#include "base/mem.h"
 #include "base/num.h"
 #include "base/pattern.h"
 #include "base/strbuf.h"
@@ -137,6 +138,18 @@ bool spec_fail_at(struct spec_item item, size_t offset, const char *msg)
 struct spec_item spec_get(struct spec_item map, const char *key)
 {
     return spec_item(map.r, map.node != NULL ? yaml_get(map.node, key) : NULL, key);
+}
+
+const struct yaml_node *spec_find(const struct yaml_node *root, const char *path)
+{
+    const struct yaml_node *node = root;
+    struct str rest = str_from(path);
+    struct str part;
+    while (node != NULL && str_split_next(&rest, '.', &part)) {
+        AUTO_FREE char *key = mem_strndup(part.ptr, part.len);
+        node = yaml_get(node, key);
+    }
+    return node;
 }
 
 bool spec_has_value(struct spec_item item)
@@ -290,8 +303,10 @@ struct spec_map spec_map(struct spec_item item)
 struct spec_item spec_key(struct spec_map *map, const char *key)
 {
     struct spec_item item = spec_get(map->item, key);
-    ASSERT(map->keys_len < SPEC_KEYS_MAX);
-    map->keys[map->keys_len++] = key;
+    if (find_word(key, map->keys, map->keys_len, SIZE_MAX) == SIZE_MAX) {
+        ASSERT(map->keys_len < SPEC_KEYS_MAX);
+        map->keys[map->keys_len++] = key;
+    }
     item.in = map->plain || map->name[0] == '\0' ? NULL : map->name;
     return item;
 }

@@ -74,6 +74,9 @@ static inline struct spec_item spec_at(struct spec_item item,
 /* The value of a key of a map, which messages call by the key alone. */
 struct spec_item spec_get(struct spec_item map, const char *key);
 
+/* The value at a dotted path such as "run.retry.oom", or NULL. */
+const struct yaml_node *spec_find(const struct yaml_node *root, const char *path);
+
 /* Is there, and more than an empty value or `null`. */
 bool spec_has_value(struct spec_item item);
 /* Is this one word. */
@@ -102,7 +105,7 @@ bool spec_unknown(struct spec_item item,
 
 /* ---- maps ---- */
 
-#define SPEC_KEYS_MAX   40
+#define SPEC_KEYS_MAX   48
 #define SPEC_NEEDED_MAX 8
 struct spec_map {
     struct spec_item item; /* its node is NULL also when it is no map */

@@ -11,6 +11,8 @@
 #include "base/num.h"
 #include "base/yaml.h"
 #include "core/record.h"
+#include "core/spec/spec_facts.h"
+#include "core/spec/spec_keys.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/sweep_spec.h"
 #include "core/step_tags.h"
@@ -56,7 +58,7 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     AUTO_FREE char *points = mem_printf("[%s]", of->point);
     AUTO_FREE char *search =
         mem_printf("{sampler: random, seed: %" PRIu32 "}",
-                   seed_of_run(sweep_seed_of(of->text), of->number));
+                   seed_of_run(sweep_facts_of(of->text).seed, of->number));
     AUTO_FREE char *number = original_number(of);
     const struct {
         const char *key, *value;
@@ -74,11 +76,11 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
         code = spec_text_replace(&text, changes[i].key, changes[i].value, err);
     }
     if (code == ERR_OK) {
-        IGNORE_ERR(spec_text_replace(&text, "notify", NULL, NULL),
-                   "it does not say that");
-        IGNORE_ERR(spec_text_replace(&text, "model", NULL, NULL), "likewise");
-        IGNORE_ERR(spec_text_replace(&text, "keep_files", NULL, NULL), "likewise");
-        IGNORE_ERR(spec_text_replace(&text, "import", NULL, NULL), "likewise");
+        const struct spec_key_names dropped = spec_keys_with(KEY_NOT_REPRODUCED);
+        for (size_t i = 0; i < dropped.len; i++) {
+            IGNORE_ERR(spec_text_replace(&text, dropped.ptr[i], NULL, NULL),
+                       "the file does not have the key");
+        }
         IGNORE_ERR(spec_text_replace(&text, "tags." TAG_STEP_KEY, NULL, NULL),
                    "likewise");
         *text_out = mem_take(&text);
@@ -88,14 +90,14 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
 
 bool spec_keys_change_program(const char *keys)
 {
+    const struct spec_key_names program = spec_keys_with(KEY_PROGRAM);
     struct str rest = str_from(keys);
     struct str key;
     while (str_split_next(&rest, ',', &key)) {
-        if (str_starts(str_trim(key), STR_LIT("command"))
-            || str_starts(str_trim(key), STR_LIT("project"))
-            || str_starts(str_trim(key), STR_LIT("config"))
-            || str_starts(str_trim(key), STR_LIT("wandb"))) {
-            return true;
+        for (size_t i = 0; i < program.len; i++) {
+            if (str_starts(str_trim(key), str_from(program.ptr[i]))) {
+                return true;
+            }
         }
     }
     return false;

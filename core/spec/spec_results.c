@@ -20,41 +20,6 @@ const char *goal_name(enum goal goal)
     return goal_words[goal];
 }
 
-uint32_t sweep_spec_usual_runs(const char *text)
-{
-    struct yaml_node *AUTO_YAML root = NULL;
-    if (yaml_parse_aliases(text, strlen(text), "", &root, NULL) != ERR_OK) {
-        return 1;
-    }
-    const struct yaml_node *node = yaml_get(root, "repeats");
-    node = node != NULL && node->kind == YAML_MAP ? yaml_get(node, "max") : node;
-    uint64_t runs = 1;
-    bool given = node != NULL && node->kind == YAML_SCALAR
-                 && num_parse_u64(str_from(node->text), &runs) == ERR_OK;
-    return given ? (uint32_t)runs : 1;
-}
-
-enum objective_read objective_read_of(const char *text)
-{
-    struct yaml_node *AUTO_YAML root = NULL;
-    if (strstr(text, "read") == NULL
-        || yaml_parse_aliases(text, strlen(text), "", &root, NULL) != ERR_OK) {
-        return READ_LAST;
-    }
-    const struct yaml_node *objective = yaml_get(root, "objective");
-    const struct yaml_node *list = yaml_get(root, "objectives");
-    if (list != NULL && list->kind == YAML_SEQ && list->len > 0) {
-        objective = list->items[0];
-    }
-    const struct yaml_node *read =
-        objective != NULL ? yaml_get(objective, "read") : NULL;
-    enum objective_read found = READ_LAST;
-    return read != NULL && read->kind == YAML_SCALAR
-                   && objective_read_parse(read->text, &found)
-               ? found
-               : READ_LAST;
-}
-
 enum goal spec_read_goal(struct spec_item item, enum goal preset)
 {
     /* As other tools write it. */

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_run.c – parses `budget` and `run`, with their defaults. */
+/* spec_run.c – reads and prints the keys of `budget` and `run` that have no plain type
+ * in spec_keys.def. */
 #include "core/spec/spec_sections.h"
 
 #include "base/mem.h"
 #include "base/num.h"
 #include "core/spec/gpu_share.h"
 
+#include <inttypes.h>
 #include <math.h>
 
 /* The item, or nothing when it is the word that says what holds without it. */
@@ -17,10 +19,11 @@ static struct spec_item unless(struct spec_item item, const char *word)
 /* ---- budget ---- */
 
 /* "10%", or a number from 0 to 1. */
-static void read_share(struct spec_item item, double *share_out)
+void spec_read_failure_share(struct spec_item item, struct sweep_spec *spec)
 {
     char found[SPEC_DESCRIBE_SIZE];
     double share = -1.0;
+    spec->budget.failures_share = 0.5;
     if (item.node == NULL) {
         return;
     }
@@ -33,7 +36,7 @@ static void read_share(struct spec_item item, double *share_out)
         share = -1.0;
     }
     if (share >= 0.0 && share <= 1.0) {
-        *share_out = share;
+        spec->budget.failures_share = share;
         return;
     }
     spec_fail(item,
@@ -42,12 +45,25 @@ static void read_share(struct spec_item item, double *share_out)
               spec_describe(item.node, found));
 }
 
+void spec_print_failure_share(const struct sweep_spec *spec, struct strbuf *out)
+{
+    double share = spec->budget.failures_share;
+    double percent = nearbyint(share * 1e8) / 1e6;
+    if (percent / 100.0 == share) {
+        spec_print_number(percent, out);
+        strbuf_addc(out, '%');
+    } else {
+        spec_print_number(share, out);
+    }
+}
+
 /* "0.1%" of the result, or a number in the metric's own unit. Without `patience` the
  * gain has so many trials to come. */
 #define PATIENCE_PRESET 50u
 
-static void read_gain(struct spec_item item, struct patience *patience)
+void spec_read_gain(struct spec_item item, struct sweep_spec *spec)
 {
+    struct patience *patience = &spec->budget.patience;
     char found[SPEC_DESCRIBE_SIZE];
     double gain = -1.0;
     if (item.node == NULL) {
@@ -72,34 +88,60 @@ static void read_gain(struct spec_item item, struct patience *patience)
     patience->trials = patience->trials != 0 ? patience->trials : PATIENCE_PRESET;
 }
 
-static void read_failures(struct spec_item item, struct budget *budget)
+void spec_print_gain(const struct sweep_spec *spec, struct strbuf *out)
 {
-    struct spec_map map = spec_map(item);
-    read_share(spec_key(&map, "max"), &budget->failures_share);
-    spec_u32(spec_key(&map, "first"), 0, TRIALS_MAX, &budget->failures_first);
-    spec_map_end(&map);
+    const struct patience *patience = &spec->budget.patience;
+    if (patience->gain > 0.0) {
+        spec_print_number(patience->gain, out);
+        strbuf_adds(out, patience->relative ? "%" : "");
+    }
 }
 
-void spec_read_budget(struct spec_item item, struct budget *budget)
+void spec_read_count(struct spec_item item, struct sweep_spec *spec)
 {
-    struct spec_map map = spec_map(item);
     static const char *const counts[] = { "results", "all" };
-    *budget = (struct budget){ .failures_share = 0.5, .failures_first = 3 };
-    spec_u32(spec_key(&map, "trials"), 1, TRIALS_MAX, &budget->trials);
-    budget->count_failed =
-        spec_word(spec_key(&map, "count"), counts, ARRAY_LEN(counts), 0) == 1;
-    spec_duration(spec_key(&map, "time"), &budget->time_ms);
-    budget->has_target = spec_f64(spec_key(&map, "target"), &budget->target);
-    spec_u32(spec_key(&map, "patience"), 1, TRIALS_MAX, &budget->patience.trials);
-    read_gain(spec_key(&map, "gain"), &budget->patience);
-    read_failures(spec_key(&map, "failures"), budget);
-    spec_map_end(&map);
+    spec->budget.count_failed = spec_word(item, counts, ARRAY_LEN(counts), 0) == 1;
+}
+
+void spec_print_count(const struct sweep_spec *spec, struct strbuf *out)
+{
+    strbuf_adds(out, spec->budget.count_failed ? "all" : "");
+}
+
+void spec_read_target(struct spec_item item, struct sweep_spec *spec)
+{
+    spec->budget.has_target = spec_f64(item, &spec->budget.target);
+}
+
+void spec_print_target(const struct sweep_spec *spec, struct strbuf *out)
+{
+    if (spec->budget.has_target) {
+        spec_print_number(spec->budget.target, out);
+    }
+}
+
+/* Rejects settings that need a single objective: a target for the first one would
+ * ignore the others. */
+void spec_check_budget(struct spec_item item, struct sweep_spec *spec)
+{
+    struct spec_item target = spec_get(item, "target");
+    struct spec_item gain = spec_get(item, "gain");
+    if (spec->more_len > 0 && target.node != NULL) {
+        spec_fail(target, "'budget.target' needs a single objective; remove it, or "
+                          "turn the other objectives into 'constraints'");
+    }
+    if (spec->more_len > 0 && gain.node != NULL && !spec->budget.patience.relative) {
+        spec_fail(
+            gain,
+            "with several objectives 'budget.gain' must be a percentage, such as 1%%");
+    }
 }
 
 /* ---- run ---- */
 
-static void read_gpus(struct spec_item item, struct resources *resources)
+void spec_read_gpus(struct spec_item item, struct sweep_spec *spec)
 {
+    struct resources *resources = &spec->run.resources;
     char found[SPEC_DESCRIBE_SIZE];
     double gpus = 0;
     if (item.node == NULL || yaml_as_f64(item.node, &gpus) != ERR_OK
@@ -120,25 +162,40 @@ static void read_gpus(struct spec_item item, struct resources *resources)
     resources->gpu_share = (uint32_t)parts;
 }
 
-static void read_resources(struct spec_item item, struct resources *resources)
+void spec_print_gpus(const struct sweep_spec *spec, struct strbuf *out)
 {
-    struct spec_map map = spec_map(item);
-    resources->cpus_share = !spec_u32(unless(spec_key(&map, "cpus"), "share"), 0,
-                                      SLOTS_PER_AGENT_MAX, &resources->cpus);
-    read_gpus(spec_key(&map, "gpus"), resources);
-    spec_size(spec_key(&map, "memory"), &resources->memory_bytes);
-    spec_u32(spec_key(&map, "nodes"), 1, NODES_PER_AGENT_MAX, &resources->nodes);
-    spec_map_end(&map);
+    const struct resources *resources = &spec->run.resources;
+    strbuf_addf(out, "%g",
+                (double)gpu_amount(resources->gpus, resources->gpu_share) / GPU_PARTS);
+}
+
+void spec_read_cpus(struct spec_item item, struct sweep_spec *spec)
+{
+    struct resources *resources = &spec->run.resources;
+    resources->cpus = 1;
+    resources->cpus_share =
+        !spec_u32(unless(item, "share"), 0, SLOTS_PER_AGENT_MAX, &resources->cpus);
+}
+
+void spec_print_cpus(const struct sweep_spec *spec, struct strbuf *out)
+{
+    if (spec->run.resources.cpus_share) {
+        strbuf_adds(out, "share");
+    } else {
+        strbuf_addf(out, "%" PRIu32, spec->run.resources.cpus);
+    }
 }
 
 /* A duration, also 0. */
-static void read_backoff(struct spec_item item, int64_t *ms_out)
+void spec_read_backoff(struct spec_item item, struct sweep_spec *spec)
 {
     const struct yaml_node *node = item.node;
     char found[SPEC_DESCRIBE_SIZE];
+    spec->run.retry.backoff_ms = 1000;
     if (node != NULL
         && (node->kind != YAML_SCALAR
-            || num_parse_duration_ms(str_from_n(node->text, node->text_len), ms_out)
+            || num_parse_duration_ms(str_from_n(node->text, node->text_len),
+                                     &spec->run.retry.backoff_ms)
                    != ERR_OK)) {
         spec_fail(item,
                   "'run.retry.backoff' must be a duration with a unit, such as 500ms, "
@@ -147,22 +204,10 @@ static void read_backoff(struct spec_item item, int64_t *ms_out)
     }
 }
 
-static void read_retry(struct spec_item item, struct retry_limits *retry)
+void spec_print_backoff(const struct sweep_spec *spec, struct strbuf *out)
 {
-    static const char *const keys[] = { "failed", "lost", "preempted", "oom",
-                                        "timeout" };
-    uint32_t *const limits[] = { &retry->failed, &retry->lost, &retry->preempted,
-                                 &retry->oom, &retry->timeout };
-    struct spec_item items[ARRAY_LEN(keys)]; /* told after `backoff` */
-    struct spec_map map = spec_map(item);
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        items[i] = spec_key(&map, keys[i]);
-    }
-    read_backoff(spec_key(&map, "backoff"), &retry->backoff_ms);
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        spec_u32(items[i], 0, ATTEMPTS_MAX, limits[i]);
-    }
-    spec_map_end(&map);
+    char text[NUM_TEXT_SIZE];
+    strbuf_add(out, text, num_format_duration_ms(spec->run.retry.backoff_ms, text));
 }
 
 static void read_checkpoint_path(struct spec_item item, struct run_options *run)
@@ -185,8 +230,9 @@ static void read_checkpoint_path(struct spec_item item, struct run_options *run)
     run->checkpoint_path = mem_strdup(path);
 }
 
-static void read_checkpoint(struct spec_item item, struct run_options *run)
+void spec_read_checkpoint(struct spec_item item, struct sweep_spec *spec)
 {
+    struct run_options *run = &spec->run;
     char found[SPEC_DESCRIBE_SIZE];
     if (item.node == NULL) {
         return;
@@ -205,12 +251,24 @@ static void read_checkpoint(struct spec_item item, struct run_options *run)
     spec_map_end(&map);
 }
 
-static void read_weight(struct spec_item item, double *weight)
+void spec_print_checkpoint(const struct sweep_spec *spec, struct strbuf *out)
+{
+    if (spec->run.checkpoint == CHECKPOINT_LOCAL) {
+        strbuf_adds(out, "local");
+    } else if (spec->run.checkpoint == CHECKPOINT_PATH) {
+        strbuf_adds(out, "{path: ");
+        spec_print_text(spec->run.checkpoint_path, out);
+        strbuf_addc(out, '}');
+    }
+}
+
+void spec_read_weight(struct spec_item item, struct sweep_spec *spec)
 {
     char found[SPEC_DESCRIBE_SIZE];
     double given = 0.0;
+    spec->run.weight = 1.0;
     if (spec_f64(item, &given)) {
-        *weight = given;
+        spec->run.weight = given;
         if (given < RUN_WEIGHT_MIN || given > RUN_WEIGHT_MAX) {
             spec_fail(item, "'run.weight' must be a number from %g to %g, not %s",
                       RUN_WEIGHT_MIN, RUN_WEIGHT_MAX, spec_describe(item.node, found));
@@ -218,7 +276,12 @@ static void read_weight(struct spec_item item, double *weight)
     }
 }
 
-static void read_priority(struct spec_item item, int32_t *priority)
+void spec_print_weight(const struct sweep_spec *spec, struct strbuf *out)
+{
+    spec_print_number(spec->run.weight, out);
+}
+
+void spec_read_priority(struct spec_item item, struct sweep_spec *spec)
 {
     char found[SPEC_DESCRIBE_SIZE];
     double given = 0.0;
@@ -230,29 +293,27 @@ static void read_priority(struct spec_item item, int32_t *priority)
                   RUN_PRIORITY_MAX, RUN_PRIORITY_MAX, spec_describe(item.node, found));
         return;
     }
-    *priority = (int32_t)given;
+    spec->run.priority = (int32_t)given;
 }
 
-void spec_read_run(struct spec_item item, struct run_options *run)
+void spec_print_priority(const struct sweep_spec *spec, struct strbuf *out)
 {
-    struct spec_map map = spec_map(item);
-    *run = (struct run_options){
-        .weight = 1.0,
-        .resources = { .cpus = 1, .cpus_share = true, .nodes = 1 },
-        .grace_ms = 10000,
-        .retry = { .lost = 10, .preempted = 10, .backoff_ms = 1000 }
-    };
-    struct spec_item parallel = spec_key(&map, "parallel");
-    run->parallel_auto = spec_is(parallel, "auto");
-    spec_u32(unless(unless(parallel, "auto"), "all"), 1, TRIALS_MAX, &run->parallel);
-    read_weight(spec_key(&map, "weight"), &run->weight);
-    read_priority(spec_key(&map, "priority"), &run->priority);
-    struct spec_item resources = spec_key(&map, "resources"); /* told after others */
-    spec_duration(unless(spec_key(&map, "time_limit"), "none"), &run->time_limit_ms);
-    spec_duration(spec_key(&map, "grace"), &run->grace_ms);
-    struct spec_item retry = spec_key(&map, "retry");
-    read_checkpoint(unless(spec_key(&map, "checkpoint"), "none"), run);
-    read_resources(resources, &run->resources);
-    read_retry(retry, &run->retry);
-    spec_map_end(&map);
+    strbuf_addf(out, "%" PRId32, spec->run.priority);
+}
+
+void spec_read_parallel(struct spec_item item, struct sweep_spec *spec)
+{
+    spec->run.parallel_auto = spec_is(item, "auto");
+    spec_u32(unless(unless(item, "auto"), "all"), 1, TRIALS_MAX, &spec->run.parallel);
+}
+
+void spec_print_parallel(const struct sweep_spec *spec, struct strbuf *out)
+{
+    if (spec->run.parallel_auto) {
+        strbuf_adds(out, "auto");
+    } else if (spec->run.parallel == 0) {
+        strbuf_adds(out, "all");
+    } else {
+        strbuf_addf(out, "%" PRIu32, spec->run.parallel);
+    }
 }

@@ -47,23 +47,9 @@ static void check_sampler(struct spec_item item, const struct sweep_spec *spec)
 }
 
 /* 53 bits, so that every reader of JSON keeps it exactly. */
-static uint64_t preset_seed(const char *name)
+uint64_t spec_default_seed(const char *name)
 {
     return str_hash64(str_from(name)) >> 11;
-}
-
-uint64_t sweep_seed_of(const char *text)
-{
-    AUTO_YAML struct yaml_node *root = NULL;
-    int64_t seed = 0;
-    if (yaml_parse_aliases(text, strlen(text), "", &root, NULL) != ERR_OK) {
-        return 0;
-    }
-    const struct yaml_node *search = yaml_get(root, "search");
-    const struct yaml_node *given = search != NULL ? yaml_get(search, "seed") : NULL;
-    const struct yaml_node *name = yaml_get(root, "name");
-    bool has = given != NULL && yaml_as_i64(given, &seed) == ERR_OK;
-    return has ? (uint64_t)seed : preset_seed(name != NULL ? name->text : "");
 }
 
 static void read_seed(struct spec_item item, uint64_t *seed)
@@ -139,7 +125,7 @@ void spec_read_search(struct spec_item item,
     }
     ops = item.r->previous_algorithms && ops->previous != NULL ? ops->previous : ops;
     preset_search(spec, ops);
-    spec->seed = preset_seed(spec->name != NULL ? spec->name : "");
+    spec->seed = spec_default_seed(spec->name != NULL ? spec->name : "");
     spec_read_options(
         &map, (struct option_list){ .defs = ops->options, .len = ops->options_len },
         spec->sampler_options);

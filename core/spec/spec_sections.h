@@ -9,6 +9,27 @@
 #include "core/spec/spec_read.h"
 #include "core/spec/sweep_spec.h"
 
+/* For a reader that needs more than its own value. */
+struct spec_context {
+    struct spec_item item;
+    struct spec_map *map; /* that has the item */
+    const struct sweep_spec_input *input;
+};
+
+/* The functions of a row of spec_keys.def. */
+typedef void spec_read_fn(struct spec_item item, struct sweep_spec *spec);
+typedef void spec_read_in_fn(const struct spec_context *in, struct sweep_spec *spec);
+typedef void spec_print_fn(const struct sweep_spec *spec, struct strbuf *out);
+
+/* spec_keys.c: reads the keys of the map with this dotted name; "" is the file. */
+void spec_read_keys(struct spec_map *map,
+                    const char *name,
+                    const struct sweep_spec_input *input,
+                    struct sweep_spec *spec);
+
+/* sweep_spec.c */
+spec_read_in_fn spec_read_version, spec_read_name, spec_read_program, spec_check_open;
+
 /* spec_project.c; true: nothing is wrong with it. */
 bool spec_read_project(struct spec_item item, struct project *project);
 /* Says nothing that a file without `project` does not mean. */
@@ -18,6 +39,9 @@ void spec_print_project(const struct sweep_spec *spec, struct strbuf *out);
 
 /* spec_print.c: a string as YAML, quoted where it must be. */
 void spec_print_text(const char *text, struct strbuf *out);
+void spec_print_number(double number, struct strbuf *out);
+spec_print_fn spec_print_version, spec_print_name, spec_print_program,
+    spec_print_spelling_rule, spec_print_search, spec_print_metrics, spec_print_tags;
 
 /* spec_experiment.c: `experiment`. */
 void spec_read_experiment(struct spec_item item, struct sweep_spec *spec);
@@ -35,8 +59,15 @@ void spec_print_objectives(const struct sweep_spec *spec, struct strbuf *out);
 void spec_print_constraints(const struct sweep_spec *spec, struct strbuf *out);
 
 /* spec_run.c */
-void spec_read_budget(struct spec_item item, struct budget *budget);
-void spec_read_run(struct spec_item item, struct run_options *run);
+spec_read_fn spec_read_count, spec_read_target, spec_read_gain, spec_read_failure_share,
+    spec_read_parallel, spec_read_weight, spec_read_priority, spec_read_cpus,
+    spec_read_gpus, spec_read_backoff, spec_read_checkpoint, spec_check_budget;
+spec_print_fn spec_print_count, spec_print_target, spec_print_gain,
+    spec_print_failure_share, spec_print_parallel, spec_print_weight,
+    spec_print_priority, spec_print_cpus, spec_print_gpus, spec_print_backoff,
+    spec_print_checkpoint;
+
+/* spec_stop.c */
 void spec_read_stop(struct spec_item item,
                     const struct pruner_registry *pruners,
                     struct sweep_spec *spec);
@@ -56,6 +87,8 @@ void spec_read_search(struct spec_item item,
                       struct sweep_spec *spec);
 /* The points of `enqueue`; likewise. */
 void spec_read_enqueue(struct spec_item item, struct sweep_spec *spec);
+/* The seed of a sweep with this name and no `search.seed`. */
+uint64_t spec_default_seed(const char *name);
 
 /* spec_start.c: makes spec->guess; `item` is the space, and `search` and `tags` were
  * read before. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sweep_spec.c – parses a whole sweep file: the top-level keys and the checks across
- * sections. Sections are parsed in spec_*.c. It opens no file. */
+/* sweep_spec.c – parses a whole sweep file: its name and program, and the checks across
+ * sections. spec_keys.def lists the keys and their readers. It opens no file. */
 #include "core/spec/sweep_spec.h"
 
 #include "base/ascii.h"
@@ -16,15 +16,17 @@
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_sections.h"
-#include "core/spec/spec_space.h"
 
 #include <math.h>
 #include <string.h>
 
 /* ---- version and name ---- */
 
-static void check_version(struct spec_item item)
+void spec_read_version(const struct spec_context *in, struct sweep_spec *spec)
 {
+    UNUSED(spec);
+    struct spec_item item =
+        spec_need(in->map, "sweep", ", such as 'sweep: 1' (the format version)");
     int64_t version = 0;
     char found[SPEC_DESCRIBE_SIZE];
     const char *text = item.node != NULL ? item.node->text : NULL; /* maybe in quotes */
@@ -48,8 +50,9 @@ static bool name_is_valid(struct str name)
     return true;
 }
 
-static void read_name(struct spec_item item, char **name)
+void spec_read_name(const struct spec_context *in, struct sweep_spec *spec)
 {
+    struct spec_item item = spec_need(in->map, "name", ", such as 'name: svm-digits'");
     const char *text = NULL;
     char found[SPEC_DESCRIBE_SIZE];
     if (!spec_text(item, &text)) {
@@ -67,7 +70,7 @@ static void read_name(struct spec_item item, char **name)
                   "the name 'last' is reserved for the newest sweep; choose another");
         return;
     }
-    *name = mem_strdup(text);
+    spec->name = mem_strdup(text);
 }
 
 /* ---- command and project ---- */
@@ -108,10 +111,10 @@ static bool read_mlproject_env(const struct spec_reader *r, struct sweep_spec *s
     return r->faults->len == faults;
 }
 
-static void read_program(struct spec_item root,
-                         const struct sweep_spec_input *input,
-                         struct sweep_spec *spec)
+void spec_read_program(const struct spec_context *in, struct sweep_spec *spec)
 {
+    const struct sweep_spec_input *input = in->input;
+    struct spec_item root = in->map->item;
     struct spec_item command = spec_get(root, "command");
     struct spec_item project = spec_get(root, "project");
     struct spec_item entry = spec_get(project, "entry");
@@ -144,7 +147,7 @@ static void read_program(struct spec_item root,
 
 /* Config files and entry points get every parameter of the space, also those that only
  * other trials asked for. */
-static void check_open(struct spec_item root, struct sweep_spec *spec)
+void spec_check_open(const struct spec_context *in, struct sweep_spec *spec)
 {
     if (spec->space == NULL || !spec->space->open) {
         return;
@@ -154,7 +157,7 @@ static void check_open(struct spec_item root, struct sweep_spec *spec)
                       : spec->command_from_entry ? "project"
                                                  : NULL;
     if (key != NULL) {
-        spec_fail(spec_get(root, key),
+        spec_fail(spec_get(in->map->item, key),
                   "an open space cannot be combined with %s; use a 'command' whose "
                   "program asks for its parameters, or list all parameters in 'space'",
                   spec->config != NULL  ? "'config'"
@@ -179,23 +182,6 @@ static void check_bound(struct spec_item root,
         spec_fail(budget.node != NULL ? budget : root,
                   "the sweep would never finish: add 'budget.trials', 'budget.time', "
                   "'budget.patience' or 'search: {sampler: grid}'");
-    }
-}
-
-/* Rejects settings that need a single objective: a target for the first one would
- * ignore the others. */
-static void check_one_value(struct spec_item budget, const struct sweep_spec *spec)
-{
-    struct spec_item target = spec_get(budget, "target");
-    struct spec_item gain = spec_get(budget, "gain");
-    if (spec->more_len > 0 && target.node != NULL) {
-        spec_fail(target, "'budget.target' needs a single objective; remove it, or "
-                          "turn the other objectives into 'constraints'");
-    }
-    if (spec->more_len > 0 && gain.node != NULL && !spec->budget.patience.relative) {
-        spec_fail(
-            gain,
-            "with several objectives 'budget.gain' must be a percentage, such as 1%%");
     }
 }
 
@@ -238,58 +224,10 @@ static void read_all(struct spec_item root,
         return;
     }
     struct spec_map file = spec_map(root);
-    check_version(
-        spec_need(&file, "sweep", ", such as 'sweep: 1' (the format version)"));
-    read_name(spec_need(&file, "name", ", such as 'name: svm-digits'"), &spec->name);
-    spec_read_experiment(spec_key(&file, "experiment"), spec);
-    spec_key(&file, "project"); /* see read_program */
-    spec_key(&file, "command");
     spec->once = spec_runs_once(root);
     spec->no_objective = spec_lacks_objective(root);
-    spec_read_inputs(spec_get(root, "inputs"), &spec->inputs);
-    spec_read_objectives(&file, spec);
-    spec_read_constraints(spec_key(&file, "constraints"), spec);
-    struct spec_item space =
-        spec->once
-            ? spec_key(&file, "space")
-            : spec_need(&file, "space", ", such as 'space: {lr: {float: [0.001, 1]}}'");
-    spec->space = spec_read_space(space, &file);
-    read_program(root, input, spec);
-    spec_read_config(root, spec);
-    spec_read_wandb(spec_get(root, "wandb"), spec);
-    check_open(root, spec);
-    spec_read_search(spec_key(&file, "search"), input->samplers, spec);
-    struct spec_item stop = spec_key(&file, "stop");
-    spec_read_stop(stop, input->pruners, spec);
-    struct spec_item budget = spec_key(&file, "budget");
-    spec_read_budget(budget, &spec->budget);
-    check_one_value(budget, spec);
-    spec_read_repeats(spec_key(&file, "repeats"), spec);
-    spec_read_run(spec_key(&file, "run"), &spec->run);
-    if (spec_map_is_good(&file)) {
-        spec_check_promotion(stop, spec);
-    }
-    struct spec_item metrics = spec_key(&file, "metrics");
-    spec_read_metrics(metrics, spec);
-    spec_expand_metric_paths(metrics, spec);
-    spec_read_log(spec_key(&file, "on_log"), spec);
-    spec_read_enqueue(spec_key(&file, "enqueue"), spec);
-    spec_read_imports(spec_key(&file, "import"), spec);
-    spec_read_artifacts(spec_key(&file, "artifacts"), spec);
-    spec_read_model(spec_key(&file, "model"), spec);
-    spec_read_notify(spec_key(&file, "notify"), spec);
-    spec_read_pools(spec_key(&file, "pools"), spec);
-    spec_read_tags(spec_key(&file, "tags"), spec);
-    spec_read_files(&file, spec);
-    spec_read_secrets(spec_key(&file, "secrets"), spec);
-    spec_read_keep_files(spec_key(&file, "keep_files"), spec);
-    spec_key(&file, "params"); /* see spec_read_space */
-    spec_key(&file, "spelling");
-    spec_key(&file, "config"); /* read above; errors list the common keys first */
-    spec_key(&file, "wandb");
-    spec_key(&file, "open");
-    spec_key(&file, CONFIG_HASH_KEY);
-    spec_read_guess(space, spec);
+    spec_read_keys(&file, "", input, spec);
+    spec_read_guess(spec_get(root, "space"), spec);
     note_agent_needs(spec);
     if (spec_map_end(&file)) {
         spec_finish_once(root, spec);

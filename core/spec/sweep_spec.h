@@ -417,12 +417,6 @@ bool objective_better(const struct objective *objective, double a, double b);
  * trial has no value that could be compared: it is where it was when it was stopped. */
 bool objective_keeps_best(const struct objective *objective);
 
-/* `read` of the first objective of a sweep file that was taken before, without reading
- * the rest. */
-enum objective_read objective_read_of(const char *text);
-/* Its seed, likewise. */
-uint64_t sweep_seed_of(const char *text);
-
 const char *goal_name(enum goal goal);
 
 #endif

@@ -5,18 +5,49 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "core/spec/spec_keys.h"
 #include "core/workflow/step_links.h"
 
-/* Top-level keys that apply to all steps, to those with parameters, and to sweeps. */
-#define FOR_ALL                                                                        \
-    "project", "code", "run", "pools", "metrics", "on_log", "artifacts", "notify",     \
-        "tags", "experiment", "cache", "secrets", "spelling", "keep_files"
-#define FOR_PARAMS "config", "wandb"
-#define FOR_SWEEPS                                                                     \
-    "objective", "objectives", "constraints", "search", "stop", "budget", "repeats"
-#define STEP_ONLY                                                                      \
-    "command", "outputs", "space", "params", "model", "check", "open", "forbid",       \
-        "order", "sum", "enqueue", "import"
+static void add_keys(struct spec_key_names *keys, enum spec_key_flag flag)
+{
+    const struct spec_key_names more = spec_keys_with(flag);
+    for (size_t i = 0; i < more.len; i++) {
+        keys->ptr[keys->len++] = more.ptr[i];
+    }
+}
+
+/* `check`, like `cache` below, exists only in workflows. */
+static struct spec_key_names step_only_keys(void)
+{
+    struct spec_key_names keys = spec_keys_with(KEY_ONE_STEP);
+    keys.ptr[keys.len++] = "check";
+    return keys;
+}
+
+/* Top-level keys that apply to steps of this kind. A sweep takes all of them. */
+static struct spec_key_names shared_keys(enum step_kind kind)
+{
+    struct spec_key_names keys = spec_keys_with(KEY_ALL_STEPS);
+    keys.ptr[keys.len++] = "cache";
+    if (kind == STEP_SWEEP) {
+        add_keys(&keys, KEY_SWEEP_STEPS);
+    }
+    if (kind != STEP_COMMAND) {
+        add_keys(&keys, KEY_PARAM_STEPS);
+    }
+    return keys;
+}
+
+static struct spec_key_names step_keys(void)
+{
+    struct spec_key_names keys = step_only_keys();
+    keys.ptr[keys.len++] = "inputs";
+    add_keys(&keys, KEY_SWEEP_STEPS);
+    add_keys(&keys, KEY_PARAM_STEPS);
+    add_keys(&keys, KEY_ALL_STEPS);
+    keys.ptr[keys.len++] = "cache";
+    return keys;
+}
 
 const char *step_kind_name(enum step_kind kind)
 {
@@ -28,18 +59,12 @@ const struct yaml_node *workflow_shared(const struct workflow *workflow,
                                         const struct step *step,
                                         const char *key)
 {
-    static const char *const all[] = { FOR_ALL };
-    static const char *const params[] = { FOR_PARAMS };
-    static const char *const sweeps[] = { FOR_SWEEPS };
+    const struct spec_key_names shared = shared_keys(step->kind);
     /* A step's `objective` also replaces the shared `objectives`, and vice versa. */
     bool replaced = str_starts(str_from(key), STR_LIT("objective"))
                     && (yaml_get(step->node, "objective") != NULL
                         || yaml_get(step->node, "objectives") != NULL);
-    bool applies =
-        text_is_one_of(key, all, ARRAY_LEN(all))
-        || (step->kind != STEP_COMMAND
-            && text_is_one_of(key, params, ARRAY_LEN(params)))
-        || (step->kind == STEP_SWEEP && text_is_one_of(key, sweeps, ARRAY_LEN(sweeps)));
+    bool applies = text_is_one_of(key, shared.ptr, shared.len);
     return applies && !replaced ? yaml_get(workflow->root, key) : NULL;
 }
 
@@ -131,14 +156,13 @@ static void read_step(const struct workflow *workflow,
                       const struct spec_reader *r,
                       struct step *step)
 {
-    static const char *const keys[] = { STEP_ONLY, "inputs", FOR_SWEEPS, FOR_PARAMS,
-                                        FOR_ALL };
+    const struct spec_key_names keys = step_keys();
     const struct spec_item item = { r, step->node, "steps", step->name };
     const struct spec_item check = spec_get(item, "check");
     const struct spec_item params = spec_get(item, "params");
     const struct spec_item key = spec_at(item, step->key);
     check_step_name(key);
-    if (!spec_known_keys(item, keys, ARRAY_LEN(keys))) {
+    if (!spec_known_keys(item, keys.ptr, keys.len)) {
         return;
     }
     bool has_space = yaml_get(step->node, "space") != NULL;
@@ -204,16 +228,16 @@ static void read_steps(struct spec_item item, struct workflow *workflow)
 
 static void read_file(struct spec_item root, struct workflow *workflow)
 {
-    static const char *const step_only[] = { STEP_ONLY };
-    static const char *const shared[] = { FOR_ALL, FOR_SWEEPS, FOR_PARAMS };
-    for (size_t i = 0; i < ARRAY_LEN(step_only); i++) {
-        size_t at = yaml_find(root.node, step_only[i]);
+    const struct spec_key_names step_only = step_only_keys();
+    const struct spec_key_names shared = shared_keys(STEP_SWEEP);
+    for (size_t i = 0; i < step_only.len; i++) {
+        size_t at = yaml_find(root.node, step_only.ptr[i]);
         if (at < root.node->len) {
             spec_fail(
                 spec_at(root, root.node->keys[at]),
                 "'%s' cannot be shared by the steps of a workflow; move it into a "
                 "step",
-                step_only[i]);
+                step_only.ptr[i]);
             return;
         }
     }
@@ -222,8 +246,8 @@ static void read_file(struct spec_item root, struct workflow *workflow)
     spec_text(spec_need(&file, "name", ", such as 'name: digits'"), &workflow->name);
     struct spec_item steps = spec_need(&file, "steps", "");
     spec_read_inputs(spec_key(&file, "inputs"), &workflow->inputs);
-    for (size_t i = 0; i < ARRAY_LEN(shared); i++) {
-        spec_key(&file, shared[i]);
+    for (size_t i = 0; i < shared.len; i++) {
+        spec_key(&file, shared.ptr[i]);
     }
     spec_text(spec_get(root, "experiment"), &workflow->experiment);
     if (spec_map_end(&file)) {

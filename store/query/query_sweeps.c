@@ -60,7 +60,7 @@ static struct objective objective_of(struct stmt *row, bool with_read)
     const char *text = with_read ? col_text(row, COL_TEXT) : NULL;
     bool maximize = col_i64(row, COL_MAXIMIZE) != 0;
     return (struct objective){ .goal = maximize ? GOAL_MAX : GOAL_MIN,
-                               .read = objective_read_of(text != NULL ? text : "") };
+                               .read = db_sweep_facts(row->db, text).read };
 }
 
 struct objective sweep_objective(struct store_reader *reader, uint64_t run)
@@ -197,7 +197,7 @@ static bool goes_on_alike(struct stmt *of)
 {
     const char *text = col_text(of, COL_TEXT);
     const char *cause = col_text(of, COL_CAUSE);
-    return text != NULL && strstr(text, "sampler: grid") == NULL
+    return text != NULL && !db_sweep_facts(of->db, text).is_grid
            && (cause == NULL || strcmp(cause, sweep_end_text(SWEEP_END_TRIED)) != 0);
 }
 

@@ -27,7 +27,7 @@ static bool pruned_count(struct db *db, uint64_t sweep)
     struct stmt *row = stmt_of(db, SQL_RENDER_BEST_GOAL, sweep);
     if (stmt_next(row)) {
         objective.goal = col_i64(row, 0) != 0 ? GOAL_MAX : GOAL_MIN;
-        objective.read = objective_read_of(col_text(row, 1));
+        objective.read = db_sweep_facts(row->db, col_text(row, 1)).read;
         stmt_end(row);
     }
     return objective_keeps_best(&objective);

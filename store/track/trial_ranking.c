@@ -47,7 +47,7 @@ static struct sweep_spec *read_objective(struct db *db, uint64_t sweep_run)
     spec->objective.metric = mem_strdup("");
     if (stmt_next(row)) {
         spec->objective.goal = col_i64(row, 0) != 0 ? GOAL_MAX : GOAL_MIN;
-        spec->objective.read = objective_read_of(col_text(row, 1));
+        spec->objective.read = db_sweep_facts(row->db, col_text(row, 1)).read;
         stmt_end(row);
     }
     return spec;
@@ -78,7 +78,7 @@ static confirmed_list read_confirmed(struct db *db, uint64_t sweep_run)
         return all;
     }
     double sign = col_i64(row, 0) != 0 ? -1 : 1;
-    uint32_t usual_runs = sweep_spec_usual_runs(col_text(row, 1));
+    uint32_t usual_runs = db_sweep_facts(row->db, col_text(row, 1)).usual_runs;
     stmt_end(row);
     row = stmt_of(db, SQL_CONFIRMED_RUNS, sweep_run);
     bind_i64(row, usual_runs);

@@ -22,6 +22,7 @@
 #include "coordinator/engine/trials/engine_stop.h"
 #include "core/spec/expr.h"
 #include "core/spec/space_map.h"
+#include "core/spec/spec_keys.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
@@ -151,46 +152,42 @@ static void number_bounds(const char *text, const struct space *space, char **se
  * earlier releases do not know the keys. NULL: the text as it is. */
 static char *text_for_agents(const char *text, const struct sweep_spec *spec)
 {
-    const bool spans = spec->run.resources.nodes > 1;
+    AUTO_YAML struct yaml_node *root = NULL;
+    IGNORE_ERR(yaml_parse(text, strlen(text), "", &root, NULL), "it gave the spec");
     /* Since rules 4, agents choose a series for each objective and constraint. */
     const bool judges =
         spec->rules < 4 && results_len(spec) > 1 && !measures_more(spec);
     AUTO_STRBUF struct strbuf first = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf kept = STRBUF_INIT(YAML_BYTES_MAX);
-    const bool registers = spec->model.path != NULL;
     /* Agents divide their CPUs by it, and older ones do not know `auto`. */
     AUTO_FREE char *parallel =
         spec->run.parallel > 0 ? mem_printf("%u", spec->run.parallel) : NULL;
     put_first_objective(spec, &first);
     spec_print_kept(spec, &kept);
     const struct {
-        const char *key, *value, *word; /* which the text has if it needs the change */
+        const char *key, *value; /* NULL removes the key */
+        bool applies;
     } changes[] = {
-        { "experiment", NULL, "experiment" }, /* the message has it */
-        { "notify", NULL, "notify" },
-        { "model", NULL, registers ? "model" : NULL },
-        { "artifacts", strbuf_cstr(&kept), registers ? "" : NULL },
-        { "keep_files", NULL,
-          spec->keep_files.given ? "" : NULL }, /* see the message */
-        { "pools", NULL, "pools" },
-        { "order", NULL, "order" },
-        { "sum", NULL, "sum" },
-        { "repeats", NULL, "repeats" },
-        { "spelling", NULL, spec->space->overrides_spelling ? NULL : "spelling" },
-        { "run.parallel", parallel, spec->run.parallel_auto ? "" : NULL },
-        { "run.weight", NULL, "weight" },
-        { "run.priority", NULL, "priority" },
-        { "run.resources.nodes", NULL, spans ? NULL : "nodes" },
+        { "artifacts", strbuf_cstr(&kept), spec->model.path != NULL },
+        { "spelling", NULL, !spec->space->overrides_spelling },
+        { "run.parallel", parallel, spec->run.parallel_auto },
+        { "run.resources.nodes", NULL, spec->run.resources.nodes <= 1 },
         { "budget", "{trials: 1}",
-          spec->budget.patience.trials > 0 || strstr(text, "count") != NULL ? "budget"
-                                                                            : NULL },
-        { "constraints", NULL, judges ? "constraints" : NULL },
-        { "objectives", NULL, judges ? "objectives" : NULL },
-        { "objective", strbuf_cstr(&first), judges ? "" : NULL },
+          spec->budget.patience.trials > 0 || spec_find(root, "budget.count") != NULL },
+        { "constraints", NULL, judges },
+        { "objectives", NULL, judges },
+        { "objective", strbuf_cstr(&first), judges },
     };
+    const struct spec_key_names hidden = spec_keys_with(KEY_NOT_SENT);
     AUTO_FREE char *sent = NULL;
+    for (size_t i = 0; i < hidden.len; i++) {
+        if (spec_find(root, hidden.ptr[i]) != NULL) {
+            change_sent(text, hidden.ptr[i], NULL, &sent);
+        }
+    }
     for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
-        if (changes[i].word != NULL && strstr(text, changes[i].word) != NULL) {
+        if (changes[i].applies
+            && (changes[i].value != NULL || spec_find(root, changes[i].key) != NULL)) {
             change_sent(text, changes[i].key, changes[i].value, &sent);
         }
     }

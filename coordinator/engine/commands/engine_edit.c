@@ -30,6 +30,7 @@
 #include "coordinator/engine/trials/retention.h"
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
+#include "core/spec/spec_keys.h"
 #include "core/spec/spec_sections.h"
 #include "core/step_tags.h"
 
@@ -58,6 +59,12 @@ static bool same_prints(const struct edit *edit,
     print(edit->was, &was);
     print(edit->spec, &is);
     return strcmp(strbuf_cstr(&was), strbuf_cstr(&is)) == 0;
+}
+
+static bool changes_only(const struct edit *edit, enum spec_key_flag flag)
+{
+    const struct spec_key_names keys = spec_keys_with(flag);
+    return sweep_spec_differs_only_in(edit->was, edit->spec, keys.ptr, keys.len);
 }
 
 static void find_differences(struct edit *edit)
@@ -488,13 +495,7 @@ static void carry_out(struct engine *engine,
 /* Trials run with the rights, agents and secrets of the sweep's owner. */
 static enum err_code check_same_program(const struct edit *edit, struct err *err)
 {
-    static const char *const limits[] = {
-        "budget",     "search",         "stop",      "run.parallel", "run.priority",
-        "run.weight", "run.time_limit", "run.grace", "run.retry",    "run.resources"
-    };
-    if (!origin_differs(edit->sweep, edit->origin)
-        && sweep_spec_differs_only_in(edit->was, edit->spec, limits,
-                                      ARRAY_LEN(limits))) {
+    if (!origin_differs(edit->sweep, edit->origin) && changes_only(edit, KEY_LIMIT)) {
         return ERR_OK;
     }
     return err_set(
@@ -541,13 +542,9 @@ static enum err_code edit_prepare(struct engine *engine,
         strbuf_adds(&edit->keys, "project (its files)");
         edit->differing++;
     }
-    static const char *const outside_key[] = { "budget", "run", "notify", "tags",
-                                               "pools" };
-    edit->drops_step_key =
-        edit->sweep->step_key != NULL
-        && (origin_differs(edit->sweep, edit->origin)
-            || !sweep_spec_differs_only_in(edit->was, edit->spec, outside_key,
-                                           ARRAY_LEN(outside_key)));
+    edit->drops_step_key = edit->sweep->step_key != NULL
+                           && (origin_differs(edit->sweep, edit->origin)
+                               || !changes_only(edit, KEY_SAME_STEP));
     code = ev->keeps_program ? check_same_program(edit, err) : ERR_OK;
     return code == ERR_OK ? check_changes(edit, err) : code;
 }
@@ -571,13 +568,6 @@ void engine_on_edit(struct engine *engine,
 
 /* ---- the same file with more to do ---- */
 
-/* Keys that do not change what a trial comes to. */
-static const char *const raise_keys[] = {
-    "budget",    "enqueue",   "run.parallel", "run.resources", "run.time_limit",
-    "run.grace", "run.retry", "on_log",       "artifacts",     "tags",
-    "notify",    "pools",     "model",        "secrets",       "keep_files",
-};
-
 enum err_code engine_raise_budget(struct engine *engine,
                                   struct sweep *sweep,
                                   struct sweep_spec *spec,
@@ -596,8 +586,7 @@ enum err_code engine_raise_budget(struct engine *engine,
                          .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
     find_differences(&edit);
     bool goes_on = edit.budget && runs_again(engine, &edit, &ev)
-                   && sweep_spec_differs_only_in(edit.was, spec, raise_keys,
-                                                 ARRAY_LEN(raise_keys));
+                   && changes_only(&edit, KEY_RESUMES);
     enum err_code code = goes_on ? check_state(sweep, &ev, err) : ERR_NOTFOUND;
     if (code == ERR_OK) {
         edit.differing = sweep_spec_diff(edit.was, spec, &edit.keys);

@@ -9,6 +9,7 @@
 #include "samplers/registry.h"
 #include "tests/unit/core/spec_rig.h"
 
+#include "core/spec/spec_facts.h"
 #include <math.h>
 #include <string.h>
 
@@ -311,6 +312,33 @@ static void one_text_with_several_constraints(void **state)
     sweep_spec_destroy(spec);
 }
 
+static void facts_agree_with_the_parser(void **state)
+{
+    UNUSED(state);
+    static const char *const files[] = {
+        "objective: {metric: m}\n# sampler: grid, read: min\n",
+        "objective: {metric: m, read: max}\nsearch: {sampler: 'grid', seed: 7}\n",
+        "objectives: [{metric: a, read: min}, {metric: b}]\nrepeats: {max: 4}\n",
+        "objective: {metric: exit_status}\nrepeats: 3\nkeep_files: {best: 2}\n",
+        "search: {sampler: grid}\n# no objective: keep the exit_status\n",
+        "objective: {metric: m}\nartifacts: [{path: a, keep: best 1}]\n",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        AUTO_FREE char *text = mem_printf(
+            "sweep: 1\nname: t\ncommand: run\nspace: {x: [a, b]}\n" BUDGET "%s",
+            files[i]);
+        AUTO_SWEEP_SPEC struct sweep_spec *spec = spec_rig_must(text, NULL);
+        struct sweep_facts facts = sweep_facts_of(text);
+        assert_int_equal(facts.has_objective, !spec->no_objective);
+        assert_int_equal(facts.read, spec->objective.read);
+        assert_int_equal(facts.seed, spec->seed);
+        assert_int_equal(facts.is_grid, strcmp(spec->sampler->name, "grid") == 0);
+        assert_int_equal(facts.usual_runs, spec->repeats.most);
+        assert_int_equal(facts.has_keep_rule,
+                         spec->keep_files.given || spec->artifacts_len > 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -323,6 +351,7 @@ int main(void)
         TEST(trials_offered),
         TEST(enqueued_cells_count_once),
         TEST(objectives),
+        TEST(facts_agree_with_the_parser),
         TEST(one_constraint_needs_no_list),
         TEST(one_text_with_several_constraints),
         TEST(relations_are_forbidden),
