@@ -149,8 +149,7 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     if (!packaged && project->copying != PROJECT_COPYING_ON) {
         prepared->shared_dir = prepared->directory;
     }
-    /* Agents get the effect of `keep_files`, not the key. */
-    if (!project_copies(project, packaged) && trial->sweep->kept_bytes == 0) {
+    if (!project_copies(project, packaged)) {
         return ERR_OK;
     }
     if (prepared->copies == NULL) {

@@ -199,6 +199,9 @@ static void note_agent_needs(struct sweep_spec *spec)
             spec_needs_agent(spec, 5, "sweeps that read a mean of reports");
         }
     }
+    if (spec->project.keeps_files) {
+        spec_needs_agent(spec, 5, "sweeps with keep_files");
+    }
     if (spec->secrets != NULL) {
         spec_needs_agent(spec, 4, "sweeps with secrets");
     }

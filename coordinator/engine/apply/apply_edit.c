@@ -169,6 +169,7 @@ static char *text_for_agents(const char *text, const struct sweep_spec *spec)
         bool applies;
     } changes[] = {
         { "artifacts", strbuf_cstr(&kept), spec->model.path != NULL },
+        { "keep_files", NULL, !spec->project.keeps_files },
         { "spelling", NULL, !spec->space->overrides_spelling },
         { "run.parallel", parallel, spec->run.parallel_auto },
         { "run.resources.nodes", NULL, spec->run.resources.nodes <= 1 },

@@ -107,7 +107,7 @@ def program():
 def reads_back(lab):
     """A client finds its server and its run as at MLflow's, in the trial and afterwards; what
     the sweep chose stays apart from what the program logs."""
-    here = repo("tests/lib")
+    here = repo("tests/e2e/mlflow")
     lab.write("trial.py", f"import os, sys\nsys.path.insert(0, {here!r})\n"
               "os.environ.setdefault('WINNOW_UNDER_TEST', '')\n"
               "import t7200_inside\nt7200_inside.program()\n")

@@ -6,7 +6,7 @@ away. Everything is there once in the end."""
 import os
 import sys
 
-from lab import Lab, equal, wait_for
+from lab import Lab, equal, repo, wait_for
 from mlflow_http import Client
 
 TRIAL = """
