@@ -8,7 +8,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "core/spec/data/input_spec.h"
+#include "core/spec/input_spec.h"
 #include "serving/check/check_json.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)

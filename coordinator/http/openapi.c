@@ -226,7 +226,7 @@ json_t *openapi_describe(void)
         describe_endpoint(paths, endpoint_get((enum endpoint_id)i));
     }
     for (enum verb_id id = 0; id < VERB_NR; id++) {
-        const struct verb *verb = verb_get(id);
+        const struct request_row *verb = verb_get(id);
         for (const struct verb_route *at = verb->routes; at->path != NULL; at++) {
             describe_route(paths, at, verb->fields);
         }

@@ -217,7 +217,7 @@ static void answer_v1(struct http_thread *http, struct http_request *request)
         http_thread_answer_err(http, ticket, code, err.msg);
         return;
     }
-    const struct verb *verb =
+    const struct request_row *verb =
         v1_find(method, v1_path(http_request_path(request)), args);
     ASSERT(verb != NULL);
     http_request_pack(request);

@@ -34,10 +34,10 @@ static void join_number(json_t *args)
     IGNORE_ERR(json_object_del(args, "number"), "mostly there is none");
 }
 
-const struct verb *v1_find(const char *method, struct str path, json_t *args)
+const struct request_row *v1_find(const char *method, struct str path, json_t *args)
 {
     for (enum verb_id id = 0; id < VERB_NR; id++) {
-        const struct verb *verb = verb_get(id);
+        const struct request_row *verb = verb_get(id);
         for (const struct verb_route *at = verb->routes; at->path != NULL; at++) {
             if (strcmp(at->method, method) == 0
                 && path_form_fits(at->path, path, NULL)) {

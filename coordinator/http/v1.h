@@ -12,6 +12,6 @@
 
 /* The row for a path below the prefix, with the path's arguments put into `args`; NULL:
  * none. `args` may be NULL. */
-const struct verb *v1_find(const char *method, struct str path, json_t *args);
+const struct request_row *v1_find(const char *method, struct str path, json_t *args);
 
 #endif

@@ -41,8 +41,9 @@ bool request_is_operator(const struct request *request)
 
 /* ---- the object of a verb ---- */
 
-static enum err_code
-check_sweep(const struct request *request, const struct verb *verb, struct err *err)
+static enum err_code check_sweep(const struct request *request,
+                                 const struct request_row *verb,
+                                 struct err *err)
 {
     const struct policy *policy = coordinator_policy(request->c);
     struct found_sweep sweep;
@@ -83,7 +84,7 @@ check_run(const struct request *request, enum policy_action action, struct err *
 enum err_code
 request_authorize(const struct request *request, enum verb_id id, struct err *err)
 {
-    const struct verb *verb = verb_get(id);
+    const struct request_row *verb = verb_get(id);
     /* Agents forward nothing else, and must not use a trial's rights for more. */
     if (request->who->kind == PRINCIPAL_TRIAL && id != VERB_track
         && id != VERB_artifact_bytes) {

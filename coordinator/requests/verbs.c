@@ -17,11 +17,11 @@
 #define REQUEST(verb, handler, offline, may, on, ...) \
     { .name = #verb, .action = MAY_##may, .object = VERB_ON_##on, __VA_ARGS__ },
 /* clang-format on */
-static const struct verb VERBS[] = {
+static const struct request_row VERBS[] = {
 #include "core/requests.def"
 };
 
-const struct verb *verb_get(enum verb_id id)
+const struct request_row *verb_get(enum verb_id id)
 {
     ASSERT((unsigned)id < VERB_NR);
     return &VERBS[id];

@@ -31,7 +31,7 @@ struct verb_route {
 };
 #define VERB_ROUTES_MAX 3
 
-struct verb {
+struct request_row {
     const char *name;
     enum policy_action action;
     enum verb_object object;
@@ -41,7 +41,7 @@ struct verb {
     struct verb_route routes[VERB_ROUTES_MAX + 1]; /* up to one without a path */
 };
 
-const struct verb *verb_get(enum verb_id id);
+const struct request_row *verb_get(enum verb_id id);
 
 /* ERR_UNSUPPORTED: there is no such verb. */
 enum err_code

@@ -12,7 +12,7 @@
 #include "base/str.h"
 #include "base/vec.h"
 #include "core/spec/command.h"
-#include "core/spec/data/input_spec.h"
+#include "core/spec/input_spec.h"
 #include "core/spec/shell_text.h"
 
 /* ---- splitting ---- */

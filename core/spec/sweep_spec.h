@@ -20,8 +20,8 @@
 #include "core/repeat.h"
 #include "core/sampler.h"
 #include "core/spec/command.h"
-#include "core/spec/data/input_spec.h"
 #include "core/spec/environment.h"
+#include "core/spec/input_spec.h"
 #include "core/spec/space.h"
 #include "core/states.h"
 

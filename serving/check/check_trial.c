@@ -17,7 +17,7 @@
 #include "base/text.h"
 #include "client/project/project_send.h"
 #include "core/internal_sweep.h"
-#include "core/spec/data/input_spec.h"
+#include "core/spec/input_spec.h"
 #include "core/step_tags.h"
 #include "core/tracking/output_tag.h"
 #include "serving/check/result_files.h"

@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "core/spec/data/input_spec.h"
+#include "core/spec/input_spec.h"
 #include "core/step_tags.h"
 #include "store/store_internal.h"
 #include "store/track/track.h"

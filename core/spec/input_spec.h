@@ -3,8 +3,8 @@
  *
  * Before a sweep is submitted, the client pins each input: it adds the hash, and what
  * agents need to fetch the data, to the file's text. */
-#ifndef CORE_SPEC_DATA_INPUT_SPEC_H
-#define CORE_SPEC_DATA_INPUT_SPEC_H
+#ifndef CORE_SPEC_INPUT_SPEC_H
+#define CORE_SPEC_INPUT_SPEC_H
 
 #include <stdbool.h>
 #include <stddef.h>
