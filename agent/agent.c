@@ -6,8 +6,8 @@
  * Knows: how they are wired.
  * Does not know: what to do next; the core says so. */
 #include "agent/agent_internal.h"
-#include "agent/process/line_flush.h"
 #include "agent/process/predecessor.h"
+#include "agent/process/process.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -30,8 +30,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "core/spec/sweep_spec.h"
-#include "proto/wire/files.h"
-#include "proto/wire/sweep.h"
+#include "proto/wire/wire.h"
 
 #define SPOOL_BYTES_DEFAULT ((uint64_t)1024 * 1024 * 1024)
 

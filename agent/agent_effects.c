@@ -16,11 +16,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/read_at.h"
-#include "proto/wire/attempt.h"
-#include "proto/wire/files.h"
-#include "proto/wire/report.h"
-#include "proto/wire/session.h"
-#include "proto/wire/sweep.h"
+#include "proto/wire/wire.h"
 
 /* Points are thinned beyond this when the disk takes no more: reports live in memory.
  */

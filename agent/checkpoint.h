@@ -33,7 +33,7 @@ enum err_code checkpoint_take(struct agent *agent,
                               struct checkpoint *checkpoint_out,
                               struct err *err) MUST_USE;
 
-/* The state of metric parsing (metrics/state/history.h) is a file next to the trial's
+/* The state of metric parsing (metrics/state/history.c) is a file next to the trial's
  * directory, where the program does not see it. NULL removes it. */
 void checkpoint_save_state(const char *dir, const char *state);
 /* Appends it, if there is one. */

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,10 +15,8 @@
 #include "agent/capture.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "core/output_names.h"
-#include "package/data_hash.h"
-#include "package/data_list.h"
+#include "package/package.h"
 
 /* ---- before the start ---- */
 

@@ -5,8 +5,7 @@
 #ifndef AGENT_DECLARED_OUTPUTS_H
 #define AGENT_DECLARED_OUTPUTS_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/json.h"
 
 struct capture;

@@ -15,7 +15,7 @@
 #include "agent/agent_internal.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
-#include "proto/wire/parts.h"
+#include "proto/wire/wire.h"
 
 /* Questions out at once; the coordinator takes no more of one client. */
 #define ASKED_MAX 60u

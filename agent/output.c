@@ -26,7 +26,7 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "metrics/emit/series_route.h"
+#include "metrics/emit/emit.h"
 
 /* Reads a callback may do, and reads at the end of an attempt (more than a pipe holds).
  */

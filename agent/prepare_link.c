@@ -2,7 +2,7 @@
 /* prepare_link.c – the callbacks through which agent/prepare reaches the agent's
  * connection, core and sweep files. */
 #include "agent/agent_internal.h"
-#include "proto/wire/files.h"
+#include "proto/wire/wire.h"
 
 static struct sweep_file *newest(void *ctx, uint64_t key)
 {

@@ -12,12 +12,11 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "proto/bundle.h"
-#include "proto/wire/attempt.h"
+#include "proto/wire/wire.h"
 
 /* The end of an attempt is published immediately. Progress is published at intervals
  * that grow with the outage, so that a long one leaves hundreds of bundles at most. */

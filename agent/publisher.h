@@ -8,9 +8,7 @@
 #ifndef AGENT_PUBLISHER_H
 #define AGENT_PUBLISHER_H
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 struct agent;
 struct publisher;

@@ -4,19 +4,17 @@
 #include "agent/recovery.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
+#include "base/base.h"
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/remove_later.h"
-#include "base/text.h"
 
 #define MARKER_SUFFIX ".running"
 

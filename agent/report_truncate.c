@@ -4,12 +4,7 @@
 #include "agent/report_truncate.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/str.h"
 #include "core/record.h"
 #include "proto/codec.h"
 

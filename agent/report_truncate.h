@@ -3,11 +3,7 @@
 #ifndef AGENT_REPORT_TRUNCATE_H
 #define AGENT_REPORT_TRUNCATE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 /* A coordinator that counts bytes instead of characters rejects a report with too long
  * a string, and all later ones. This truncates such strings; a name gets a hash suffix,

@@ -4,10 +4,8 @@
  * corrupt the metrics of another by naming a variable. */
 #include "agent/secrets.h"
 
-#include <string.h>
-
 #include "agent/agent_internal.h"
-#include "base/mem.h"
+#include "base/base.h"
 
 /* Leaves room for held attempts in a hello. */
 #define NAMES_BYTES_MAX ((size_t)256 * 1024)

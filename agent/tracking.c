@@ -13,9 +13,9 @@
 #include "base/sys/clock.h"
 #include "core/spec/sweep_spec.h"
 #include "core/tracking/endpoint.h"
-#include "core/tracking/mlflow_words.h"
-#include "http/allow.h"
+#include "core/tracking/tracking.h"
 #include "http/args.h"
+#include "http/http.h"
 
 #define SECRET_BYTES 16
 

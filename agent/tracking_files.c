@@ -23,7 +23,7 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/tracking/artifact_path.h"
-#include "core/tracking/mlflow_words.h"
+#include "core/tracking/tracking.h"
 #include "http/args.h"
 #include "http/file_type.h"
 

@@ -2,14 +2,13 @@
 /* trial_data.c – gives an attempt its inputs, and checks that they stay unchanged. */
 #include "agent/trial_data.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
 #include "agent/prepare/input_watch.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "base/text.h"
 #include "core/discarded.h"
 #include "core/spec/sweep_spec.h"
 #include "package/show.h"

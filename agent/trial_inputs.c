@@ -5,21 +5,17 @@
  * replaces the original in the attempt's copy of the project. */
 #include "agent/trial_inputs.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "agent/process/overlay.h"
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
-#include "core/config/trial_config.h"
-#include "package/entry_kind.h"
+#include "core/config/config.h"
 #include "package/ignore.h"
-#include "package/ignored_data.h"
+#include "package/package.h"
 #include "package/show.h"
 
 #define UNREAD_TAG "winnow.config.unread"

@@ -26,7 +26,7 @@
 #include "base/sys/network_fs.h"
 #include "core/entry.h"
 #include "core/spec/sweep_spec.h"
-#include "metrics/state/chars.h"
+#include "metrics/state/state.h"
 
 #define CLIENTS_MAX 256
 #define SOCKET_NAME "trial.sock"

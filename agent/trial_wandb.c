@@ -3,16 +3,14 @@
  * be read completely or in time. agent/follow/wandb_source.c reads them. */
 #include "agent/trial_wandb.h"
 
-#include <string.h>
-
 #include "agent/agent_internal.h"
 #include "agent/follow/wandb_source.h"
 #include "agent/logged_param.h"
 #include "agent/prepare/environment.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "core/spec/sweep_spec.h"
-#include "metrics/state/scan.h"
+#include "metrics/state/state.h"
 
 #define GUIDE " (see docs/guides/frameworks.md)"
 

@@ -5,10 +5,7 @@
  * affair. */
 #include "agent/wire.h"
 
-#include "proto/wire/attempt.h"
-#include "proto/wire/files.h"
-#include "proto/wire/session.h"
-#include "proto/wire/sweep.h"
+#include "proto/wire/wire.h"
 
 typedef bool (*read_fn)(const Winnow__Envelope *env, struct wire_in *in);
 

@@ -7,7 +7,7 @@
 
 #include "agent/engine/agent_core.h"
 #include "proto/codec.h"
-#include "proto/wire/memory.h"
+#include "proto/wire/wire.h"
 
 /* An event made of a message; borrows from the message. */
 struct wire_in {

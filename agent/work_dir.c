@@ -11,7 +11,6 @@
 #include "agent/identity.h"
 #include "agent/prepare/environment.h"
 #include "agent/prepare/programs.h"
-#include "agent/process/line_flush.h"
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"

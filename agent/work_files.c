@@ -5,20 +5,17 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
+#include "base/base.h"
 #include "base/glob.h"
-#include "base/num.h"
-#include "base/owned.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
-#include "package/entry_kind.h"
+#include "package/package.h"
 #include "package/show.h"
 
 #define NAMES_SHOWN_MAX 3

@@ -5,7 +5,7 @@
 #ifndef AGENT_WORK_FILES_H
 #define AGENT_WORK_FILES_H
 
-#include "agent/process/write_watch.h"
+#include "agent/process/process.h"
 #include <stddef.h>
 
 struct capture;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* anova.c – the Gibbs sampler behind anova.h.
  *
- * With f a factor's effect on the final value, a row of design.h contains
+ * With f a factor's effect on the final value, a row of design.c contains
  *
  *     (final + (early - final) * fade) * f(x) + fade * g(x)
  *
@@ -16,14 +16,10 @@
  * expects few effects, most of them transient, and trusts no single trial that ran on.
  * It widens the intervals where an effect rests on the prior rather than on the trials,
  * and does not count for the means. */
-#include "analysis/anova.h"
+#include "analysis/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/design.h"
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sort.h"
 
 /* A forest cannot correct forecasts; it is used while they are at most this part. */

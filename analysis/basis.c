@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* basis.c – builds an orthonormal basis for a parameter by Gram-Schmidt. */
-#include "analysis/basis.h"
+#include "analysis/internal.h"
 
 #include <math.h>
-
-#include "analysis/regression.h"
-#include "base/mem.h"
 
 #define HALF_TURN 3.14159265358979323846
 
@@ -57,7 +54,7 @@ static bool orthonormalize(const struct basis *basis)
     return true;
 }
 
-void basis_init(struct basis *basis, const struct scale *scale)
+void basis_init(struct basis *basis, const struct param_scale *scale)
 {
     bool unordered = scale->choices > 0;
     size_t cells = unordered ? scale->choices : BASIS_NUMBER_CELLS;

@@ -2,14 +2,10 @@
 /* clip.c – outliers that the parameters explain, as above some learning rate, are an
  * effect and keep much of their distance. Scattered ones are noise, and count as the
  * most extreme ordinary result. */
-#include "analysis/clip.h"
+#include "analysis/analysis.h"
 
 #include <float.h>
 #include <math.h>
-
-#include "analysis/failures.h"
-#include "analysis/table.h"
-#include "base/mem.h"
 
 /* Whether the outliers have the least or the greatest values of x. */
 static bool is_at_an_end(const double *x, const bool *outlier, size_t len)

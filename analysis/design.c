@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* design.c – samples trials for the regression, and models the noise of its rows. */
-#include "analysis/design.h"
+#include "analysis/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/sort.h"
 
 #define REVISION_MAX 30 /* standard deviations; beyond it a curve began diverged */

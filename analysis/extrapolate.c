@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* extrapolate.c – fits a robust line from each rung to the next, and chains them. */
-#include "analysis/extrapolate.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 
-#include "base/mem.h"
 #include "base/sort.h"
 
 #define RUNGS_MAX 16

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* grid_shares.c – checks that trials form a grid, and compares the means of its levels.
  */
-#include "analysis/grid_shares.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 
-#include "base/mem.h"
 #include "core/states.h"
 
 /* A parameter with more values is no axis of a small grid. */

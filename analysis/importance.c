@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* importance.c – groups parameters by the trials that have them, fits a model to each
  * group, and decides which parameters are reported as important. */
-#include "analysis/importance.h"
+#include "analysis/analysis.h"
 
 #include <assert.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "analysis/anova.h"
-#include "analysis/forest.h"
-#include "analysis/ped.h"
-#include "base/mem.h"
+#include "analysis/internal.h"
 
 /* Pure noise came up to 0.14 with 30 trials and below 0 with 60; a parameter with half
  * of the variance to about 0.35 with 30. */
@@ -28,7 +24,7 @@
 #define HEADLINE_SHARE 0.03
 #define HEADLINE_MAX   3
 
-const char *verdict_name(enum verdict verdict)
+const char *verdict_name(enum effect_verdict verdict)
 {
     static const char *const names[] = { [VERDICT_SEEN] = "seen",
                                          [VERDICT_UNCLEAR] = "effect unclear",
@@ -39,7 +35,7 @@ const char *verdict_name(enum verdict verdict)
     return names[verdict];
 }
 
-enum verdict verdict_of_anova(const struct anova *anova)
+enum effect_verdict verdict_of_anova(const struct anova *anova)
 {
     return anova->seen           ? VERDICT_SEEN
            : anova->may_be_large ? VERDICT_FEW
@@ -102,7 +98,7 @@ size_t importance_beside(const struct trials *trials,
 }
 
 /* What keeps a table from saying anything, or VERDICT_SEEN. */
-static enum verdict verdict_of(const struct trials_table *table)
+static enum effect_verdict verdict_of(const struct trials_table *table)
 {
     return table->rows.len < IMPORTANCE_TRIALS_MIN ? VERDICT_FEW
            : table->scale == 0                     ? VERDICT_EQUAL
@@ -199,7 +195,7 @@ static void put_shares(struct importance *importance,
 }
 
 static void put_verdict(struct importance *importance,
-                        enum verdict verdict,
+                        enum effect_verdict verdict,
                         size_t trials,
                         const bool *group)
 {
@@ -230,7 +226,8 @@ set_rest(struct importance *importance, const struct share *shares, size_t len)
     }
 }
 
-static enum verdict fit_forest(struct importance *importance, struct fitting *fitting)
+static enum effect_verdict fit_forest(struct importance *importance,
+                                      struct fitting *fitting)
 {
     struct trials_table *table = &fitting->table;
     size_t factors = table->rows.factors_len;
@@ -248,13 +245,14 @@ static enum verdict fit_forest(struct importance *importance, struct fitting *fi
     return seen ? VERDICT_SEEN : VERDICT_UNSEEN;
 }
 
-static enum verdict fit_anova(struct importance *importance, struct fitting *fitting)
+static enum effect_verdict fit_anova(struct importance *importance,
+                                     struct fitting *fitting)
 {
     static_assert(ANOVA_PAIRS_MAX <= PAIRS_MAX, "all pairs fit");
     const struct trials_table *table = &fitting->table;
     struct anova anova;
     anova_fit(&anova, table, NULL, fitting->part);
-    enum verdict verdict = verdict_of_anova(&anova);
+    enum effect_verdict verdict = verdict_of_anova(&anova);
     put_shares(importance, table, anova.shares, fitting->group, fitting->whole);
     if (anova.seen && fitting->whole) {
         set_rest(importance, anova.shares, anova.len);
@@ -307,7 +305,7 @@ static void fit_group(struct importance *importance,
     };
     struct trials_table *table = &fitting.table;
     trials_table_init(table, trials, &importance->counted, params, params_len);
-    enum verdict verdict = verdict_of(table);
+    enum effect_verdict verdict = verdict_of(table);
     if (verdict == VERDICT_SEEN && anova_suits(table)) {
         trials_table_add_conditional(table, trials);
         verdict = fit_anova(importance, &fitting);

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* infer_space.c – classifies each column by its distinct values, and encodes the runs.
  */
-#include "analysis/infer_space.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/ascii.h"
-#include "base/owned.h"
 #include "base/sort.h"
-#include "base/text.h"
 
 /* More distinct numbers are a range, not a list. */
 #define LISTED_NUMBERS_MAX 12

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* influence.c – divides ranges into cells and averages a model in each. */
-#include "analysis/influence.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/anova.h"
-#include "analysis/forest.h"
-#include "analysis/spread.h"
-#include "base/assert.h"
-#include "base/mem.h"
+#include "analysis/internal.h"
 
 /* A tree says nothing of differences below its noise. */
 #define OOB_SCORE_MIN 0.1
@@ -44,7 +39,7 @@ static void cells_of_choices(struct influence_axis *axis,
 
 /* The boundary between two values of an integer or stepped number that is nearest to a
  * place. */
-static double nearest_boundary(const struct scale *scale, double place)
+static double nearest_boundary(const struct param_scale *scale, double place)
 {
     double step = scale->space->params[scale->param].step;
     double half = step > 0 ? step / 2 : 0.5;
@@ -56,7 +51,8 @@ static double nearest_boundary(const struct scale *scale, double place)
 
 /* Equal parts of the scale that cut no value in two. On a logarithmic scale a small
  * integer covers several parts, which become one cell. */
-static void cells_between_values(struct influence_axis *axis, const struct scale *scale)
+static void cells_between_values(struct influence_axis *axis,
+                                 const struct param_scale *scale)
 {
     for (size_t i = 1; i <= INFLUENCE_CELLS_MAX; i++) {
         double edge = nearest_boundary(scale, (double)i / INFLUENCE_CELLS_MAX);
@@ -72,7 +68,7 @@ static void cells_between_values(struct influence_axis *axis, const struct scale
 static void
 axis_init(struct influence_axis *axis, const struct trials_table *table, size_t f)
 {
-    const struct scale *scale = &table->scales[f];
+    const struct param_scale *scale = &table->scales[f];
     *axis = (struct influence_axis){ .param = table->params[f] };
     if (scale->choices > 0) {
         cells_of_choices(axis, table, f);
@@ -173,9 +169,9 @@ add_tree(struct influence *effect, const struct spread *spread, const size_t *of
 
 /* Each sets the means in the units of the table, and returns whether its model sees
  * more than chance. */
-static enum verdict forest_means(struct influence *effect,
-                                 struct trials_table *table,
-                                 const size_t *factors)
+static enum effect_verdict forest_means(struct influence *effect,
+                                        struct trials_table *table,
+                                        const size_t *factors)
 {
     struct forest forest;
     forest_grow(&forest, &table->rows, 1);
@@ -189,9 +185,9 @@ static enum verdict forest_means(struct influence *effect,
     return forest.oob_score > OOB_SCORE_MIN ? VERDICT_SEEN : VERDICT_UNSEEN;
 }
 
-static enum verdict anova_means(struct influence *effect,
-                                const struct trials_table *table,
-                                const size_t *factors)
+static enum effect_verdict anova_means(struct influence *effect,
+                                       const struct trials_table *table,
+                                       const size_t *factors)
 {
     struct anova anova;
     ASSERT(effect->axes_len <= 2);
@@ -260,14 +256,14 @@ static void count_cells(struct influence *effect,
     }
 }
 
-static enum verdict find_factors(const struct trials_table *table,
-                                 const size_t *params,
-                                 size_t params_len,
-                                 size_t *factors_out)
+static enum effect_verdict find_factors(const struct trials_table *table,
+                                        const size_t *params,
+                                        size_t params_len,
+                                        size_t *factors_out)
 {
-    enum verdict verdict = table->rows.len < IMPORTANCE_TRIALS_MIN ? VERDICT_FEW
-                           : table->scale == 0                     ? VERDICT_EQUAL
-                                                                   : VERDICT_SEEN;
+    enum effect_verdict verdict = table->rows.len < IMPORTANCE_TRIALS_MIN ? VERDICT_FEW
+                                  : table->scale == 0 ? VERDICT_EQUAL
+                                                      : VERDICT_SEEN;
     for (size_t i = 0; i < params_len; i++) {
         int32_t f = trials_table_find(table, params[i]);
         if (f < 0 && verdict == VERDICT_SEEN) {

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* logged_column.c – parses logged strings, and stores each distinct label once. */
-#include "analysis/logged_column.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/num.h"
-#include "base/owned.h"
-#include "base/text.h"
 
 /* Doubles represent all integers up to this one. */
 #define EXACT_INTEGER_MAX (INT64_C(1) << 53)

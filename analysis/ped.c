@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ped.c – kernel density estimates on a grid, their divergence, and its permutation
  * test. */
-#include "analysis/ped.h"
+#include "analysis/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/rng.h"
 #include "base/sort.h"
 #include "core/spec/logscale.h"
 

@@ -4,13 +4,9 @@
  * Keeps the Cholesky factor of the posterior precision of the active terms. The block
  * that is updated moves to the end, where its Schur complement gives the marginal
  * likelihood of every candidate prior at little cost. */
-#include "analysis/regression.h"
+#include "analysis/internal.h"
 
 #include <math.h>
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
 
 /* Active terms; a block that does not fit stays inactive. */
 #define TERMS_MAX 192

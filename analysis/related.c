@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* related.c – greedily selects good points of a related task that are far enough apart.
  */
-#include "analysis/related.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
-
-#include "analysis/scale.h"
-#include "base/mem.h"
 
 /* Two points differ if one number does by this share of its range. */
 #define DISTANCE_MIN 0.2
 
-static bool
-points_differ(const struct scale *scales, size_t dims, const double *a, const double *b)
+static bool points_differ(const struct param_scale *scales,
+                          size_t dims,
+                          const double *a,
+                          const double *b)
 {
     for (size_t i = 0; i < dims; i++) {
         if (isnan(a[i]) || isnan(b[i])) {
@@ -61,7 +60,7 @@ size_t related_choose(const struct space *space,
     static const double unseen[2] = { (double)NAN, (double)NAN };
     size_t dims = space->len;
     size_t chosen = 0;
-    AUTO_FREE struct scale *scales = mem_alloc_array(dims, sizeof *scales);
+    AUTO_FREE struct param_scale *scales = mem_alloc_array(dims, sizeof *scales);
     AUTO_FREE bool *excluded = mem_alloc_array(len, sizeof *excluded);
     for (size_t i = 0; i < dims; i++) {
         scale_init(&scales[i], space, i, unseen);

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* residuals.c – Gibbs and Metropolis updates of the noise model. */
-#include "analysis/residuals.h"
+#include "analysis/internal.h"
 
 #include <math.h>
-
-#include "base/mem.h"
 
 /* Of Student's t; odd. */
 #define DEGREES 5

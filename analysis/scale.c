@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scale.c – converts between parameter values and the unit interval. */
-#include "analysis/scale.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/mem.h"
 #include "base/minmax.h"
 #include "core/spec/logscale.h"
 
@@ -24,7 +23,7 @@ static int by_number(const void *a, const void *b)
     return p->index < q->index ? -1 : p->index > q->index;
 }
 
-static void rank_items(struct scale *scale, const struct param *param)
+static void rank_items(struct param_scale *scale, const struct param *param)
 {
     size_t len = param->items_len;
     AUTO_FREE struct item *items = mem_alloc_array(len, sizeof *items);
@@ -44,16 +43,16 @@ static void rank_items(struct scale *scale, const struct param *param)
     }
 }
 
-void scale_init(struct scale *scale,
+void scale_init(struct param_scale *scale,
                 const struct space *space,
                 size_t param,
                 const double seen[2])
 {
     const struct param *p = &space->params[param];
-    *scale = (struct scale){ .space = space,
-                             .param = param,
-                             .levels = space_cardinality(space, param),
-                             .log = p->log };
+    *scale = (struct param_scale){ .space = space,
+                                   .param = param,
+                                   .levels = space_cardinality(space, param),
+                                   .log = p->log };
     if (p->kind == PARAM_CHOICE && !p->ordered) {
         scale->choices = (uint32_t)p->items_len;
         return;
@@ -75,7 +74,7 @@ void scale_init(struct scale *scale,
     scale->half = 0.5 * (p->log ? logscale_log(high) : high) - scale->from;
 }
 
-void scale_fini(struct scale *scale)
+void scale_fini(struct param_scale *scale)
 {
     mem_free(scale->rank_of);
     mem_free(scale->by_rank);
@@ -83,7 +82,7 @@ void scale_fini(struct scale *scale)
     scale->by_rank = NULL;
 }
 
-double scale_place(const struct scale *scale, double value)
+double scale_place(const struct param_scale *scale, double value)
 {
     if (isnan(value) || scale->choices > 0) {
         return value;
@@ -98,7 +97,7 @@ double scale_place(const struct scale *scale, double value)
     return place < 0 ? 0 : place > 1 ? 1 : place;
 }
 
-double scale_value(const struct scale *scale, double place)
+double scale_value(const struct param_scale *scale, double place)
 {
     const struct param *param = &scale->space->params[scale->param];
     if (scale->choices > 0) {

@@ -4,10 +4,9 @@
  * These give the main effects. The remaining variance of a sum of trees has no closed
  * form, and is estimated at random points; its sampling error is proportional to its
  * size. */
-#include "analysis/shares.h"
+#include "analysis/analysis.h"
 
-#include "analysis/spread.h"
-#include "base/mem.h"
+#include "analysis/internal.h"
 #include "base/sort.h"
 
 /* Of a number's range; a choice has one for each item. */

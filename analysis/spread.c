@@ -4,12 +4,9 @@
  * A leaf adds its value at the first interval that it covers and subtracts it after the
  * last, and a prefix sum gives the averages. Choices that the path to a leaf excludes
  * are subtracted from the whole range. */
-#include "analysis/spread.h"
+#include "analysis/internal.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-#include "base/mem.h"
 
 #define NO_NODE UINT16_MAX
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table.c – filters and samples trials, and standardizes their values. */
-#include "analysis/table.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 
-#include "base/mem.h"
-#include "base/rng.h"
 #include "core/states.h"
 
 /* So many interquartile ranges outside the quartiles a value says that the training
@@ -241,7 +239,7 @@ take_factor(struct trials_table *table, const struct trials *trials, size_t para
     if (choice) {
         seen[0] = seen[1] = (double)NAN;
     }
-    struct scale *scale = &table->scales[f];
+    struct param_scale *scale = &table->scales[f];
     float *x = table->x + f * len;
     scale_init(scale, trials->space, param, seen);
     for (size_t i = 0; i < len; i++) {
@@ -289,7 +287,7 @@ static void estimate_coverage(struct trials_table *table, const struct space *sp
         mem_alloc_array(COVERAGE_POINTS * space->len, sizeof *points);
     struct rng rng = rng_stream(0, 0, str_from("coverage"), RNG_ORDER);
     for (size_t p = 0; p < space->len; p++) {
-        struct scale scale;
+        struct param_scale scale;
         scale_init(&scale, space, p, (const double[]){ (double)NAN, (double)NAN });
         for (size_t i = 0; i < COVERAGE_POINTS; i++) {
             double place = scale.choices > 0 ? (double)rng_below(&rng, scale.choices)

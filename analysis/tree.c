@@ -3,14 +3,9 @@
  *
  * Rows are sorted once by each factor. A split partitions each of these lists stably,
  * so the best cut of a factor is found in one pass. */
-#include "analysis/tree.h"
+#include "analysis/analysis.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
 
 /* Places that are nearer to each other are the same. */
 #define SAME_PLACE 1e-7F

@@ -8,7 +8,6 @@
 
 #include "base/ascii.h"
 #include "base/json.h"
-#include "base/limits.h"
 #include "base/text.h"
 
 struct scanner {

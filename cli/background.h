@@ -5,10 +5,7 @@
 #ifndef CLI_BACKGROUND_H
 #define CLI_BACKGROUND_H
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 struct background {
     int started_fd; /* in the child: a pipe to the parent */

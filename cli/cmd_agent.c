@@ -2,7 +2,7 @@
 /* cmd_agent.c – `winnow agent`: run a coordinator's trials until a signal.
  * Owns the loop, the signals and what is said about the connection. Knows agent and
  * transport as libraries. Does not know trials. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -11,8 +11,7 @@
 #include <uv.h>
 
 #include "agent/agent.h"
-#include "agent/batch/job.h"
-#include "agent/batch/task.h"
+#include "agent/batch/batch.h"
 #include "agent/engine/lifetime.h"
 #include "agent/identity.h"
 #include "base/assert.h"
@@ -24,13 +23,11 @@
 #include "base/walltime.h"
 #include "cli/end_signals.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "client/chaos/chaos_trial.h"
-#include "client/connection/access.h"
-#include "client/connection/access_watch.h"
+#include "client/connection/connection.h"
 #include "client/join/join.h"
-#include "client/launch/standby.h"
+#include "client/launch/launch.h"
 #include "proto/transport_zmq.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_agents.c – `winnow agents` lists the agents of a coordinator; `winnow drain`
  * stops or resumes assigning trials to one. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
-#include "agent/batch/task.h"
+#include "agent/batch/batch.h"
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 
 /* Trials listed in a table cell; -o json has all of them. */
 #define TRIALS_SHOWN_MAX 8u

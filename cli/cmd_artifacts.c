@@ -3,7 +3,7 @@
  * them.
  * Owns the choice among them and what is written where. Knows the `artifacts` look-up.
  * Does not know where the bytes come from. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -16,7 +16,6 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)

@@ -2,7 +2,7 @@
 /* cmd_ask_tell.c – lines in, lines out.
  * Owns the buffers between the pipe and the study. Knows that requests come many at a
  * time and are committed together. Does not know what they mean. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <errno.h>
 #include <string.h>
@@ -11,10 +11,9 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "client/ask_tell/ask_tell.h"
+#include "client/project/project.h"
 #include "client/project/spec_file.h"
-#include "client/project/spec_warnings.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

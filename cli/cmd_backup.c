@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_backup.c – `winnow backup`: copies a home, even a running one, to DIR.part,
  * verifies the copy and renames it to DIR. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "client/launch/launch.h"
 #include "coordinator/collector.h"
 #include "store/copy.h"

@@ -2,7 +2,7 @@
 /* cmd_chaos.c – `winnow chaos FILE`: break everything, then audit.
  * Owns the folder of the run and the verdict. Knows
  * chaos.h. Does not know how things are broken or audited. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -19,7 +19,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "client/chaos/chaos.h"
-#include "client/project/inputs.h"
+#include "client/project/project.h"
 #include "client/project/spec_file.h"
 
 #define AGENTS_DEFAULT     3

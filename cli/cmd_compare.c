@@ -7,7 +7,7 @@
  *
  * A sweep or an experiment is represented by its best run. With --metric or --goal, so
  * is a parent whose children vary parameters. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <limits.h>
 #include <math.h>
@@ -18,11 +18,9 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/text.h"
-#include "cli/io/objective.h"
 #include "cli/io/output.h"
-#include "cli/tables/list.h"
-#include "cli/term/common_values.h"
-#include "cli/term/pager.h"
+#include "cli/tables/tables.h"
+#include "cli/term/term.h"
 
 /* Text of one table. */
 #define TABLE_BYTES_MAX ((size_t)16 * 1024 * 1024)

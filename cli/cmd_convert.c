@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_convert.c – `winnow convert`, which prints another tool's sweep as a sweep file.
  */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "cli/io/output.h"
 #include "client/convert/convert.h"
-#include "client/init/sweep_check.h"
+#include "client/init/init.h"
 
 static enum err_code add_option(struct convert_request *request,
                                 struct str name,

@@ -2,7 +2,7 @@
 /* cmd_coordinator.c – `winnow coordinator`: serve a home until a signal.
  * Owns the loop, the signals and the line that says it is ready. Knows the coordinator
  * as a library. Does not know sweeps. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <signal.h>
 #include <string.h>
@@ -14,15 +14,12 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/end_signals.h"
-#include "cli/io/http_token.h"
 #include "cli/io/output.h"
-#include "cli/io/tls_options.h"
-#include "cli/io/where_options.h"
-#include "client/connection/access.h"
-#include "client/launch/pool_setup.h"
-#include "client/local_cluster/takeover.h"
+#include "client/connection/connection.h"
+#include "client/launch/launch.h"
+#include "client/local_cluster/local_cluster.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/http/http_thread.h"
+#include "coordinator/http/http.h"
 #include "proto/invite_create.h"
 #include "proto/keys.h"
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_doctor.c – `winnow doctor`: prints the checks of this machine and a home. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "client/doctor/doctor.h"
 
 static const struct output_column check_columns[] = {

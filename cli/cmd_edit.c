@@ -4,7 +4,7 @@
  * single keys, an editor. Does not know what may be edited
  * (coordinator/engine/commands/engine_edit.c). */
 #include "base/yaml.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -15,12 +15,9 @@
 #include "base/sys/fsx.h"
 #include "cli/editor.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/project/inputs.h"
+#include "client/project/project.h"
 #include "client/project/project_send.h"
-#include "client/project/spec_config_file.h"
 #include "client/project/spec_file.h"
-#include "client/project/spec_overrides.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_set.h"
 #include "package/manifest.h"

@@ -2,7 +2,7 @@
 /* cmd_explain.c – `winnow explain`: why a sweep or trial is as it is.
  * Owns putting together what the store tells (what happened) and what the engine tells
  * (why it is so now). Does not know the words. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
@@ -11,9 +11,8 @@
 #include "base/sys/clock.h"
 #include "cli/explain_text.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/launch/wait_reasons.h"
-#include "client/reports/stop_warning.h"
+#include "client/launch/launch.h"
+#include "client/reports/reports.h"
 
 /* The history of a trial that was given out a thousand times. */
 #define ANSWER_BYTES_MAX ((size_t)64 * 1024 * 1024)

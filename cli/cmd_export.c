@@ -3,20 +3,18 @@
  *
  * Reads a page, writes it, forgets it, so the memory it takes does not grow with what
  * is exported. Owns the columns. Does not know where the answers come from. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "cli/io/column_order.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/where_options.h"
-#include "cli/tables/descendants.h"
+#include "cli/tables/tables.h"
 #include "client/mlflow/export/export_mlflow.h"
-#include "client/reports/export.h"
+#include "client/reports/reports.h"
 
 /* Text of one page; a run may have many long params. */
 #define PAGE_BYTES_MAX ((size_t)512 * 1024 * 1024)

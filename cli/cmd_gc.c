@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_gc.c – `winnow rm` and `winnow gc`: what is removed for good, and the packages
  * that no sweep names then. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
@@ -9,7 +9,6 @@
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "coordinator/files/packages.h"
 
 /* ---- removing runs ---- */

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_init.c – `winnow init` and `winnow init --from`, which draft sweep files. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/option_rules.h"
 #include "client/follow_up/follow_up.h"
-#include "client/init/draft.h"
-#include "client/init/infer.h"
+#include "client/init/init.h"
 
 static enum err_code print_file(const struct strbuf *text, struct err *err)
 {

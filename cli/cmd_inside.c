@@ -3,7 +3,7 @@
  * full path. Inside a trial PATH finds the helper first, which answers these verbs
  * itself; here the same helper is executed, so that there is one implementation. Knows
  * where the helper lies. Does not know the agent's socket. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <errno.h>
 #include <unistd.h>

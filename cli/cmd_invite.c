@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_invite.c – `winnow invite`: prints a join token for agents on other machines. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <unistd.h>
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "proto/invite_create.h"
 
 /* Where the coordinator of the home listens for holders of keys. */

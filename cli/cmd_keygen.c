@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_keygen.c – `winnow keygen`: a key pair for an agent or a client.
  * Knows the keys folder of a home. Does not know what the keys are used for. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 #include <strings.h>
@@ -10,8 +10,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/connection/access.h"
+#include "client/connection/connection.h"
 #include "proto/host.h"
 #include "proto/keys.h"
 

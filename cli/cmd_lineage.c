@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_lineage.c – `winnow lineage`: decides what its argument names, and prints. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
-#include <string.h>
 #include <unistd.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "cli/mlflow/lineage.h"
-#include "cli/tables/list.h"
-#include "client/project/inputs.h"
-#include "package/data_hash.h"
+#include "cli/tables/tables.h"
+#include "client/project/project.h"
+#include "package/package.h"
 
 #define LINEAGE_TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)
 

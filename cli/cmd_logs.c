@@ -2,7 +2,7 @@
 /* cmd_logs.c – `winnow logs`: what attempts wrote to stdout and stderr.
  * Owns the walk over the trials of a sweep and the following. Knows when a sweep is
  * over. Does not know files, nor how lines are shown. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +16,6 @@
 #include "base/times.h"
 #include "base/vec.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/log_view.h"
 
 /* How often logs that may grow are asked for. */

@@ -2,7 +2,7 @@
 /* cmd_look.c – the verbs that look: ls, show, trials, best, metrics.
  * Owns which columns their tables have. Knows the JSON of store_query. Does not know
  * where the answers come from. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <math.h>
 #include <string.h>
@@ -12,16 +12,10 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/text.h"
-#include "cli/io/internal_rows.h"
-#include "cli/io/objective.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/where_options.h"
-#include "cli/tables/descendants.h"
-#include "cli/tables/final_report.h"
-#include "cli/tables/kept_files.h"
-#include "cli/tables/list.h"
-#include "client/launch/wait_reasons.h"
+#include "cli/tables/tables.h"
+#include "client/launch/launch.h"
 #include "core/states.h"
 #include "core/step_tags.h"
 

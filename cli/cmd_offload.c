@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_offload.c – `winnow offload`: uploads a home's artifacts to an S3 bucket, or
  * downloads them again. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "store/offloaded.h"
-#include "store/s3/home.h"
-#include "store/s3/last_error.h"
-#include "store/s3/offload.h"
-#include "store/s3/uploader.h"
+#include "store/s3/s3.h"
 #include "store/store.h"
 #include "store/verify/verify.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_plan.c – `winnow plan`: prints the sweep as it would run, without running it.
  * Reads a home only for the sweeps that the file imports. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
@@ -9,19 +9,16 @@
 #include "base/num.h"
 #include "base/shell_word.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/plan_simulate.h"
 #include "cli/sweep_option.h"
-#include "cli/workflow/plan.h"
-#include "client/plan/parallel_warning.h"
-#include "client/plan/preview.h"
+#include "cli/workflow/workflow.h"
+#include "client/plan/plan.h"
 #include "client/plan/rungs.h"
-#include "client/project/inputs.h"
+#include "client/project/project.h"
 #include "client/project/spec_file.h"
-#include "client/project/spec_warnings.h"
-#include "core/suggest/open_space.h"
+#include "core/suggest/suggest.h"
 #include "samplers/fresh.h"
-#include "workflow/workflow_file.h"
+#include "workflow/workflow.h"
 
 static void add_guess_line(const struct sweep_spec *spec, struct strbuf *out)
 {

@@ -2,7 +2,7 @@
 /* cmd_points.c – enqueue and import: points to try next, results to learn from.
  * Owns the arguments, the requests and the output. Does not know what rows and columns
  * mean (client/points/); the engine has the last word on what fits. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
@@ -10,10 +10,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/table_options.h"
-#include "cli/io/where_options.h"
-#include "client/points/import.h"
-#include "client/points/import_rows.h"
+#include "client/points/points.h"
 
 /* Results sent in one request: a few hundred kilobytes. */
 #define IMPORT_ROWS_AT_ONCE 1000u

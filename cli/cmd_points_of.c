@@ -5,17 +5,15 @@
  * Reads {"runs": [REF, …], "metrics": [NAME, …]} from stdin, which has room for more
  * runs than a command line; without "metrics", all are read. Prints one JSON line for
  * each page of a history, with arrays of steps, values and timestamps. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
-#include <string.h>
 #include <unistd.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/reports/export.h"
+#include "client/reports/reports.h"
 
 /* The ids of several million runs. */
 #define REQUEST_BYTES_MAX ((size_t)256 * 1024 * 1024)

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_project.c – `winnow project`: lists, compares or copies the files that a sweep's
  * trials run with. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/project/project_view.h"
+#include "client/project/project.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)

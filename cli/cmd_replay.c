@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_replay.c – `winnow replay`: prints the event log of a sweep, or the decisions
  * that differ when they are recomputed. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/reports/replay.h"
+#include "client/reports/reports.h"
 #include "store/store.h"
 
 /* The log of a million trials. */

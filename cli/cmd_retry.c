@@ -2,7 +2,7 @@
 /* cmd_retry.c – retry: run failed or cancelled trials again.
  * Owns the reading of trial numbers and the lines printed. Knows who may be asked
  * (where.h). Does not know which trials can be retried. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
@@ -12,7 +12,6 @@
 #include "base/num.h"
 #include "base/text.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 
 /* "7" or "3-9". */
 static enum err_code

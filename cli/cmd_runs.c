@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_runs.c – `winnow runs`: the runs of a home, searched or as a tree.
  * Owns the ordering of the tree. Knows run_id and parent_id. Does not know sweeps. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
@@ -9,12 +9,11 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/str.h"
-#include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/run_scope.h"
-#include "cli/tables/list.h"
-#include "client/connection/run_tree.h"
+#include "cli/tables/tables.h"
+#include "client/connection/connection.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_version.c – `winnow version`: program, protocol and libraries.
  * Knows the versions given by the build. Does not know anything else. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <uv.h>
 

@@ -3,10 +3,10 @@
  *
  * A sweep's command starts with `winnow with-python` to get the copy of the agent that
  * runs the trial. Other trials keep whatever `winnow` module the user has installed. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "cli/io/output.h"
-#include "client/project/python_code.h"
+#include "client/project/project.h"
 
 static int cmd_with_python(const struct opts *opts)
 {

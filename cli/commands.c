@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 static const struct command_row rows[] = {
 #define COMMAND(name, group) { &cli_##name, COMMANDS_##group },

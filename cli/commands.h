@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 
 enum command_group {
     COMMANDS_START,

@@ -8,15 +8,11 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/err.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
+#include "base/base.h"
 #include "base/sys/environ.h"
 
 static bool next_number(struct str *rest, uint64_t *out)

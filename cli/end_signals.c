@@ -4,9 +4,7 @@
 
 #include <signal.h>
 
-#include "base/assert.h"
-#include "base/compiler.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/environ.h"
 
 /* A TERM this soon after the last one is a duplicate. */

@@ -2,7 +2,6 @@
 /* follow.c – polls the query `progress` and reconnects if the coordinator goes away. */
 #include "cli/follow.h"
 
-#include <string.h>
 #include <time.h>
 
 #include "base/json_reader.h"

@@ -7,9 +7,9 @@
 #include "base/json_reader.h"
 #include "cli/commands.h"
 #include "cli/io/output.h"
-#include "cli/tables/final_report.h"
+#include "cli/tables/tables.h"
 #include "client/connection/where.h"
-#include "client/reports/stop_warning.h"
+#include "client/reports/reports.h"
 
 /* What the trials died of, as far as one line can tell. */
 static void say_failure(const json_t *sweep, const char *name)

@@ -29,18 +29,14 @@
 #include "cli/io/output.h"
 #include "cli/term/progress.h"
 #include "client/connection/where.h"
-#include "client/launch/local_pool.h"
-#include "client/launch/pool_setup.h"
+#include "client/launch/launch.h"
 #include "client/local_cluster/local_cluster.h"
-#include "client/local_cluster/resumed_sweeps.h"
-#include "client/local_cluster/takeover.h"
-#include "client/plan/parallel_warning.h"
+#include "client/plan/plan.h"
 #include "client/project/keep_project.h"
-#include "client/project/project_changes.h"
-#include "client/project/shell_environment.h"
-#include "client/reports/live_warnings.h"
+#include "client/project/project.h"
+#include "client/reports/reports.h"
 #include "coordinator/coordinator.h"
-#include "store/s3/offload.h"
+#include "store/s3/s3.h"
 
 /* Below the redraw time of progress, so that it is the one that decides. */
 #define TICK_MS      100

@@ -8,7 +8,7 @@
 #include "base/str.h"
 #include "base/text.h"
 #include "cli/commands.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "cli/option_rules.h"
 #include "store/store.h"

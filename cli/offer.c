@@ -11,8 +11,8 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 #include "base/sys/environ.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "core/spec/gpu_share.h"
 #include "core/spec/sweep_spec.h"
 

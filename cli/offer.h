@@ -6,7 +6,7 @@
 #define CLI_OFFER_H
 
 #include "base/err.h"
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 #include "client/local_cluster/local_cluster.h"
 #include "core/spec/sweep_spec.h"
 

@@ -2,12 +2,8 @@
 /* option_rules.c – the table of options that apply only in some modes of a command. */
 #include "cli/option_rules.h"
 
-#include <string.h>
-
-#include "base/str.h"
+#include "base/base.h"
 #include "base/sys/environ.h"
-#include "base/text.h"
-#include "cli/io/table_options.h"
 #include "cli/pool/pool_options.h"
 
 /* A rule applies if all of its conditions hold. */

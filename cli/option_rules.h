@@ -8,7 +8,7 @@
 #ifndef CLI_OPTION_RULES_H
 #define CLI_OPTION_RULES_H
 
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 
 void option_rules_warn(const struct verb *verb, const struct opts *opts);
 

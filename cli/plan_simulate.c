@@ -5,8 +5,8 @@
 
 #include "base/json.h"
 #include "cli/explain_text.h"
-#include "cli/io/where_options.h"
-#include "client/plan/contest.h"
+#include "cli/io/io.h"
+#include "client/plan/plan.h"
 #include "pruners/pruners.h"
 
 #define PARALLEL_MAX 100000u

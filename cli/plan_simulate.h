@@ -6,7 +6,7 @@
 
 #include "base/err.h"
 #include "base/strbuf.h"
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "core/spec/sweep_spec.h"
 

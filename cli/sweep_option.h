@@ -3,9 +3,8 @@
 #ifndef CLI_SWEEP_OPTION_H
 #define CLI_SWEEP_OPTION_H
 
-#include "base/compiler.h"
-#include "base/err.h"
-#include "cli/io/opt.h"
+#include "base/base.h"
+#include "cli/io/io.h"
 #include "client/project/spec_file.h"
 
 /* As spec_file_read for the first argument. Each --set overrides a key of the file,

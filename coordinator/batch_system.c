@@ -8,13 +8,9 @@
 #include "coordinator/batch_system.h"
 
 #include <signal.h>
-#include <string.h>
 
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/list.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/str.h"
 #include "base/sys/fsx.h"
 #include "base/sys/subprocess.h"
 #include "proto/host.h"

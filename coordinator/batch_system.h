@@ -4,7 +4,7 @@
 #ifndef COORDINATOR_BATCH_SYSTEM_H
 #define COORDINATOR_BATCH_SYSTEM_H
 
-#include "coordinator/pool/pool_call.h"
+#include "coordinator/pool/pool.h"
 
 struct batch_system;
 struct uv_loop_s;

@@ -13,12 +13,9 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -26,9 +23,7 @@
 #include "coordinator/coordinator_internal.h"
 #include "proto/bundle.h"
 #include "proto/transport.h"
-#include "proto/wire/attempt.h"
-#include "proto/wire/files.h"
-#include "proto/wire/sweep.h"
+#include "proto/wire/wire.h"
 #include "store/shared_home.h"
 #include "store/store.h"
 

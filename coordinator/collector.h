@@ -4,9 +4,7 @@
 #ifndef COORDINATOR_COLLECTOR_H
 #define COORDINATOR_COLLECTOR_H
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 struct collector;
 struct coordinator;

@@ -11,7 +11,7 @@
  * While the inbox holds something the idle handle keeps the loop from blocking, so a
  * round follows in the same or the next iteration, whoever appended. */
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/peers/agent_claims.h"
+#include "coordinator/peers/peers.h"
 #include "coordinator/requests/model_registration.h"
 #include "coordinator/requests/posted.h"
 
@@ -22,11 +22,9 @@
 #include "coordinator/batch_system.h"
 #include "coordinator/collector.h"
 #include "coordinator/engine/engine.h"
-#include "coordinator/files/offloader.h"
-#include "coordinator/files/s3_read.h"
+#include "coordinator/files/files.h"
 #include "coordinator/notices.h"
-#include "coordinator/notify/notifier.h"
-#include "coordinator/peers/join_requests.h"
+#include "coordinator/notify/notify.h"
 #include "coordinator/peers/links.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
@@ -36,7 +34,7 @@
 #include "coordinator/wiring.h"
 #include "store/home_place.h"
 #include "store/offloaded.h"
-#include "store/s3/home.h"
+#include "store/s3/s3.h"
 #include "store/store.h"
 
 bool coordinator_logs(const struct coordinator *c, enum log_level level)

@@ -53,7 +53,7 @@ struct coordinator_config {
         *listen; /* "tcp://HOST:PORT", PORT may be *; NULL: HOME/winnow.sock only */
     const char *listen_else; /* where else, when that port is taken; NULL: nowhere */
     /* The user did not choose `listen`, so the control port of a shared home
-     * (control.h) listens on all addresses instead of the same one. */
+     * (control.c) listens on all addresses instead of the same one. */
     bool listen_is_default;
     const char *keys_dir;            /* NULL: HOME/keys */
     const struct http_ops *http_ops; /* answers HTTP; needed with `http` */
@@ -92,7 +92,7 @@ struct coordinator_config {
  *   ERR_LOCKED   another process holds the home (its pid is in the message)
  *   ERR_DENIED   `listen` leaves this machine and there are no keys
  *   ERR_VERSION, ERR_CORRUPT, ERR_FULL, ERR_IO, ERR_INVALID (malformed endpoint)
- *   as bucket_choose of store/s3/home.h, with `artifacts` */
+ *   as bucket_choose of store/s3/home.c, with `artifacts` */
 enum err_code coordinator_create(const struct coordinator_config *config,
                                  struct coordinator **out,
                                  struct err *err) MUST_USE;

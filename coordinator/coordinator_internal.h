@@ -49,7 +49,7 @@ enum link_kind {
     LINK_IPC,
     LINK_TCP,
     LINK_LOOP,
-    LINK_CONTROL, /* see coordinator/peers/control.h */
+    LINK_CONTROL, /* see coordinator/peers/control.c */
     LINK_USERS,   /* for other accounts of this machine; see there too */
     LINK_NR
 };

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/notices.h"
-#include "coordinator/peers/peer_auth.h"
+#include "coordinator/peers/peers.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
 #include "coordinator/requests/model_registration.h"

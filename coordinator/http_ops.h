@@ -3,13 +3,11 @@
  * its HTTP server.
  *
  * The coordinator does not depend on the HTTP code. The program passes in the
- * implementation (coordinator/http/http_thread.h). */
+ * implementation (coordinator/http/http_thread.c). */
 #ifndef COORDINATOR_HTTP_OPS_H
 #define COORDINATOR_HTTP_OPS_H
 
-#include <stdint.h>
-
-#include "base/err.h"
+#include "base/base.h"
 
 struct coordinator;
 struct http_tls_config;

@@ -3,15 +3,14 @@
  *
  * All fields are scalars, because commands receive them as environment variables.
  * `text` and `content` hold the same sentence: Slack and Mattermost display the first,
- * and Discord the second. core/notify/chat.h adapts them for a URL. */
+ * and Discord the second. core/notify/chat.c adapts them for a URL. */
 #include "coordinator/notices.h"
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
-#include "coordinator/notify/notifier.h"
+#include "coordinator/notify/notify.h"
 #include "store/store.h"
 
 /* Names, a cause and a value. */

@@ -4,7 +4,6 @@
 #include "coordinator/pool_jobs.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "coordinator/batch_system.h"
 #include "coordinator/coordinator_internal.h"

@@ -3,8 +3,7 @@
 #ifndef COORDINATOR_POOL_JOBS_H
 #define COORDINATOR_POOL_JOBS_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/json.h"
 
 struct coordinator;

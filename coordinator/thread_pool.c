@@ -4,8 +4,6 @@
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sys/mpsc.h"
 
 struct hand {

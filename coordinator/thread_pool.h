@@ -5,9 +5,7 @@
 #ifndef COORDINATOR_THREAD_POOL_H
 #define COORDINATOR_THREAD_POOL_H
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 struct thread_pool;
 struct uv_loop_s;

@@ -11,7 +11,7 @@
 #include "coordinator/engine/engine.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/store.h"
 
 struct replay {

@@ -2,10 +2,6 @@
 /* entry.c – the limits of names and values, their validation and their repair. */
 #include "core/entry.h"
 
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/mem.h"
-
 const struct entry_limit entry_limits[ENTRY_KIND_NR] = {
     [ENTRY_METRIC] = { METRIC_NAME_CHARS_MAX, 0, false },
     [ENTRY_PARAM] = { METRIC_NAME_CHARS_MAX, PARAM_VALUE_CHARS_MAX, false },

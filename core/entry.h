@@ -7,10 +7,7 @@
 #ifndef CORE_ENTRY_H
 #define CORE_ENTRY_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
-#include "base/str.h"
+#include "base/base.h"
 
 /* Starts the cause of an attempt that ended as pruned although no pruner stopped it. */
 #define CAUSE_SELF_PRUNED "pruned by the program"

@@ -3,8 +3,7 @@
 #ifndef CORE_ERROR_LINE_H
 #define CORE_ERROR_LINE_H
 
-#include "base/str.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 
 /* Longer lines are truncated. */
 #define ERROR_LINE_BYTES_MAX ((size_t)300)

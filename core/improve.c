@@ -4,9 +4,6 @@
 #include "core/improve.h"
 
 #include <math.h>
-#include <string.h>
-
-#include "base/mem.h"
 
 /* A sweep's first trials are mostly random: the best of them is where it began. */
 #define FIRST_TRIALS 10u

@@ -7,10 +7,7 @@
 #ifndef CORE_IMPROVE_H
 #define CORE_IMPROVE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/vec.h"
+#include "base/base.h"
 #include "core/pareto.h"
 
 struct improvement {

@@ -2,9 +2,7 @@
 /* internal_sweep.c – tests the name and file of a sweep. */
 #include "core/internal_sweep.h"
 
-#include <string.h>
-
-#include "base/str.h"
+#include "base/base.h"
 
 bool internal_sweep_matches(const char *name, const char *text)
 {

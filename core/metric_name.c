@@ -3,10 +3,7 @@
  * letters, so `acc` is in "val/acc1" but not in "accumulated". */
 #include "core/metric_name.h"
 
-#include <string.h>
-
 #include "base/ascii.h"
-#include "base/text.h"
 #include "core/vocabulary.h"
 
 /* These may also end a longer word, as in "mlogloss". */

@@ -4,9 +4,7 @@
 #ifndef CORE_METRIC_NAME_H
 #define CORE_METRIC_NAME_H
 
-#include <stdbool.h>
-
-#include "base/str.h"
+#include "base/base.h"
 
 /* Whether greater is better, judging by the name; *known_out: the name is
  * conclusive. */

@@ -2,8 +2,6 @@
 /* open_trials.c – updates a sorted list of open trials row by row. */
 #include "core/open_trials.h"
 
-#include "base/assert.h"
-
 void open_trials_fini(struct open_trials *open)
 {
     vec_fini(&open->list);

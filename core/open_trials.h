@@ -6,9 +6,7 @@
 #ifndef CORE_OPEN_TRIALS_H
 #define CORE_OPEN_TRIALS_H
 
-#include <stdint.h>
-
-#include "base/vec.h"
+#include "base/base.h"
 #include "core/history.h"
 
 /* Zeroed: nothing was asked yet. Belongs to one history. */

@@ -4,11 +4,8 @@
 #include "core/output_guess.h"
 
 #include <ctype.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/text.h"
 
 static bool is_word_char(char c)
 {

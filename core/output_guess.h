@@ -4,10 +4,7 @@
 #ifndef CORE_OUTPUT_GUESS_H
 #define CORE_OUTPUT_GUESS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
-#include "base/str.h"
+#include "base/base.h"
 
 /* winnow's last remark on something that was not read (mem_free); NULL: none. */
 char *output_remark(struct str output);

@@ -12,11 +12,9 @@
 #include "core/pareto_internal.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 
 #define NONE UINT32_MAX
 

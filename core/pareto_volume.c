@@ -9,10 +9,8 @@
 #include "core/pareto_internal.h"
 
 #include <math.h>
-#include <stdbool.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 
 /* ---- two objectives ---- */
 

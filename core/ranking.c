@@ -6,8 +6,6 @@
 
 #include <math.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
 #include "base/rng.h"
 
 void ranking_fini(struct ranking *ranking)

@@ -4,11 +4,7 @@
 #ifndef CORE_RANKING_H
 #define CORE_RANKING_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/vec.h"
+#include "base/base.h"
 
 /* One in four numbers of a level stands on the next one too. */
 #define RANKING_LEVELS 16

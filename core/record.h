@@ -82,7 +82,7 @@ enum note_kind {
     NOTE_REQUEST = 4, /* of the tracking interface: name: its endpoint's; value: as
                          agent/mirror/mirror.h has it */
     NOTE_TAKEN = 5,   /* a parameter that the program asked for; value: see
-                         core/suggest/suggest_value.h */
+                         core/suggest/suggest_value.c */
 };
 
 struct rec_note {

@@ -3,11 +3,7 @@
 #ifndef CORE_REDUCE_H
 #define CORE_REDUCE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/err.h"
+#include "base/base.h"
 
 #define READ_WINDOW_MAX 100
 enum objective_read {

@@ -4,9 +4,7 @@
 
 #include <math.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sort.h"
 
 static_assert(RUN_NUMBERS + (RUNS_MAX - 1) * RUNS_TRIALS_MAX <= TRIALS_MAX,

@@ -3,16 +3,13 @@
  * command line of W&B's agent. */
 #include "core/value_python.h"
 
-#include "base/assert.h"
-#include "base/compiler.h"
+#include "base/base.h"
 #include "base/json.h"
-#include "base/num.h"
 #include "core/value.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
 enum {
     DIGITS_MAX = 17,         /* always enough for a double */

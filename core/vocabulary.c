@@ -2,12 +2,8 @@
 /* vocabulary.c – classifies the words around a metric. Pure. */
 #include "core/vocabulary.h"
 
-#include <stdint.h>
-#include <string.h>
-
 #include "base/ascii.h"
-#include "base/assert.h"
-#include "base/text.h"
+#include "base/base.h"
 
 /* Longer words are in no list. */
 #define WORD_BYTES_MAX 16u

@@ -5,10 +5,6 @@
 #include <math.h>
 #include <stdarg.h>
 
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/strbuf.h"
-
 static void line_destroy(struct figure_line *line)
 {
     vec_fini(&line->points);

@@ -1,19 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* figure.h – describes a plot independently of the output format.
+/* figure.h – plots that are independent of the output format, and their SVG. Pure. */
+#ifndef FIGURE_FIGURE_H
+#define FIGURE_FIGURE_H
+
+#include "base/base.h"
+
+/* ---- scale.c: maps values to positions on an axis, and chooses round tick values. */
+
+#define SCALE_TICKS_MAX 64
+
+struct scale {
+    double low, high;         /* low < high */
+    bool log;                 /* low > 0 */
+    bool integer;             /* no ticks between whole numbers */
+    const char *const *items; /* names of 0, 1, …, borrowed; NULL: numbers */
+    size_t items_len;
+};
+
+/* A range without width gets some. A logarithmic one that is not above 0 is linear. */
+struct scale scale_numbers(double low, double high, bool log);
+struct scale scale_items(const char *const *items, size_t len);
+
+/* 0 at its low end, 1 at its high end; beyond them for other values, NaN for NaN. */
+double scale_at(const struct scale *scale, double value);
+/* The value there. */
+double scale_inverse(const struct scale *scale, double at);
+/* At most `want` ascending values; gives how many. */
+size_t scale_ticks(const struct scale *scale, size_t want, double *out);
+/* The text of a tick. */
+void scale_label(const struct scale *scale, double tick, struct strbuf *out);
+
+/* ---- figure.c: describes a plot independently of the output format.
  *
  * A figure has panels with two axes each. Marks, lines and bars are given in data
  * coordinates and by their meaning; a renderer chooses shapes and colours, and derives
  * the legend from what occurs. Strings may contain any bytes. They are borrowed and
  * must outlive the figure, as those of figure_text do. */
-#ifndef FIGURE_FIGURE_H
-#define FIGURE_FIGURE_H
-
-#include <stdbool.h>
-#include <stddef.h>
-
-#include "base/compiler.h"
-#include "base/vec.h"
-#include "figure/scale.h"
 
 struct figure_point {
     double x, y;
@@ -151,5 +173,13 @@ bool panel_add_mark(struct figure_panel *panel, double x, double y, enum marker 
 bool panel_is_empty(const struct figure_panel *panel);
 /* Whether any panel has this marker. */
 bool figure_has_marker(const struct figure *figure, enum marker marker);
+
+/* ---- svg.c: renders a figure for print, as a self-contained SVG 1.1 document.
+ *
+ * One panel has the width of a column of a paper, and several have that of the page.
+ * The document has neither style sheets nor references, and its text stays text. The
+ * same figure always gives the same bytes. */
+
+void svg_render(const struct figure *figure, struct strbuf *out);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* frame.c – adds margins to scales, and keeps their arithmetic finite. */
-#include "figure/frame.h"
+#include "figure/internal.h"
 
 #include <math.h>
 

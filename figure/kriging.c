@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kriging.c – Gaussian process regression in two dimensions, with a grid search for
  * its hyperparameters. */
-#include "figure/kriging.h"
+#include "figure/internal.h"
 
 #include <math.h>
 
-#include "base/assert.h"
 #include "base/cholesky.h"
-#include "base/mem.h"
 #include "base/minmax.h"
 
 /* Bins along each axis. The fit takes time in proportion to the sixth power. */

@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* label.c – text widths from a table of characters, and line breaking. */
-#include "figure/label.h"
+#include "figure/internal.h"
 
-#include <stdint.h>
-#include <string.h>
-
-#include "base/mem.h"
 #include "base/minmax.h"
-#include "base/owned.h"
-#include "base/text.h"
 
 #define ELLIPSIS "\xe2\x80\xa6"
 

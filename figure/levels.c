@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* levels.c – rounds quantiles to contour levels. */
-#include "figure/levels.h"
+#include "figure/internal.h"
 
 #include <math.h>
 
-#include "base/mem.h"
 #include "base/minmax.h"
 #include "base/sort.h"
 

@@ -4,11 +4,8 @@
  * A ring of extra nodes surrounds the grid. They lie on its border and count as below
  * every level, so that each polygon closes along the border. The edge from node n to
  * the right has the number 2n, and the one upwards 2n + 1. */
-#include "figure/outline.h"
+#include "figure/internal.h"
 
-#include <stdint.h>
-
-#include "base/mem.h"
 #include "base/minmax.h"
 
 #define NO_EDGE SIZE_MAX

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scale.c – linear, logarithmic and categorical axes. */
-#include "figure/scale.h"
+#include "figure/figure.h"
 
 #include <math.h>
-
-#include "base/num.h"
 
 struct scale scale_numbers(double low, double high, bool log)
 {

@@ -3,14 +3,12 @@
  *
  * The width is fixed and the height follows from the content, so that text has its
  * nominal size when the figure is included without scaling. */
-#include "figure/svg.h"
+#include "figure/figure.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/minmax.h"
-#include "figure/svg_internal.h"
+#include "figure/internal.h"
 
 /* 3.25 and 6.75 inches, which fit the usual two-column styles of papers. */
 #define COLUMN_WIDTH 234.0

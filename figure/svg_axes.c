@@ -3,7 +3,7 @@
  *
  * Labels never overlap. Numbers get fewer ticks if necessary. Names are wrapped,
  * slanted or shortened, and of very many names only every n-th is shown. */
-#include "figure/svg_internal.h"
+#include "figure/internal.h"
 
 #include <math.h>
 

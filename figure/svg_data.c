@@ -4,11 +4,10 @@
  * Points that would be indistinguishable in print are drawn once, so the size of the
  * output is bounded by the area of the panel. Lines are clipped here rather than by a
  * clip path, which keeps every coordinate on the page. */
-#include "figure/svg_internal.h"
+#include "figure/internal.h"
 
 #include <math.h>
 
-#include "base/mem.h"
 #include "base/minmax.h"
 
 /* From the frame to the centre of a mark at its edge. */

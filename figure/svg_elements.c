@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svg_elements.c – writes numbers, text and simple shapes as SVG. */
-#include "figure/svg_internal.h"
+#include "figure/internal.h"
 
 #include <math.h>
 
 #include "base/printable.h"
-#include "base/text.h"
 
 double svg_round(double length)
 {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* svg_legend.c – lists the labelled elements that occur in a figure, in rows. */
-#include "figure/svg_internal.h"
-
-#include <string.h>
+#include "figure/internal.h"
 
 #include "base/minmax.h"
 

@@ -4,7 +4,7 @@
  * The colours are those of Okabe and Ito, which colour-blind readers can tell apart.
  * Elements with different meanings also differ in shape, dash or lightness, so that a
  * figure can be printed in greyscale. */
-#include "figure/svg_internal.h"
+#include "figure/internal.h"
 
 #define BLUE       "#0072b2"
 #define SKY_BLUE   "#56b4e9"

@@ -4,15 +4,12 @@
  * Choices have no order, so nothing is interpolated between them: each choice, or pair
  * of choices, is a tile with an estimate of its own. Areas far from all samples stay
  * blank. */
-#include "figure/svg_internal.h"
+#include "figure/internal.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/mem.h"
 #include "base/minmax.h"
-#include "figure/kriging.h"
-#include "figure/outline.h"
 
 /* Nodes along a numeric axis. */
 #define GRID_NODES 65

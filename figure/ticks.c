@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ticks.c – chooses major and minor ticks, and formats their labels. */
-#include "figure/ticks.h"
+#include "figure/internal.h"
 
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/minmax.h"
-#include "figure/label.h"
 
 #define MINUS "\xe2\x88\x92"
 #define TIMES "\xc3\x97"

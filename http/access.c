@@ -7,16 +7,11 @@
  *
  * _GNU_SOURCE for the parts of an IPv6 address, on old systems. */
 #define _GNU_SOURCE
-#include "http/access.h"
+#include "http/http.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <string.h>
 #include <strings.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/str.h"
 
 static bool is_word(const char *text, const char *word)
 {

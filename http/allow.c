@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* allow.c – builds the `Allow` header (RFC 9110, 15.5.6) by querying the router for
  * each method, so that the header cannot disagree with the routes. */
-#include "http/allow.h"
-
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/strbuf.h"
+#include "http/http.h"
 
 /* More than all method names together. */
 #define ALLOW_BYTES_MAX 64

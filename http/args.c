@@ -8,7 +8,7 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
-#include "http/access.h"
+#include "http/http.h"
 #include "http/server.h"
 
 /* ---- fields ---- */

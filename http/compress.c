@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* compress.c – compresses responses for remote clients. It runs on the loop's thread,
  * so it uses the fastest level and skips very long responses. */
-#include <string.h>
 #include <zlib.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "http/server_internal.h"
 
 /* Less fits into a packet or two. */

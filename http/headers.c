@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* headers.c – counts the occurrences of a request header. */
-#include "http/headers.h"
+#include "http/http.h"
 
 #include <strings.h>
 

@@ -2,9 +2,8 @@
 /* interrupt.c – postpones and disconnects requests. libmicrohttpd cannot cancel a
  * response, so the socket is shut down, and the library cleans up as if the client had
  * left. */
-#include "http/interrupt.h"
+#include "http/http.h"
 
-#include <string.h>
 #include <sys/socket.h>
 
 #include "http/server_internal.h"

@@ -2,11 +2,6 @@
 /* range.c – evaluates a single byte range and its preconditions (RFC 9110). */
 #include "http/range.h"
 
-#include <string.h>
-
-#include "base/num.h"
-#include "base/str.h"
-
 /* One of a list of tags, or "*". A tag behind W/ is as good for this. */
 static bool has_tag(const char *list, const char *tag)
 {

@@ -4,9 +4,7 @@
 #ifndef HTTP_RANGE_H
 #define HTTP_RANGE_H
 
-#include <stdint.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 /* The request's headers; NULL: absent. */
 struct range_headers {

@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "base/sys/fsx.h"
 #include "base/sys/socket_owner.h"
-#include "http/access.h"
+#include "http/http.h"
 #include "http/server_internal.h"
 
 /* A body that is too large is read on, so that its sender hears why, up to this. */

@@ -11,7 +11,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "http/tls.h"
+#include "http/http.h"
 
 /* Enough for long filters in a query, or a thousand fields, of which each takes 56
  * bytes beside its text. */

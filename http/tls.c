@@ -3,11 +3,10 @@
  *
  * Each handshake looks at the two files with stat(), which follows symbolic links and
  * costs far less than the handshake. So a renewal needs no signal, timer or watch. */
-#include "http/tls.h"
+#include "http/http.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,8 +15,6 @@
 #include <microhttpd.h>
 #include <sodium.h>
 
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* duplicates.c – pairs printed and logged points. A pair gets the logged value, which
  * has more digits, and the logged step unless that would repeat one. */
-#include "metrics/duplicates.h"
+#include "metrics/metrics.h"
 
 #include <math.h>
 

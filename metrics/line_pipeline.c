@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* line_pipeline.c – runs a line through the stages: tokenize, name, emit. Pure. */
-#include "metrics/line_pipeline.h"
+#include "metrics/metrics.h"
 
 #include "base/text.h"
 #include "metrics/emit/emit.h"
-#include "metrics/name/context.h"
-#include "metrics/name/naming.h"
-#include "metrics/name/outcomes.h"
-#include "metrics/name/shape_learn.h"
-#include "metrics/shape_match.h"
-#include "metrics/tokenize/columns.h"
+#include "metrics/internal.h"
+#include "metrics/name/name.h"
 #include "metrics/tokenize/tokenize.h"
 
 static void take_pairs(struct line_scan *scan)

@@ -5,7 +5,7 @@
  *
  * A rule acts once in an attempt, on the first line that matches, so that a program
  * that prints the same line without end sets nothing off again, and is cheap. */
-#include "metrics/log_rule.h"
+#include "metrics/internal.h"
 
 #include "base/limits.h"
 #include "base/pattern.h"

@@ -14,13 +14,9 @@
 #include "core/spec/spec_sections.h"
 #include "core/spec/sweep_spec.h"
 #include "metrics/emit/emit.h"
-#include "metrics/emit/series_route.h"
-#include "metrics/line_pipeline.h"
-#include "metrics/log_rule.h"
-#include "metrics/metric_pattern.h"
-#include "metrics/metric_preset.h"
-#include "metrics/preset_detect.h"
-#include "metrics/tokenize/columns.h"
+#include "metrics/internal.h"
+#include "metrics/metrics.h"
+#include "metrics/tokenize/tokenize.h"
 
 #define ESC '\x1b'
 

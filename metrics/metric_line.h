@@ -24,7 +24,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"
-#include "metrics/state/metric_names.h"
+#include "metrics/state/state.h"
 
 struct metric_rules;
 struct metric_source;

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_pattern.c – a pattern of the sweep file, applied to a line.
  * Knows: what its named groups mean. Does not know: how a pattern is matched. */
-#include "metrics/metric_pattern.h"
+#include "metrics/internal.h"
 
 #include "base/num.h"
 #include "base/pattern.h"
 #include "metrics/emit/emit.h"
-#include "metrics/state/wanted.h"
-#include "metrics/tokenize/number.h"
-#include "metrics/tokenize/unreadable.h"
+#include "metrics/state/state.h"
+#include "metrics/tokenize/tokenize.h"
 
 /* A group such as [0-9.]+ stops at an exponent, but 2.5 is not the value of "2.5e-05".
  */

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_preset.c – compiles the patterns of a preset (core/spec/metric_presets.h) and
  * applies them to lines. */
-#include "metrics/metric_preset.h"
+#include "metrics/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/num.h"
+#include "base/base.h"
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"
 #include "metrics/emit/emit.h"
-#include "metrics/name/naming.h"
+#include "metrics/name/name.h"
 
 /* One sort of line. */
 struct line_rule {

@@ -4,13 +4,12 @@
  *
  * Most lines belong to no such program, so candidates are looked up by a line's first
  * byte that is no blank or digit. */
-#include "metrics/preset_detect.h"
+#include "metrics/internal.h"
 
 #include <string.h>
 
 #include "base/ascii.h"
 #include "core/spec/metric_presets.h"
-#include "metrics/metric_preset.h"
 
 #define SORTS_MAX 64u
 

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shape_match.c – the fast path for a line that differs from an earlier one only in its
  * numbers. It gives exactly the points that the full parse would. Pure. */
-#include "metrics/shape_match.h"
-
-#include <string.h>
+#include "metrics/internal.h"
 
 #include "base/ascii.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "metrics/emit/emit.h"
-#include "metrics/name/outcomes.h"
-#include "metrics/tokenize/number.h"
+#include "metrics/name/name.h"
+#include "metrics/tokenize/tokenize.h"
 
 /* The number that stands where the slot is; false: it is of another kind. */
 static bool read_slot(const struct line_scan *scan,

@@ -4,18 +4,15 @@
  * One read feeds both, so a blob never holds other bytes than those that were hashed.
  * After any read the data is listed again, so a hash never mixes two states of it. */
 #define _GNU_SOURCE /* sync_file_range */
-#include "package/data_hash.h"
+#include "package/package.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "package/hash_cache.h"
 #include "package/show.h"
 #include "package/tar.h"
 

@@ -3,14 +3,12 @@
  *
  * Unlike a project (scan.c), data has no ignore rules, and its links are followed: data
  * sets are often links into a shared store, and programs read what they point to. */
-#include "package/data_list.h"
+#include "package/package.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 
-#include "base/num.h"
-#include "base/owned.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "package/show.h"

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* entry_kind.c – the names and marker files by which entries are recognised. */
-#include "package/entry_kind.h"
+#include "package/package.h"
 
-#include <string.h>
-
-#include "base/bits.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 
 static bool has(const char *dir, const char *name)
 {

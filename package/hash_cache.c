@@ -4,14 +4,13 @@
  * A table is a header and records in the order of the paths. It is replaced atomically
  * and every record is true on its own, so concurrent callers need no lock: the last one
  * wins. */
-#include "package/hash_cache.h"
+#include "package/package.h"
 
 #include <fcntl.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"

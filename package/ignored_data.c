@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ignored_data.c – reads .gitignore files, and weighs ignored entries. git itself is
  * not run: a project that was copied to a cluster often has no repository. */
-#include "package/ignored_data.h"
+#include "package/package.h"
 
 #include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
-#include "package/entry_kind.h"
 #include "package/ignore.h"
 
 /* A weight is a size plus ENTRY_WEIGHT for each file, so this is also 1,024 files. */
@@ -82,7 +75,8 @@ bool ignored_data_git_ignores(const struct ignored_data *data,
 /* ---- weights ---- */
 
 /* What cannot be copied is large. */
-static void add_weight(struct weight *sum, const char *path, const struct stat *status)
+static void
+add_weight(struct copy_cost *sum, const char *path, const struct stat *status)
 {
     mode_t mode = status->st_mode;
     bool is_model = S_ISREG(mode) && entry_is_saved_model(path);
@@ -97,13 +91,14 @@ static void add_weight(struct weight *sum, const char *path, const struct stat *
 }
 
 /* Stops counting after as many entries as a small one can have. */
-static struct weight weigh(const char *root, const char *path)
+static struct copy_cost weigh(const char *root, const char *path)
 {
     AUTO_FREE char *full = fsx_path_join(root, path);
-    struct weight sum = { .value = 0 };
+    struct copy_cost sum = { .value = 0 };
     struct stat status;
     if (lstat(full, &status) != 0 || S_ISLNK(status.st_mode)) {
-        return (struct weight){ .value = SMALL_WEIGHT_MAX + 1 }; /* so it is linked */
+        return (struct copy_cost){ .value =
+                                       SMALL_WEIGHT_MAX + 1 }; /* so it is linked */
     }
     add_weight(&sum, path, &status);
     AUTO_WALK struct walk walk = walk_open(full);
@@ -118,7 +113,7 @@ static struct weight weigh(const char *root, const char *path)
 enum entry_placement
 ignored_data_place(const char *root, const char *path, uint64_t *copied)
 {
-    struct weight weight = weigh(root, path);
+    struct copy_cost weight = weigh(root, path);
     if (*copied + weight.value <= SMALL_WEIGHT_MAX) {
         *copied += weight.value;
         return ENTRY_COPIED;

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* left_out.c – the list of a package's omitted entries, and its file format. */
-#include "package/left_out.h"
+#include "package/package.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/bits.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 
 void left_out_add(struct left_out *list,
                   enum left_out_kind kind,

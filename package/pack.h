@@ -14,7 +14,7 @@
 
 struct left_out;
 
-/* What agents can take from the directory itself (package/left_out.h). */
+/* What agents can take from the directory itself (package/left_out.c). */
 enum package_sharing {
     SHARE_NOTHING,
     SHARE_IGNORED, /* outer links, virtual environments, and what .winnowignore names */

@@ -15,12 +15,11 @@
 #include "base/sys/fsx.h"
 #include "base/text.h"
 #include "package/ignore.h"
-#include "package/ignored_data.h"
 #include "package/link.h"
+#include "package/package.h"
 #include "package/show.h"
 #include "package/weigh.h"
 
-#include "package/entry_kind.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>

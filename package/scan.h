@@ -11,8 +11,8 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/vec.h"
-#include "package/left_out.h"
 #include "package/pack.h"
+#include "package/package.h"
 
 enum package_kind {
     PACKAGE_FOLDER,

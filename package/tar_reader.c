@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tar_reader.c – wraps libarchive's reader. */
-#include "package/tar_reader.h"
+#include "package/package.h"
 
 #include <archive.h>
 #include <archive_entry.h>
-
-#include "base/text.h"
 
 #define READ_BYTES ((size_t)64 * 1024)
 

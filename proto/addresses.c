@@ -8,13 +8,8 @@
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "proto/transport.h"
 
 /* Each is tried in turn, which takes seconds where packets are dropped. */

@@ -3,8 +3,7 @@
 #ifndef PROTO_ADDRESSES_H
 #define PROTO_ADDRESSES_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 /* "HOST,HOST:PORT" for a token (proto/join_token.h), the likeliest first; owned.
  * endpoint: where the coordinator listens. address: "HOST" or "HOST:PORT" as others see

@@ -5,12 +5,6 @@
 #include "proto/bundle.h"
 
 #include <inttypes.h>
-#include <string.h>
-
-#include "base/bits.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/str.h"
 
 #define HEADER_FORMAT "winnow bundle 1 %s\n"
 #define NUMBER_BYTES  ((size_t)8)

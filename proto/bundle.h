@@ -12,12 +12,9 @@
 #ifndef PROTO_BUNDLE_H
 #define PROTO_BUNDLE_H
 
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 #define BUNDLE_SUFFIX      "bundle"
 #define BUNDLE_TEMP_SUFFIX "tmp"

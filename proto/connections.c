@@ -3,9 +3,6 @@
  * descriptor. */
 #include "proto/connections.h"
 
-#include "base/mem.h"
-#include "base/owned.h"
-
 struct connection {
     uint64_t opened; /* connections.count at that time */
     uint32_t uid;

@@ -10,12 +10,9 @@
 #ifndef PROTO_CONNECTIONS_H
 #define PROTO_CONNECTIONS_H
 
-#include "base/compiler.h"
+#include "base/base.h"
 #include "base/map.h"
 #include "proto/transport.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 /* All fields are private; zero is empty. */
 struct connections {

@@ -5,12 +5,9 @@
 #include <arpa/inet.h>
 #include <net/if.h>
 #include <netdb.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/utsname.h>
 
-#include "base/mem.h"
-#include "base/str.h"
 #include "proto/transport.h"
 
 #define SCHEME "tcp://"

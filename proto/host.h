@@ -4,8 +4,7 @@
 #ifndef PROTO_HOST_H
 #define PROTO_HOST_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 /* The host of a tcp:// endpoint if it is a name (mem_free), NULL if it is an address.
  */

@@ -2,10 +2,6 @@
 /* invite_create.c – creates a join token and records it in the keys directory. */
 #include "proto/invite_create.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"

@@ -4,11 +4,7 @@
 #ifndef PROTO_INVITE_CREATE_H
 #define PROTO_INVITE_CREATE_H
 
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 
 struct invite_request {
     const char *home;     /* of the coordinator, which has a key */

@@ -6,10 +6,6 @@
  * too many. */
 #include "proto/invites.h"
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
@@ -18,7 +14,6 @@
 
 #include <sodium.h>
 #include <stdio.h>
-#include <string.h>
 
 #define SUFFIX         ".invite"
 #define FILE_BYTES_MAX 4096

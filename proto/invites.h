@@ -10,12 +10,8 @@
 #ifndef PROTO_INVITES_H
 #define PROTO_INVITES_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "proto/keys.h"
-
-#include <stdbool.h>
-#include <stdint.h>
 
 /* 12 hexadecimal digits with their NUL. */
 #define INVITE_ID_SIZE 13

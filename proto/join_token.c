@@ -7,12 +7,9 @@
  * The length distinguishes a truncated token from a mistyped one. */
 #include "proto/join_token.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "proto/zmq_curve.h"
 
 #include <sodium.h>
-#include <string.h>
 
 /* Tokens begin with 'w'. */
 #define FORMAT       0xc1

@@ -6,13 +6,8 @@
 #ifndef PROTO_JOIN_TOKEN_H
 #define PROTO_JOIN_TOKEN_H
 
-#include "base/compiler.h"
-#include "base/err.h"
-#include "base/str.h"
+#include "base/base.h"
 #include "proto/keys.h"
-
-#include <stddef.h>
-#include <stdint.h>
 
 #define JOIN_SECRET_BYTES 16
 /* "HOST,HOST:PORT". */

@@ -2,9 +2,6 @@
 /* key_role.c – reads the role of a key from its file in the allow-list. */
 #include "proto/key_role.h"
 
-#include <string.h>
-
-#include "base/mem.h"
 #include "proto/keys_file.h"
 
 bool key_role_read(const char *keys_dir, const char *name, struct key_role *out)

@@ -3,9 +3,7 @@
 #ifndef PROTO_KEY_ROLE_H
 #define PROTO_KEY_ROLE_H
 
-#include <stdbool.h>
-
-#include "base/limits.h"
+#include "base/base.h"
 
 /* How the comment of a joined key's file starts, in all releases. */
 #define KEY_JOINED_COMMENT "joined with a token"

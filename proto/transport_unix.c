@@ -9,18 +9,13 @@
 #include "proto/transport_unix.h"
 
 #include <errno.h>
-#include <stddef.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
 #include "base/map.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 
 #define HEAD_BYTES sizeof(uint32_t)

@@ -5,8 +5,7 @@
 #ifndef PROTO_TRANSPORT_UNIX_H
 #define PROTO_TRANSPORT_UNIX_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "proto/transport.h"
 
 struct uv_loop_s;

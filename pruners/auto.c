@@ -31,7 +31,7 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/sort.h"
-#include "pruners/forecast.h"
+#include "pruners/internal.h"
 #include "pruners/pruners.h"
 
 enum {

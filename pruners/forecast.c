@@ -7,15 +7,13 @@
  * parameters let it learn that a low learning rate or a long schedule starts slowly and
  * ends well. All values are normal scores of their ranks, so their scale and a few
  * diverged trials do no harm. */
-#include "pruners/forecast.h"
+#include "pruners/internal.h"
 
 #include <math.h>
 
 #include "base/cholesky.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/spec/space.h"
-#include "pruners/place.h"
 #include "pruners/pruners.h"
 
 enum {

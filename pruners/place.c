@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* place.c – normalizes parameter values. */
-#include "pruners/place.h"
+#include "pruners/internal.h"
 
 #include <math.h>
 

@@ -2,9 +2,6 @@
 /* sim_search.c – builds a sampler's requests from the trials of a simulated sweep. */
 #include "pruners/sim_search.h"
 
-#include <string.h>
-
-#include "base/mem.h"
 #include "core/spec/space.h"
 
 void sim_search_init(struct sim_search *search,

@@ -3,11 +3,7 @@
 #ifndef PRUNERS_SIM_SEARCH_H
 #define PRUNERS_SIM_SEARCH_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/vec.h"
+#include "base/base.h"
 #include "core/duplicates.h"
 #include "core/history.h"
 #include "core/open_trials.h"

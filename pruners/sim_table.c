@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sim_table.c – finds the recorded training that is nearest to a point. */
-#include "pruners/sim_table.h"
+#include "pruners/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/rng.h"
-#include "core/spec/space.h"
-#include "pruners/place.h"
 #include "pruners/simulate.h"
 
 /* Choices without an order, and an active and an inactive value, are as far apart as

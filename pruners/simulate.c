@@ -12,7 +12,7 @@
 #include "core/forecast_row.h"
 #include "core/promote.h"
 #include "core/spec/space.h"
-#include "pruners/sim_table.h"
+#include "pruners/internal.h"
 
 void sim_curve_fini(struct sim_curve *curve)
 {

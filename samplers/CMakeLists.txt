@@ -5,7 +5,7 @@ add_compile_options(${WINNOW_HOT_CODE_OPTIONS})
 add_module(samplers . * EXCLUDE "^exports[.]c|_avx")
 target_link_libraries(samplers PUBLIC core)
 
-# One source of vector arithmetic for each width of registers (tpe/score.h, gp/dense.h).
+# One source of vector arithmetic for each width of registers (tpe/score.h, dense.c).
 set_source_files_properties(cma/quadratic.c tpe/parzen.c tpe/score_plain.c tpe/widths.c
   ensemble/kernel.c ensemble/model.c gp/dense.c gp/dense_plain.c gp/fit.c gp/process.c PROPERTIES
   COMPILE_OPTIONS "-O3;-fno-math-errno")

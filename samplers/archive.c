@@ -7,9 +7,8 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sort.h"
 #include "core/pareto.h"
 

@@ -7,15 +7,11 @@
  * 1000 states per parameter. Sums are stored in fixed point. */
 #include "samplers/count.h"
 
+#include "base/base.h"
 #include "base/map.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/owned.h"
-#include "base/vec.h"
 #include "core/spec/linear.h"
 
 #include <math.h>
-#include <string.h>
 
 #define STEPS_MAX     5000000u /* values put behind a beginning */
 #define RELATIONS_MAX 64u

@@ -7,13 +7,12 @@
  * pivot parameter compensates for each change. */
 #include "samplers/relate.h"
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/logscale.h"
 #include "samplers/fresh.h"
 #include "samplers/joint.h"
 
 #include <math.h>
-#include <string.h>
 
 enum {
     DRAWS_MAX = 20,    /* of all parameters, before one is made */

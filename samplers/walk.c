@@ -11,14 +11,13 @@
  * in a fixed ratio, so that sums and differences can stay constant. */
 #include "samplers/walk.h"
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/logscale.h"
 #include "core/spec/space.h"
 #include "samplers/fresh.h"
 #include "samplers/relate.h"
 
 #include <math.h>
-#include <string.h>
 
 enum {
     STARTS_MAX = 40, /* random places to go down from */

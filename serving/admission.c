@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admission.c – the address of a dispatcher, and the log line with a worker's key. Keys
  * are hexadecimal, because Z85 has braces and quotes. */
-#include "serving/admission.h"
-
-#include <string.h>
+#include "serving/serving.h"
 
 #include "base/ascii.h"
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "proto/zmq_curve.h"

@@ -5,17 +5,11 @@
  * All input of one loop iteration is processed before batches are sent, so that
  * they are as full as possible. They are sent from `prepare`, just before the loop
  * waits. */
-#include "serving/dispatcher.h"
+#include "serving/serving.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
-#include "base/vec.h"
-#include "serving/engine/serving.h"
-#include "serving/link.h"
 #include "serving/listener.h"
 
 /* Requests without a response: more than the connections that a server has. */

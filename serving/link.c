@@ -3,17 +3,10 @@
  *
  * Responses travel as one string with a list of lengths, so the number of
  * allocations does not depend on the size of a batch. */
-#include "serving/link.h"
+#include "serving/serving.h"
 
-#include "base/assert.h"
-#include "base/bits.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "proto/codec_wire.h"
 #include "serving/scoring.pb-c.h"
-
-#include <string.h>
 
 #define LINK_VERSION 1u
 

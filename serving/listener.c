@@ -4,10 +4,6 @@
  * enough to find both. */
 #include "serving/listener.h"
 
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
 #include "proto/addresses.h"
 #include "proto/join_token.h"
 #include "proto/transport_unix.h"

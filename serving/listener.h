@@ -5,11 +5,7 @@
 #ifndef SERVING_LISTENER_H
 #define SERVING_LISTENER_H
 
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 struct listener;
 struct uv_loop_s;
@@ -31,7 +27,7 @@ enum err_code listener_open(const struct listener_config *config,
                             struct listener **out,
                             struct err *err) MUST_USE;
 
-/* Workers connect with this token, or with its public part (admission.h); borrowed. */
+/* Workers connect with this token, or with its public part (admission.c); borrowed. */
 const char *listener_token(const struct listener *listener);
 
 /* Takes data. It is dropped if the worker is disconnected or not reading. */

@@ -13,9 +13,8 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "core/work_files.h"
-#include "store/access/snapshot.h"
-#include "store/journal/shared_store.h"
-#include "store/journal/wal_capture.h"
+#include "store/access/access.h"
+#include "store/journal/journal.h"
 #include "store/store_internal.h"
 
 /* Data of one event; a sweep file of YAML_BYTES_MAX with its MLproject fits. */

@@ -13,8 +13,7 @@
 
 #include <sqlite3.h>
 
-#include "store/journal/shared_store.h"
-#include "store/journal/writer.h"
+#include "store/journal/journal.h"
 #include "store/store_internal.h"
 
 /* New pages in the WAL that are worth a round of syncs when nobody waits. If there is

@@ -2,9 +2,6 @@
 /* claims.c – the stored form of claims, and their confirmation. */
 #include "store/claims.h"
 
-#include <string.h>
-
-#include "base/mem.h"
 #include "store/store_internal.h"
 
 bool claim_parse(const char *text, struct claim *out)

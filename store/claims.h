@@ -8,11 +8,7 @@
 #ifndef STORE_CLAIMS_H
 #define STORE_CLAIMS_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 struct db;
 struct stmt;

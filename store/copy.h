@@ -3,10 +3,7 @@
 #ifndef STORE_COPY_H
 #define STORE_COPY_H
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 struct db;
 

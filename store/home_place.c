@@ -4,16 +4,13 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "store/journal/directory.h"
+#include "store/journal/journal.h"
 #include "store/stmt.h"
 
 #define PLACE_FILE   "place.json"

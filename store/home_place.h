@@ -8,10 +8,7 @@
 #ifndef STORE_HOME_PLACE_H
 #define STORE_HOME_PLACE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 #include "base/warn.h"
 
 struct db;

@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "core/states.h"
-#include "core/tracking/output_tag.h"
+#include "core/tracking/tracking.h"
 
 /* "wnnw"; tells a store from other SQLite files. */
 #define APPLICATION_ID 0x776e6e77

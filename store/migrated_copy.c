@@ -5,14 +5,12 @@
 #include <inttypes.h>
 #include <sys/stat.h>
 
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/sys/cache.h"
 #include "base/sys/cache_root.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "store/copy.h"
-#include "store/journal/local_copy.h"
+#include "store/journal/journal.h"
 #include "store/source.h"
 #include "store/store_internal.h"
 

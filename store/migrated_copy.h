@@ -7,8 +7,7 @@
 #ifndef STORE_MIGRATED_COPY_H
 #define STORE_MIGRATED_COPY_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 struct db;
 struct source;

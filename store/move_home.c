@@ -5,9 +5,7 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "store/shared_home.h"

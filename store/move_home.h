@@ -3,8 +3,7 @@
 #ifndef STORE_MOVE_HOME_H
 #define STORE_MOVE_HOME_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 /* `to` may be `from` itself, or a directory without a store. The home keeps its id, so
  * its agents and jobs continue with it. If it was elsewhere, `from` is renamed to

@@ -5,14 +5,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "store/shared_home.h"

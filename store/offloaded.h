@@ -16,11 +16,7 @@
 #ifndef STORE_OFFLOADED_H
 #define STORE_OFFLOADED_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 #define OFFLOADED_HEX_LEN 64
 

@@ -12,7 +12,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/spared_runs.h"
 #include "store/store_internal.h"
 

@@ -5,9 +5,8 @@
 #ifndef STORE_RIGHTS_H
 #define STORE_RIGHTS_H
 
-#include "base/compiler.h"
-#include "base/err.h"
-#include "core/access/policy.h"
+#include "base/base.h"
+#include "core/access/access.h"
 
 /* A sweep's tag: the hash of its uncommitted changes, which its readers may fetch. */
 #define TAG_SOURCE_DIFF "winnow.source.diff"

@@ -7,17 +7,12 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "store/home_place.h"
-#include "store/journal/local_copy.h"
-#include "store/journal/page_file.h"
-#include "store/journal/segments.h"
 #include "store/stmt.h"
 
 #define SQLITE_MAGIC "SQLite format 3"

@@ -9,11 +9,8 @@
 #ifndef STORE_SHARED_HOME_H
 #define STORE_SHARED_HOME_H
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
-#include "store/journal/holder.h"
+#include "base/base.h"
+#include "store/journal/journal.h"
 
 /* Decided by what the home contains, not by its file system: the machine that exports
  * it sees a local disk. */

@@ -6,11 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "store/journal/local_copy.h"
 #include "store/shared_home.h"
 #include "store/stmt.h"
 

@@ -5,12 +5,8 @@
 #ifndef STORE_SOURCE_H
 #define STORE_SOURCE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
-#include "store/journal/lease.h"
+#include "base/base.h"
+#include "store/journal/journal.h"
 
 struct db;
 

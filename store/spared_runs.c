@@ -2,10 +2,7 @@
 /* spared_runs.c – detaches runs from their parents, and attaches them again. */
 #include "store/spared_runs.h"
 
-#include <string.h>
-
-#include "base/text.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/store_internal.h"
 
 static void set_parent(struct db *db, uint64_t run, uint64_t parent)

@@ -3,12 +3,8 @@
 #ifndef STORE_SPARED_RUNS_H
 #define STORE_SPARED_RUNS_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/vec.h"
-#include "core/access/principal.h"
+#include "base/base.h"
+#include "core/access/access.h"
 
 struct db;
 struct store;

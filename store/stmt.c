@@ -18,7 +18,7 @@
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "core/tracking/filter_match.h"
+#include "core/tracking/tracking.h"
 #include "store/internal_sweep.h"
 
 static const char *const sql_texts[SQL_NR] = {

@@ -25,7 +25,7 @@
 #include "base/strbuf.h"
 #include "base/vec.h"
 #include "base/warn.h"
-#include "core/access/policy.h"
+#include "core/access/access.h"
 #include "core/record.h"
 #include "core/tracking/endpoint.h"
 

@@ -7,10 +7,7 @@
 #ifndef STORE_SWEEP_EXPERIMENTS_H
 #define STORE_SWEEP_EXPERIMENTS_H
 
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/map.h"
 
 struct store;

@@ -8,7 +8,7 @@
 #ifndef STORE_VISIBILITY_H
 #define STORE_VISIBILITY_H
 
-#include "core/access/policy.h"
+#include "core/access/access.h"
 
 struct store_reader;
 

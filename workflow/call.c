@@ -7,16 +7,11 @@
  * Each pass advances the steps in topological order, so a step starts in the pass in
  * which its last need finishes. A step that needs a coordinator and finds none returns
  * ERR_CLOSED and keeps its state; the loop then connects, and tries again. */
-#include "workflow/call.h"
-
-#include <string.h>
+#include "workflow/workflow.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "workflow/check_thread.h"
-#include "workflow/step_sweep.h"
-#include "workflow/step_warnings.h"
+#include "workflow/internal.h"
 
 /* A step is polled after a twentieth of its age, but within these limits. */
 #define POLL_MS_MIN 5

@@ -3,14 +3,12 @@
  *
  * A killed process cannot end its run. So a call holds a claim in the home, and the
  * next call of the workflow ends the runs whose claims are stale. */
-#include "workflow/call_run.h"
+#include "workflow/workflow.h"
 
 #include <inttypes.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"

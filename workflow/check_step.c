@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check_step.c – turns the keys of a `check` step into the options of a model check,
  * and its outcome into the step's result. */
-#include "workflow/check_step.h"
-
-#include <string.h>
+#include "workflow/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "core/spec/input_spec.h"
-#include "serving/check/check_json.h"
+#include "serving/check/check.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 /* How often the step is decided again because another caller has moved the alias. */

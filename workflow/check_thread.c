@@ -1,19 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check_thread.c – the thread of a check step, and its wait for evaluations. */
-#include "workflow/check_thread.h"
+#include "workflow/internal.h"
 
 #include <stdatomic.h>
-#include <string.h>
 
 #include <uv.h>
 
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "core/workflow/step_text.h"
-#include "workflow/check_step.h"
-#include "workflow/step_sweep.h"
 
 #define POLL_MS 25
 

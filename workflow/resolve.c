@@ -3,15 +3,11 @@
  *
  * The coordinator repeats the decision atomically when a step is submitted. Making it
  * here first lets `plan` explain it, and a call with nothing to do start no process. */
-#include "workflow/resolve.h"
+#include "workflow/workflow.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "client/project/inputs.h"
 #include "core/step_tags.h"
-#include "core/workflow/step_key.h"
 
 struct resolver {
     const struct where *where;

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* step_sweep.c – submits a step with its tags, and finds out why one has failed. */
-#include "workflow/step_sweep.h"
+#include "workflow/workflow.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "client/connection/outputs.h"
-#include "client/project/inputs.h"
+#include "client/connection/connection.h"
 #include "client/project/project_send.h"
 #include "coordinator/coordinator.h"
 #include "core/step_tags.h"
@@ -17,7 +14,7 @@
 
 static const json_t *trial_of(const struct call_run *call, size_t index)
 {
-    return index != STEP_NONE
+    return index != NO_STEP
                ? json_object_get(resolver_results(call->resolver)[index], "trial")
                : NULL;
 }
@@ -38,7 +35,7 @@ step_stage_inputs(const struct call_run *call, size_t index, struct err *err)
     for (size_t i = 0; i < step->inputs.len; i++) {
         size_t from = step->inputs.ptr[i].step;
         json_t *result =
-            from != STEP_NONE ? resolver_results(call->resolver)[from] : NULL;
+            from != NO_STEP ? resolver_results(call->resolver)[from] : NULL;
         AUTO_JSON json_t *staged = NULL;
         if (result == NULL || json_flag(result, "staged")) {
             continue;
@@ -69,7 +66,7 @@ void step_store_inputs(const struct call_run *call)
     for (size_t i = 0; i < workflow->len; i++) {
         const struct step *step = &workflow->steps[i];
         for (size_t k = 0; k < step->inputs.len; k++) {
-            if (step->inputs.ptr[k].step == STEP_NONE
+            if (step->inputs.ptr[k].step == NO_STEP
                 && resolver_results(call->resolver)[i] == NULL) {
                 IGNORE_ERR(input_send(&workflow->inputs.ptr[step->inputs.ptr[k].input],
                                       file->directory, call->where, &err),

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* step_warnings.c – finds where a step's result may not be the one the user expects. */
-#include "workflow/step_warnings.h"
-
-#include <string.h>
+#include "workflow/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 /* Takes `text`. */
 static void add_warning(struct call_step *step, char *text)

@@ -1,20 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* workflow_file.c – reads a workflow file, and checks each step as a sweep file with
  * sample values, so that a mistake in the last step is found before the first runs. */
-#include "workflow/workflow_file.h"
+#include "workflow/workflow.h"
 
 #include <sys/stat.h>
 
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
-#include "client/project/code.h"
-#include "client/project/spec_config_file.h"
-#include "client/project/spec_warnings.h"
 #include "core/spec/spec_warnings.h"
-#include "core/workflow/step_text.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
-#include "workflow/check_step.h"
+#include "workflow/internal.h"
 
 bool workflow_file_is(const char *path)
 {
@@ -183,7 +179,7 @@ static void load(const char *text,
     for (size_t i = 0; i < file->workflow->len; i++) {
         size_t source_step = file->workflow->steps[i].source;
         /* A refit would repeat the errors in its source's space. */
-        if (faults->len == 0 || source_step == STEP_NONE) {
+        if (faults->len == 0 || source_step == NO_STEP) {
             validate_step(file, i, faults);
         }
     }
@@ -300,7 +296,7 @@ static void warn_of_mistakes(const struct workflow_file *file,
     for (size_t i = 0; i < workflow->len; i++) {
         const struct step *step = &workflow->steps[i];
         for (size_t k = 0; k < step->inputs.len; k++) {
-            if (step->inputs.ptr[k].step == STEP_NONE) {
+            if (step->inputs.ptr[k].step == NO_STEP) {
                 used[step->inputs.ptr[k].input] = true;
             }
         }

@@ -3,15 +3,10 @@
  *
  * _GNU_SOURCE for strptime. */
 #define _GNU_SOURCE
-#include "agent/batch/job.h"
+#include "agent/batch/batch.h"
 
-#include <string.h>
 #include <time.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/command.h"
 #include "base/sys/environ.h"

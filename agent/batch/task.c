@@ -3,16 +3,11 @@
  *
  * _GNU_SOURCE for gethostname. */
 #define _GNU_SOURCE
-#include "agent/batch/task.h"
+#include "agent/batch/batch.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/environ.h"
 
 #define HOST_BYTES_MAX 256

@@ -4,16 +4,13 @@
  *
  * The result is cached for all trials when a file is first seen, because its process
  * may be gone later. */
-#include "agent/follow/event_writers.h"
+#include "agent/follow/internal.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/map.h"
-#include "base/num.h"
 #include "base/sys/fsx.h"
-#include "base/vec.h"
 
 /* Programs that are known after their end, and files whose writer is. */
 #define PROGRAMS_MAX 256u

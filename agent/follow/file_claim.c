@@ -8,16 +8,13 @@
  *
  * _GNU_SOURCE for open file description locks (F_OFD_SETLK). */
 #define _GNU_SOURCE
-#include "agent/follow/file_claim.h"
+#include "agent/follow/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdint.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/sys/kernel_numbers.h"
 
 #define CLAIMS_FILE "/dev/shm/winnow-files"

@@ -17,9 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/follow/event_writers.h"
-#include "agent/follow/file_claim.h"
-#include "agent/follow/source_pattern.h"
+#include "agent/follow/internal.h"
 #include "agent/follow/wandb_source.h"
 #include "base/limits.h"
 #include "base/list.h"
@@ -100,7 +98,7 @@ struct follow {
     struct follow_config config;
     VEC(struct source) sources;
     struct wandb_source *wandb; /* NULL: not among the sweep's sources */
-    int claims;                 /* on the sources; see file_claim.h */
+    int claims;                 /* on the sources; see file_claim.c */
     bool joined; /* trials of other agents wrote event files there meanwhile */
     VEC(struct file) files;
     VEC(struct folder) folders;

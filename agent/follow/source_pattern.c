@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* source_pattern.c – expands the trial's variables in the path of a metric source. */
-#include "agent/follow/source_pattern.h"
+#include "agent/follow/internal.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/strbuf.h"
 #include "base/sys/log.h"
 
 static void add_escaped(struct strbuf *out, const char *text)

@@ -16,16 +16,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "base/owned.h"
+#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/entry.h"
 #include "core/spec/results.h"
-#include "metrics/formats/wandb_file.h"
 
 #define READ_BYTES ((size_t)16 * 1024)
 /* Of one file in one poll, so that the agent's loop stays responsive. */

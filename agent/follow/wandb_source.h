@@ -3,7 +3,7 @@
 #ifndef AGENT_FOLLOW_WANDB_SOURCE_H
 #define AGENT_FOLLOW_WANDB_SOURCE_H
 
-#include "metrics/formats/metric_sink.h"
+#include "metrics/formats/formats.h"
 
 /* Below WINNOW_TMP. It is the trial's WANDB_DIR, and the first entry of PYTHONPATH. */
 #define WANDB_SOURCE_DIR "winnow-wandb"

@@ -10,17 +10,14 @@
  * Trials of one agent that share a device hold duplicates of one descriptor, so the
  * lock lasts until the last of them exits. They too need the second lock, or they could
  * keep the device for ever. */
-#include "agent/machine/gpu_claim.h"
+#include "agent/machine/machine.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "agent/machine/cpu_claim.h"
 #include "agent/machine/gpu_nodes.h"
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/environ.h"

@@ -7,12 +7,8 @@
 #include "agent/machine/gpu_nodes.h"
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 

@@ -4,10 +4,7 @@
 #ifndef AGENT_MACHINE_GPU_NODES_H
 #define AGENT_MACHINE_GPU_NODES_H
 
-#include "base/limits.h"
-
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/base.h"
 
 struct gpu_nodes {
     uint32_t all; /* on the machine, numbered from 0 in the order of the bus */

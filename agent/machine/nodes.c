@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* nodes.c – parses the node lists of batch systems, and decides which node runs a job's
  * agent. */
-#include "agent/machine/nodes.h"
+#include "agent/machine/machine.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "base/vec.h"
 
 #define TEXT_BYTES_MAX  ((size_t)1024 * 1024)
 #define NAMES_BYTES_MAX ((size_t)NODES_PER_AGENT_MAX * 64)

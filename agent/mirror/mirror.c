@@ -15,8 +15,8 @@
 #include "base/owned.h"
 #include "base/text.h"
 #include "core/entry.h"
-#include "core/tracking/listed.h"
 #include "core/tracking/run_name.h"
+#include "core/tracking/tracking.h"
 #include "core/value.h"
 
 /* Datasets and models of one run that may be read back, and the size of one. */

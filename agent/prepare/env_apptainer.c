@@ -2,7 +2,6 @@
 /* env_apptainer.c – the image of an Apptainer or Singularity container. A file is used
  * where it is; a reference such as docker://… is pulled into the cache.
  * agent/container.c starts trials in it. */
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,11 +10,9 @@
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/programs.h"
 #include "agent/prepare/sweep_file.h"
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
 #include "core/spec/sweep_spec.h"
 
 #define IMAGE_NAME "image.sif"

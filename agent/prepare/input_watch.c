@@ -3,14 +3,10 @@
 #include "agent/prepare/input_watch.h"
 
 #include <pthread.h>
-#include <string.h>
 #include <sys/stat.h>
 
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/sys/clock.h"
-#include "package/data_hash.h"
-#include "package/data_list.h"
+#include "package/package.h"
 
 /* More than a tick of the clock that dates files. */
 #define TICK_MS     20

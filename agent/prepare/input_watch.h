@@ -11,11 +11,8 @@
 #define AGENT_PREPARE_INPUT_WATCH_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
-#include <stdint.h>
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 
 #define INPUT_SMALL_ENTRIES_MAX 256
 

@@ -17,14 +17,14 @@
 #include "agent/prepare/fetch.h"
 #include "agent/prepare/prepare_inputs.h"
 #include "agent/prepare/tool.h"
-#include "agent/process/secret_mask.h"
+#include "agent/process/process.h"
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "base/sys/cache.h"
-#include "package/left_out.h"
+#include "package/package.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -5,12 +5,10 @@
  * the preparation fails, which pauses the sweep. */
 #include "agent/prepare/prepare_config.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/sweep_file.h"
-#include "base/limits.h"
 #include "base/sys/fsx.h"
 #include "core/spec/spec_config.h"
 

@@ -3,8 +3,7 @@
 #ifndef AGENT_PREPARE_PREPARE_CONFIG_H
 #define AGENT_PREPARE_PREPARE_CONFIG_H
 
-#include "base/err.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "package/blob.h"
 
 /* `path` is relative to the directory `project`, or absolute. Initialises `bytes`, also

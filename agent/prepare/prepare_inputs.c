@@ -12,7 +12,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,10 +19,9 @@
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/prepare_package.h"
 #include "agent/prepare/sweep_file.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "core/spec/sweep_spec.h"
 #include "package/show.h"
 #include "package/unpack.h"

@@ -4,10 +4,7 @@
 #ifndef AGENT_PREPARE_PREPARE_PACKAGE_H
 #define AGENT_PREPARE_PREPARE_PACKAGE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/err.h"
+#include "base/base.h"
 #include "package/blob.h"
 
 struct cache_entry;

@@ -4,14 +4,10 @@
 #ifndef AGENT_PREPARE_SWEEP_FILE_H
 #define AGENT_PREPARE_SWEEP_FILE_H
 
-#include <stddef.h>
-#include <stdint.h>
-
-#include "agent/process/secret_mask.h"
-#include "base/compiler.h"
-#include "base/err.h"
+#include "agent/process/process.h"
+#include "base/base.h"
 #include "core/message.h"
-#include "metrics/state/history.h"
+#include "metrics/state/state.h"
 #include "package/blob.h"
 
 struct metric_rules;

@@ -4,12 +4,9 @@
  * There are two symptoms. A full buffer arrives as whole blocks that end inside a line,
  * followed by silence. A buffer that never fills arrives when the program exits. A
  * single value at exit is a result rather than a curve, so it does not count. */
-#include "agent/process/buffer_detect.h"
-
-#include <string.h>
+#include "agent/process/process.h"
 
 #include "agent/engine/agent_core.h"
-#include "base/mem.h"
 
 /* Buffer sizes are multiples of this. */
 #define BLOCK_BYTES 4096

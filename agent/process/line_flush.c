@@ -13,19 +13,14 @@
  * Programs built with AddressSanitizer abort if a library is loaded before libasan.so,
  * unless its name contains `libasan.so`. With the sanitizer linked statically, they
  * abort if the name of a mapped file contains it. A symlink satisfies both. */
-#include "agent/process/line_flush.h"
+#include "agent/process/process.h"
 
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 

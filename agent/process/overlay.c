@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* overlay.c – puts a trial's config file among the files of its project. */
-#include "agent/process/overlay.h"
+#include "agent/process/process.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 
 /* Links to files in one directory. With more, it holds data or logs, and they would
  * cost each trial seconds. Subdirectories and config files are linked regardless. */

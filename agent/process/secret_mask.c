@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* secret_mask.c – finds the values of secrets in bytes. Overlapping matches become one
  * replacement, so that no part of either value remains. */
-#include "agent/process/secret_mask.h"
-
-#include <string.h>
+#include "agent/process/process.h"
 
 #include "base/ascii.h"
 #include "base/json.h"
-#include "base/mem.h"
 
 /* Far above any chunk, and any value that an environment can hold. */
 #define BUFFER_BYTES_MAX ((size_t)1 << 30)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stamp.c – detects changes to a file by its timestamps. */
-#include "agent/process/stamp.h"
+#include "agent/process/process.h"
 
 #include <fcntl.h>
-#include <time.h>
 
 /* More than the tick of the roughest clock. */
 #define DATED_BACK_S 10

@@ -4,28 +4,20 @@
  *
  * _GNU_SOURCE for O_PATH. */
 #define _GNU_SOURCE
-#include "agent/process/work_copy.h"
+#include "agent/process/process.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include "agent/process/scratch.h"
-#include "agent/process/stamp.h"
-#include "base/bits.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/beneath.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/remove_later.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
-#include "base/vec.h"
 
 /* Copies with more are removed: it would take long to look through them, and the disk
  * would stay full for nothing. */

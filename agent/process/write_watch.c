@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* write_watch.c – scans a directory for written files, and compares two scans. */
-#include "agent/process/write_watch.h"
+#include "agent/process/process.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/owned.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
-#include "package/entry_kind.h"
 
 /* These bound the cost for a whole sweep, whatever the directory holds. */
 #define FIRST_SCANS    8 /* then each time that the number of trials has doubled */

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* command_usage.c – finds a parameter's placeholders in a command, and the option
  * before them. */
-#include "analysis/checks/command_usage.h"
+#include "analysis/checks/checks.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/strbuf.h"
-#include "base/text.h"
 #include "core/spec/command.h"
 
 char *command_usage_text(const struct command_template *command)

@@ -1,22 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* delivery.c – weighs the echoes of each parameter. Each source is judged alone, in the
  * order of its echoes, and the report combines the sources. */
-#include "analysis/checks/delivery.h"
+#include "analysis/checks/checks.h"
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 
-#include "analysis/checks/command_usage.h"
-#include "analysis/checks/echo.h"
-#include "analysis/checks/echo_match.h"
-#include "analysis/checks/words.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "base/vec.h"
 #include "core/logged_param.h"
 
 #define KEY_BYTES_MAX ((size_t)2048)

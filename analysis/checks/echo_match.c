@@ -2,16 +2,11 @@
 /* echo_match.c – decides whether an echo names a parameter, and whether it has its
  * value. When in doubt it returns "unknown", because a false alarm makes users ignore
  * the check. */
-#include "analysis/checks/echo_match.h"
+#include "analysis/checks/checks.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/checks/words.h"
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
 
 /* The relative error of a value that passed through a float32. */
 #define SINGLE_PRECISION 2e-7

@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* echo_pickle.c – finds scalar attributes in a pickle of protocol 2. Hugging Face's
  * Trainer saves its arguments only in this form, uncompressed inside a zip file. */
-#include "analysis/checks/echo.h"
-
-#include <stdint.h>
-#include <string.h>
-
-#include "base/num.h"
-#include "base/text.h"
+#include "analysis/checks/checks.h"
 
 #define STRING_BYTES_MAX 1024u
 

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* echo_text.c – finds names with values in text. Brackets and indentation give a name
  * its parents. */
-#include "analysis/checks/echo.h"
+#include "analysis/checks/checks.h"
 
-#include <string.h>
-
-#include "analysis/checks/words.h"
 #include "base/ascii.h"
-#include "base/limits.h"
 #include "base/printable.h"
-#include "base/text.h"
 #include "core/vocabulary.h"
 
 #define DEPTH_MAX 32u
@@ -410,8 +405,8 @@ static void scan_pairs(struct scanner *s)
 /* ---- tables and lists ---- */
 
 static void scan_row_below_header(struct scanner *s,
-                                  const struct cells *names,
-                                  const struct cells *row)
+                                  const struct line_cells *names,
+                                  const struct line_cells *row)
 {
     enum echo_kind kind = words_number_len(row->at[0]) > 0 ? ECHO_SETTING : ECHO_LOOSE;
     for (size_t i = 0; i < names->len; i++) {
@@ -426,8 +421,8 @@ static void scan_row_below_header(struct scanner *s,
 static bool scan_row(struct scanner *s)
 {
     enum cell_separator by = words_has_bar(s->line) ? CELLS_BY_BAR : CELLS_BY_GAP;
-    struct cells row;
-    struct cells names;
+    struct line_cells row;
+    struct line_cells names;
     words_split_cells(s->line, by, &row);
     words_split_cells(strbuf_str(&s->header), by, &names);
     bool has_number = false;

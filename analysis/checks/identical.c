@@ -4,16 +4,11 @@
  * Equal results are normal for a coarse metric, such as an accuracy at chance level. So
  * a warning needs more trials unless the value has many digits, and still more if
  * another metric shows that the trials differ. */
-#include "analysis/checks/identical.h"
+#include "analysis/checks/checks.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/checks/echo_match.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/strbuf.h"
 #include "core/metric_name.h"
 
 /* Trials with different parameters and one result that a warning needs. */

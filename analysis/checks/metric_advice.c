@@ -1,20 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_advice.c – suggests a pattern after testing it, as the user would paste it,
  * with the parser that agents use. */
-#include "analysis/checks/metric_advice.h"
+#include "analysis/checks/checks.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/checks/series.h"
 #include "analysis/checks/series_pattern.h"
 #include "base/ascii.h"
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/num.h"
 #include "base/printable.h"
-#include "base/text.h"
 #include "base/times.h"
 #include "base/yaml.h"
 #include "core/spec/sweep_spec.h"

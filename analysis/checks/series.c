@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* series.c – finds a metric's name in lines and table headers, and the numbers that
  * belong to it. Values are one series if the text around their name is the same. */
-#include "analysis/checks/series.h"
-
-#include <stdint.h>
-#include <string.h>
+#include "analysis/checks/checks.h"
 
 #include "base/ascii.h"
-#include "base/text.h"
 #include "core/vocabulary.h"
 
 #define NAME_WORDS_MAX 16u
@@ -396,8 +392,8 @@ static struct str table_part(struct str line)
 /* Whether the line may be the header of another table. */
 static bool starts_other_table(struct str line, struct str header)
 {
-    struct cells cells;
-    struct cells names;
+    struct line_cells cells;
+    struct line_cells names;
     enum cell_separator by =
         words_has_bar(table_part(line)) ? CELLS_BY_BAR : CELLS_BY_GAP;
     words_split_cells(table_part(line), by, &cells);
@@ -416,8 +412,8 @@ static bool scan_row(const struct name *name,
                      struct series_value value,
                      struct series_search *search)
 {
-    struct cells names;
-    struct cells row;
+    struct line_cells names;
+    struct line_cells row;
     bool found = false;
     words_split_cells(table_part(header), value.separator, &names);
     words_split_cells(table_part(value.line), value.separator, &row);

@@ -3,11 +3,8 @@
  */
 #include "analysis/checks/series_pattern.h"
 
-#include <string.h>
-
 #include "base/ascii.h"
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 
 /* With NaN, so that a diverged trial does not keep its last finite value. */
 #define NUMBER "[-+]?(?:\\d*\\.?\\d+(?:[eE][-+]?\\d+)?|(?i:nan|inf)\\b)"

@@ -3,7 +3,7 @@
 #ifndef ANALYSIS_CHECKS_SERIES_PATTERN_H
 #define ANALYSIS_CHECKS_SERIES_PATTERN_H
 
-#include "analysis/checks/series.h"
+#include "analysis/checks/checks.h"
 #include "base/strbuf.h"
 
 /* In the order in which they are tried: a general pattern survives more changes of the

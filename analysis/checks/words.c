@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* words.c – splits a program's output into lines, words, numbers and table cells. */
-#include "analysis/checks/words.h"
+#include "analysis/checks/checks.h"
 
 #include "base/ascii.h"
-#include "base/text.h"
 
 bool words_next_line(struct str *rest, struct str *line_out)
 {
@@ -121,7 +120,7 @@ static size_t separator_len(struct str line, size_t at, enum cell_separator by)
     return by == CELLS_BY_GAP && len == 1 && line.ptr[at] == ' ' ? 0 : len;
 }
 
-void words_split_cells(struct str line, enum cell_separator by, struct cells *out)
+void words_split_cells(struct str line, enum cell_separator by, struct line_cells *out)
 {
     line = str_trim(line);
     out->len = 0;

@@ -4,12 +4,10 @@
  * A model-based sampler often leaves a parameter without effect on a bound, so neither
  * the best value nor its correlation with results is evidence. The parameter must have
  * an effect when all others are accounted for. */
-#include "analysis/findings/bounds.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
 
-#include "analysis/findings/noise.h"
-#include "analysis/findings/surrogate.h"
 #include "base/mem.h"
 #include "core/states.h"
 
@@ -101,7 +99,7 @@ struct profile {
     double ends[SIDE_NR]; /* at the bounds */
 };
 
-static struct profile profile_of(struct search *search, const struct scale *scale)
+static struct profile profile_of(struct search *search, const struct param_scale *scale)
 {
     size_t bytes = search->trials->space->len * sizeof(double);
     double *AUTO_FREE x = mem_dup(trials_point(search->trials, search->best), bytes);
@@ -124,8 +122,9 @@ static struct profile profile_of(struct search *search, const struct scale *scal
 }
 
 /* The mean distance of the best trials from a place; the model has them first. */
-static double
-crowd_distance(const struct surrogate *model, const struct scale *scale, double end)
+static double crowd_distance(const struct surrogate *model,
+                             const struct param_scale *scale,
+                             double end)
 {
     double sum = 0;
     size_t len = 0;
@@ -144,7 +143,7 @@ crowd_distance(const struct surrogate *model, const struct scale *scale, double 
  * bound.
  */
 static bool improves_to_the_end(const struct search *search,
-                                const struct scale *scale,
+                                const struct param_scale *scale,
                                 enum side side)
 {
     size_t bytes = search->trials->space->len * sizeof(double);
@@ -162,7 +161,7 @@ static bool improves_to_the_end(const struct search *search,
 }
 
 static bool model_agrees(struct search *search,
-                         const struct scale *scale,
+                         const struct param_scale *scale,
                          const struct bound *bound)
 {
     if (model_of(search) == NULL) {
@@ -188,8 +187,9 @@ static bool model_agrees(struct search *search,
 
 /* Whether the best trial is near a bound that is a number. After an edit it may be
  * beyond it: the user has excluded these values, so that is not reported. */
-static bool
-is_near(const struct search *search, const struct scale *scale, struct bound *bound_out)
+static bool is_near(const struct search *search,
+                    const struct param_scale *scale,
+                    struct bound *bound_out)
 {
     const struct param *param = &search->trials->space->params[scale->param];
     double own = trials_point(search->trials, search->best)[scale->param];
@@ -231,7 +231,7 @@ static bool examine(struct search *search, size_t param, struct bounds *bounds)
 {
     const struct space *space = search->trials->space;
     const double none[2] = { (double)NAN, (double)NAN };
-    struct scale scale;
+    struct param_scale scale;
     struct bound bound;
     bool open = true;
     scale_init(&scale, space, param, none);
@@ -248,7 +248,7 @@ static bool examine(struct search *search, size_t param, struct bounds *bounds)
 static bool is_flat(struct search *search, size_t param)
 {
     const double none[2] = { (double)NAN, (double)NAN };
-    struct scale scale;
+    struct param_scale scale;
     scale_init(&scale, search->trials->space, param, none);
     bool flat =
         model_of(search) != NULL && profile_of(search, &scale).rise < EFFECT_MIN;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* leaderboard.c – the statistics of `winnow confirm`. */
-#include "analysis/findings/leaderboard.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
 

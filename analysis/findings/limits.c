@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* limits.c – recognizes natural limits from parameter names, and extrapolates ranges.
  */
-#include "analysis/findings/limits.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/compiler.h"
-#include "base/num.h"
-#include "base/str.h"
+#include "base/base.h"
 
 /* Words in the names of parameters between 0 and 1. With the first kind 0 switches a
  * feature off and 1 is degenerate; with the second 1 means all. */

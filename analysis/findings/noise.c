@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* noise.c – estimates noise from repeats, duplicates or a surrogate model, with checks
  * that keep a deterministic program from being reported as noisy. */
-#include "analysis/findings/noise.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "analysis/findings/surrogate.h"
 #include "base/mem.h"
 #include "core/states.h"
 

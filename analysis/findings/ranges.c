@@ -4,14 +4,11 @@
  * Part of a range is dropped only if two independent tests agree: the model finds no
  * point there that might match the best, and several trials ran there, none of them
  * among the best. An end at which every trial collapsed needs no model. */
-#include "analysis/findings/ranges.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/findings/limits.h"
-#include "analysis/findings/surrogate.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/rng.h"
 #include "core/states.h"
 
@@ -47,7 +44,7 @@ struct span {
 
 struct survey {
     const struct surrogate *model; /* its trials are sorted, the best first */
-    struct scale *scales;
+    struct param_scale *scales;
     struct span *spans;
     size_t len;
     struct counted counted;
@@ -67,7 +64,7 @@ static void cover(struct survey *survey, const double *x)
     }
 }
 
-static double draw_value(const struct scale *scale, struct rng *rng)
+static double draw_value(const struct param_scale *scale, struct rng *rng)
 {
     return scale->choices > 0 ? (double)rng_below(rng, scale->choices)
                               : scale_value(scale, rng_uniform(rng));
@@ -122,7 +119,7 @@ witnesses(const struct survey *survey, size_t param, double from, double to)
 
 static void narrow(const struct survey *survey, size_t param, struct range *range)
 {
-    const struct scale *scale = &survey->scales[param];
+    const struct param_scale *scale = &survey->scales[param];
     const struct param *p = &scale->space->params[param];
     double low = survey->spans[param].low - MARGIN_SHARE;
     double high = survey->spans[param].high + MARGIN_SHARE;
@@ -184,7 +181,7 @@ collapses_from(const struct survey *survey, size_t param, double from, enum side
 static void
 cut_collapsed(const struct survey *survey, size_t param, struct range *range)
 {
-    const struct scale *scale = &survey->scales[param];
+    const struct param_scale *scale = &survey->scales[param];
     struct range cut = *range;
     for (size_t i = 0; i < survey->model->len; i++) {
         double x = point_at(survey, i)[param];
@@ -277,7 +274,7 @@ void ranges_find(const struct trials *trials, size_t best, struct range *ranges_
     }
     struct surrogate *AUTO_SURROGATE good =
         surrogate_create(trials, best, SURROGATE_GOOD);
-    struct scale *AUTO_FREE scales = mem_alloc_array(space->len, sizeof *scales);
+    struct param_scale *AUTO_FREE scales = mem_alloc_array(space->len, sizeof *scales);
     struct span *AUTO_FREE spans = mem_alloc_array(space->len, sizeof *spans);
     struct survey survey = { model, scales, spans, space->len, count_trials(trials) };
     for (size_t p = 0; p < space->len; p++) {

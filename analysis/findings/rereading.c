@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rereading.c – compares the winners by the last, the best and the mean report. */
-#include "analysis/findings/rereading.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
 

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* surrogate.c – chooses the trials, the output warp and the prior of the surrogate, and
  * fits it with samplers/gp/. */
-#include "analysis/findings/surrogate.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/logscale.h"
 #include "core/states.h"
-#include "samplers/gp/bfgs.h"
-#include "samplers/gp/fit.h"
 
 /* Results this many times as far from the best as the upper quartile have diverged. */
 #define DIVERGED_DISTANCES 20.0
@@ -72,7 +69,7 @@ static void init_scales(struct surrogate *surrogate)
 /* An inactive number lies in the middle; an inactive choice is an item of its own. */
 static double place_of(const struct surrogate *surrogate, size_t param, const double *x)
 {
-    const struct scale *scale = &surrogate->scales[param];
+    const struct param_scale *scale = &surrogate->scales[param];
     double place = scale_place(scale, x[param]);
     if (isnan(place)) {
         return scale->choices > 0 ? (double)scale->choices : 0.5;

@@ -8,8 +8,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "analysis/importance.h"
-#include "analysis/influence.h"
+#include "analysis/analysis.h"
 #include "base/mem.h"
 #include "base/rng.h"
 #include "core/states.h"

@@ -67,7 +67,7 @@ struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *p
 /* True when `only` names that problem, or nothing. */
 bool bench_wants(const struct bench *bench, const char *name);
 
-/* Says how often forecasts (analysis/forecast.h) came true. */
+/* Says how often forecasts (analysis/forecast.c) came true. */
 void bench_forecast(const struct bench *bench);
 
 /* The same of one problem and seed, when trials are trainings and `marks` (ascending,

@@ -5,9 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "analysis/findings/bounds.h"
-#include "analysis/findings/noise.h"
-#include "analysis/forecast.h"
+#include "analysis/analysis.h"
+#include "analysis/findings/findings.h"
 #include "base/mem.h"
 #include "bench/samplers/bench.h"
 #include "core/states.h"

@@ -7,8 +7,8 @@
 
 #include "base/minmax.h"
 #include "base/rng.h"
-#include "serving/monitor/drift.h"
-#include "serving/monitor/sample.h"
+#include "serving/monitor/internal.h"
+#include "serving/monitor/monitor.h"
 
 #define COLUMNS    20u
 #define REFERENCES 20u
@@ -26,7 +26,7 @@ enum shape {
     TEXTS_3000,
     MIXED, /* all of the above */
     SPARSE_TEXTS,
-    SHAPE_NR
+    SHAPES_LEN
 };
 
 static const char *const shape_names[] = { "Normal",
@@ -59,12 +59,12 @@ struct column {
 /* NaN is missing. */
 static double draw(enum shape shape, double shift, struct rng *rng)
 {
-    static const double values[SHAPE_NR] = { [CODES] = 30,
-                                             [TEXTS_3] = 3,
-                                             [TEXTS_50] = 50,
-                                             [TEXTS_100] = 100,
-                                             [TEXTS_3000] = TEXTS_MAX,
-                                             [SPARSE_TEXTS] = 300 };
+    static const double values[SHAPES_LEN] = { [CODES] = 30,
+                                               [TEXTS_3] = 3,
+                                               [TEXTS_50] = 50,
+                                               [TEXTS_100] = 100,
+                                               [TEXTS_3000] = TEXTS_MAX,
+                                               [SPARSE_TEXTS] = 300 };
     if (shape == SPARSE_TEXTS && rng_below(rng, 100) < 99) {
         return (double)NAN;
     }

@@ -3,7 +3,7 @@
 #ifndef CLI_ACCESS_ACCESS_PRINT_H
 #define CLI_ACCESS_ACCESS_PRINT_H
 
-#include "cli/term/print.h"
+#include "cli/term/term.h"
 #include "core/tracking/endpoint.h"
 
 /* `done` describes a change, such as "removed", and is NULL for a list. May modify the

@@ -2,16 +2,12 @@
 /* cmd_access.c – `winnow users`, `groups`, `tokens`, `grant`, `revoke`, `grants` and
  * `whoami`. Each command line becomes one request to an endpoint below access/. */
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "cli/access/access_print.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/where_options.h"
 #include "store/store.h"
 
 struct subcommand {

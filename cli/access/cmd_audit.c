@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_audit.c – `winnow audit`. */
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
-#include "base/text.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/io/where_options.h"
 
 #define OUTPUT_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_webhooks.c – `winnow webhooks`. */
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 
 static const struct subcommand {
     const char *name;

@@ -4,11 +4,9 @@
  * Each line has one suggestion, optionally followed by a tab and a description. The
  * lines `:files` and `:folders` make the shell complete paths. Errors are never
  * printed, because the user is typing. */
-#include "cli/io/cmd.h"
 
 #include "cli/commands.h"
-#include "cli/complete/cursor.h"
-#include "cli/complete/suggestions.h"
+#include "cli/complete/internal.h"
 #include "cli/io/output.h"
 #include "cli/mlflow/models.h"
 #include "cli/plot/kinds.h"

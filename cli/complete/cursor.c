@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cursor.c – parses an incomplete command line. The placeholders in the usage of a
  * command (FILE, SWEEP, …) determine what an argument is. */
-#include "cli/complete/cursor.h"
+#include "cli/complete/internal.h"
 
-#include <string.h>
-
-#include "base/assert.h"
 #include "cli/plot/kinds.h"
 
 struct placeholder {

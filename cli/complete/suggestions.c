@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* suggestions.c – completes the names of sweeps, trials, parameters, metrics and models
  * from a home. */
-#include "cli/complete/suggestions.h"
-
-#include <string.h>
+#include "cli/complete/internal.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/yaml.h"
-#include "cli/io/internal_rows.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "core/spec/spec_keys.h"
 
 /* Maximum number of trials suggested. */

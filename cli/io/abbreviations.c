@@ -3,10 +3,7 @@
  * ambiguous. */
 #include "cli/io/abbreviations.h"
 
-#include <string.h>
-
-#include "base/compiler.h"
-#include "base/str.h"
+#include "base/base.h"
 
 static const struct abbreviation {
     const char *command;

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* column_order.c – lists the added columns, and moves them to the end. */
-#include "cli/io/column_order.h"
-
-#include <string.h>
+#include "cli/io/io.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "cli/io/output.h"
-#include "client/connection/where.h"
-#include "core/tracking/output_tag.h"
+#include "core/tracking/tracking.h"
 #include "core/work_files.h"
 
 /* Each is added to the rows that have the key `rows_with`. Append new ones. */

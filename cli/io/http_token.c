@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* http_token.c – reads an authentication token from a private file. */
-#include "cli/io/http_token.h"
+#include "cli/io/io.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/secret_file.h"
 #include "coordinator/http_ops.h"
 

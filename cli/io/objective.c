@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* objective.c – shows the objective that a command uses, and stores the user's choice
  * in tags. */
-#include "cli/io/objective.h"
-
-#include <string.h>
+#include "cli/io/io.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "core/tracking/objective_tags.h"
+#include "core/tracking/tracking.h"
 
 #define OTHER_METRICS_SHOWN 4
 #define MESSAGE_LINE_MAX    ((size_t)16 * 1024)

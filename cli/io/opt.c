@@ -2,7 +2,7 @@
 /* opt.c – command lines: parsing with getopt_long, errors with a proposal, help.
  * Owns the table of options. Knows what a verb declares. Does not know what any verb
  * does. */
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 
 #include <getopt.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "base/str.h"
 #include "cli/io/abbreviations.h"
-#include "cli/term/print.h"
+#include "cli/term/term.h"
 
 struct opt_row {
     const char *name;  /* with the two dashes */

@@ -13,10 +13,9 @@
 #include "base/str.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "cli/io/column_order.h"
-#include "cli/term/display.h"
-#include "cli/term/table.h"
-#include "core/table/csv_cell.h"
+#include "cli/io/io.h"
+#include "cli/term/term.h"
+#include "core/table/table.h"
 
 /* A page of output; a million rows of csv fit. */
 #define CELL_BYTES_MAX ((size_t)256 * 1024)

@@ -10,8 +10,8 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/strbuf.h"
-#include "cli/io/opt.h"
-#include "cli/term/print.h"
+#include "cli/io/io.h"
+#include "cli/term/term.h"
 
 /* Text of one object or one page of help. */
 #define OUTPUT_TEXT_BYTES_MAX ((size_t)1024 * 1024)
@@ -51,7 +51,7 @@ enum err_code output_pages(const struct output_pages *pages,
 /* Appends an array of objects. Tables show the columns (those without any value are
  * left out, cut to width characters if width is not 0); csv and tsv have all members,
  * objects flattened to "params.x", in order of first appearance, and no text that a
- * spreadsheet would run (cell_text.h). */
+ * spreadsheet would run (cell_text.c). */
 void output_rows(const json_t *rows,
                  const struct output_column *columns,
                  size_t columns_len,

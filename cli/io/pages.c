@@ -8,7 +8,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "cli/io/internal_rows.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
 
 /* Rows asked for at once: a few MB of JSON. */

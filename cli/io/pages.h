@@ -10,8 +10,7 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"
-#include "cli/io/opt.h"
-#include "cli/io/where_options.h"
+#include "cli/io/io.h"
 
 struct pages {
     struct look *look;         /* borrowed */
@@ -24,7 +23,7 @@ struct pages {
     bool over;                 /* there are no more */
     bool begun;                /* a page was asked for */
     bool for_people;           /* no token is said, unless they gave one */
-    bool hides_internal;       /* see internal_rows.h; … */
+    bool hides_internal;       /* see internal_rows.c; … */
     size_t hidden;             /* … the rows left out so far */
 };
 

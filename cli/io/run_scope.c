@@ -4,7 +4,6 @@
 #include "cli/io/run_scope.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 /* By name, or else by id. */
 static enum err_code

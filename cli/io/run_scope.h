@@ -4,9 +4,8 @@
 #ifndef CLI_IO_RUN_SCOPE_H
 #define CLI_IO_RUN_SCOPE_H
 
-#include "base/compiler.h"
-#include "base/err.h"
-#include "cli/io/opt.h"
+#include "base/base.h"
+#include "cli/io/io.h"
 #include "cli/io/pages.h"
 
 /* Adds the options to pages->args. Needs pages->look, to resolve names. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_options.c – reads --delimiter, --decimal, --column-type and --na. */
-#include "cli/io/table_options.h"
+#include "cli/io/io.h"
 
 _Static_assert(OPT_REPEATS_MAX <= TABLE_OPTIONS_MAX, "every repeated option must fit");
 

@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* where_options.c – reads the options and variables that select a home or coordinator.
  */
-#include "cli/io/where_options.h"
+#include "cli/io/io.h"
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/shell_word.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "client/connection/access.h"
-#include "client/connection/default_home.h"
-#include "coordinator/peers/control.h"
+#include "client/connection/connection.h"
+#include "coordinator/peers/peers.h"
 
 /* The option, else the variable unless it is empty, else NULL. */
 static const char *choose(const struct opts *opts, enum opt_id id, const char *variable)

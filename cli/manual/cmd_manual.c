@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_manual.c – `winnow manual DIR`: writes the manual pages. The build runs it. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"

@@ -4,7 +4,6 @@
 #include "cli/manual/man_page.h"
 
 #include "base/str.h"
-#include "cli/commands.h"
 
 /* Escapes characters so that they are rendered as ASCII and can be copied. */
 static void add_char(char c, struct strbuf *out)

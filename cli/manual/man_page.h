@@ -5,7 +5,7 @@
 
 #include "base/strbuf.h"
 #include "cli/commands.h"
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 
 /* Appends the page of one command, winnow-COMMAND(1). */
 void man_page_verb(const struct verb *verb, struct strbuf *out);

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_import_mlflow.c – `winnow import --mlflow`. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "client/mlflow/import/import_mlflow.h"
 
 int cmd_import_mlflow(const struct opts *opts)

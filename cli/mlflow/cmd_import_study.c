@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_import_study.c – `winnow import` of an Optuna storage without a sweep. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "client/mlflow/optuna/copy_study.h"
 
 static enum err_code

@@ -4,7 +4,7 @@
  * Owns the table of its words and those words that change something. Each change is one
  * request of MLflow's registry, made by whoever holds the home. Does not know how
  * models are kept. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
@@ -12,11 +12,8 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/sys/fsx.h"
-#include "cli/io/table_options.h"
-#include "cli/io/where_options.h"
 #include "cli/mlflow/models.h"
-#include "serving/registry/model_add.h"
-#include "serving/registry/model_files.h"
+#include "serving/registry/registry.h"
 #include "store/store.h"
 
 /* As in cmd_look.c. */

@@ -2,10 +2,8 @@
 /* lineage.c – formats lineage for a terminal. */
 #include "cli/mlflow/lineage.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "cli/io/output.h"
 
 /* Digits of hashes and commits. */

@@ -5,7 +5,7 @@
 #define CLI_MLFLOW_LINEAGE_H
 
 #include "base/strbuf.h"
-#include "serving/registry/model_ref.h"
+#include "serving/registry/registry.h"
 
 /* Runs the query for a model version. */
 enum err_code lineage_of_version(struct look *look,

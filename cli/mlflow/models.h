@@ -5,7 +5,7 @@
  *   models_look.c   those that only look, and what is printed
  *   models_approvals.c  protections, requests and stages
  *
- * Which model or version a text means says model_ref.h. */
+ * Which model or version a text means says model_ref.c. */
 #ifndef CLI_MLFLOW_MODELS_H
 #define CLI_MLFLOW_MODELS_H
 
@@ -15,11 +15,9 @@
 #include "base/err.h"
 #include "base/json_reader.h"
 #include "base/strbuf.h"
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "serving/registry/model_ref.h"
-#include "serving/registry/shape.h"
+#include "serving/registry/registry.h"
 
 /* The verb at work. */
 struct models {

@@ -3,10 +3,7 @@
  */
 #include "cli/mlflow/models.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "cli/io/pages.h"
 
 static const struct output_column protection_columns[] = {

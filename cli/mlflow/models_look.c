@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "cli/io/pages.h"
 #include "cli/mlflow/lineage.h"
-#include "serving/registry/check_tags.h"
+#include "serving/registry/registry.h"
 
 static const struct output_column model_columns[] = {
     { "name", "model", OUTPUT_TEXT },

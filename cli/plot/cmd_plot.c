@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_plot.c – `winnow plot`: selects the kind of plot and detects the terminal's
  * capabilities. */
-#include "cli/io/cmd.h"
 
 #include <stdarg.h>
-#include <string.h>
 
 #include "base/sys/environ.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
+#include "cli/plot/internal.h"
 #include "cli/plot/kinds.h"
-#include "cli/plot/plot.h"
-#include "cli/term/display.h"
-#include "figure/svg.h"
 
 /* Where there is no terminal. */
 #define WIDTH_DEFAULT 80

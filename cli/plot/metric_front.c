@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_front.c – joins two responses of the query `columns` by trial number, and
  * ranks the trials that have both values. */
-#include "cli/plot/metric_front.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "core/pareto.h"
 
 /* The two parts of an option's value, owned. NULL: not given. */

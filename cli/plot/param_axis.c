@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* param_axis.c – builds parameter axes from the keys `params`, `about` and `x` of
  * the `columns` query. */
-#include "cli/plot/param_axis.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 #define LABEL_BYTES_MAX 65536
 

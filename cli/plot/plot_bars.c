@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_bars.c – bar charts: parameter importance and rungs. */
-#include "cli/plot/plot.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/minmax.h"
-#include "base/text.h"
-#include "cli/term/display.h"
 
 #define NAME_CELLS_MAX 24
 #define TEXT_CELLS     14

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_contour.c – the objective over two parameters. Darker areas are near better
  * trials; regions far from all trials stay empty. */
-#include "cli/plot/plot.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
 
 #include "base/json_reader.h"
-#include "cli/plot/param_axis.h"
 
 static const struct chart_glyph glyphs[MARKER_NR] = {
     [MARKER_FINISHED] = { 'o', INK_PLAIN },   [MARKER_STOPPED] = { 'o', INK_PLAIN },

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_curves.c – learning curves: the best three are numbered, the others faint. */
-#include "cli/plot/plot.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 #define NUMBERED 3
 

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_front.c – a scatter plot of two objectives, with the Pareto front marked. */
-#include "cli/plot/plot.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "cli/plot/metric_front.h"
 #include "core/states.h"
 
 #define ROWS 16

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_history.c – optimization history: the objective by trial, and the best
  * feasible value so far. With several sweeps, only the latter is drawn for each. */
-#include "cli/plot/plot.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 struct history {
     struct trials trials;

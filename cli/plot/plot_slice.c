@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_slice.c – the objective against each parameter, in small panels that are
  * placed side by side if two fit. */
-#include "cli/plot/plot.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "cli/plot/param_axis.h"
-#include "cli/term/display.h"
 
 #define PANEL_CELLS_MIN 38
 #define PANEL_ROWS      10

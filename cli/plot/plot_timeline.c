@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_timeline.c – attempts over time. The terminal has a line for each attempt or
- * agent; the figure has space for concurrent attempts in lanes (timeline_figure.h). */
-#include "cli/plot/plot.h"
+ * agent; the figure has space for concurrent attempts in lanes (timeline_figure.c). */
+#include "cli/plot/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "cli/plot/timeline_figure.h"
-#include "cli/term/display.h"
 
 /* Time intervals of a figure with too many attempts to draw each. */
 #define FIGURE_BUCKETS 100

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* subject.c – finds the sweep, parent run or experiment of a plot, and queries it. */
-#include "cli/plot/plot.h"
-
-#include <string.h>
+#include "cli/plot/internal.h"
 
 #include "base/json_reader.h"
-#include "base/text.h"
 
 static bool is_sweep(const json_t *found)
 {

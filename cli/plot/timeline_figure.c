@@ -2,13 +2,11 @@
 /* timeline_figure.c – a row for each agent. It has a bar for each attempt, in as many
  * lanes as ran concurrently, or the agent's load if the attempts are too many to list.
  * A few logged runs, which have names but no agents, get a row each. */
-#include "cli/plot/timeline_figure.h"
+#include "cli/plot/internal.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/minmax.h"
 
 /* The fraction of a row, and of a lane, that bars may fill. */

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trials.c – fetches a sweep's trials with the `columns` query, and draws them the
  * same way in all plots of the objective. */
-#include "cli/plot/plot.h"
+#include "cli/plot/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sort.h"
 
 enum err_code

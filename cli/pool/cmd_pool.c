@@ -1,22 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_pool.c – `winnow pool`: lists, adds, starts, stops and removes pools. The JSON
  * comes from coordinator/pool_jobs.h. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/pool/pool_options.h"
-#include "client/launch/pool_setup.h"
-#include "client/launch/wait_reasons.h"
-#include "coordinator/pool/pool_call.h"
+#include "client/launch/launch.h"
+#include "coordinator/pool/pool.h"
 
 static enum err_code request(const struct opts *opts,
                              const char *verb,

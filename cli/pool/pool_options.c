@@ -3,12 +3,9 @@
  * core/spec/pool_spec.c validates them. */
 #include "cli/pool/pool_options.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "cli/term/print.h"
+#include "cli/term/term.h"
 #include "core/spec/pool_spec.h"
 
 static const struct {

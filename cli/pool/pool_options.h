@@ -4,7 +4,7 @@
 #define CLI_POOL_POOL_OPTIONS_H
 
 #include "base/err.h"
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 
 /* Options that say what a pool is like, for OPTS. */
 #define POOL_KEY_OPTIONS                                                               \

@@ -2,20 +2,16 @@
 /* cmd_confirm.c – `winnow confirm`: repeats the best trials with new seeds, and prints
  * whether the leader is significantly better. */
 #include <math.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/offer.h"
 #include "cli/run/resume.h"
-#include "cli/tables/final_report.h"
-#include "cli/tables/kept_files.h"
-#include "client/project/inputs.h"
-#include "client/project/project_changes.h"
-#include "client/reports/confirm.h"
+#include "cli/tables/tables.h"
+#include "client/project/project.h"
+#include "client/reports/reports.h"
 #include "core/spec/results.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)

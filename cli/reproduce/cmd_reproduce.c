@@ -1,29 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_reproduce.c – `winnow reproduce`: runs a trial again as a sweep of its own, with
  * the project files it had, and prints the differences. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
-#include <string.h>
 #include <unistd.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/offer.h"
 #include "cli/run/resume.h"
-#include "cli/tables/kept_files.h"
-#include "client/project/code.h"
-#include "client/project/inputs.h"
+#include "cli/tables/tables.h"
+#include "client/project/project.h"
 #include "client/project/project_send.h"
-#include "client/reports/run_diff.h"
+#include "client/reports/reports.h"
 #include "core/record.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
-#include "core/suggest/open_space.h"
+#include "core/suggest/suggest.h"
 #include "package/blob.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -4,7 +4,7 @@
 
 #include "base/json_reader.h"
 #include "base/strbuf.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 #include "cli/results/query.h"
 
 static const struct output_column cause_columns[] = {

@@ -2,12 +2,10 @@
 /* cmd_importance.c – `winnow importance`: prints the results of the queries
  * `importance` and `effects`. */
 #include <math.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 #include "cli/results/query.h"
 
 /* Weaker interactions appear only in -o json. */

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_report.c – `winnow report`: saves a sweep as one HTML file that works offline. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 #include <unistd.h>
 
 #include "base/sys/fsx.h"
-#include "cli/io/objective.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/reports/html_report.h"
+#include "client/reports/reports.h"
 
 static int cmd_report(const struct opts *opts)
 {

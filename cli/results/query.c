@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#include "cli/io/where_options.h"
-
 const char *results_sweep_arg(const struct opts *opts)
 {
     return opts->args_len > 0 ? opts->args[0] : "last";

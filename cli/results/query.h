@@ -4,7 +4,7 @@
 #define CLI_RESULTS_QUERY_H
 
 #include "base/json.h"
-#include "cli/io/objective.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
 
 /* Maximum size of the output. */

@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* attach.c – follows or reports a sweep that is already running in the home. */
-#include "cli/run/attach.h"
-
-#include <string.h>
+#include "cli/run/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/shell_word.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/run/resume.h"
-#include "client/launch/coordinator_job.h"
-#include "client/launch/detached_command.h"
-#include "client/local_cluster/takeover.h"
+#include "client/local_cluster/local_cluster.h"
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
 

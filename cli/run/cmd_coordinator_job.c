@@ -6,34 +6,22 @@
  *   signalled    after a signal, submit the next job only if this one was preempted
  *
  * One such job is always queued or running. It is not needed for progress, because each
- * job of the pool runs this step beside its agent (client/launch/standby.h):
+ * job of the pool runs this step beside its agent (client/launch/standby.c):
  *
  *   standby      coordinate whenever no other process does, until the agent exits
  *
- * If the launch has a command, to coordinate is to run it (cli/run/job_command.h). */
-#include "cli/io/cmd.h"
+ * If the launch has a command, to coordinate is to run it (cli/run/job_command.c). */
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "agent/batch/job.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
+#include "agent/batch/batch.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/log.h"
 #include "base/sys/process.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "cli/run/job_command.h"
-#include "cli/run/start.h"
-#include "client/launch/coordinator_job.h"
-#include "client/launch/detached_command.h"
-#include "client/launch/standby.h"
-#include "coordinator/coordinator.h"
+#include "cli/run/internal.h"
 #include "core/spec/pool_spec.h"
 #include "store/shared_home.h"
 

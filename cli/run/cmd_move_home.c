@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_move_home.c – `winnow move-home`. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <unistd.h>
 
 #include "base/mem.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "client/connection/default_home.h"
+#include "client/connection/connection.h"
 #include "store/move_home.h"
 
 static int cmd_move_home(const struct opts *opts)

@@ -4,22 +4,16 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/str.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "cli/io/cmd.h"
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
-#include "cli/run/start.h"
-#include "client/connection/default_home.h"
-#include "client/project/python_code.h"
+#include "cli/run/internal.h"
+#include "client/connection/connection.h"
+#include "client/project/project.h"
 
 /* The order of a set of strings must be the same in the script and in its trials. */
 #define HASH_SEED "1"

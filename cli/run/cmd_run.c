@@ -1,23 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_run.c – `winnow run FILE`: reads the options, the sweep file and its
  * project. */
-#include "cli/io/cmd.h"
 
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "cli/local_run.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
+#include "cli/run/internal.h"
 #include "cli/run/resume.h"
-#include "cli/run/workflow_run.h"
 #include "cli/sweep_option.h"
-#include "client/launch/pool_setup.h"
-#include "client/plan/parallel_warning.h"
-#include "client/project/inputs.h"
+#include "client/plan/plan.h"
+#include "client/project/project.h"
 #include "client/project/project_send.h"
-#include "client/project/spec_warnings.h"
 
 /* A folder is used where it lies, and packed while its trials run. What was only
  * brought here to be read must be a package before the first one, and so must what

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_steer.c – pause, resume and stop.
  * Knows who may be asked (where.h). Does not know what the coordinator does. */
-#include "cli/io/cmd.h"
-
-#include <string.h>
 
 #include "base/json_reader.h"
 #include "base/sys/environ.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/offer.h"
-#include "cli/run/attach.h"
+#include "cli/run/internal.h"
 #include "cli/run/resume.h"
-#include "client/launch/detached_command.h"
-#include "client/project/inputs.h"
-#include "workflow/call_run.h"
+#include "client/project/project.h"
+#include "workflow/workflow.h"
 
 /* Prints the answer: one line for people, or the object. */
 static int print_answer(const json_t *answer, enum output_format format)

@@ -2,7 +2,7 @@
 /* cmd_submit.c – `winnow submit FILE`: give a sweep to whoever holds the place, and
  * with
  * --follow wait for its end. Does not know how sweeps run. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <string.h>
 
@@ -11,15 +11,12 @@
 #include "base/sys/fsx.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/local_run.h"
-#include "cli/run/workflow_run.h"
+#include "cli/run/internal.h"
 #include "cli/sweep_option.h"
-#include "client/launch/pool_setup.h"
-#include "client/project/inputs.h"
+#include "client/launch/launch.h"
+#include "client/project/project.h"
 #include "client/project/project_send.h"
-#include "client/project/shell_environment.h"
-#include "client/project/spec_warnings.h"
 
 /* Words of the command that name files beside the project: agents will not have them.
  */

@@ -4,25 +4,20 @@
  * SIGTERM is the hand-over: the command's coordinator then leaves the pool's jobs and
  * their trials running. It also leaves them when its work is done, because the command
  * may be running in one of them; they are cancelled here, after it has exited. */
-#include "cli/run/job_command.h"
+#include "cli/run/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "cli/io/output.h"
 #include "client/connection/where.h"
-#include "client/launch/coordinator_job.h"
-#include "client/launch/detached_command.h"
 #include "store/shared_home.h"
 
 #define TICK_MS      500

@@ -2,22 +2,13 @@
 /* resume.c – resumes or cleans up a sweep, using its launch record. */
 #include "cli/run/resume.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "cli/run/job_command.h"
-#include "cli/run/start.h"
-#include "client/launch/coordinator_job.h"
-#include "client/launch/detached_command.h"
-#include "client/project/inputs.h"
-#include "client/project/project_changes.h"
-#include "client/project/shell_environment.h"
+#include "cli/run/internal.h"
+#include "client/project/project.h"
 
 /* The home's sweeps, newest first; NULL if none of them has a launch. */
 static json_t *launched_sweeps(const char *home, const char *ref, char **id_out)

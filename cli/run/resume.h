@@ -4,8 +4,7 @@
 #ifndef CLI_RUN_RESUME_H
 #define CLI_RUN_RESUME_H
 
-#include "cli/io/opt.h"
-#include "cli/io/where_options.h"
+#include "cli/io/io.h"
 #include "cli/local_run.h"
 #include "client/launch/launch.h"
 

@@ -1,25 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* start.c – starts the coordinator of a sweep or a command, and writes the launch
  * record. */
-#include "cli/run/start.h"
+#include "cli/run/internal.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/shell_word.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"
-#include "cli/io/cmd.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "cli/run/attach.h"
-#include "cli/run/job_command.h"
-#include "client/launch/coordinator_job.h"
-#include "client/launch/detached_command.h"
-#include "client/local_cluster/takeover.h"
+#include "client/local_cluster/local_cluster.h"
 #include "core/spec/pool_spec.h"
 #include "store/move_home.h"
 #include "store/shared_home.h"

@@ -4,26 +4,17 @@
  * A coordinator is looked for only when a step must run. `run` starts one if there is
  * none, also when the one that it was using exits. With --detach it may submit a job
  * instead, which runs the same command and continues the same workflow run. */
-#include "cli/run/workflow_run.h"
+#include "cli/run/internal.h"
 
 #include <inttypes.h>
 #include <signal.h>
-#include <string.h>
 
-#include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
-#include "cli/run/job_command.h"
-#include "cli/run/start.h"
-#include "cli/workflow/host.h"
-#include "cli/workflow/view.h"
-#include "client/launch/pool_setup.h"
-#include "client/local_cluster/takeover.h"
-#include "client/project/shell_environment.h"
+#include "client/local_cluster/local_cluster.h"
+#include "client/project/project.h"
 #include "core/spec/pool_spec.h"
-#include "workflow/step_sweep.h"
+#include "workflow/workflow.h"
 
 /* Airflow's BashOperator reports this status as "skipped". */
 #define EXIT_REFUSED     99

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* alert_options.c – validates requirements and URLs at the start, because an alert may
  * come only weeks later. */
-#include "cli/serve/alert_options.h"
+#include "cli/serve/internal.h"
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "coordinator/notify/notice_send.h"
-#include "serving/monitor/report.h"
+#include "coordinator/notify/notify.h"
 
 static bool is_web_url(const char *text)
 {

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check_options.c – parses the options of an evaluation, and passes them on. */
-#include "cli/serve/check_options.h"
-
-#include "base/mem.h"
-#include "cli/io/cmd.h"
-#include "cli/io/table_options.h"
+#include "cli/serve/internal.h"
 
 enum err_code check_options_read(const struct opts *opts,
                                  struct evaluate_options *out,

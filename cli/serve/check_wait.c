@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check_wait.c – follows the sweep of an evaluation and watches for stalls and signals.
  */
-#include "cli/serve/check_wait.h"
+#include "cli/serve/internal.h"
 
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "base/mem.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
-#include "serving/deploy/workers.h"
 
 static atomic_int deferred_signal;
 

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cluster.c – attaches to the coordinator, or starts a local cluster from the options.
  */
-#include "cli/serve/cluster.h"
+#include "cli/serve/internal.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
-#include "client/local_cluster/takeover.h"
 #include "proto/transport.h"
-#include "serving/deploy/workers.h"
 
 /* A home is locked without responding while its coordinator starts or exits. */
 #define LOCKED_MS      20000

@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_check.c – `winnow models check`: evaluates a model version and prints its metrics
  * and which requirements hold. */
-#include "cli/io/cmd.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/printable.h"
 #include "cli/io/output.h"
-#include "cli/serve/check_options.h"
-#include "cli/serve/check_wait.h"
-#include "cli/serve/cluster.h"
-#include "serving/check/check_json.h"
+#include "cli/serve/internal.h"
+#include "serving/check/check.h"
 
 /* Both versions are evaluated concurrently. */
 #define SLOTS 2

@@ -4,13 +4,10 @@
 #include "cli/mlflow/models.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "serving/importance/importance_run.h"
-#include "serving/monitor/report_window.h"
+#include "base/base.h"
+#include "serving/importance/importance.h"
+#include "serving/monitor/monitor.h"
 
 #define EXIT_TOO_FEW_ROWS 3
 

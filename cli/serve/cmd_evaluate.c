@@ -2,16 +2,11 @@
 /* cmd_evaluate.c – `winnow evaluate`: the command of the trial of `winnow models
  * check` and, with --repeats, of `models importance`. It runs in the model's directory
  * and prints the metrics. */
-#include "cli/io/cmd.h"
 
 #include <math.h>
 
-#include "base/mem.h"
-#include "base/num.h"
 #include "cli/io/output.h"
-#include "cli/io/table_options.h"
-#include "cli/io/where_options.h"
-#include "cli/serve/check_options.h"
+#include "cli/serve/internal.h"
 
 static int print_metrics(const struct metrics *metrics)
 {

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_feature_importance.c – `winnow models importance`. */
-#include "cli/io/cmd.h"
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "cli/serve/check_options.h"
-#include "cli/serve/check_wait.h"
-#include "cli/serve/cluster.h"
-#include "serving/importance/importance_run.h"
+#include "cli/serve/internal.h"
 
 static void
 print_rows(const json_t *result, enum output_format format, struct strbuf *out)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_image.c – `winnow models image`: writes a container image and prints its
  * Kubernetes Deployment. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "serving/image/image.h"
 
 int cmd_image(const struct opts *opts)

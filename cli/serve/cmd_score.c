@@ -1,23 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_score.c – `winnow score MODEL FILE`: batch inference with a progress line. */
-#include "cli/io/cmd.h"
 
 #include <signal.h>
-#include <string.h>
 
 #include <uv.h>
 
-#include "base/assert.h"
 #include "cli/end_signals.h"
 #include "cli/io/output.h"
-#include "cli/io/table_options.h"
-#include "cli/io/where_options.h"
 #include "cli/offer.h"
-#include "cli/serve/alert_options.h"
-#include "cli/serve/cluster.h"
-#include "cli/serve/score_progress.h"
-#include "serving/score/output_name.h"
-#include "serving/score/scorer.h"
+#include "cli/serve/internal.h"
 
 #define EXIT_INTERRUPTED 130
 

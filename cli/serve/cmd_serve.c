@@ -1,28 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_serve.c – `winnow serve MODEL`: runs a model server until it is interrupted. */
-#include "cli/io/cmd.h"
 
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/shell_word.h"
 #include "base/sys/environ.h"
 #include "cli/end_signals.h"
-#include "cli/io/http_token.h"
 #include "cli/io/output.h"
-#include "cli/io/tls_options.h"
-#include "cli/io/where_options.h"
 #include "cli/offer.h"
-#include "cli/serve/alert_options.h"
-#include "cli/serve/cluster.h"
-#include "serving/monitor/recorder.h"
-#include "serving/server/example.h"
-#include "serving/server/model_server.h"
+#include "cli/serve/internal.h"
+#include "serving/server/server.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:5001"
 #define TOKEN_VARIABLE "WINNOW_SERVE_TOKEN"

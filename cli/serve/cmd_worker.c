@@ -4,13 +4,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "cli/io/cmd.h"
+#include "base/base.h"
+#include "cli/io/io.h"
 #include "cli/io/output.h"
-#include "serving/admission.h"
+#include "serving/serving.h"
 #include "serving/worker/worker.h"
 
 static void print_counts(uint64_t completed, uint64_t rows, uint64_t errors)

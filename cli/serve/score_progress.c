@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* score_progress.c – formats rows, rate and remaining time. The total number of
  * rows is unknown, so the estimate uses the bytes read. */
-#include "cli/serve/score_progress.h"
+#include "cli/serve/internal.h"
 
-#include "base/num.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* descendants.c – requests and prints the pages of the `descendants` query. */
-#include "cli/tables/descendants.h"
+#include "cli/tables/tables.h"
 
 #include "base/json_reader.h"
-#include "cli/tables/list.h"
-#include "client/connection/run_tree.h"
+#include "client/connection/connection.h"
 
 static const struct table_column columns[] = {
     { "name", "name", OUTPUT_TEXT, TABLE_KEY },

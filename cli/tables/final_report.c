@@ -1,20 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* final_report.c – builds the final report. It must not delay the end of a run, so
  * expensive queries are skipped. */
-#include "cli/tables/final_report.h"
-#include "base/yaml.h"
+#include "cli/tables/tables.h"
 #include "core/spec/sweep_spec.h"
 
-#include <string.h>
-
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/shell_word.h"
-#include "cli/io/where_options.h"
-#include "cli/tables/kept_files.h"
-#include "cli/term/common_values.h"
-#include "cli/term/display.h"
-#include "cli/term/table.h"
 #include "coordinator/engine/engine.h"
 
 #define LINE_BYTES ((size_t)64 * 1024)

@@ -1,16 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kept_files.c – compares the number of files that a trial wrote with its artifacts. */
-#include "cli/tables/kept_files.h"
-
-#include <string.h>
+#include "cli/tables/tables.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/shell_word.h"
-#include "base/text.h"
-#include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "core/work_files.h"
 #include "package/show.h"
 

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* list.c – connects a paginated query, a table and the pager. Pages are requested
  * only as the user scrolls to them. */
-#include "cli/tables/list.h"
-
-#include <string.h>
+#include "cli/tables/tables.h"
 
 #include "base/json_reader.h"
 #include "base/yaml.h"
-#include "cli/io/pages.h"
-#include "cli/io/where_options.h"
-#include "cli/term/pager.h"
 
 enum err_code list_open(const struct opts *opts,
                         enum output_format *format_out,

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* canvas.c – places text in the cells of a canvas. */
-#include "cli/term/canvas.h"
+#include "cli/term/term.h"
 
 #include <stdarg.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/printable.h"
 
 /* Of one text; a longer one fills no terminal. */

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* canvas_plot.c – a compact line plot, labelled only at the ends of its axes. */
-#include "cli/term/canvas_plot.h"
+#include "cli/term/term.h"
 
 #include <math.h>
 #include <stdlib.h>
-
-#include "base/mem.h"
-#include "base/num.h"
-#include "cli/term/chart.h"
 
 /* Columns for the numbers at the axis. */
 #define LABEL_COLS 12
@@ -66,7 +62,7 @@ static int scale(double value, const struct range *range, int n)
 }
 
 static void draw_points(struct chart *chart,
-                        const struct plot *plot,
+                        const struct char_plot *plot,
                         const struct range *x,
                         const struct range *y)
 {
@@ -88,8 +84,9 @@ static void draw_points(struct chart *chart,
     }
 }
 
-static void
-show_dots(struct canvas *canvas, const struct plot *plot, const struct chart *chart)
+static void show_dots(struct canvas *canvas,
+                      const struct char_plot *plot,
+                      const struct chart *chart)
 {
     AUTO_STRBUF struct strbuf cell = STRBUF_INIT(GLYPH_BYTES_MAX);
     for (size_t row = 0; row < chart->height; row++) {
@@ -113,7 +110,7 @@ static void show_label(struct canvas *canvas, struct strip at, double value)
 }
 
 static void show_axes(struct canvas *canvas,
-                      const struct plot *plot,
+                      const struct char_plot *plot,
                       const struct range *x,
                       const struct range *y)
 {
@@ -135,7 +132,7 @@ static void show_axes(struct canvas *canvas,
     canvas_put_right(canvas, under, STYLE_FAINT, end);
 }
 
-void plot_draw(struct canvas *canvas, const struct plot *plot)
+void plot_draw(struct canvas *canvas, const struct char_plot *plot)
 {
     struct range x;
     struct range y;

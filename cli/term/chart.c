@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chart.c – rasterises points and lines, and prints them with axes and tick labels. */
-#include "cli/term/chart.h"
+#include "cli/term/term.h"
 
 #include <math.h>
-
-#include "base/mem.h"
-#include "cli/term/display.h"
 
 #define LABEL_BYTES_MAX 4096
 #define LABEL_CELLS_MAX 14

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chart_panel.c – the character renderer of figures. */
-#include "cli/term/chart_panel.h"
+#include "cli/term/term.h"
 
 #include <math.h>
 

@@ -5,8 +5,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 
 /* The standard deviation of the smoothing kernel, as a fraction of each axis. */
 #define BANDWIDTH 0.06

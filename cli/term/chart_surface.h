@@ -4,7 +4,7 @@
 #ifndef CLI_TERM_CHART_SURFACE_H
 #define CLI_TERM_CHART_SURFACE_H
 
-#include "cli/term/chart.h"
+#include "cli/term/term.h"
 #include "figure/figure.h"
 
 void chart_draw_surface(struct chart *chart, const struct figure_surface *surface);

@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* common_values.c – lists constant values until the line is full, and counts the
  * rest. */
-#include "cli/term/common_values.h"
-
-#include <string.h>
-
-#include "cli/term/display.h"
+#include "cli/term/term.h"
 
 #define LINE_BYTES ((size_t)1024 * 1024)
 

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* display.c – text width from the tables of Unicode 14. wcwidth would need a UTF-8
  * locale, which containers and static programs often lack. */
-#include "cli/term/display.h"
-
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/text.h"
+#include "cli/term/term.h"
 
 struct range {
     uint32_t first, last;

@@ -1,23 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pager.c – buffers the first screen of output, then starts and feeds the pager
  * process. */
-#include "cli/term/pager.h"
+#include "cli/term/term.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/err.h"
-#include "base/mem.h"
 #include "base/printable.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "cli/term/print.h"
 
 #define WORDS_MAX 32
 

@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* print.c – formats values and writes to the standard streams. */
-#include "cli/term/print.h"
+#include "cli/term/term.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "base/num.h"
 #include "base/printable.h"
-#include "base/str.h"
 #include "base/times.h"
 #include "core/spec/sweep_spec.h"
 

@@ -10,8 +10,7 @@
 
 #include "base/json_reader.h"
 #include "base/num.h"
-#include "cli/term/display.h"
-#include "cli/term/print.h"
+#include "cli/term/term.h"
 
 /* A terminal is redrawn at most so often. */
 #define REDRAW_MS 200

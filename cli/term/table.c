@@ -1,14 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table.c – finds and measures the columns of JSON rows, resolves --columns, and
  * prints the table. */
-#include "cli/term/table.h"
-
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/str.h"
-#include "cli/term/common_values.h"
-#include "cli/term/display.h"
+#include "cli/term/term.h"
 
 /* A line of a table, or the names of its columns. */
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)

@@ -3,11 +3,9 @@
  *
  * Free text is shortened first. Then columns are placed from left to right, skipping
  * those that do not fit. */
-#include "cli/term/table.h"
+#include "cli/term/term.h"
 
-#include "base/mem.h"
 #include "base/minmax.h"
-#include "cli/term/display.h"
 
 /* Shortened text keeps this width, or this fraction of the terminal if that is more. */
 #define LONG_WIDTH_MIN 8

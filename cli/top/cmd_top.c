@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_top.c – `winnow top`: the event loop that connects the terminal, the model and
  * a worker thread that polls for data. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <signal.h>
-#include <string.h>
 #include <unistd.h>
 
 #include <uv.h>
@@ -12,10 +11,7 @@
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
-#include "cli/top/fetch.h"
-#include "cli/top/screen.h"
-#include "cli/top/view.h"
+#include "cli/top/internal.h"
 
 /* The pause between polls is a multiple of the last poll's duration, within limits. */
 #define PAUSE_FACTOR ((uint64_t)200)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* failures.c – finds the last error line in the logs of recently failed trials. */
-#include "cli/top/failures.h"
+#include "cli/top/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "core/error_line.h"
 
 #define FAILURES_SHOWN 8

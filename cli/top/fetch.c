@@ -4,16 +4,11 @@
  * The number of the last event shows whether anything has changed. The full trial
  * history is read only after more trials have ended, and after a pause proportional
  * to the duration of the previous read. */
-#include "cli/top/fetch.h"
-
-#include <string.h>
+#include "cli/top/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "cli/io/internal_rows.h"
-#include "cli/top/failures.h"
-#include "cli/top/model.h"
+#include "cli/io/io.h"
 #include "client/connection/client.h"
 #include "core/spec/spec_facts.h"
 #include "pruners/registry.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* layout.c – sizes the parts of the view, and hides some on small terminals. */
-#include "cli/top/layout.h"
+#include "cli/top/internal.h"
 
 /* Below them a curve or a list of sweeps would leave no room for trials. */
 #define ROWS_FOR_PANEL   18

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* model.c – handles keys, selection and prompts, and applies updates. */
-#include "cli/top/model.h"
-
-#include <string.h>
+#include "cli/top/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/vec.h"
 
 /* Of a filter or an order that is being typed. */
 #define TYPED_BYTES_MAX ((size_t)4096)

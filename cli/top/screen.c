@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* screen.c – the ncurses back end: colours, locale and key codes. */
-#include "cli/top/screen.h"
+#include "cli/top/internal.h"
 
 #define NCURSES_WIDECHAR 1
 #include <locale.h>
 #include <ncurses.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <term.h>
 #include <unistd.h>
 #include <wctype.h>
 
-#include "base/mem.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 

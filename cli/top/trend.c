@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trend.c – computes the trend from the response to the `columns` query. */
-#include "cli/top/trend.h"
+#include "cli/top/internal.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/sort.h"
-#include "base/vec.h"
 
 #define MINUTE_MS 60000.0
 

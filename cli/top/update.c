@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* update.c – releases requests and updates. */
-#include "cli/top/update.h"
-
-#include "base/mem.h"
+#include "cli/top/internal.h"
 
 void top_request_fini(struct top_request *request)
 {

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* view.c – renders the header, the footer, sweeps, agents, failures and help. */
-#include "cli/top/view.h"
-
-#include <string.h>
+#include "cli/top/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "cli/io/output.h"
 #include "store/store.h"
 
@@ -326,12 +323,12 @@ draw_sweep_view(const struct top_model *model, int64_t now_ms, struct canvas *ou
         draw_headline(model, now_ms, row++, out);
     }
     if (layout.panel > 0) {
-        struct plot plot = { .row = row,
-                             .rows = layout.panel,
-                             .cols = out->cols - layout.sidebar - 1,
-                             .points = &model->trend.best,
-                             .steps = true,
-                             .unit = "trials" };
+        struct char_plot plot = { .row = row,
+                                  .rows = layout.panel,
+                                  .cols = out->cols - layout.sidebar - 1,
+                                  .points = &model->trend.best,
+                                  .steps = true,
+                                  .unit = "trials" };
         plot_draw(out, &plot);
         struct strip sidebar = { row, out->cols - layout.sidebar + 1,
                                  layout.sidebar - 2 };

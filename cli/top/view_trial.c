@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* view_trial.c – renders one trial: its parameters, learning curve and log. */
-#include "cli/top/view.h"
+#include "cli/top/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/printable.h"
 #include "cli/io/output.h"
 
@@ -112,12 +111,12 @@ void top_view_trial(const struct top_model *model, int64_t now_ms, struct canvas
     draw_headline(model, now_ms, at, out);
     at.row++;
     at.row += draw_params(open->trial, at, end / 6 + 1, out);
-    struct plot plot = { .row = at.row,
-                         .col = 0,
-                         .rows = end >= 12 ? end / 3 : 0,
-                         .cols = out->cols - 1,
-                         .points = &open->points,
-                         .unit = "step" };
+    struct char_plot plot = { .row = at.row,
+                              .col = 0,
+                              .rows = end >= 12 ? end / 3 : 0,
+                              .cols = out->cols - 1,
+                              .points = &open->points,
+                              .unit = "step" };
     plot_draw(out, &plot);
     at.row += plot.rows;
     canvas_paint(out, (struct strip){ at.row, 0, out->cols }, STYLE_TITLE);

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* view_trials.c – renders the table of trials, with the most useful columns first. */
-#include "cli/top/view.h"
-
-#include <string.h>
+#include "cli/top/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "cli/term/table.h"
 
 #define CELL_BYTES_MAX ((size_t)4096)
 

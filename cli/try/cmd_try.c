@@ -1,29 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_try.c – `winnow plan --try`: runs one trial of a sweep in a temporary home, and
  * prints whether its parameters arrived and which metrics were found. */
-#include "cli/io/cmd.h"
+#include "cli/io/io.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "cli/io/where_options.h"
 #include "cli/local_run.h"
 #include "cli/sweep_option.h"
 #include "cli/try/try_text.h"
-#include "client/plan/saved_files.h"
-#include "client/plan/try_point.h"
-#include "client/plan/try_report.h"
-#include "client/plan/try_scaled.h"
-#include "client/project/inputs.h"
+#include "client/plan/plan.h"
+#include "client/project/project.h"
 #include "client/project/project_send.h"
-#include "client/project/spec_warnings.h"
-#include "package/data_hash.h"
+#include "package/package.h"
 
 struct try_sweep {
     struct where where;      /* the user's home, for earlier versions of inputs */

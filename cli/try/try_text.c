@@ -4,16 +4,14 @@
 #include "cli/try/try_text.h"
 
 #include <math.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/printable.h"
 #include "base/shell_word.h"
-#include "base/str.h"
 #include "base/times.h"
 #include "cli/io/output.h"
-#include "client/plan/metric_source.h"
+#include "client/plan/plan.h"
 
 #define TEXT_BYTES_MAX ((size_t)256 * 1024)
 /* Longer source lines are shortened to fit the table. */

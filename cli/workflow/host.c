@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* host.c – the thread of a LOCAL_RUN_HOST. */
-#include "cli/workflow/host.h"
+#include "cli/workflow/workflow.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/clock.h"
 
 #define START_POLL_MS 2

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* options.c – collects the repeatable options that apply to a workflow file. */
-#include "cli/workflow/options.h"
+#include "cli/workflow/workflow.h"
 
-#include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
 
 static size_t collect_values(const struct opts *opts, enum opt_id id, const char **out)

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plan.c – prints the resolver's decision for each step of a workflow. */
-#include "cli/workflow/plan.h"
+#include "cli/workflow/workflow.h"
 
 #include "base/json_reader.h"
-#include "cli/io/where_options.h"
-#include "cli/workflow/options.h"
 
 /* Sets `action` and `reason`, and for a step that can be resolved its key and sweep. */
 static enum err_code

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* view.c – renders the records of a call's steps. */
-#include "cli/workflow/view.h"
+#include "cli/workflow/workflow.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "cli/io/output.h"
-#include "cli/tables/final_report.h"
+#include "cli/tables/tables.h"
 
 /* 200 steps, each with its outputs and the end of a log. */
 #define RESULT_BYTES_MAX ((size_t)64 * 1024 * 1024)

@@ -6,8 +6,7 @@
  * Answers are made when the engine has decided, not when it is on disk: the caller
  * gathers them, commits once for many and only then gives them away. */
 #include "client/ask_tell/ask_tell.h"
-#include "client/ask_tell/ask_tell_internal.h"
-#include "client/ask_tell/reported_values.h"
+#include "client/ask_tell/internal.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reported_values.c – parses and validates the values in `tell` and `report` requests.
  */
-#include "client/ask_tell/reported_values.h"
+#include "client/ask_tell/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
 #include "metrics/metric_line.h"
 
 static bool read_number(const json_t *value, double *out)

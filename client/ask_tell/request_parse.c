@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* request_parse.c – parses one request line of `winnow ask-tell`. */
-#include "client/ask_tell/ask_tell_internal.h"
+#include "client/ask_tell/internal.h"
 
 #include <ctype.h>
 #include <math.h>
 
-#include "base/num.h"
-#include "metrics/state/chars.h"
+#include "metrics/state/state.h"
 
 /* Length of a number at `at` that JSON has no sign for: NaN, -nan, Infinity, inf;
  * 0: there is none. */

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial_requests.c – turns the requests about an open trial (report, tell, suggest and
  * release) into the reports that an agent would send. */
-#include "client/ask_tell/ask_tell_internal.h"
+#include "client/ask_tell/internal.h"
 
 #include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "client/ask_tell/reported_values.h"
 #include "core/entry.h"
 #include "metrics/metric_line.h"
 #include "samplers/registry.h"

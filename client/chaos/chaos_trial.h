@@ -3,8 +3,7 @@
 #ifndef CLIENT_CHAOS_CHAOS_TRIAL_H
 #define CLIENT_CHAOS_CHAOS_TRIAL_H
 
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/warn.h"
 
 /* The directory of a chaos run's record. An agent that has this variable starts trials

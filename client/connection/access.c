@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* access.c – reads and writes access files. An access file is a key file whose first
  * line is a comment with the coordinator's address. */
-#include "client/connection/access.h"
+#include "client/connection/connection.h"
 
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/secret_file.h"

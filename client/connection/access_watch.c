@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* access_watch.c – polls an access file on a timer. Each read runs on the thread pool,
  * because a shared file system may hang. */
-#include "client/connection/access_watch.h"
+#include "client/connection/connection.h"
 
-#include <string.h>
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "client/connection/access.h"
 #include "proto/keys.h"
 
 #define TICK_MS 250

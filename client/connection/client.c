@@ -17,7 +17,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/user.h"
-#include "coordinator/peers/control.h"
+#include "coordinator/peers/peers.h"
 #include "proto/codec.h"
 #include "proto/keys.h"
 #include "proto/transport.h"

@@ -18,7 +18,7 @@ struct keys_agent;
 
 struct client_config {
     const char *endpoint; /* "tcp://HOST:PORT" or "ipc://PATH"; NULL: `home` is used */
-    const char *home; /* whose coordinator is meant, see coordinator/peers/control.h */
+    const char *home; /* whose coordinator is meant, see coordinator/peers/control.c */
     const char *key_file;          /* NAME.key made by keygen, for CURVE; NULL: none */
     const struct keys_agent *keys; /* in place of key_file; borrowed for the call */
     int64_t timeout_ms;            /* of connecting, and of each request; 0: 10 s */

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* default_home.c – finds the default home, once per process. The location of a home
  * from an earlier release is derived from the path of the working directory. */
-#include "client/connection/default_home.h"
+#include "client/connection/connection.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "client/connection/access.h"
 
 #define POINTER_BYTES_MAX ((size_t)1024)
 

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* run_origins.c – looks up the sweeps of runs, many runs per request. */
-#include "client/connection/run_origins.h"
-
-#include <string.h>
+#include "client/connection/connection.h"
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/strbuf.h"
 
 /* Runs per request. */
 #define RUNS_AT_ONCE 1000u

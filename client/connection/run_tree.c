@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* run_tree.c – walks the tree of runs depth first, with the `runs` query. */
-#include "client/connection/run_tree.h"
+#include "client/connection/connection.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 /* Runs asked for at once, and rows given at once. */
 #define PAGE_ROWS 200

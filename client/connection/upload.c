@@ -6,7 +6,7 @@
  * The coordinator says how much it has, which is all there is to going on after a
  * break. Pieces grow while they are answered quickly, so that a slow line does not time
  * out. */
-#include "client/connection/upload.h"
+#include "client/connection/connection.h"
 
 #include <fcntl.h>
 #include <time.h>
@@ -18,7 +18,7 @@
 #include "base/sys/fsx.h"
 #include "client/connection/client.h"
 #include "coordinator/files/packages.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/rights.h"
 
 #define PIECE_MIN ((size_t)64 * 1024)

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* conversion.c – warnings, refusals, parameters, command words and objectives of a
  * conversion, whatever its source format. */
-#include "client/convert/conversion.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
 #include <stdarg.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "base/yaml_python.h"
-#include "client/init/distribution.h"
-#include "client/init/find.h"
 #include "core/metric_name.h"
 
 void conversion_fini(struct conversion *c)

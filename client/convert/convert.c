@@ -2,14 +2,8 @@
 /* convert.c – recognises the files of W&B, Hydra and NNI, and runs their converter. */
 #include "client/convert/convert.h"
 
-#include <string.h>
-
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "client/convert/conversion.h"
-#include "client/convert/hydra_config.h"
-#include "client/init/distribution.h"
+#include "client/convert/internal.h"
 
 enum config_format {
     CONFIG_NONE,

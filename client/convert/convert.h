@@ -3,8 +3,7 @@
 #ifndef CLIENT_CONVERT_CONVERT_H
 #define CLIENT_CONVERT_CONVERT_H
 
-#include "base/err.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "base/warn.h"
 
 #define CONVERT_OBJECTIVES_MAX 8

@@ -2,13 +2,9 @@
 /* convert_hydra.c – converts a Hydra multirun, given by a sweeper config, a command
  * line or both, to a sweep file in which each trial is a single run of the application.
  */
-#include "client/convert/hydra.h"
+#include "client/convert/internal.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/text.h"
-#include "client/init/distribution.h"
+#include "base/base.h"
 
 #define SWEEPER "hydra.sweeper."
 /* Hydra's default is named after the second in which a run starts. */

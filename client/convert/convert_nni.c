@@ -2,17 +2,12 @@
 /* convert_nni.c – converts an NNI search space, with or without its experiment
  * configuration (version 1 or 2), to a sweep file. See
  * https://nni.readthedocs.io/en/stable/hpo/search_space.html. */
-#include "client/convert/conversion.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/limits.h"
-#include "base/text.h"
-#include "client/convert/literal.h"
-#include "client/convert/range.h"
-#include "client/init/distribution.h"
+#include "base/base.h"
 
 struct nni {
     struct conversion *c;

@@ -2,18 +2,11 @@
 /* convert_wandb.c – converts a W&B sweep configuration to a sweep file: its method,
  * metric, early termination and budget. See
  * https://docs.wandb.ai/models/sweeps/sweep-config-keys. */
-#include "client/convert/conversion.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/text.h"
-#include "client/convert/range.h"
-#include "client/convert/wandb.h"
-#include "client/init/distribution.h"
-#include "client/init/program.h"
-#include "client/init/source.h"
+#include "base/base.h"
 
 /* W&B's limit for brackets that start at min_iter. */
 #define BRACKETS_MAX 100

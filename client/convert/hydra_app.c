@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* hydra_app.c – reads the command and the source of a Hydra application, and finds the
  * application that a config belongs to. */
-#include "client/convert/hydra_app.h"
+#include "client/convert/internal.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/assert.h"
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "client/convert/hydra_override.h"
-#include "client/init/find.h"
-#include "client/init/program.h"
-#include "client/init/source.h"
 
 enum {
     SEARCH_DEPTH_MAX = 3,      /* src/package/train.py */

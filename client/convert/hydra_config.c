@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* hydra_config.c – follows defaults lists and packages, and flattens the configs into
  * one map from dotted paths to values. */
-#include "client/convert/hydra_config.h"
+#include "client/convert/internal.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/owned.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "base/yaml_python.h"
-#include "client/init/distribution.h"
-#include "client/init/find.h"
 
 enum {
     CONFIGS_MAX = 200,   /* files that are read; this also ends a cycle */

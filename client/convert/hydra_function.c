@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* hydra_function.c – the functions of Hydra's override grammar: sweeps, tags, sorting
  * and casts. */
-#include "client/convert/hydra_override.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "client/convert/literal.h"
-#include "client/convert/range.h"
+#include "base/base.h"
 
 struct call {
     struct conversion *c;

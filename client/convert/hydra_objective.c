@@ -3,16 +3,12 @@
  * return value of the main function, which a single run does not print. A printed
  * metric is better if it is known to be that value, because its curve allows early
  * stopping. Otherwise one of Hydra's callbacks is made to log the return value. */
-#include "client/convert/hydra.h"
+#include "client/convert/internal.h"
 
-#include <string.h>
 #include <strings.h>
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/source.h"
+#include "base/base.h"
 #include "core/metric_name.h"
 
 #define RETURN_CALLBACK                                                                \

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* hydra_override.c – a recursive descent parser and a printer for Hydra's override
  * grammar. Functions are evaluated as soon as they are parsed. */
-#include "client/convert/hydra_override.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 
 /* Characters besides letters, digits and `_` that a string may have without quotes. */
 #define UNQUOTED "/-+.$%*@?|:"

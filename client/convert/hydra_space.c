@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* hydra_space.c – converts Hydra's sweeps to parameters whose values, as they appear on
  * a trial's command line, have the same type under Hydra's override grammar. */
-#include "client/convert/hydra.h"
+#include "client/convert/internal.h"
 
 #include <fnmatch.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/sys/dir.h"
-#include "base/text.h"
-#include "client/convert/literal.h"
-#include "client/convert/range.h"
-#include "client/init/distribution.h"
 
 /* ---- choices ---- */
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* literal.c – prints YAML nodes as YAML, JSON or Python literals. */
-#include "client/convert/literal.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json.h"
-#include "base/limits.h"
 #include "core/spec/spec_sections.h"
 #include "core/value.h"
 #include "core/value_python.h"

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* range.c – converts distributions to ranges and choices. Steps are computed on
  * integers (0.25 is 25 hundredths), so rounding cannot move a value past a bound. */
-#include "client/convert/range.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/map.h"
-#include "base/num.h"
-#include "client/init/distribution.h"
+#include "base/base.h"
 
 enum {
     LISTED_MAX = 64,  /* values that are written as a list */

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* wandb_command.c – converts the `command` of a W&B sweep, with its macros, to a
  * command that gives a program the same arguments as W&B's agent. */
-#include "client/convert/wandb.h"
+#include "client/convert/internal.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/text.h"
-#include "client/init/distribution.h"
-#include "client/init/find.h"
+#include "base/base.h"
 
 /* The macros that pass one argument, or two, for each entry of `wandb.config`. */
 static const struct argument_form {

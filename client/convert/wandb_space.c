@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* wandb_space.c – converts the `parameters` of a W&B sweep to a search space and to the
  * template of `wandb.config`. The distributions follow W&B's `sweeps` package. */
-#include "client/convert/wandb.h"
+#include "client/convert/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "client/convert/range.h"
-#include "client/init/distribution.h"
+#include "base/base.h"
 
 /* ---- distributions ---- */
 

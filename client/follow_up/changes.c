@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* changes.c – decides which parameters a follow-up sweep fixes, narrows or widens,
  * and words the reasons. The ranges come from analysis/findings/. */
-#include "client/follow_up/changes.h"
+#include "client/follow_up/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/importance.h"
+#include "analysis/analysis.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "core/spec/expr.h"
 #include "core/spec/point.h"
 

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* comments.c – finds the key that each comment of a sweep file belongs to, and
  * restores the comments after sections have been rewritten. */
-#include "client/follow_up/comments.h"
-
-#include <string.h>
+#include "client/follow_up/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/vec.h"
 #include "base/yaml.h"
 
 /* A top-level key or a parameter. */

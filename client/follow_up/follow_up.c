@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* follow_up.c – drafts the sweep file that continues from the results of an earlier
- * sweep. Each change (changes.h) is kept only if the file still parses. */
+ * sweep. Each change (changes.c) is kept only if the file still parses. */
 #include "client/follow_up/follow_up.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/findings/ranges.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/printable.h"
 #include "base/sys/fsx.h"
-#include "client/follow_up/changes.h"
-#include "client/follow_up/comments.h"
-#include "client/points/optuna_study.h"
+#include "client/follow_up/internal.h"
+#include "client/points/points.h"
 #include "client/project/spec_file.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_set.h"

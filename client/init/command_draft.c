@@ -1,23 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* command_draft.c – drafts the command and the search space: replaces the values of
  * hyperparameters in the user's command with placeholders, and adds the options that
- * it omits. search_range.h chooses the ranges.
+ * it omits. search_range.c chooses the ranges.
  *
  * Most parsers let the last occurrence win, and some read a config file where it
  * stands. So added options follow the user's, and precede the positional arguments
  * after those. */
-#include "client/init/command_draft.h"
+#include "client/init/internal.h"
 
 #include <math.h>
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/default_guess.h"
-#include "client/init/find.h"
-#include "client/init/meaning.h"
-#include "client/init/search_range.h"
 
 enum {
     PARTS_MAX = 8,         /* of an option that takes several values */

@@ -2,19 +2,9 @@
 /* config_draft.c – finds the YAML or JSON file that configures a program, and turns its
  * keys into settings. A key and an option of the same name become one parameter that
  * sets both, as it is not known which of them the program prefers. */
-#include "client/init/inference.h"
+#include "client/init/internal.h"
 
-#include <string.h>
-
-#include "base/limits.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/meaning.h"
-#include "client/init/python.h"
-#include "client/init/search_range.h"
-#include "client/init/settings_tree.h"
-#include "client/init/source_path.h"
 
 enum {
     CANDIDATES_MAX = 16,

@@ -2,14 +2,10 @@
 /* default_guess.c – finds a program's default among the values of a drafted
  * parameter, allowing for the ways in which programs print numbers, booleans and
  * lists. */
-#include "client/init/default_guess.h"
+#include "client/init/internal.h"
 
-#include <string.h>
 #include <strings.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_space.h"
 

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* distribution.c – prints numbers for sweep files, and reads optional YAML nodes. */
-#include "client/init/distribution.h"
+#include "client/init/init.h"
 
 #include <stdio.h>
-
-#include "base/num.h"
 
 void number_print(double value, struct strbuf *out)
 {

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* draft.c – lays out a drafted sweep file: quotes values, wraps the command and
  * aligns comments. */
-#include "client/init/draft.h"
+#include "client/init/init.h"
 
 #include <ctype.h>
 #include <stdarg.h>
-#include <stdint.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/assert.h"
 #include "base/json.h"
-#include "base/limits.h"
-#include "base/text.h"
 #include "core/spec/spec_sections.h"
 
 enum {

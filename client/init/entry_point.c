@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* entry_point.c – reads parameters from an MLproject file or an xgboost
  * configuration. Neither file is validated here. */
-#include "client/init/entry_point.h"
+#include "client/init/internal.h"
 
 #include <stdio.h>
-#include <string.h>
 
-#include "base/text.h"
-#include "base/yaml.h"
-#include "client/init/distribution.h"
-#include "client/init/find.h"
 #include "core/metric_name.h"
 
 /* ---- MLproject ---- */

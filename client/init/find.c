@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* find.c – one-off regular expression searches and bracket matching in short
  * strings. */
-#include "client/init/find.h"
-
-#include <string.h>
+#include "client/init/init.h"
 
 #include "base/ascii.h"
-#include "base/assert.h"
-#include "base/text.h"
 
 struct pattern *find_compile(const char *pattern)
 {

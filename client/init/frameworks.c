@@ -2,16 +2,9 @@
 /* frameworks.c – what jsonargparse, Lightning, Hydra and Hugging Face's Trainer need in
  * a sweep: a directory for each attempt, evaluation, and a logger that winnow can read.
  */
-#include "client/init/inference.h"
+#include "client/init/internal.h"
 
 #include <stdio.h>
-#include <string.h>
-
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/meaning.h"
-#include "client/init/settings_tree.h"
 
 static struct setting *find_setting(struct inference *init, const char *flag)
 {

@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* given.c – splits the user's command into arguments, as the program would. */
-#include "client/init/given.h"
-
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/find.h"
+#include "client/init/internal.h"
 
 struct reader {
     const struct usage *usage;

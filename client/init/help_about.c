@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* help_about.c – reads an option's default, type, choices and bounds from its
  * description in --help, as the common argument parsers phrase them. */
-#include "client/init/help_text.h"
-
-#include <string.h>
-
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/find.h"
+#include "client/init/init.h"
 
 #define NUM "[-+]?(?:[0-9]+\\.?[0-9]*|\\.[0-9]+)(?:[eE][-+]?[0-9]+)?"
 

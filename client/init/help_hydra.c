@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* help_hydra.c – reads the configuration that a Hydra program prints; its keys are
  * the parameters. */
-#include "client/init/help_text.h"
+#include "client/init/init.h"
 
-#include "client/init/settings_tree.h"
+#include "client/init/internal.h"
 
 static struct str up_to(struct str text, const char *mark)
 {

@@ -7,13 +7,9 @@
  *     -l LR, --lr LR   initial learning rate (default: 0.1)
  *     ^^^^^^^^^^^^^^   its head: flags and metavar
  *                      ^^^^ its description */
-#include "client/init/help_text.h"
+#include "client/init/init.h"
 
 #include <ctype.h>
-#include <string.h>
-
-#include "base/text.h"
-#include "client/init/find.h"
 
 /* ---- cleaning ---- */
 

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* help_usage.c – finds the required arguments in a usage line; optional ones are in
  * brackets. */
-#include "client/init/help_text.h"
-
-#include <string.h>
-
-#include "base/text.h"
-#include "client/init/find.h"
+#include "client/init/init.h"
 
 static bool ends_usage(struct str line)
 {

@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* infer.c – drafts a sweep file for an unmodified program, from its --help output, its
  * source, or its MLproject file. */
-#include "client/init/infer.h"
+#include "client/init/init.h"
 
-#include <string.h>
 #include <strings.h>
 
-#include "base/limits.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "client/init/command_draft.h"
-#include "client/init/entry_point.h"
-#include "client/init/find.h"
-#include "client/init/meaning.h"
-#include "client/init/sweep_check.h"
+#include "client/init/internal.h"
 
 static void init_fini(struct inference *init)
 {

@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* inspect.c – finds a program's settings in its help, or in its source if it must not
  * be started or fails. */
-#include "client/init/inference.h"
+#include "client/init/internal.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/source_start.h"
 #include "core/error_line.h"
 
 enum {

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* meaning.c – the tables of names. Only a name in `meanings` is searched; `exclusions`
  * supplies the reasons for others. */
-#include "client/init/meaning.h"
-
-#include <string.h>
+#include "client/init/internal.h"
 
 #include "base/ascii.h"
 #include "base/glob.h"
-#include "base/text.h"
-#include "client/init/find.h"
 #include "core/vocabulary.h"
 
 enum {

@@ -1,15 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* objective_draft.c – writes the objective, and the metric source for a metric that the
  * program does not print. */
-#include "client/init/inference.h"
-
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
-#include "client/init/source_path.h"
+#include "client/init/internal.h"
 
 void objective_add_source(struct inference *init,
                           const char *kind,

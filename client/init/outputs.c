@@ -3,22 +3,14 @@
  * output gets a value for each attempt. A program that reads back a file at a fixed
  * path would evaluate another trial's model, so it gets a working copy or runs alone.
  */
-#include "client/init/inference.h"
+#include "client/init/internal.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
-#include "base/limits.h"
-#include "base/num.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/meaning.h"
-#include "client/init/python.h"
-#include "client/init/source_path.h"
-#include "package/entry_kind.h"
 #include "package/ignore.h"
+#include "package/package.h"
 
 /* A larger project takes too long to copy for each trial. */
 #define COPY_BYTES_MAX  ((int64_t)256 * 1024 * 1024)

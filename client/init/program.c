@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* program.c – runs a program with --help, and reads its source and the Python
  * modules that it imports. */
-#include "client/init/program.h"
+#include "client/init/init.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
 #include "base/map.h"
-#include "base/mem.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "base/vec.h"
-#include "client/init/find.h"
-#include "client/init/help_text.h"
-#include "client/init/python.h"
-#include "client/init/source.h"
+#include "client/init/internal.h"
 
 /* A program that trains instead of printing its help must not fill the disk. */
 #define HELP_FILE_BYTES_MAX ((uint64_t)64 * 1024 * 1024)

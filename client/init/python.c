@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* python.c – scans Python source by its strings, brackets and indentation. It never
  * rejects a text: what it cannot follow is reported as not found. */
-#include "client/init/python.h"
-
-#include <string.h>
+#include "client/init/internal.h"
 
 #include "base/ascii.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/find.h"
 
 /* How far before a statement its enclosing blocks are looked for. */
 #define BLOCK_BYTES_MAX ((size_t)32 * 1024)

@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* search_range.c – chooses a search range for a setting. It is searched only if its
- * name has a known meaning (meaning.h) and its type and default fit that meaning. */
-#include "client/init/search_range.h"
+ * name has a known meaning (meaning.c) and its type and default fit that meaning. */
+#include "client/init/internal.h"
 
 #include <ctype.h>
 #include <math.h>
-#include <string.h>
 
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/distribution.h"
-#include "client/init/find.h"
-#include "client/init/meaning.h"
 #include "core/spec/spec_sections.h"
 
 enum {

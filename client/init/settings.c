@@ -1,14 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* settings.c – the list of a program's settings, and the parsing of their defaults. */
-#include "client/init/settings.h"
+#include "client/init/init.h"
 
 #include <math.h>
-#include <stdint.h>
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/text.h"
-#include "client/init/find.h"
 
 void settings_init(struct settings *settings)
 {

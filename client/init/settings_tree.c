@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* settings_tree.c – flattens a YAML or JSON document into settings with dotted names.
  */
-#include "client/init/settings_tree.h"
-
-#include <string.h>
+#include "client/init/internal.h"
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/num.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "client/init/meaning.h"
-#include "core/config/config_file.h"
+#include "core/config/config.h"
 
 enum {
     DEPTH_MAX = 32,

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* source.c – finds option declarations of argparse, click and R's optparse in source
  * code. */
-#include "client/init/source.h"
+#include "client/init/init.h"
 
-#include <string.h>
-
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
+#include "client/init/internal.h"
 
 enum {
     HEAD_BYTES = 200, /* within which a declaration names its flags */

@@ -2,13 +2,10 @@
 /* source_fields.c – finds options that are not declared by a call with a flag: the
  * fields of a dataclass (tyro, HfArgumentParser), a function's parameters (Fire), and
  * absl's DEFINE_ calls. */
-#include "client/init/source.h"
+#include "client/init/init.h"
 
 #include "base/ascii.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
+#include "client/init/internal.h"
 
 struct reader {
     struct str source;

@@ -2,15 +2,13 @@
 /* source_objective.c – infers the objective from the metric names in the print and
  * logging calls of Python, R and C++ source. `winnow plan FILE --try` shows what the
  * program really prints. */
-#include "client/init/source.h"
+#include "client/init/init.h"
 
 #include <stdio.h>
 
 #include "base/ascii.h"
 #include "base/map.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
+#include "client/init/internal.h"
 #include "core/metric_name.h"
 
 enum {

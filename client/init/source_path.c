@@ -1,16 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* source_path.c – evaluates literals, f-strings, `+`, `/`, os.path.join(), variables
  * and settings. */
-#include "client/init/source_path.h"
-
-#include <string.h>
+#include "client/init/internal.h"
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/strbuf.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
 
 enum {
     STEPS_MAX = 64 /* variables may refer to each other */

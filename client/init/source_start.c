@@ -2,14 +2,10 @@
 /* source_start.c – follows a Python script in the order of execution, through the
  * functions that it calls, until it meets an argument parser or a sign of work. Calls
  * are resolved by name, and all branches count as taken. */
-#include "client/init/source_start.h"
+#include "client/init/internal.h"
 
 #include "base/ascii.h"
 #include "base/map.h"
-#include "base/text.h"
-#include "base/vec.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
 
 enum {
     CALL_DEPTH_MAX = 16

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* source_use.c – finds where a program's source uses each setting, and excludes the
  * settings that cannot have an effect. */
-#include "client/init/source.h"
-
-#include <string.h>
+#include "client/init/init.h"
 
 #include "base/map.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
+#include "client/init/internal.h"
 
 #define USES_BYTES_MAX ((size_t)4096)
 

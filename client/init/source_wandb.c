@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* source_wandb.c – finds the keys that a program reads from wandb.config, and their
  * defaults. */
-#include "client/init/source.h"
+#include "client/init/init.h"
 
-#include "base/text.h"
-#include "client/init/find.h"
-#include "client/init/python.h"
+#include "client/init/internal.h"
 
 #define CONFIG "\\b(?:wandb|\\w*run|wandb\\.init\\(.*\\))\\.config"
 

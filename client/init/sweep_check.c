@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep_check.c – validates a drafted sweep file. */
-#include "client/init/sweep_check.h"
+#include "client/init/init.h"
 
 #include "core/spec/sweep_spec.h"
 #include "pruners/registry.h"

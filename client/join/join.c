@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* join.c – tries the token's addresses in turn and sends the `join` request
- * (coordinator/peers/join_requests.h). */
+ * (coordinator/peers/join_requests.c). */
 #include "client/join/join.h"
 
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/batch/task.h"
+#include "agent/batch/batch.h"
 #include "agent/identity.h"
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "client/connection/access.h"
 #include "client/connection/client.h"
+#include "client/connection/connection.h"
 #include "proto/join_token.h"
 
 /* Timeout per address; a thousand agents may join concurrently. A refused connection

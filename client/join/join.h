@@ -2,14 +2,11 @@
 /* join.h – joins a coordinator with a token. The agent gets its own key and saves it in
  * its work-dir:
  *
- *   WORK_DIR/winnow.key   address and key, 0600, as in client/connection/access.h */
+ *   WORK_DIR/winnow.key   address and key, 0600, as in client/connection/access.c */
 #ifndef CLIENT_JOIN_JOIN_H
 #define CLIENT_JOIN_JOIN_H
 
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/warn.h"
 #include "proto/keys.h"
 

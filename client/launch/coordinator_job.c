@@ -1,25 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* coordinator_job.c – writes the shell script of a coordinator's job, and calls the
  * pool program to submit, query, requeue or cancel it. */
-#include "client/launch/coordinator_job.h"
+#include "client/launch/launch.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sysexits.h>
 
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/shell_word.h"
-#include "base/str.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
-#include "base/vec.h"
-#include "client/launch/pool_setup.h"
-#include "client/launch/standby.h"
 #include "core/spec/command_internal.h"
 #include "core/spec/pool_spec.h"
-#include "store/journal/shared_store.h"
 
 #define CALL_MS          120000
 #define OUTPUT_BYTES_MAX ((size_t)64 * 1024)

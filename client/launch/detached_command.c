@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* detached_command.c – reads and writes the files in HOME/command. */
-#include "client/launch/detached_command.h"
-
-#include <string.h>
+#include "client/launch/launch.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "store/journal/shared_store.h"
 
 #define DIRECTORY        "command"
 #define STATUS_BYTES_MAX 16

@@ -2,14 +2,10 @@
 /* launch.c – reads and writes the launch files of a home. */
 #include "client/launch/launch.h"
 
-#include <string.h>
-
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "store/home_place.h"
-#include "store/journal/directory.h"
 #include "store/shared_home.h"
 
 #define FILE_NAME "launch.json"

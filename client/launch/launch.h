@@ -1,25 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* launch.h – how sweeps with a pool or with --detach were started, so that a
+/* launch.h – starts a coordinator with pools, here or as a batch job. */
+#ifndef CLIENT_LAUNCH_LAUNCH_H
+#define CLIENT_LAUNCH_LAUNCH_H
+
+#include <sys/types.h>
+
+#include "base/base.h"
+#include "base/json.h"
+#include "base/warn.h"
+#include "client/connection/connection.h"
+#include "store/journal/journal.h"
+
+/* ---- launch.c: how sweeps with a pool or with --detach were started, so that a
  * coordinator job or `winnow resume` continues them in the same way.
  *
  *   HOME/launch.json          the home's last coordinator, with the state of its jobs
  *   HOME/launches/SWEEP_ID    the last one that was started for that sweep */
-#ifndef CLIENT_LAUNCH_LAUNCH_H
-#define CLIENT_LAUNCH_LAUNCH_H
-
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
-#include "base/json.h"
 
 /* Strings are borrowed, from `json` if the launch was read. */
 struct launch {
     const char *sweep_id;
     const char *sweep_name;
     /* A command of winnow and its arguments, without --home; NULL: jobs run the sweep.
-     * The two fields above then identify the command (detached_command.h). */
+     * The two fields above then identify the command (detached_command.c). */
     const json_t *command;
     const char *directory;  /* absolute; jobs are submitted there */
     const char *first_pool; /* of all; NULL: trials run where the coordinator does */
@@ -62,5 +65,188 @@ char *launch_resume_command(const struct launch *launch,
 
 void launch_fini(struct launch *launch);
 #define AUTO_LAUNCH CLEANUP(launch_fini)
+
+/* ---- coordinator_job.c: the batch jobs in which a detached coordinator runs, one
+ * after the other. They are submitted by the pool's program, like jobs of agents; their
+ * `before` lines run `winnow coordinator-job` and never reach the agent. All calls
+ * block. */
+
+struct pool_spec;
+
+/* In the home: the output of detached coordinators. */
+#define COORDINATOR_LOG_FILE "coordinator.log"
+
+/* Whether the kind of pool is a batch system whose nodes share the project's directory.
+ */
+bool coordinator_job_is_usual(const struct pool_spec *pool);
+
+/* Gives launch.job_pool (owned): the pool's queue, account and time limit, without the
+ * arguments that request resources for trials. `args`, a command line, replaces the
+ * pool's arguments; NULL: none. */
+enum err_code coordinator_job_describe(const struct pool_spec *pool,
+                                       const char *args,
+                                       char **out,
+                                       struct err *err) MUST_USE;
+
+/* Shell lines that give a job of the pool a standby (standby.c); owned. */
+char *coordinator_job_standby_lines(const char *home) MUST_USE;
+
+/* Submits job number launch->job_number + 1 and records it; `home` is absolute.
+ * ERR_AGAIN: the user has reached a submit limit. After an error the launch is as
+ * before. */
+enum err_code coordinator_job_submit(const char *home,
+                                     struct launch *launch,
+                                     struct err *err) MUST_USE;
+/* Has the batch system run the job that this process is in once more. */
+enum err_code coordinator_job_requeue(const struct launch *launch,
+                                      struct err *err) MUST_USE;
+/* Cancels the newest job. */
+enum err_code coordinator_job_cancel(const struct launch *launch,
+                                     struct err *err) MUST_USE;
+
+/* The same if it is still queued. */
+void coordinator_job_withdraw(const struct launch *launch);
+
+struct coordinator_job_status {
+    bool exists; /* it is queued or running */
+    bool queued;
+    char id[64];
+    char reason[160]; /* in the batch system's words; may be empty */
+};
+
+/* Of the newest job. */
+enum err_code coordinator_job_status(const struct launch *launch,
+                                     struct coordinator_job_status *out,
+                                     struct err *err) MUST_USE;
+/* "the coordinator's job 17 is queued (Priority)"; owned. */
+char *coordinator_job_status_text(const struct coordinator_job_status *status) MUST_USE;
+
+/* ---- detached_command.c: the state of a launch that has a command: a workflow or an
+ * Optuna script, which each coordinator job or standby runs again until it exits by
+ * itself.
+ *
+ *   HOME/command/lease      held while it runs; it holds the home only part of the time
+ *   HOME/command/ID.exit    its exit status; empty while a script is about to exit
+ *
+ * The status is not in launch.json, which a job could overwrite with an older copy. */
+
+/* In the command's environment: the path of ID.exit. */
+#define DETACHED_COMMAND_ENV "WINNOW_COMMAND_EXIT_FILE"
+
+/* Creates the lease, before the first job is submitted. */
+enum err_code detached_command_prepare(const char *home, struct err *err) MUST_USE;
+/* ERR_AGAIN: another process has it. */
+enum err_code
+detached_command_lock(const char *home, struct lease **out, struct err *err) MUST_USE;
+bool detached_command_is_running(const char *home);
+
+/* Owned. */
+char *detached_command_exit_path(const char *home,
+                                 const struct launch *launch) MUST_USE;
+/* Whether this process is the launch's command, or was started by it. */
+bool detached_command_is_self(const char *home, const struct launch *launch);
+/* From now on it is never run again. */
+enum err_code detached_command_end(const char *home,
+                                   const struct launch *launch,
+                                   int status,
+                                   struct err *err) MUST_USE;
+/* False also for a launch without a command. */
+bool detached_command_has_ended(const char *home, const struct launch *launch);
+/* -1: none has been recorded. */
+int detached_command_status(const char *home, const struct launch *launch);
+
+/* Whether the command started this sweep, a row of the `ls` query. */
+bool detached_command_owns(const char *home,
+                           const struct launch *launch,
+                           const json_t *sweep);
+
+/* ---- local_pool.c: runs the trials of `winnow run` in batch jobs instead of an
+ * in-process agent. */
+
+struct coordinator;
+struct coordinator_config;
+
+/* What the coordinator's configuration borrows. Zeroed: none. */
+struct local_pool {
+    char *listen, *key, *access, *programs, *winnow;
+    struct access_share share;
+    bool removing;
+    int64_t since_ms; /* removing */
+};
+
+/* Configures the coordinator to submit jobs and to listen for their agents, which share
+ * the working directory. listen NULL: on all addresses. */
+enum err_code local_pool_prepare(struct local_pool *pool,
+                                 const char *listen,
+                                 struct coordinator_config *config,
+                                 struct err *err) MUST_USE;
+/* Call it once the coordinator listens. text: a pool in addition to those of the sweep
+ * file; NULL: none. */
+enum err_code local_pool_begin(const struct local_pool *pool,
+                               struct coordinator *coordinator,
+                               const char *text,
+                               struct err *err) MUST_USE;
+/* Cancels all jobs. Call it until it returns true: no job is left, or the batch system
+ * took too long, which is reported. */
+bool local_pool_end(struct local_pool *pool,
+                    struct coordinator *coordinator,
+                    warn_fn *warn);
+void local_pool_fini(struct local_pool *pool);
+
+/* ---- pool_setup.c: finds the pool programs, and warns about pools that would waste
+ * GPUs.
+ */
+
+struct sweep_spec;
+
+/* Warns if jobs will request GPUs that trials do not get. sweep: with its pools; NULL:
+ * not known yet. text: one more pool, as pool_spec_parse reads it; NULL: none. */
+void pool_warn_idle_gpus(const struct sweep_spec *sweep,
+                         const char *text,
+                         warn_fn *warn);
+
+/* The directory of the pool programs (owned); NULL: they are not installed. */
+char *pool_programs(void);
+
+/* ---- standby.c: a second process in each job of a detached sweep's pool, which
+ * becomes the coordinator whenever the home has none. So one running job is enough for
+ * progress.
+ *
+ * The agent starts it as `winnow coordinator-job standby`, and closes its standard
+ * input before it exits. */
+
+/* The home's absolute path. Only the jobs of such a pool have it. */
+#define STANDBY_ENV "WINNOW_STANDBY_HOME"
+
+struct standby {
+    pid_t pid; /* 0: there is none */
+    int input;
+};
+
+/* For an agent, before it has threads. Does nothing without STANDBY_ENV. */
+struct standby standby_start(void);
+/* The job ends with the agent, so this waits until the standby has handed over. */
+void standby_finish(struct standby *standby);
+
+/* In the standby process: waits up to that long for its agent to finish. */
+bool standby_agent_is_done(int wait_ms);
+
+/* ---- wait_reasons.c: explains why sweeps wait for batch jobs. */
+
+struct where;
+
+/* Adds a cause to running sweeps of `ls`: "3 jobs pending in pool slurm: Priority".
+ * Errors go to where->warn, because a table would cut them. */
+void wait_reasons_add(const struct where *where, json_t *sweeps);
+
+/* Passes the whole error of each pool whose jobs are failing to `warn`. */
+void wait_reasons_warn(const json_t *pools, warn_fn *warn);
+
+/* "has reached a submit limit: …" for a pool that does; owned. NULL: it does not. */
+char *wait_reason_limit(const json_t *pool) MUST_USE;
+
+/* For a home in which no coordinator runs: the state of the job that will run one
+ * (owned); NULL: there is no such job. */
+char *wait_reason_coordinator_job(const struct where *where);
 
 #endif

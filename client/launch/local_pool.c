@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* local_pool.c – publishes the coordinator's address and key, then adds the pool;
  * cancels its jobs at the end. */
-#include "client/launch/local_pool.h"
+#include "client/launch/launch.h"
 
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "client/connection/access.h"
 #include "coordinator/coordinator.h"
 
 /* Batch systems give a job half a minute between TERM and KILL. */

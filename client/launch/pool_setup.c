@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pool_setup.c – finds the pool programs, and warns about pools that would waste GPUs.
  */
-#include "client/launch/pool_setup.h"
+#include "client/launch/launch.h"
 
-#include <string.h>
-
-#include "base/mem.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "core/spec/pool_spec.h"

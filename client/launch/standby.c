@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* standby.c – starts and ends the standby process of a pool's job. */
-#include "client/launch/standby.h"
+#include "client/launch/launch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,10 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "client/launch/coordinator_job.h"
 
 static void become_standby(const char *winnow, const char *home, int input)
 {

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* wait_reasons.c – describes why jobs wait, from the JSON of coordinator/pool_jobs.h.
  * Adds nothing if no coordinator is running, or it has no pools. */
-#include "client/launch/wait_reasons.h"
-
-#include <string.h>
+#include "client/launch/launch.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "client/connection/where.h"
-#include "client/launch/coordinator_job.h"
-#include "client/launch/detached_command.h"
 
 char *wait_reason_limit(const json_t *pool)
 {

@@ -3,12 +3,10 @@
  *
  * The starting thread waits on `started` for the result of the start-up. After that it
  * touches only `stop` and `http`. */
-#include "client/local_cluster/cluster_thread.h"
+#include "client/local_cluster/local_cluster.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sys/claim.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"

@@ -3,13 +3,10 @@
  * shuts them down in order. */
 #include "client/local_cluster/local_cluster.h"
 
-#include <string.h>
-
-#include "agent/batch/job.h"
-#include "base/mem.h"
+#include "agent/batch/batch.h"
 #include "base/sys/fsx.h"
-#include "coordinator/http/http_thread.h"
-#include "coordinator/peers/agent_rights.h"
+#include "coordinator/http/http.h"
+#include "coordinator/peers/peers.h"
 #include "proto/transport_loop.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* local_cluster.h – a coordinator and an agent of one home, in this process and on one
- * event loop. Commands use it to run trials when no coordinator is running.
- *
- * The owner creates the coordinator from local_cluster_defaults, starts the agent, and
- * closes the coordinator once the agent is closed. */
+/* local_cluster.h – a coordinator and an agent in one process. */
 #ifndef CLIENT_LOCAL_CLUSTER_LOCAL_CLUSTER_H
 #define CLIENT_LOCAL_CLUSTER_LOCAL_CLUSTER_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "agent/agent.h"
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
+#include "base/json.h"
+#include "base/warn.h"
+#include "client/connection/where.h"
 #include "coordinator/coordinator.h"
+
+/* ---- local_cluster.c: a coordinator and an agent of one home, in this process and on
+ * one event loop. Commands use it to run trials when no coordinator is running.
+ *
+ * The owner creates the coordinator from local_cluster_defaults, starts the agent, and
+ * closes the coordinator once the agent is closed. */
 
 struct uv_loop_s;
 
@@ -71,5 +72,70 @@ enum err_code local_cluster_find_sweep(const struct local_cluster *cluster,
                                        const char *id,
                                        uint32_t *sweep_out,
                                        struct err *err) MUST_USE;
+
+/* ---- cluster_thread.c: runs a local cluster on a background thread. The caller talks
+ * to it through client/connection, as to any other coordinator. */
+
+struct cluster_thread;
+
+/* Returns once the cluster accepts requests. `warn` is called on the cluster's thread.
+ * config->http and config->offer are borrowed until cluster_thread_stop. */
+enum err_code cluster_thread_start(const struct local_cluster_config *config,
+                                   warn_fn *warn,
+                                   struct cluster_thread **out,
+                                   struct err *err) MUST_USE;
+/* "HOST:PORT" of the web page; NULL: there is none. Borrowed. */
+const char *cluster_thread_http(const struct cluster_thread *self);
+/* Whether a process runs such a cluster in the home. Only good for messages. */
+bool cluster_thread_holds(const char *home);
+/* Shuts the cluster down, joins the thread and frees it. NULL allowed. */
+void cluster_thread_stop(struct cluster_thread *self);
+
+/* ---- resumed_sweeps.c: reports the sweeps that a command's coordinator continues. */
+
+/* Records that the sweep's later trials run other files than its earlier ones. */
+void resumed_sweep_tag_changed(struct coordinator *coordinator, const char *id);
+
+/* A coordinator also continues the interrupted sweeps other than `own`. Returns an
+ * array with a warning for each. If trials run `in_place`, in their project directory,
+ * it also tags the sweeps whose files have changed. */
+json_t *resumed_sweeps_check_others(struct coordinator *coordinator,
+                                    uint32_t own,
+                                    const char *home,
+                                    bool in_place) MUST_USE;
+
+/* ---- takeover.c: keeps a coordinator available to a command that uses another
+ * process's.
+ *
+ * When that coordinator exits, one of the attached commands runs a local cluster in its
+ * place, and gives the home back when a coordinator or `winnow run` starts there. The
+ * user's sweeps are paused meanwhile: their owner may have interrupted them on purpose,
+ * and they would take the slots of the workers. */
+
+struct takeover;
+
+/* What it points to is borrowed until takeover_stop. */
+struct takeover_config {
+    /* Needs `warn`. With `connect`, an outage is only reported. */
+    const struct where *where;
+    /* Without offer.slots, there are slots for the internal sweeps of the home and
+     * `spare_slots` more. */
+    struct local_cluster_config cluster;
+    uint32_t spare_slots;
+    /* The local cluster has started. Called on the takeover's thread. */
+    void (*started)(const struct where *where);
+};
+
+/* Starts a thread that watches the coordinator. */
+struct takeover *takeover_start(const struct takeover_config *config) MUST_USE;
+/* Stops the thread and its cluster. NULL allowed. */
+void takeover_stop(struct takeover *self);
+
+/* Whether the coordinator of the home, if there is one, would give way to another. */
+bool takeover_is_active(const char *home);
+/* As coordinator_create, but first reclaims a home that was taken over. */
+enum err_code takeover_reclaim(const struct coordinator_config *config,
+                               struct coordinator **out,
+                               struct err *err) MUST_USE;
 
 #endif

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* resumed_sweeps.c – see resumed_sweeps.h. */
-#include "client/local_cluster/resumed_sweeps.h"
+#include "client/local_cluster/local_cluster.h"
 
-#include "base/mem.h"
-#include "client/project/project_changes.h"
+#include "client/project/project.h"
 
 void resumed_sweep_tag_changed(struct coordinator *coordinator, const char *id)
 {

@@ -10,20 +10,15 @@
  * A starting coordinator has HOME/takeover.reclaim until it has locked the home. The
  * paused sweeps are recognized by their cause, so that anyone can resume them after
  * the holder was killed. */
-#include "client/local_cluster/takeover.h"
-
-#include <string.h>
+#include "client/local_cluster/local_cluster.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/minmax.h"
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "client/local_cluster/cluster_thread.h"
 
 #define HOLDER_FILE  "takeover"
 #define RECLAIM_FILE "takeover.reclaim"

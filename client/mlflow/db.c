@@ -5,7 +5,7 @@
  * a server that uses the database must never wait long for us. Numbers of metrics are
  * read as such, because SQLite's JSON has 15 digits of them. Owns the connection, which
  * cannot write. Does not know who wants to know. */
-#include "client/mlflow/db_internal.h"
+#include "client/mlflow/internal.h"
 
 #include <math.h>
 #include <string.h>

@@ -3,11 +3,8 @@
  *
  * Every table is counted unless it is listed as covered, so the tables of future MLflow
  * versions are reported too. */
-#include "client/mlflow/db_internal.h"
+#include "client/mlflow/internal.h"
 
-#include <string.h>
-
-#include "base/mem.h"
 #include "client/mlflow/db_sql.h"
 
 /* A table name is quoted, which at most doubles it. */

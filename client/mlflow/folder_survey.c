@@ -9,11 +9,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/beneath.h"
 #include "base/sys/fsx.h"
 

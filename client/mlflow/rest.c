@@ -4,17 +4,14 @@
  *
  * Credentials and TLS settings come from MLflow's environment variables. Proxies, CA
  * bundles and retries are handled as by `curl --retry 2`. */
-#include "client/mlflow/rest.h"
+#include "client/mlflow/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"

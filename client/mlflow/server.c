@@ -3,7 +3,7 @@
  *
  * Owns the questions: lists in pages, histories and files many at a time. A server may
  * be anybody's: an endless list ends when its pages say nothing new, and no name leads
- * out of a run's folder. Does not know how questions travel (rest.h). */
+ * out of a run's folder. Does not know how questions travel (rest.c). */
 #include "client/mlflow/server_internal.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef CLIENT_MLFLOW_SERVER_INTERNAL_H
 #define CLIENT_MLFLOW_SERVER_INTERNAL_H
 
-#include "client/mlflow/rest.h"
+#include "client/mlflow/internal.h"
 #include "client/mlflow/source_internal.h"
 
 #define MLFLOW_API "/api/2.0/mlflow/"

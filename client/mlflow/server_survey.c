@@ -6,10 +6,8 @@
  * traces. Features that the server lacks have no objects. */
 #include "client/mlflow/server_internal.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 #define API_V3 "/api/3.0/mlflow/"
 

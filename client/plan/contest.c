@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* contest.c – simulates each pruner with several seeds and summarises the savings and
  * losses. */
-#include "client/plan/contest.h"
+#include "client/plan/plan.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/forecast.h"
-#include "base/mem.h"
+#include "analysis/analysis.h"
 #include "base/sort.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -4,13 +4,11 @@
  *
  * The parser emits some values only after a later line confirms them, so the source is
  * the nearest preceding line that contains the name. */
-#include "client/plan/metric_source.h"
+#include "client/plan/plan.h"
 
-#include "base/limits.h"
 #include "base/printable.h"
 #include "base/times.h"
 #include "core/output_guess.h"
-#include "core/spec/sweep_spec.h"
 #include "metrics/metric_line.h"
 
 /* The parser emits a value at most this many lines after reading it. */

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* parallel_warning.c – compares a sweep's concurrency with `run.parallel: auto`. */
-#include "client/plan/parallel_warning.h"
+#include "client/plan/plan.h"
 
 #include "base/minmax.h"
-#include "client/plan/preview.h"
 #include "core/parallel.h"
 #include "core/spec/pool_spec.h"
-#include "core/spec/sweep_spec.h"
 
 /* Then the order of the trials does not matter. */
 static bool covers_space(const struct sweep_spec *spec)

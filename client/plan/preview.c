@@ -1,21 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* preview.c – runs the sampler on an empty history and measures the space and the
  * project. */
-#include "client/plan/preview.h"
+#include "client/plan/plan.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/vec.h"
 #include "client/plan/rungs.h"
-#include "client/project/code.h"
+#include "client/project/project.h"
 #include "coordinator/engine/schedule/suggest.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
-#include "core/suggest/open_space.h"
+#include "core/suggest/suggest.h"
 #include "samplers/cells.h"
 #include "samplers/fresh.h"
 

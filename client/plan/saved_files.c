@@ -5,23 +5,17 @@
  *
  * _GNU_SOURCE for O_NOATIME and memmem. */
 #define _GNU_SOURCE
-#include "client/plan/saved_files.h"
+#include "client/plan/plan.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "analysis/checks/command_usage.h"
-#include "analysis/checks/words.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
-#include "base/text.h"
-#include "base/vec.h"
 #include "core/spec/spec_config.h"
-#include "package/entry_kind.h"
+#include "package/package.h"
 
 #define FILE_BYTES_MAX ((size_t)1024 * 1024)
 #define FILES_MAX      64u

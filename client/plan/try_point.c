@@ -2,19 +2,11 @@
 /* try_point.c – moves a point away from the defaults, and gives similar parameters
  * different values. It stays close to the defaults, because far away a program may
  * diverge or run out of memory. */
-#include "client/plan/try_point.h"
+#include "client/plan/plan.h"
 
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "analysis/checks/echo.h"
-#include "analysis/checks/echo_match.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "client/plan/preview.h"
-#include "client/plan/saved_files.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
 #include "samplers/fresh.h"

@@ -1,22 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* try_report.c – reads the trial's log and metrics, checks that its parameters arrived,
  * and suggests a fix if the objective is missing. */
-#include "client/plan/try_report.h"
+#include "client/plan/plan.h"
 
-#include <string.h>
-
-#include "analysis/checks/command_usage.h"
-#include "analysis/checks/metric_advice.h"
-#include "analysis/checks/series.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/times.h"
 #include "client/connection/where.h"
-#include "client/plan/metric_source.h"
-#include "client/plan/saved_files.h"
-#include "client/plan/try_point.h"
-#include "client/reports/stop_warning.h"
+#include "client/reports/reports.h"
 #include "core/output_guess.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"

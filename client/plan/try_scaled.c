@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* try_scaled.c – compares the evidence for a numeric parameter between two trials. */
-#include "client/plan/try_scaled.h"
+#include "client/plan/plan.h"
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/num.h"
 
 /* NaN: there is none, or it is not a number. */
 static double reported_number(const json_t *row)

@@ -12,8 +12,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "base/text.h"
-#include "client/points/point_columns.h"
-#include "client/points/points_file.h"
+#include "client/points/points.h"
 #include "core/spec/point.h"
 
 /* Columns with a meaning of their own, besides the metric's. Of those that say the same

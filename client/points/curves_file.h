@@ -15,7 +15,7 @@ struct curves_file {
     char *no_points; /* why not all have a point in the sweep's space; NULL: they do */
 };
 
-/* Reads a table or JSON (points_file.h), also those of `winnow export --points`. A row
+/* Reads a table or JSON (points_file.c), also those of `winnow export --points`. A row
  * is one point: `config` (or `id`, `trial_id`, `run_id`), `step` (or what Ray Tune and
  * W&B call it, or `epoch`), `value` (or the metric's own name) and, if known, `seconds`
  * since the start of its training. A JSON line may also be a whole curve: `id`, `steps`

@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import.c – converts a sweep or a file to results for the sampler, or to points to
  * enqueue. The engine makes the final check against the search space. */
-#include "client/points/import.h"
+#include "client/points/points.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "client/points/import_related.h"
-#include "client/points/import_rows.h"
-#include "client/points/import_study.h"
-#include "core/spec/results.h"
-#include "core/suggest/open_space.h"
-#include "core/suggest/taken_text.h"
+#include "client/points/internal.h"
+#include "core/suggest/suggest.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import_related.c – ranks the rows of a related task and fits them into this
- * sweep's search space. analysis/related.h chooses which of them to try. */
-#include "client/points/import_related.h"
+ * sweep's search space. analysis/related.c chooses which of them to try. */
+#include "client/points/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/related.h"
-#include "analysis/scale.h"
-#include "base/limits.h"
-#include "base/map.h"
-#include "base/mem.h"
-#include "client/points/import_rows.h"
+#include "analysis/analysis.h"
 #include "core/pareto.h"
 #include "core/spec/expr.h"
 #include "core/spec/guess.h"
-#include "core/spec/results.h"
 
 /* Only rows of the first class that the table has are candidates. */
 enum row_class {
@@ -262,7 +255,7 @@ static double *rank_candidates(const struct candidates *candidates)
 static double nearest_cell(const struct space *space, size_t i, double value)
 {
     static const double unseen[2] = { (double)NAN, (double)NAN };
-    struct scale scale;
+    struct param_scale scale;
     scale_init(&scale, space, i, unseen);
     double last = (double)(space->params[i].grid - 1);
     uint64_t k = (uint64_t)nearbyint(scale_place(&scale, value) * last);

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* import_rows.c – reads the result of a row, and builds and prints the import
  * report. */
-#include "client/points/import_rows.h"
+#include "client/points/points.h"
 
 #include <math.h>
 #include <stdarg.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "core/spec/results.h"
 
 /* Why rows were left out, in the order in which it is printed. */

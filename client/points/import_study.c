@@ -3,15 +3,11 @@
  *
  * An objective is matched with the study's objectives by name, or else by position.
  * Other metrics are found by name, also among constraints and user attributes. */
-#include "client/points/import_study.h"
+#include "client/points/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "client/points/import_rows.h"
-#include "client/points/optuna_study.h"
 
 enum field_kind {
     FIELD_NONE,

@@ -1,23 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* optuna_study.c – finds a Python with Optuna, has it convert a study, and checks the
  * result. */
-#include "client/points/optuna_study.h"
+#include "client/points/points.h"
 
 #include <fcntl.h>
 #include <math.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
 #include "base/loose_json.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/command.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 
 #define STUDY_BYTES_MAX ((size_t)512 * 1024 * 1024)
 /* Only a database server that has stopped responding takes this long. */

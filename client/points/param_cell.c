@@ -4,18 +4,12 @@
  * A table does not distinguish 7 from "007" or 7.0, but a parameter does. A cell is
  * therefore first compared literally with the choices, and is read as a number or a
  * boolean only if the parameter has such values. */
-#include "client/points/param_cell.h"
+#include "client/points/points.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/compiler.h"
-#include "base/limits.h"
 #include "base/loose_json.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/printable.h"
-#include "base/strbuf.h"
 
 /* Half the last place of a 32-bit float, and a little: what was computed or saved so is
  * the number that was meant. */

@@ -4,20 +4,14 @@
  *
  * The sweep's names take precedence over built-in ones: if a parameter is called
  * `agent` or `value`, the column of that name is this parameter. */
-#include "client/points/point_columns.h"
+#include "client/points/points.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/strbuf.h"
-#include "client/points/point_numbers.h"
+#include "client/points/internal.h"
 #include "core/spec/expr.h"
 #include "core/spec/point.h"
-#include "core/spec/results.h"
 
 /* In front of parameters; the last has none. */
 static const char *const param_heads[] = { "params.", "params_", "param_",

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* point_numbers.c – passes a table's cells through core/table/column.h. Cells stay
- * strings, because a choice is first compared literally (param_cell.h). */
-#include "client/points/point_numbers.h"
-
-#include <string.h>
-
-#include "core/spec/space.h"
-#include "core/table/column.h"
+ * strings, because a choice is first compared literally (param_cell.c). */
+#include "client/points/internal.h"
 
 struct conversion {
     const struct map_str *used;

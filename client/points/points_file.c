@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* points_file.c – loads a file of rows. The format is detected from the content,
  * because a pipe has no file name. */
-#include "client/points/points_file.h"
-
-#include <string.h>
+#include "client/points/points.h"
 
 #include "base/json_reader.h"
-#include "base/limits.h"
 #include "base/loose_json.h"
 #include "base/plain_text.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "client/points/table_file.h"
-#include "core/table/json_rows.h"
 
 #define FILE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 

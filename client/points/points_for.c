@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* points_for.c – loads rows from a file or a sweep, and marks the duplicates. */
-#include "client/points/points_for.h"
-
-#include <string.h>
+#include "client/points/points.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "client/connection/run_origins.h"
+#include "client/connection/connection.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

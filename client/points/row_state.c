@@ -5,18 +5,9 @@
  *
  * Skipping a good row costs little and is reported, while learning from a failed one
  * misleads the sampler silently. Ambiguous rows are therefore skipped. */
-#include "client/points/row_state.h"
-
-#include <string.h>
+#include "client/points/points.h"
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/map.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/str.h"
-#include "base/strbuf.h"
-#include "client/points/param_cell.h"
 
 /* Longer cells are sentences, not states. */
 #define WORD_SIZE 40

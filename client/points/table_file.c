@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_file.c – decodes a data file. Formats are recognised by their first bytes,
  * because a pipe has no file name. */
-#include "client/points/table_file.h"
+#include "client/points/points.h"
 
 #define ZLIB_CONST
 #include <zlib.h>
 
-#include "base/mem.h"
 #include "base/plain_text.h"
 
 /* Enough to recognise every format. */

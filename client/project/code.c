@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* code.c – selects and hashes the files of a sweep's package. */
-#include "client/project/code.h"
-
-#include <string.h>
+#include "client/project/project.h"
 
 #include "agent/prepare/env_recipe.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "client/project/inputs.h"
-#include "core/config/trial_config.h"
+#include "core/config/config.h"
 #include "core/spec/pool_spec.h"
-#include "package/data_hash.h"
-#include "package/hash_cache.h"
 #include "package/manifest.h"
+#include "package/package.h"
 
 /* ---- selecting ---- */
 

@@ -4,12 +4,10 @@
  * or how a revision is fetched (git_fetch.c). */
 #include "client/project/git.h"
 
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
 #include "base/sys/user.h"

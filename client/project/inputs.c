@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* inputs.c – a sweep's inputs on the client. */
-#include "client/project/inputs.h"
-
-#include <string.h>
+#include "client/project/project.h"
 
 #include "base/json_reader.h"
 #include "base/sys/cache.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "client/connection/upload.h"
+#include "client/connection/connection.h"
 #include "coordinator/files/packages.h"
 #include "core/spec/spec_set.h"
-#include "package/data_hash.h"
+#include "package/package.h"
 #include "package/show.h"
 
 #define AUTO_INPUTS CLEANUP(input_list_fini)

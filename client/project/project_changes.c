@@ -4,21 +4,15 @@
  * Trials write into that directory too, and the package may hold their first outputs.
  * So code always counts, configuration files count if they are included or changed
  * after the last trial ended, and other files do not. */
-#include "client/project/project_changes.h"
+#include "client/project/project.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
 #include "agent/prepare/prepare_config.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "base/yaml.h"
-#include "client/connection/where.h"
-#include "client/project/shell_environment.h"
 #include "core/spec/spec_config.h"
 #include "package/manifest.h"
 #include "package/show.h"

@@ -9,9 +9,8 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "client/connection/upload.h"
-#include "client/project/code.h"
-#include "client/project/inputs.h"
+#include "client/connection/connection.h"
+#include "client/project/project.h"
 #include "core/entry.h"
 #include "package/scan.h"
 

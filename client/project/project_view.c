@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* project_view.c – reads the stored package of a sweep's project, downloading it from
  * the coordinator if necessary. */
-#include "client/project/project_view.h"
+#include "client/project/project.h"
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "client/project/project_source.h"
 #include "package/blob.h"

@@ -5,16 +5,13 @@
  * takes about a millisecond, and replaces the wrong ones atomically with bytes that are
  * the same for all callers. This also repairs a directory from which a cleaner of
  * scratch space has removed old files. */
-#include "client/project/python_code.h"
+#include "client/project/project.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/cache.h"
 #include "base/sys/fsx.h"
 

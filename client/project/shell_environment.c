@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shell_environment.c – records, compares and restores the user's environment. */
-#include "client/project/shell_environment.h"
+#include "client/project/project.h"
 
 #include <glob.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "agent/prepare/programs.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/sweep_spec.h"
 #include "store/home_place.h"

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* spec_config_file.c – reads the base file of `config` for the commands that take a
  * sweep file, ties the sweep to its content, and checks it. */
-#include "client/project/spec_config_file.h"
-
-#include <string.h>
+#include "client/project/project.h"
 
 #include "agent/prepare/prepare_config.h"
 #include "base/sys/fsx.h"
-#include "client/project/code.h"
-#include "core/config/trial_config.h"
+#include "core/config/config.h"
 #include "core/spec/spec_set.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

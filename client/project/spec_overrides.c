@@ -2,13 +2,8 @@
 /* spec_overrides.c – applies `--set KEY=VALUE` to a sweep file, and finds the override
  * that makes it invalid. The parser alone decides which keys exist. Messages name only
  * the key, because a value may contain a password. */
-#include "client/project/spec_overrides.h"
+#include "client/project/project.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "core/spec/pool_spec.h"

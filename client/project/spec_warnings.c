@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* spec_warnings.c – warns of likely mistakes in a sweep file and its project. Checks of
  * the text alone are in core/spec/spec_warnings.h. */
-#include "client/project/spec_warnings.h"
+#include "client/project/project.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
-#include "analysis/checks/command_usage.h"
-#include "base/mem.h"
+#include "analysis/checks/checks.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "core/metric_name.h"
 #include "core/spec/command.h"
 #include "core/spec/guess.h"

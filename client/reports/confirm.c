@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* confirm.c – the queries behind `winnow confirm`. */
-#include "client/reports/confirm.h"
+#include "client/reports/reports.h"
 
 #include <math.h>
-#include <string.h>
 #include <time.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "client/points/points_for.h"
+#include "client/points/points.h"
 #include "core/spec/results.h"
 
 #define POLL_MS 300

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* export.c – queries the columns, metric points and trial outcomes of an export. */
-#include "client/reports/export.h"
-
-#include <string.h>
+#include "client/reports/reports.h"
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "client/connection/run_origins.h"
+#include "client/connection/connection.h"
 
 /* Points read at once. */
 #define POINTS_PAGE 20000

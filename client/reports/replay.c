@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* replay.c – turns the records of a store into rows, and feeds them to the replay
  * check. */
-#include "client/reports/replay.h"
-
-#include <string.h>
+#include "client/reports/reports.h"
 
 #include "base/json_reader.h"
-#include "base/map.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "coordinator/wiring.h"
 #include "core/states.h"
 

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stop_warning.c – checks that a trial reported the pruner's metric at more than one
  * step. */
-#include "client/reports/stop_warning.h"
-
-#include <string.h>
+#include "client/reports/reports.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/str.h"
 #include "pruners/pruners.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

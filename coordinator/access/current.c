@@ -6,7 +6,7 @@
 
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/peers/links.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 
 void coordinator_policy_open(struct coordinator *c, struct store *store)
 {

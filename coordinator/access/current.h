@@ -5,7 +5,7 @@
 #ifndef COORDINATOR_ACCESS_CURRENT_H
 #define COORDINATOR_ACCESS_CURRENT_H
 
-#include "core/access/policy.h"
+#include "core/access/access.h"
 
 struct coordinator;
 struct store;

@@ -8,7 +8,7 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/owned.h"
-#include "coordinator/pool/pool_call.h"
+#include "coordinator/pool/pool.h"
 
 static void message_fini(struct message *message)
 {

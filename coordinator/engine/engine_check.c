@@ -7,11 +7,10 @@
 
 #include "base/assert.h"
 #include "base/compiler.h"
-#include "coordinator/engine/agents/failure_streak.h"
-#include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/agents/agents.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/schedule.h"
 #include "core/spec/gpu_share.h"
 
 /* What the books should say of one sweep. */

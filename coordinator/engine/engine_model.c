@@ -11,11 +11,9 @@
  * may be out of date. */
 #include "coordinator/engine/engine_model.h"
 
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/trials/trials.h"
 
 /* Of several objectives the first one leads, as in every list of the best. */
 static const struct trial *best_of(const struct sweep *sweep)

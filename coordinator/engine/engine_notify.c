@@ -5,8 +5,7 @@
 
 #include <math.h>
 
-#include "base/compiler.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
 
 static void

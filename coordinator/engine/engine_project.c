@@ -12,7 +12,6 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/engine_sweep.h"
 
 static bool has_tag(const struct sweep_spec *spec, const char *key)

@@ -7,14 +7,10 @@
 #ifndef COORDINATOR_ENGINE_ENGINE_STATE_H
 #define COORDINATOR_ENGINE_ENGINE_STATE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
+#include "base/base.h"
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "base/vec.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/trials/joined.h"
 #include "coordinator/pool/pool.h"
@@ -53,7 +49,7 @@ struct revision {
 #define CAUSE_FROM_SCRATCH                                                             \
     "starts from scratch: reports that led up to its checkpoint were lost"
 
-/* The pruner's advice to an attempt with `stop.advisory`; see advice.h. */
+/* The pruner's advice to an attempt with `stop.advisory`; see advice.c. */
 struct advice {
     bool given;    /* at any time, even if it was withdrawn since */
     bool stop;     /* it stands now … */
@@ -192,7 +188,7 @@ struct trial {
     double
         *more; /* what else the sweep gathers, NaN: not known; owned, NULL: nothing */
     struct joined *joined;       /* NULL unless attempts of it had checkpoints */
-    struct taken *taken;         /* see apply_taken.h; NULL: nothing */
+    struct taken *taken;         /* see apply_taken.c; NULL: nothing */
     struct attempt *live;        /* NULL: none */
     struct curve *curve;         /* of stop.metric; NULL: none needed or reported */
     bool curve_old;              /* the newest attempt has not reported yet */

@@ -3,10 +3,6 @@
  * The store resolves references by the same rules (SQL_REF_NAME and SQL_REF_LAST). */
 #include "coordinator/engine/sweep_scope.h"
 
-#include <string.h>
-
-#include "base/strbuf.h"
-#include "base/text.h"
 #include "coordinator/engine/engine_state.h"
 #include "core/internal_sweep.h"
 

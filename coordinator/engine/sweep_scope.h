@@ -4,11 +4,7 @@
 #ifndef COORDINATOR_ENGINE_SWEEP_SCOPE_H
 #define COORDINATOR_ENGINE_SWEEP_SCOPE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/map.h"
 
 struct engine;

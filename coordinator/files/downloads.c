@@ -24,7 +24,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
 #include "coordinator/files/artifact_files.h"
-#include "proto/wire/files.h"
+#include "proto/wire/wire.h"
 #include "store/shared_home.h"
 
 /* Beginnings of downloads that are remembered. */

@@ -2,16 +2,13 @@
 /* offloader.c – schedules the upload passes (store/s3/uploader.h): immediately when
  * a file has arrived, after a delay when an upload has failed, and periodically,
  * because the store removes files without notice. */
-#include "coordinator/files/offloader.h"
+#include "coordinator/files/files.h"
 
 #include <assert.h>
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "coordinator/thread_pool.h"
-#include "store/s3/last_error.h"
-#include "store/s3/uploader.h"
+#include "store/s3/s3.h"
 
 /* Between two passes at least, and without a word from anybody. */
 #define RETRY_MS 1000

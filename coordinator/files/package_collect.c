@@ -17,7 +17,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
-#include "coordinator/files/receipts.h"
+#include "coordinator/files/files.h"
 #include "package/blob.h"
 #include "store/store.h"
 

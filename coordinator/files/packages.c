@@ -6,20 +6,13 @@
 #include "coordinator/files/packages.h"
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
-#include "coordinator/files/receipts.h"
-#include "coordinator/files/s3_read.h"
-#include "package/blob.h"
-#include "store/s3/bucket.h"
-#include "store/s3/home.h"
+#include "coordinator/files/files.h"
+#include "store/s3/s3.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include <unistd.h>
 
 /* Left free for the store, which must be able to write on. */

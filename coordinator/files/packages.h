@@ -43,7 +43,7 @@ enum err_code artifact_put(const char *home,
                            struct err *err) MUST_USE;
 
 /* One of the two verbs above for a client, who may have to upload bytes that the home
- * already has: see receipts.h. */
+ * already has: see receipts.c. */
 enum err_code package_put_as(const struct home_caller *caller,
                              const char *verb,
                              const json_t *args,

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* quota.c – tracks the stored and reserved bytes of artifacts; see quota.h. */
-#include "coordinator/files/quota.h"
-
-#include "base/assert.h"
+#include "coordinator/files/files.h"
 
 void quota_reserve(struct quota *quota, const struct blob_hash *hash, uint64_t size)
 {

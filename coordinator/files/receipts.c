@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* receipts.c – the paths of receipts, and the query for readable hashes. */
-#include "coordinator/files/receipts.h"
+#include "coordinator/files/files.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/store.h"
 #include "store/visibility.h"

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* s3_read.c – a queue of reads, served by threads that each have a connection to the
  * bucket. */
-#include "coordinator/files/s3_read.h"
+#include "coordinator/files/files.h"
 
 #include <stdatomic.h>
 
-#include "base/assert.h"
 #include "base/list.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "coordinator/files/artifact_files.h"
 #include "coordinator/thread_pool.h"
-#include "store/s3/bucket.h"
-#include "store/s3/home.h"
+#include "store/s3/s3.h"
 
 struct s3_reads {
     struct thread_pool *thread_pool;

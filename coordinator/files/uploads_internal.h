@@ -8,7 +8,7 @@
 
 #include "base/list.h"
 #include "base/vec.h"
-#include "coordinator/files/quota.h"
+#include "coordinator/files/files.h"
 #include "coordinator/files/uploads.h"
 
 struct store_reader;

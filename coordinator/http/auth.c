@@ -5,23 +5,16 @@
  * Frequent wrong secrets get their response at the next tick. A client that retries in
  * a loop then costs one request per tick, and nobody is locked out, as they would be by
  * blocking an address that a proxy or a machine's users share. */
-#include "coordinator/http/auth.h"
+#include "coordinator/http/internal.h"
 
 #include <inttypes.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/log.h"
-#include "base/vec.h"
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/http/credentials.h"
 #include "coordinator/http/http_thread_internal.h"
-#include "coordinator/http/page.h"
-#include "http/interrupt.h"
+#include "http/http.h"
 
 /* Between two log lines about refusals for the same reason. */
 #define LOG_AGAIN_MS     60000

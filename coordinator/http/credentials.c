@@ -3,19 +3,16 @@
  *
  * Wrong credentials never fall back to the Unix account: the owner who tries a revoked
  * token, or a proxy that runs as root, would get full access. */
-#include "coordinator/http/credentials.h"
+#include "coordinator/http/internal.h"
 
-#include <string.h>
 #include <strings.h>
 
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/socket_owner.h"
-#include "http/access.h"
 #include "http/args.h"
-#include "http/headers.h"
+#include "http/http.h"
 #include "http/server.h"
-#include "store/access/token.h"
+#include "store/access/access.h"
 
 #define PROXY_SECRET_HEADER "X-Winnow-Proxy-Secret"
 

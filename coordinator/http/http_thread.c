@@ -15,11 +15,10 @@
 #include "base/sys/mpsc.h"
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/files/s3_read.h"
+#include "coordinator/files/files.h"
 #include "coordinator/http/artifacts.h"
-#include "coordinator/http/auth.h"
 #include "coordinator/http/http_thread_internal.h"
-#include "coordinator/http/s3_download.h"
+#include "coordinator/http/internal.h"
 #include "coordinator/http/trial_view.h"
 #include "coordinator/requests/calls.h"
 

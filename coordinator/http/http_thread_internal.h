@@ -11,9 +11,9 @@
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "base/times.h"
-#include "coordinator/files/quota.h"
+#include "coordinator/files/files.h"
 #include "coordinator/http/events.h"
-#include "coordinator/http/http_thread.h"
+#include "coordinator/http/http.h"
 #include "coordinator/requests/queries.h"
 #include "http/server.h"
 #include "store/store.h"
@@ -53,7 +53,7 @@ struct http_thread {
     struct map_u64 thens; /* request → who hears of its outcome, see http_thread_then */
     struct queries reads;        /* on its own loop, as … */
     struct s3_reads *s3_reads;   /* … these of files in the home's bucket … */
-    struct map_u64 s3_downloads; /* … for answers under way: see s3_download.h */
+    struct map_u64 s3_downloads; /* … for answers under way: see s3_download.c */
 };
 
 /* ---- http_thread.c ---- */

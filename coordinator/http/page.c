@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* page.c – serves the files that web/build.mjs produces. The content security policy
  * forbids resources from other origins, so that injected text is never executed. */
-#include "coordinator/http/page.h"
+#include "coordinator/http/http.h"
 
-#include <string.h>
 #define ZLIB_CONST /* it only reads what goes in */
 #include <zlib.h>
 
-#include "base/mem.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "coordinator/http/http_thread_internal.h"
 
 #define FILE_BYTES_MAX ((size_t)16 * 1024 * 1024)

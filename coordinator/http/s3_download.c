@@ -3,12 +3,9 @@
  *
  * The first chunk is read before the response starts, so that an error can still be
  * reported with a status code. The next chunk is read while one is being sent. */
-#include "coordinator/http/s3_download.h"
+#include "coordinator/http/internal.h"
 
-#include "base/mem.h"
-#include "base/owned.h"
 #include "coordinator/files/artifact_files.h"
-#include "coordinator/files/s3_read.h"
 #include "coordinator/http/http_thread_internal.h"
 #include "http/file_type.h"
 

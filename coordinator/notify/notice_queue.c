@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* notice_queue.c – orders notifications, limits their rate and schedules retries. */
-#include "coordinator/notify/notice_queue.h"
-
-#include "base/compiler.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/owned.h"
+#include "coordinator/notify/notify.h"
 
 void notice_destroy(struct notice *notice)
 {

@@ -1,24 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* notice_send.c – expands the variables in a URL and posts to it, or runs a command
  * with the notification in its environment. */
-#include "coordinator/notify/notice_send.h"
+#include "coordinator/notify/notify.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/json.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 #include "base/sys/command.h"
-#include "base/vec.h"
-#include "coordinator/notify/notice_queue.h"
-#include "coordinator/notify/webhook.h"
-#include "core/notify/chat.h"
-#include "core/notify/url_mask.h"
+#include "core/notify/notify.h"
 
 /* Only an error line is needed from a command's output. */
 #define OUTPUT_BYTES_MAX ((size_t)16 * 1024)

@@ -1,19 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* notifier.c – passes notifications from the queue to the delivery thread, and records
  * failed deliveries. */
-#include "coordinator/notify/notifier.h"
+#include "coordinator/notify/notify.h"
 
-#include <string.h>
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/mpsc.h"
-#include "base/vec.h"
-#include "coordinator/notify/notice_queue.h"
-#include "coordinator/notify/notice_send.h"
 
 /* One delivery, and all that are tried after notifier_close. */
 #define LIMIT_MS 10000

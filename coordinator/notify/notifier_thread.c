@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* notifier_thread.c – passes notices to a notifier through a queue. */
-#include "coordinator/notify/notifier_thread.h"
+#include "coordinator/notify/notify.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sys/mpsc.h"
-#include "coordinator/notify/notice_queue.h"
-#include "coordinator/notify/notice_send.h"
-#include "coordinator/notify/notifier.h"
 
 #define QUEUE_CAP      64
 #define START_LIMIT_MS 60000

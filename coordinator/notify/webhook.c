@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* webhook.c – sends the request with libcurl, and classifies its errors. */
-#include "coordinator/notify/webhook.h"
+#include "coordinator/notify/notify.h"
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
 #include "base/sys/libcurl.h"
 
 #define REDIRECTS_MAX 3L

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* agent_claims.c – turns the hashes in agents' reports into claims, and back. */
-#include "coordinator/peers/agent_claims.h"
-
-#include <string.h>
+#include "coordinator/peers/peers.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/files/offloader.h"
-#include "proto/key_role.h"
-#include "proto/wire/files.h"
+#include "coordinator/files/files.h"
+#include "proto/wire/wire.h"
 #include "store/store.h"
 
 /* Other agents may read everything, or run as the coordinator's account. */

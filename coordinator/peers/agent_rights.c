@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* agent_rights.c – connects the policy, which knows users, with the engine, which knows
  * what each agent runs. */
-#include "coordinator/peers/agent_rights.h"
-
-#include <string.h>
+#include "coordinator/peers/peers.h"
 
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/engine/agents/assignment.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/requests/sweep_scope.h"
-#include "core/access/policy.h"
 
 bool key_is_agents_only(const struct coordinator *c, const char *key_name)
 {

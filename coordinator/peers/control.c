@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* control.c – publishes and looks up the control address of a home. */
-#include "coordinator/peers/control.h"
+#include "coordinator/peers/peers.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "proto/host.h"

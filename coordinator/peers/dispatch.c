@@ -17,12 +17,10 @@
 #include "base/text.h"
 #include "base/times.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/peers/agent_claims.h"
-#include "coordinator/peers/agent_rights.h"
+#include "coordinator/peers/peers.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/requests/requests.h"
-#include "proto/wire/files.h"
-#include "proto/wire/session.h"
+#include "proto/wire/wire.h"
 
 /* Clocks that differ by less are taken for equal. */
 #define CLOCKS_APART_MS ((int64_t)10000)

@@ -3,15 +3,11 @@
  * files, so it runs on the thread pool, one request at a time because it counts the
  * uses of a token. Messages from these peers never reach sessions, the engine or other
  * request handlers. */
-#include "coordinator/peers/join_requests.h"
+#include "coordinator/peers/peers.h"
 
-#include <string.h>
-
-#include "base/assert.h"
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/list.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/log.h"
 #include "coordinator/coordinator_internal.h"

@@ -2,24 +2,20 @@
 /* peer_auth.c – maps a connection's key or Unix account to a principal. libzmq cannot
  * close one connection of a server, so a revoked session is ended instead: the engine
  * loses the peer, unsent responses are dropped, and later frames are refused. */
-#include "coordinator/peers/peer_auth.h"
+#include "coordinator/peers/peers.h"
 
 #include <sys/stat.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/socket_owner.h"
 #include "base/times.h"
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
-#include "coordinator/peers/agent_rights.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/peers/unauthenticated.h"
-#include "proto/key_role.h"
 #include "proto/keys.h"
-#include "proto/wire/session.h"
+#include "proto/wire/wire.h"
 
 /* Frames of an unauthenticated peer that get a response. */
 #define REJECTIONS_MAX 1000

@@ -11,7 +11,7 @@
 #include "base/err.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "core/access/principal.h"
+#include "core/access/access.h"
 #include "proto/transport.h"
 
 struct key_watch;
@@ -30,7 +30,7 @@ struct session {
     uint64_t peer;               /* over all transports: what the engine knows */
     struct transport *transport; /* borrowed */
     uint64_t transport_peer;
-    struct principal who; /* see peer_auth.h */
+    struct principal who; /* see peer_auth.c */
     struct transport_origin origin;
     char *key_user;        /* the user that its key belongs to, or NULL; owned */
     bool is_revoked;       /* it is about to be removed */

@@ -4,12 +4,7 @@
  * looks like (proto/wire/ does), sessions, and what an event leads to. */
 #include "coordinator/peers/wire.h"
 
-#include "base/assert.h"
-#include "base/num.h"
-#include "proto/wire/attempt.h"
-#include "proto/wire/report.h"
-#include "proto/wire/session.h"
-#include "proto/wire/sweep.h"
+#include "base/base.h"
 
 void wire_fini(struct wire *wire)
 {

@@ -13,7 +13,7 @@
 #include "coordinator/engine/effect.h"
 #include "coordinator/engine/event.h"
 #include "proto/codec.h"
-#include "proto/wire/memory.h"
+#include "proto/wire/wire.h"
 
 struct sweep_experiments;
 

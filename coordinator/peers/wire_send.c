@@ -3,22 +3,15 @@
  * Owns nothing. Knows what the engine cannot say, being pure: the home, the lease,
  * sizes and whole paths of files, ids of experiments. Does not know what a message
  * looks like (proto/wire/ does), and who gets it. */
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/bits.h"
+#include "base/base.h"
 #include "base/json.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "base/yaml.h"
 #include "coordinator/peers/wire.h"
 #include "core/spec/spec_set.h"
 #include "package/blob.h"
-#include "proto/wire/attempt.h"
-#include "proto/wire/parts.h"
-#include "proto/wire/session.h"
-#include "proto/wire/sweep.h"
+#include "proto/wire/wire.h"
 #include "store/home_place.h"
 #include "store/sweep_experiments.h"
 

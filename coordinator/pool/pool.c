@@ -7,9 +7,6 @@
  * batch system is never flooded. */
 #include "coordinator/pool/pool.h"
 
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/str.h"
 #include "core/spec/gpu_share.h"
 
 void pools_init(struct pools *pools)

@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pool.h – pools of batch jobs that run agents: how many jobs are needed, and the state
- * of each.
+/* pool.h – decides which batch jobs to submit and cancel. Pure. */
+#ifndef COORDINATOR_POOL_POOL_H
+#define COORDINATOR_POOL_POOL_H
+
+#include "base/base.h"
+#include "base/times.h"
+#include "core/record.h"
+#include "core/spec/pool_spec.h"
+
+/* ---- pool.c: pools of batch jobs that run agents: how many jobs are needed, and the
+ * state of each.
  *
  * A pool makes three calls to its batch system: `ask` submits a job, `look` polls jobs,
  * and `back` cancels them. The caller uses this order:
@@ -12,18 +21,6 @@
  * A job is recorded before it is submitted, under a name that is never reused. After
  * any crash, the next poll therefore shows whether the job exists. Pure: each call
  * passes in the time. */
-#ifndef COORDINATOR_POOL_POOL_H
-#define COORDINATOR_POOL_POOL_H
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/err.h"
-#include "base/times.h"
-#include "base/vec.h"
-#include "core/record.h"
-#include "core/spec/pool_spec.h"
 
 /* A job that the batch system does not list counts as pending for this long … */
 #define POOL_UNSURE_MS ((int64_t)60 * MS_PER_S)
@@ -114,7 +111,7 @@ struct pool {
     char *limit;          /* the submit limit that the last `ask` met; NULL: none */
     int64_t limit_ms;     /* the current wait at that limit */
     bool limit_warned;    /* set by the caller */
-    VEC(char *) excluded; /* nodes that new jobs avoid; see pool_exclude.h */
+    VEC(char *) excluded; /* nodes that new jobs avoid; see pool_exclude.c */
 };
 
 struct pools {
@@ -209,5 +206,45 @@ void pool_job_seen(struct pool *pool,
                    bool connected,
                    bool busy,
                    struct mono now);
+
+/* ---- pool_call.c: one call of a pool program, as arguments and environment variables.
+ * Pure. */
+
+/* "winnow-", digits of the home, a number. */
+#define POOL_JOB_NAME_SIZE 48
+
+/* Owns all that it points to, so that it may be carried out at any later time. */
+struct pool_call {
+    uint32_t pool;
+    enum pool_act_kind call; /* POOL_ASK, POOL_LOOK or POOL_BACK */
+    char *program;           /* a kind, or the path of a custom program */
+    VEC(char *) words;       /* after the program's name */
+    VEC(char *) env;         /* "WINNOW_JOB=…" */
+    VEC(uint32_t) jobs;      /* that it is about */
+};
+
+/* job: POOL_ASK only. POOL_BACK sets `told` of the jobs. */
+struct pool_call *pool_call_make(struct pool *pool,
+                                 enum pool_act_kind call,
+                                 const struct pool_job *job,
+                                 const char *home_id);
+void pool_call_destroy(struct pool_call *call);
+
+void pool_job_name(const char *home_id, uint32_t number, char out[POOL_JOB_NAME_SIZE]);
+/* The number of a job of that home; 0: it is none. */
+uint32_t pool_job_number(const char *name, const char *home_id);
+
+/* ---- pool_exclude.c: keeps a pool's new jobs off nodes on which trials keep failing.
+ * The list is not recorded, and any change to the pool empties it. Pure. */
+
+/* Notes the node that the job's agent reports. job may be NULL. */
+void pool_job_set_node(struct pool_job *job, const char *node);
+
+/* Excludes the node of `failing` and cancels that job, given that trials succeed in
+ * `working`. False: nothing was done, because the pool program cannot exclude nodes,
+ * the faulty node is not known, or no other node is known to work. */
+bool pool_exclude(struct pool *pool,
+                  struct pool_job *failing,
+                  const struct pool_job *working);
 
 #endif

@@ -8,10 +8,7 @@
  * and only its last status is checked. */
 #include "coordinator/pool/pool_before.h"
 
-#include <stdbool.h>
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 
 static const char prologue[] =
     "winnow_log=/proc/$$/fd/2 winnow_script=${BASH_SOURCE-} winnow_command=\n"

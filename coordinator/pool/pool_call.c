@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pool_call.c – builds the arguments and environment of a pool program, and names jobs.
  */
-#include "coordinator/pool/pool_call.h"
+#include "coordinator/pool/pool.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/owned.h"
 #include "coordinator/pool/pool_before.h"
 #include "core/spec/gpu_share.h"
 

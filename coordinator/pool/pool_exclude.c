@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pool_exclude.c – decides whether a failing job's node can be excluded. */
-#include "coordinator/pool/pool_exclude.h"
+#include "coordinator/pool/pool.h"
 
 #include <ctype.h>
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/text.h"
 
 /* The name becomes a part of job scripts. */
 static bool is_node_name(const char *text)

@@ -4,10 +4,6 @@
 #include "coordinator/pool/pool.h"
 
 #include <stdio.h>
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/str.h"
 
 /* Two looks in a row: a job that changes its state may be missing from one. */
 #define MISSED_MAX 2u

@@ -4,17 +4,12 @@
  * A sweep file refers to other objects, and its trials can print whatever it names. So
  * each reference needs a permission too. Operators have all of these, and their
  * requests are not examined. */
-#include "coordinator/requests/authorize.h"
+#include "coordinator/requests/internal.h"
 
-#include <string.h>
-
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/yaml.h"
 #include "coordinator/access/current.h"
-#include "coordinator/engine/engine.h"
-#include "coordinator/files/receipts.h"
+#include "coordinator/files/files.h"
 #include "coordinator/requests/sweep_scope.h"
 #include "coordinator/wiring.h"
 #include "core/step_tags.h"

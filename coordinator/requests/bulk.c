@@ -2,14 +2,10 @@
 /* bulk.c – turns a bulk request into one request of MLflow's API for each run, so that
  * the same rules apply, and summarizes their outcomes. Deleting and restoring also
  * change nested runs, so the store's `bulk_plan` query chooses their requests. */
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "coordinator/coordinator_internal.h"
 #include "coordinator/peers/replies.h"
-#include "coordinator/requests/request.h"
-#include "coordinator/requests/track_many.h"
+#include "coordinator/requests/internal.h"
 #include "core/tracking/endpoint.h"
 
 /* Bounds the time for which other writes queue behind one request. */

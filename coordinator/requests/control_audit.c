@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* control_audit.c – describes a control request for the audit log. The text of sweep
  * files and pools is left out, because it can contain the URLs of webhooks. */
-#include "coordinator/requests/control_audit.h"
-
-#include <string.h>
+#include "coordinator/requests/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "base/yaml.h"
 
 static const char *const steer_actions[STEER_VERB_NR] = {

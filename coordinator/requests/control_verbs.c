@@ -1,20 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* control_verbs.c – the verbs that the engine answers: submitting and controlling
  * sweeps, agents and pools. They parse their arguments and step the engine. */
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
-#include "coordinator/engine/engine.h"
 #include "coordinator/notices.h"
 #include "coordinator/peers/replies.h"
-#include "coordinator/requests/authorize.h"
-#include "coordinator/requests/control_audit.h"
 #include "coordinator/requests/explain.h"
+#include "coordinator/requests/internal.h"
 #include "coordinator/requests/origin.h"
-#include "coordinator/requests/request.h"
 #include "coordinator/requests/steer_args.h"
 #include "coordinator/requests/sweep_scope.h"
 #include "store/store.h"

@@ -2,13 +2,10 @@
 /* invite.c – the verb `invite`: a join token for a user's own agents.
  *
  *   {"user"?, "address"?, "for_ms", "uses"} → {"command", "note"} */
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
 #include "coordinator/access/current.h"
-#include "coordinator/requests/request.h"
-#include "core/access/policy.h"
+#include "coordinator/requests/internal.h"
 #include "proto/invite_create.h"
 
 /* Shared agents see everybody's sweeps, so inviting them is for admins too. `owner` has

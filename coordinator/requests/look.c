@@ -7,7 +7,7 @@
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
-#include "coordinator/files/offloader.h"
+#include "coordinator/files/files.h"
 #include "coordinator/requests/sweep_scope.h"
 
 /* Sweeps that are not over; a home with more is not watched sweep by sweep. */

@@ -3,11 +3,10 @@
  * its outcome to the engine. */
 #include "coordinator/requests/model_registration.h"
 
-#include <string.h>
 #include <unistd.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/user.h"
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"

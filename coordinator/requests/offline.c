@@ -5,25 +5,21 @@
  * the same engine that a coordinator runs, so nothing is decided twice. Does not know:
  * loops, threads, agents. The engine is not started: whatever it would tell to agents
  * is due when a coordinator starts. */
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/bits.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/engine/explain/explain.h"
 #include "coordinator/engine/outbox.h"
 #include "coordinator/files/packages.h"
-#include "coordinator/requests/control_audit.h"
 #include "coordinator/requests/explain.h"
+#include "coordinator/requests/internal.h"
 #include "coordinator/requests/removals.h"
 #include "coordinator/requests/steer_args.h"
 #include "coordinator/requests/verbs.h"
 #include "coordinator/wiring.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/home_place.h"
 #include "store/store.h"
 

@@ -4,12 +4,9 @@
  * packages lie. Does not know: what is in a package. */
 #include "coordinator/requests/origin.h"
 
-#include "base/bits.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/str.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
-#include "coordinator/files/receipts.h"
+#include "coordinator/files/files.h"
 #include "package/blob.h"
 
 void origin_args_fini(struct origin_args *held)

@@ -7,7 +7,6 @@
 #include "coordinator/requests/removals.h"
 
 #include "base/json.h"
-#include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/outbox.h"

@@ -4,10 +4,7 @@
 #ifndef COORDINATOR_REQUESTS_REMOVALS_H
 #define COORDINATOR_REQUESTS_REMOVALS_H
 
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/json_reader.h"
 
 struct coordinator;

@@ -7,29 +7,21 @@
  * Every error names the verb's argument; nothing happens on an error. */
 #include "coordinator/requests/requests.h"
 
-#include <string.h>
-
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "coordinator/coordinator_internal.h"
-#include "coordinator/engine/engine.h"
 #include "coordinator/files/artifact_files.h"
-#include "coordinator/files/s3_read.h"
+#include "coordinator/files/files.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
-#include "coordinator/requests/authorize.h"
+#include "coordinator/requests/internal.h"
 #include "coordinator/requests/look.h"
-#include "coordinator/requests/request.h"
 #include "coordinator/requests/sweep_scope.h"
-#include "coordinator/requests/track_many.h"
 #include "store/store.h"
 
 #ifndef WINNOW_VERSION
 #define WINNOW_VERSION "0"
 #endif
 
-/* One of the handlers that request.h declares. */
+/* One of the handlers that internal.h declares. */
 typedef enum err_code (*verb_fn)(const struct request *request, struct err *err);
 
 struct pending request_pending(const struct request *request)

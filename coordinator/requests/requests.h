@@ -29,7 +29,7 @@
  *   explain  {"sweep": REF, "trial"?: number}   see coordinator/requests/explain.h
  *   track    {"endpoint": its name in core/tracking/endpoints.def, "request": {…},
  *            "user"?: who asks, for the record}  answered as MLflow's server answers
- *   track_many  {"requests": [as in track, …]}   see coordinator/requests/track_many.h
+ *   track_many  {"requests": [as in track, …]}   see coordinator/requests/track_many.c
  *   agents, gauges  {}   see coordinator/requests/look.h
  *   artifact_bytes  {"hash", "offset", "limit"?}   see artifact_files.h
  *   ls show revisions trials best runs metrics log artifacts progress resolve history

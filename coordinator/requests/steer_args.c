@@ -2,11 +2,7 @@
 /* steer_args.c – converts between struct ev_steer and the arguments of a request. */
 #include "coordinator/requests/steer_args.h"
 
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 
 static const struct {
     const char *name, *default_cause;

@@ -4,7 +4,6 @@
 
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
-#include "core/access/policy.h"
 
 struct viewer {
     const struct coordinator *c;

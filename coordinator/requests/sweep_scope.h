@@ -4,7 +4,7 @@
 #define COORDINATOR_REQUESTS_SWEEP_SCOPE_H
 
 #include "coordinator/engine/sweep_scope.h"
-#include "core/access/principal.h"
+#include "core/access/access.h"
 #include "core/ids.h"
 
 struct coordinator;

@@ -2,7 +2,7 @@
 /* track_many.c – tracking requests that came in one message, until all are answered.
  * Owns their answers. Knows that each has an outcome of its own, and that they join the
  * same batches as all others. */
-#include "coordinator/requests/track_many.h"
+#include "coordinator/requests/internal.h"
 
 #include <string.h>
 
@@ -11,7 +11,6 @@
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/peers/replies.h"
-#include "coordinator/requests/authorize.h"
 #include "store/store.h"
 
 struct track_many {

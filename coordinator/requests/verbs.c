@@ -2,10 +2,7 @@
 /* verbs.c – the names, permissions and routes of core/requests.def. */
 #include "coordinator/requests/verbs.h"
 
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/str.h"
+#include "base/base.h"
 
 /* clang-format off */
 #define GET(path, summary)  { "GET", path, summary }

@@ -4,7 +4,7 @@
 #define COORDINATOR_REQUESTS_VERBS_H
 
 #include "base/err.h"
-#include "core/access/policy.h"
+#include "core/access/access.h"
 
 enum verb_id {
 #define REQUEST(name, ...) VERB_##name,

@@ -4,12 +4,9 @@
  * a crash in between repeats the delivery, and never loses one. */
 #include "coordinator/webhooks/registry_webhooks.h"
 
-#include <string.h>
 #include <uv.h>
 
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/webhooks/signed_post.h"

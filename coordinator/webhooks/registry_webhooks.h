@@ -4,9 +4,7 @@
 #ifndef COORDINATOR_WEBHOOKS_REGISTRY_WEBHOOKS_H
 #define COORDINATOR_WEBHOOKS_REGISTRY_WEBHOOKS_H
 
-#include <stdbool.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 struct coordinator;
 struct registry_webhooks;

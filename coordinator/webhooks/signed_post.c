@@ -4,18 +4,11 @@
 #include "coordinator/webhooks/signed_post.h"
 
 #include <sodium.h>
-#include <string.h>
 
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
-#include "base/text.h"
-#include "coordinator/notify/notice_send.h"
-#include "coordinator/notify/webhook.h"
-#include "core/notify/chat.h"
+#include "coordinator/notify/notify.h"
+#include "core/notify/notify.h"
 #include "store/webhooks.h"
 
 /* "model digits version 3: registered-models/alias champion by alice" */

@@ -4,9 +4,7 @@
 #ifndef COORDINATOR_WEBHOOKS_SIGNED_POST_H
 #define COORDINATOR_WEBHOOKS_SIGNED_POST_H
 
-#include <stdint.h>
-
-#include "base/err.h"
+#include "base/base.h"
 #include "base/json.h"
 
 /* `delivery` is a result of store_webhook_next that has an entry. */

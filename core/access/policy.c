@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* policy.c – the access decision. docs/guides/teams.md describes the rules. */
-#include "core/access/policy.h"
+#include "core/access/access.h"
 
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/text.h"
 #include "core/access/policy_internal.h"
 
 /* A principal with its entry in one policy. */

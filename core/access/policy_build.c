@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* policy_build.c – builds a policy's indexes, and counts its references. */
-#include "core/access/policy_build.h"
+#include "core/access/access.h"
 
-#include "base/mem.h"
-#include "base/owned.h"
 #include "core/access/policy_internal.h"
 
 struct policy *policy_create(void)

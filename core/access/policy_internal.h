@@ -7,7 +7,7 @@
 
 #include "base/map.h"
 #include "base/vec.h"
-#include "core/access/policy_build.h"
+#include "core/access/access.h"
 
 /* A user, a group or everybody. */
 struct policy_subject {

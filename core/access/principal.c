@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* principal.c – constructs principals and names their kinds. */
-#include "core/access/principal.h"
-
-#include <string.h>
-
-#include "base/str.h"
+#include "core/access/access.h"
 
 struct principal principal_make(enum principal_kind kind, const char *name)
 {

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config_check.c – compares a sweep's parameters with its base config file: missing
  * names, values of another type, and anchors that do not behave as one may expect. */
-#include "core/config/trial_config.h"
-
-#include <string.h>
+#include "core/config/config.h"
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 
 /* Names that are searched for a suggestion; each costs an edit distance. */
 #define NAMES_BYTES_MAX ((size_t)256 * 1024)

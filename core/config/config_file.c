@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config_file.c – the encoding and the format of a config file. */
-#include "core/config/config_file.h"
+#include "core/config/config.h"
 
-#include <string.h>
-
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/plain_text.h"
-#include "base/text.h"
 
 #define UTF8_BOM "\xef\xbb\xbf"
 

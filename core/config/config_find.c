@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* config_find.c – resolves dotted names in a config file. Keys may contain dots, so
  * every way of splitting a name is tried. `<<` has PyYAML's precedence. */
-#include "core/config/config_file.h"
-
-#include <string.h>
+#include "core/config/config.h"
 
 #include "base/ascii.h"
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/map.h"
-#include "base/num.h"
 
 /* Aliases can multiply the ways through a small file. */
 #define STEPS_MAX 100000

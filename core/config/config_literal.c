@@ -2,11 +2,9 @@
 /* config_literal.c – the spelling of values in config files. */
 #include "core/config/config_literal.h"
 
-#include <string.h>
-
 #include "base/ascii.h"
+#include "base/base.h"
 #include "base/json.h"
-#include "base/text.h"
 
 /* No reader takes it for anything but a string. */
 static bool is_plain_word(struct str text)

@@ -8,15 +8,12 @@
  *
  * A round does the first of these that has anything to do. Most files need only the
  * last, and none needs more rounds than it has levels. */
-#include "core/config/config_merge.h"
+#include "core/config/config.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/owned.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "core/config/config_literal.h"
 
 #define ROUNDS_MAX (2 * DOCUMENT_DEPTH_MAX)

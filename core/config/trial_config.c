@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial_config.c – turns a point into the changes of a config file, and into W&B's
  * files. */
-#include "core/config/trial_config.h"
+#include "core/config/config.h"
 
 #include <math.h>
 #include <string.h>

@@ -4,14 +4,10 @@
  * The services have no escape in common, and a proxy or a self-hosted server hides
  * which one a URL leads to. So all get the same text, in which a zero-width space
  * interrupts each construct. */
-#include "core/notify/chat.h"
-
-#include <string.h>
+#include "core/notify/notify.h"
 
 #include "base/ascii.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 
 #define ZERO_WIDTH_SPACE "\xe2\x80\x8b"
 /* Slack takes whatever is between < and > for a link or mention, so "<" is replaced. */

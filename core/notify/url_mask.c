@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* url_mask.c – masks URLs in the text of a sweep file, and checks the result by parsing
  * it, because YAML has many ways to spell a string. */
-#include "core/notify/url_mask.h"
+#include "core/notify/notify.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "base/text.h"
 #include "base/yaml.h"
 #include "core/spec/spec_set.h"
 

@@ -4,11 +4,9 @@
 #include "core/spec/spec_config.h"
 
 #include <math.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "core/spec/command_internal.h"
 
 enum token_kind {

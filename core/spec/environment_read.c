@@ -3,11 +3,7 @@
  * files that they name, with MLflow's keys. */
 #include "core/spec/environment.h"
 
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/spec_read.h"
 
 /* ---- small parts ---- */

@@ -7,13 +7,11 @@
  * bounds. Other numbers are compared exactly. */
 #include "core/spec/expr.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/expr_internal.h"
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 
 /* Half the distance from 1 to the next double: how far rounding moves a number,
  * relative to it. */

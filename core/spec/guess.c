@@ -4,11 +4,8 @@
 #include "core/spec/guess.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/rng.h"
-#include "base/vec.h"
 #include "core/spec/linear.h"
 #include "core/spec/logscale.h"
 

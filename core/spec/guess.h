@@ -9,10 +9,7 @@
 #ifndef CORE_SPEC_GUESS_H
 #define CORE_SPEC_GUESS_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 #include "core/spec/space.h"
 
 /* Some parameter that is active at x has a guess, and all such are at their guess. */

@@ -3,12 +3,9 @@
 #include "core/spec/input_spec.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/limits.h"
 #include "base/map.h"
-#include "base/mem.h"
 #include "core/spec/spec_sections.h"
 
 enum {

@@ -6,13 +6,7 @@
 #ifndef CORE_SPEC_INPUT_SPEC_H
 #define CORE_SPEC_INPUT_SPEC_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/err.h"
-#include "base/str.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 
 #define INPUTS_MAX 256u
 

@@ -6,9 +6,8 @@
 #include "core/spec/linear.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/expr_internal.h"
 
 /* A comparison needs no more than this for sums without parentheses. */

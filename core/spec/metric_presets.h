@@ -7,7 +7,7 @@
  * where the last match ended). What the named groups of both patterns mean:
  *
  *   step         the step of all points of the line; a fraction is rounded up,
- *                except for `pruner: auto` (metrics/state/epoch_steps.h)
+ *                except for `pruner: auto` (metrics/state/epoch_steps.c)
  *   name, value  a point of that name; where they stand on two lines, the name comes
  *                first
  *   set          what the value was measured on: goes before the name, with `joint`;

@@ -3,14 +3,9 @@
 #include "core/spec/pool_spec.h"
 
 #include <ctype.h>
-#include <string.h>
 
 #include "base/ascii.h"
 #include "base/json.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
 #include "base/times.h"
 #include "base/walltime.h"
 #include "core/spec/gpu_share.h"

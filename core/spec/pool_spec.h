@@ -5,13 +5,7 @@
 #ifndef CORE_SPEC_POOL_SPEC_H
 #define CORE_SPEC_POOL_SPEC_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/err.h"
-#include "base/str.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "core/spec/spec_read.h"
 
 /* Pools of one sweep file. */

@@ -4,10 +4,8 @@
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/num.h"
+#include "base/base.h"
 
 const struct objective *results_at(const struct sweep_spec *spec, size_t i)
 {

@@ -4,13 +4,10 @@
 #include "core/spec/spec_sections.h"
 
 #include <inttypes.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/glob.h"
 #include "base/json.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 
 #define KEEP_FILES_BEST  5
 #define KEEP_FILES_BYTES ((uint64_t)20 * 1024 * 1024 * 1024)

@@ -6,11 +6,7 @@
  * bounds too. */
 #include "core/spec/spec_bounds.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/strbuf.h"
-#include "base/vec.h"
+#include "base/base.h"
 #include "core/spec/spec_relate.h"
 
 #include <math.h>

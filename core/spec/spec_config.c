@@ -3,12 +3,8 @@
  * file; core/config/config_check.c compares the two. */
 #include "core/spec/spec_config.h"
 
-#include <string.h>
-
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "core/spec/spec_sections.h"
 
 #define SHA256_HEX_LEN 64

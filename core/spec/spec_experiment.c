@@ -2,9 +2,7 @@
 /* spec_experiment.c – reads and prints the key `experiment`. */
 #include "core/spec/spec_experiment.h"
 
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/spec_sections.h"
 
 /* MLflow's limit. */

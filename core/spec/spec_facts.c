@@ -2,9 +2,7 @@
 /* spec_facts.c – reads a few typed facts from a stored sweep file. */
 #include "core/spec/spec_facts.h"
 
-#include <string.h>
-
-#include "base/num.h"
+#include "base/base.h"
 #include "core/spec/spec_sections.h"
 
 /* "" unless the node is a scalar. */

@@ -3,11 +3,8 @@
  * against the rest of the sweep file. */
 #include "core/spec/spec_sections.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/glob.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "core/output_names.h"
 
 #define OUTPUTS_MAX    64u

@@ -3,10 +3,8 @@
 #include "core/spec/spec_keys.h"
 
 #include <inttypes.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_space.h"

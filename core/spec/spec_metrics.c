@@ -3,12 +3,9 @@
  */
 #include "core/spec/spec_sections.h"
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/pattern.h"
-#include "base/vec.h"
 #include "core/spec/metric_presets.h"
-
-#include <string.h>
 
 /* ---- metrics ---- */
 

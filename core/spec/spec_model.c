@@ -3,12 +3,8 @@
  * version, and adds the artifact rules that this needs. */
 #include "core/spec/spec_sections.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/glob.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/str.h"
 
 /* `out/model`, also written as `./out/model/`. */
 static void read_path(struct spec_item item, struct model_rule *model)

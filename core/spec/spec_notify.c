@@ -5,11 +5,8 @@
  * contain a password. It can name environment variables of the coordinator instead. */
 #include "core/spec/spec_sections.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/url_secret.h"
 
 #define NOTIFY_WORD(suffix, word) word,

@@ -3,15 +3,11 @@
  * choice. Conditions are in spec_space.c, and bounds in spec_bounds.c. */
 #include "core/spec/spec_param.h"
 
-#include "base/assert.h"
+#include "base/base.h"
 #include "base/map.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/strbuf.h"
 #include "core/spec/spec_bounds.h"
 
 #include <math.h>
-#include <string.h>
 
 /* Scaled bounds stay exact in a double up to here. */
 #define EXACT_MAX 9007199254740992.0

@@ -3,18 +3,13 @@
  * errors. */
 #include "core/spec/spec_read.h"
 
-#include "base/assert.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/pattern.h"
-#include "base/strbuf.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 enum {
     QUOTE_BYTES_MAX = 40,

@@ -16,13 +16,7 @@
 #ifndef CORE_SPEC_SPEC_READ_H
 #define CORE_SPEC_SPEC_READ_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/err.h"
-#include "base/str.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "base/yaml.h"
 #include "core/value.h"
 

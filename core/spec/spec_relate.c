@@ -3,10 +3,7 @@
  * expressions. */
 #include "core/spec/spec_relate.h"
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/strbuf.h"
-#include "base/vec.h"
+#include "base/base.h"
 #include "core/spec/expr.h"
 
 #include <math.h>

@@ -4,11 +4,7 @@
 #include "core/spec/spec_reproduce.h"
 
 #include <inttypes.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/yaml.h"
 #include "core/record.h"
 #include "core/spec/spec_facts.h"

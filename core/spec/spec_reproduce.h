@@ -3,10 +3,7 @@
 #ifndef CORE_SPEC_SPEC_REPRODUCE_H
 #define CORE_SPEC_SPEC_REPRODUCE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/err.h"
+#include "base/base.h"
 
 struct spec_reproduce {
     const char *text;   /* the file that the trial ran with */

@@ -3,12 +3,10 @@
  * short forms. */
 #include "core/spec/spec_sections.h"
 
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "core/spec/results.h"
 
 #include <math.h>
-#include <string.h>
 #include <strings.h>
 
 static const char *const goal_words[GOAL_NR] = { "min", "max" };

@@ -2,14 +2,12 @@
 /* spec_search.c – parses `search` and `enqueue`, and chooses the default sampler. */
 #include "core/spec/spec_sections.h"
 
-#include "base/mem.h"
-#include "base/vec.h"
+#include "base/base.h"
 #include "core/spec/expr.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_option.h"
 
 #include <math.h>
-#include <string.h>
 
 /* ---- search ---- */
 

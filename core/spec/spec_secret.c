@@ -5,11 +5,7 @@
  * must have the same meaning. */
 #include "core/spec/spec_secret.h"
 
-#include <string.h>
-
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/url_secret.h"
 #include "base/yaml.h"
 #include "core/spec/spec_set.h"

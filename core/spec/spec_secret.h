@@ -6,9 +6,7 @@
 #ifndef CORE_SPEC_SPEC_SECRET_H
 #define CORE_SPEC_SPEC_SECRET_H
 
-#include <stddef.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 /* The text without name and password in `project.git`, and in URLs that stand in
  * comments; mem_free. What a command needs is left alone. Text that is no YAML comes

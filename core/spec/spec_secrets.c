@@ -3,11 +3,8 @@
  * agents know. */
 #include "core/spec/spec_sections.h"
 
-#include <string.h>
-
 #include "base/ascii.h"
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 
 #define SECRETS_MAX 64u
 

@@ -4,18 +4,14 @@
 #include "core/spec/spec_space.h"
 
 #include "base/ascii.h"
-#include "base/assert.h"
+#include "base/base.h"
 #include "base/map.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "core/spec/expr.h"
 #include "core/spec/linear.h"
 #include "core/spec/spec_bounds.h"
 #include "core/spec/spec_param.h"
 #include "core/spec/spec_relate.h"
 #include "core/spec/spec_sections.h"
-
-#include <string.h>
 
 static const char *const reserved[] = { "and", "or", "not", "in", "true", "false" };
 

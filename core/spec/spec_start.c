@@ -4,10 +4,8 @@
 #include "core/spec/spec_sections.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/record.h"
 #include "core/spec/expr.h"
 #include "core/spec/guess.h"

@@ -5,16 +5,13 @@
 #include "core/spec/spec_warnings.h"
 
 #include "base/ascii.h"
-#include "base/compiler.h"
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "base/yaml.h"
 #include "core/record.h"
 #include "core/spec/spec_param.h"
 #include "core/spec/spec_space.h"
 
 #include "core/metric_name.h"
-#include <string.h>
 
 enum {
     QUOTE_BYTES_MAX = 40

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* open_space.c – merges parameters into an open space, and prints the sweep file that
  * has the result. */
-#include "core/suggest/open_space.h"
+#include "core/suggest/suggest.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
 #include "core/spec/expr.h"
 #include "core/spec/spec_set.h"
-#include "core/suggest/suggest_value.h"
 
 /* Integers are exact in a double up to here. */
 #define EXACT_MAX 9007199254740992.0

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* suggest_value.c – checks a requested parameter against the known ones, and chooses
  * its value. */
-#include "core/suggest/suggest_value.h"
+#include "core/suggest/suggest.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "core/repeat.h"
 #include "core/sampler.h"
 #include "core/spec/point.h"
-#include "core/spec/sweep_spec.h"
 
 /* Selects other random streams for replacing an assigned value. If `random` assigned
  * it, its own stream would favour the end of the range that it fell beyond. */

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* taken_text.c – parses a single parameter with the sweep file's parser, and prints it
  * as canonical JSON. */
-#include "core/suggest/taken_text.h"
+#include "core/suggest/suggest.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_space.h"
 

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cell_reader.c – splits delimited text into cells, handling quotes and line
  * endings. */
-#include "core/table/cell_reader.h"
-
-#include <string.h>
+#include "core/table/table.h"
 
 #include "base/ascii.h"
 

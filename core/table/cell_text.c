@@ -3,12 +3,7 @@
  *
  * Leading spaces, control characters and quotes are no protection, because some
  * programs drop them. The full-width forms of the operators count too. */
-#include "core/table/cell_text.h"
-
-#include <string.h>
-
-#include "base/compiler.h"
-#include "base/num.h"
+#include "core/table/table.h"
 
 /* Apostrophes in front change nothing here, which is what makes the mark reversible. */
 static bool looks_like_formula(struct str text)

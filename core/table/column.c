@@ -3,13 +3,11 @@
  *
  * Numbers are rewritten as text and never pass through a double, so that no digit of a
  * long id is lost. */
-#include "core/table/column.h"
+#include "core/table/table.h"
 
 #include <math.h>
 
 #include "base/ascii.h"
-#include "base/json.h"
-#include "base/num.h"
 
 /* Characters of a value or name in a message. */
 #define SHOWN_CHARS 24

@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* csv.c – reads the names and rows of a table; header.c finds where they begin. */
-#include "core/table/csv.h"
-
-#include "base/mem.h"
-#include "base/str.h"
-#include "base/strbuf.h"
-#include "core/table/cell_reader.h"
-#include "core/table/cell_text.h"
-#include "core/table/header.h"
+#include "core/table/table.h"
 
 static enum err_code next_cell(struct cell_reader *csv, struct err *err)
 {

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* csv_cell.c – quotes and escapes cells as RFC 4180 specifies. */
-#include "core/table/csv_cell.h"
-
-#include <stdbool.h>
+#include "core/table/table.h"
 
 #include "base/printable.h"
-#include "core/table/cell_text.h"
 
 /* A comma asks for quotes under each separator: programs guess which one it is. */
 static bool needs_quotes(struct str text, char sep)

@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* header.c – finds a table's header and separator: by known names, by the shape of the
  * first rows, or from two lines. */
-#include "core/table/header.h"
-
-#include <string.h>
-
-#include "base/limits.h"
-#include "core/table/cell_text.h"
-#include "core/table/number.h"
+#include "core/table/table.h"
 
 /* ---- one row ---- */
 

@@ -4,16 +4,10 @@
  * A single object is either one row or a container of all rows. It is a container if
  * one of its values is a list of objects, because a row has only scalars and lists
  * of scalars. */
-#include "core/table/json_rows.h"
-
-#include <string.h>
+#include "core/table/table.h"
 
 #include "base/json_view.h"
-#include "base/limits.h"
 #include "base/loose_json.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
 
 #define BYTES_MAX ((size_t)512 * 1024 * 1024)
 

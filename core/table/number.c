@@ -2,15 +2,12 @@
 /* number.c – parses numbers with decimal commas, thousands separators and wrappers
  * such as tensor(0.5). The entire cell must be the number. Plain numbers take a fast
  * path. */
-#include "core/table/number.h"
+#include "core/table/table.h"
 
 #include <math.h>
-#include <string.h>
 #include <strings.h>
 
 #include "base/ascii.h"
-#include "base/compiler.h"
-#include "base/num.h"
 
 /* Longer ones are no numbers. */
 #define NUMBER_BYTES_MAX 64

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* options.c – parses the values of --delimiter, --decimal and --column-type. */
-#include "core/table/options.h"
-
-#include <string.h>
-
-#include "base/assert.h"
+#include "core/table/table.h"
 
 const char *table_type_name(enum table_type type)
 {

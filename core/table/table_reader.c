@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_reader.c – splits a table into its header and rows. column.c converts the
  * cells. */
-#include "core/table/table_reader.h"
-
-#include <string.h>
+#include "core/table/table.h"
 
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "core/table/cell_text.h"
-#include "core/table/header.h"
 
 /* Each column takes some hundred bytes, however short its name is. */
 #define COLUMNS_MAX 100000

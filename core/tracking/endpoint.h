@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/str.h"
-#include "core/access/policy.h"
+#include "core/access/access.h"
 
 enum endpoint_id {
 #define ENDPOINT(id, ...) EP_##id,

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* filter_match.c – the operators of a filter, for numbers, strings and parameters. */
-#include "core/tracking/filter_match.h"
+#include "core/tracking/tracking.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/num.h"
+#include "base/base.h"
 
 static bool same_number(struct str a, struct str b)
 {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* listed.c – adds an entry to a list of inputs or outputs without duplicates. */
-#include "core/tracking/listed.h"
-
-#include <stdbool.h>
+#include "core/tracking/tracking.h"
 
 static bool is_same_member(const json_t *a, const json_t *b, const char *name)
 {

@@ -2,7 +2,7 @@
 /* step_key.c – builds a step's key from the canonical print of its sweep. Everything
  * printed counts unless it is listed here, so a new key of the sweep file is covered
  * without a change to this file. */
-#include "core/workflow/step_key.h"
+#include "core/workflow/workflow.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

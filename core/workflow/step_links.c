@@ -42,7 +42,7 @@ size_t workflow_find(const struct workflow *workflow, const char *name)
             return i;
         }
     }
-    return STEP_NONE;
+    return NO_STEP;
 }
 
 enum err_code workflow_need(const struct workflow *workflow,
@@ -52,7 +52,7 @@ enum err_code workflow_need(const struct workflow *workflow,
 {
     const char *names[WORKFLOW_STEPS_MAX] = { NULL };
     size_t found = workflow_find(workflow, name);
-    if (found != STEP_NONE) {
+    if (found != NO_STEP) {
         *step_out = found;
         return ERR_OK;
     }
@@ -115,7 +115,7 @@ static enum err_code find_input(const struct workflow *workflow,
         }
     }
     bool is_placeholder = placeholder_find(str_from(input->name)) != PLACEHOLDER_NONE;
-    if (!is_placeholder && workflow_find(workflow, input->name) != STEP_NONE) {
+    if (!is_placeholder && workflow_find(workflow, input->name) != NO_STEP) {
         return err_set(err, ERR_INVALID,
                        "'%s' is a step; name one of its outputs, as in %s/OUTPUT",
                        input->name, input->name);
@@ -138,7 +138,7 @@ static void add_input(const struct workflow *workflow,
             return;
         }
     }
-    struct step_input input = { .name = mem_strdup(ref->text), .step = STEP_NONE };
+    struct step_input input = { .name = mem_strdup(ref->text), .step = NO_STEP };
     struct err problem = { 0 };
     enum err_code code = find_input(workflow, &input, in_command, &problem);
     if (code != ERR_OK && strchr(ref->text, '/') != NULL) {
@@ -152,7 +152,7 @@ static void add_input(const struct workflow *workflow,
         return;
     }
     vec_push(&step->inputs, input);
-    if (input.step != STEP_NONE) {
+    if (input.step != NO_STEP) {
         add_need(step, input.step);
     }
 }
@@ -161,7 +161,7 @@ static bool
 is_parameter(const struct workflow *workflow, const struct step *step, const char *name)
 {
     const struct step *owner =
-        step->source != STEP_NONE ? &workflow->steps[step->source] : step;
+        step->source != NO_STEP ? &workflow->steps[step->source] : step;
     return yaml_get(yaml_get(owner->node, "space"), name) != NULL
            || yaml_get(yaml_get(owner->node, "params"), name) != NULL;
 }
@@ -282,7 +282,7 @@ static void link_imports(const struct workflow *workflow, struct step *step)
             && text_has_head(name->text, workflow->name, '.')) {
             size_t other =
                 workflow_find(workflow, name->text + strlen(workflow->name) + 1);
-            if (other != STEP_NONE && &workflow->steps[other] != step
+            if (other != NO_STEP && &workflow->steps[other] != step
                 && workflow->steps[other].kind != STEP_CHECK) {
                 add_need(step, other);
             }
@@ -322,15 +322,15 @@ static void link_step(const struct workflow *workflow,
 
 /* ---- order ---- */
 
-/* The first need that has no position yet, or STEP_NONE. */
+/* The first need that has no position yet, or NO_STEP. */
 static size_t first_unplaced(const struct step *step, const size_t *position)
 {
     for (size_t i = 0; i < step->needs.len; i++) {
-        if (position[step->needs.ptr[i]] == STEP_NONE) {
+        if (position[step->needs.ptr[i]] == NO_STEP) {
             return step->needs.ptr[i];
         }
     }
-    return STEP_NONE;
+    return NO_STEP;
 }
 
 /* Each unplaced step needs another one, so following them for long enough ends in a
@@ -342,7 +342,7 @@ static void fail_cycle(const struct workflow *workflow,
     AUTO_STRBUF struct strbuf path = STRBUF_INIT(ERR_MSG_SIZE);
     const struct step *steps = workflow->steps;
     size_t at = 0;
-    while (at + 1 < workflow->len && position[at] != STEP_NONE) {
+    while (at + 1 < workflow->len && position[at] != NO_STEP) {
         at++;
     }
     size_t first = workflow->len; /* of the cycle's steps, in the file */
@@ -367,9 +367,9 @@ static void renumber(struct step *step, const size_t *position)
     }
     for (size_t i = 0; i < step->inputs.len; i++) {
         size_t *producer = &step->inputs.ptr[i].step;
-        *producer = *producer != STEP_NONE ? position[*producer] : STEP_NONE;
+        *producer = *producer != NO_STEP ? position[*producer] : NO_STEP;
     }
-    step->source = step->source != STEP_NONE ? position[step->source] : STEP_NONE;
+    step->source = step->source != NO_STEP ? position[step->source] : NO_STEP;
 }
 
 void workflow_link(struct workflow *workflow, const struct spec_reader *r)
@@ -378,13 +378,13 @@ void workflow_link(struct workflow *workflow, const struct spec_reader *r)
     AUTO_FREE size_t *position = mem_alloc_array(len, sizeof *position);
     for (size_t i = 0; i < len; i++) {
         link_step(workflow, &workflow->steps[i], r);
-        position[i] = STEP_NONE;
+        position[i] = NO_STEP;
     }
     for (size_t placed = 0; placed < len; placed++) {
         size_t next = 0;
         while (next < len
-               && (position[next] != STEP_NONE
-                   || first_unplaced(&workflow->steps[next], position) != STEP_NONE)) {
+               && (position[next] != NO_STEP
+                   || first_unplaced(&workflow->steps[next], position) != NO_STEP)) {
             next++;
         }
         if (next == len) {

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* step_text.c – writes a step's sweep file from its own keys, the shared ones and the
  * results of earlier steps, and maps positions in that file back to the workflow's. */
-#include "core/workflow/step_text.h"
+#include "core/workflow/workflow.h"
 
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "core/record.h"
 #include "core/spec/spec_param.h"
 #include "core/spec/spec_set.h"
@@ -73,7 +72,7 @@ static void put_input(const struct workflow *workflow,
                       struct strbuf *out)
 {
     put_name(input->name, out);
-    if (input->step == STEP_NONE) {
+    if (input->step == NO_STEP) {
         input_spec_print(&workflow->inputs.ptr[input->input], out);
     } else if (results == NULL) {
         strbuf_adds(out, "{hash: \"00000000\"}");

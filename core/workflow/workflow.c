@@ -218,7 +218,7 @@ static void read_steps(struct spec_item item, struct workflow *workflow)
         workflow->steps[i] = (struct step){
             .name = name,
             .sweep_name = mem_printf("%s.%s", workflow->name, name),
-            .source = STEP_NONE,
+            .source = NO_STEP,
             .key = node->keys[i],
             .node = node->items[i],
         };

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* workflow.h – a file with `steps`: its steps, their references and their order.
- *
- * docs/reference/workflow-file.md describes the format. Only the graph is checked here.
- * The keys that a step shares with a sweep file are left to the sweep parser, which
- * gets them from step_text.h. */
+/* workflow.h – workflow files and the keys of their steps. Pure. */
 #ifndef CORE_WORKFLOW_WORKFLOW_H
 #define CORE_WORKFLOW_WORKFLOW_H
 
@@ -12,8 +8,38 @@
 #include "core/spec/spec_read.h"
 #include "core/spec/sweep_spec.h"
 
+/* ---- step_key.c: everything that determines a step's result, and how it differs
+ * between two runs of the step. */
+
+struct step_facts {
+    const struct sweep_spec *spec; /* with pinned inputs */
+    const char *code;              /* hash of all its files */
+    const char *environment;       /* hash of the recipe */
+    const json_t *files;           /* {path: hash} of its code */
+    const char *mlproject;         /* content of that file; NULL: none */
+    const char *imports;           /* the imported results; NULL: none */
+};
+
+struct step_key {
+    char *text;  /* the key is the SHA-256 of this */
+    char *parts; /* short hashes as JSON, for step_key_reason; fits in a tag */
+};
+
+void step_key_make(const struct step_facts *facts, struct step_key *out);
+void step_key_fini(struct step_key *key);
+
+/* Why a step runs, such as "lib/net.py changed"; owned. `old_parts` is NULL if the step
+ * has no earlier result. Returns NULL if the parts are equal. */
+char *step_key_reason(const char *old_parts, const char *new_parts);
+
+/* ---- workflow.c: a file with `steps`: its steps, their references and their order.
+ *
+ * docs/reference/workflow-file.md describes the format. Only the graph is checked here.
+ * The keys that a step shares with a sweep file are left to the sweep parser, which
+ * gets them from step_text.c. */
+
 #define WORKFLOW_STEPS_MAX 200
-#define STEP_NONE          SIZE_MAX
+#define NO_STEP            SIZE_MAX
 
 enum step_kind {
     STEP_COMMAND,
@@ -25,7 +51,7 @@ enum step_kind {
 /* A reference to an input of the workflow, or to an output of another step. */
 struct step_input {
     char *name;         /* "raw" or "prepare/train.csv" */
-    size_t step;        /* the producer; STEP_NONE: an input of the workflow */
+    size_t step;        /* the producer; NO_STEP: an input of the workflow */
     size_t input;       /* without a producer: index in workflow.inputs */
     const char *output; /* with a producer: "train.csv"; points into `name` */
 };
@@ -38,7 +64,7 @@ struct step {
     VEC(size_t) needs;             /* distinct, and all before this step */
     VEC(struct step_input) inputs; /* a check has one: its data */
     size_t source;                 /* the step in `params` or `check.model`, if any */
-    json_t *check;                 /* `check`, for workflow/check_step.h; else NULL */
+    json_t *check;                 /* `check`, for workflow/check_step.c; else NULL */
     VEC(char *) outputs;
     const struct yaml_node *key, *node; /* its name and definition in the file */
 };
@@ -62,7 +88,7 @@ workflow_parse(const char *text, const char *source, struct spec_faults *faults)
 /* NULL allowed. */
 void workflow_destroy(struct workflow *workflow);
 
-/* Index of a step, or STEP_NONE. */
+/* Index of a step, or NO_STEP. */
 size_t workflow_find(const struct workflow *workflow, const char *name);
 /* The same for a name from the command line; ERR_USAGE suggests the nearest one. */
 enum err_code workflow_need(const struct workflow *workflow,
@@ -77,5 +103,35 @@ const struct yaml_node *workflow_shared(const struct workflow *workflow,
 
 /* "command", "sweep", "refit" or "check". */
 const char *step_kind_name(enum step_kind kind);
+
+/* ---- step_text.c: a step as an ordinary sweep file.
+ *
+ * `results` has an entry for each step of the workflow: the response of where_outputs
+ * (client/connection/outputs.c). Those of the step's `needs` must be present. */
+
+/* The sweep file of a step that is not a check; owned. If `results` is NULL, it has
+ * sample values in their place and serves only for validation. */
+char *step_text(const struct workflow *workflow, size_t step, json_t *const *results);
+
+/* One of a step's inputs, as its sweep would get it. Free it with input_spec_fini. */
+enum err_code step_input_resolve(const struct workflow *workflow,
+                                 const struct step_input *input,
+                                 json_t *const *results,
+                                 struct input_spec *out,
+                                 struct err *err) MUST_USE;
+
+/* The part of the message after "SOURCE:LINE:COLUMN: ", or all of it. */
+const char *step_error_text(const struct err *fault, const char *source);
+
+/* Rewrites a message about the step's `text`, which was parsed under the name `source`,
+ * so that it has a position in the workflow file. */
+void step_locate(const struct workflow *workflow,
+                 size_t step,
+                 const char *text,
+                 const char *source,
+                 struct err *fault);
+
+/* Whether the step's own value hides the top-level one at a dotted path. */
+bool step_hides(const struct workflow *workflow, size_t step, const char *path);
 
 #endif

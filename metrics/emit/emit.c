@@ -4,10 +4,8 @@
 #include "metrics/emit/emit.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/num.h"
-#include "metrics/emit/series_route.h"
+#include "base/base.h"
 
 /* So long a bar that is drawn again and again for one step says nothing. */
 #define HELD_MS_MAX 1000

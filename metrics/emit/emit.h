@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* emit.h – the last stage of metric parsing: turns named values into points with steps.
- */
+/* emit.h – turns parsed values into points. Pure. */
 #ifndef METRICS_EMIT_EMIT_H
 #define METRICS_EMIT_EMIT_H
 
-#include "metrics/state/scan.h"
+#include "metrics/state/state.h"
+
+/* ---- emit.c: the last stage of metric parsing: turns named values into points with
+ * steps.
+ */
 
 /* Starts a line or row whose points are appended to `points`. */
 static inline struct line_scan
@@ -52,5 +55,17 @@ void scan_flush_held(struct line_scan *scan);
  * reports the choice of series. A wanted metric without points takes those of a name
  * that differs only in case. */
 void scan_finish(struct line_scan *scan);
+
+/* ---- series_route.c: chooses among the series of a metric, and names their points. */
+
+/* Renames the points in names->observed, or moves them to their choice's queue. */
+void series_route(struct line_scan *scan);
+/* Appends the queued points that need not wait any longer. */
+void series_release(struct line_scan *scan);
+/* The program was stopped or failed: values that wait for the validation line that
+ * other trials had are not used, in this attempt or a resumed one. */
+void series_interrupt(struct metric_names *names);
+/* The scan's origin has ended: appends all its queued points. */
+void series_finish(struct line_scan *scan);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef METRICS_EMIT_SERIES_NOTE_H
 #define METRICS_EMIT_SERIES_NOTE_H
 
-#include "metrics/state/scan.h"
+#include "metrics/state/state.h"
 
 /* Adds a note to names->notes, unless the choice is obvious or was reported already.
  * `complete`: no more points follow. */

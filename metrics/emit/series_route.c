@@ -5,13 +5,11 @@
  * validation line. That does not affect the last value, but it can affect the best one.
  * So if the sweep reads the best value or prunes, the first points wait in a queue for
  * a better series. series_note.c warns if they were released too early. */
-#include "metrics/emit/series_route.h"
+#include "metrics/emit/emit.h"
 
 #include <math.h>
 
-#include "metrics/emit/emit.h"
 #include "metrics/emit/series_note.h"
-#include "metrics/state/history.h"
 
 /* How long points wait if they look like training values, and if nothing suggests so.
  * Progress is invisible meanwhile. */

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fold_curves.c – collects the points of all folds and emits their mean curve. */
-#include "metrics/formats/fold_curves.h"
+#include "metrics/formats/formats.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/num.h"
+#include "base/base.h"
 #include "metrics/emit/emit.h"
-#include "metrics/name/naming.h"
+#include "metrics/name/name.h"
 
 struct fold_point {
     size_t name; /* its place in `names` */

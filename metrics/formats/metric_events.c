@@ -8,8 +8,8 @@
  *
  * The frame is the trust: a record whose checksums are wrong ends the reading. */
 #include "metrics/formats/metric_events.h"
-#include "metrics/formats/crc.h"
-#include "metrics/state/scan.h"
+#include "metrics/formats/internal.h"
+#include "metrics/state/state.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #ifndef METRICS_FORMATS_METRIC_EVENTS_H
 #define METRICS_FORMATS_METRIC_EVENTS_H
 
-#include "metrics/formats/fold_curves.h"
+#include "metrics/formats/formats.h"
 
 struct event_reader;
 

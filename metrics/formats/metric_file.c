@@ -3,15 +3,12 @@
  * or NAME=VALUE reader. The three can be distinguished, so one file may mix them. */
 #include "metrics/formats/metric_file.h"
 
-#include <string.h>
-
-#include "base/limits.h"
+#include "base/base.h"
 #include "base/plain_text.h"
 #include "metrics/emit/emit.h"
+#include "metrics/formats/internal.h"
 #include "metrics/formats/metric_events.h"
-#include "metrics/formats/metric_json.h"
-#include "metrics/formats/metric_table.h"
-#include "metrics/line_pipeline.h"
+#include "metrics/metrics.h"
 
 struct metric_file {
     enum metric_file_kind kind;

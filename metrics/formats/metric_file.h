@@ -6,8 +6,7 @@
 #ifndef METRICS_FORMATS_METRIC_FILE_H
 #define METRICS_FORMATS_METRIC_FILE_H
 
-#include "metrics/formats/fold_curves.h"
-#include "metrics/formats/metric_sink.h"
+#include "metrics/formats/formats.h"
 
 enum metric_file_kind {
     METRIC_FILE_TEXT,   /* JSON, NAME=VALUE lines, or as below */
@@ -24,7 +23,7 @@ struct metric_file *metric_file_create(enum metric_file_kind kind,
 /* NULL allowed. */
 void metric_file_destroy(struct metric_file *file);
 
-/* Before it is fed: its rows are of one fold, see metric_rows.h. */
+/* Before it is fed: its rows are of one fold, see metric_rows.c. */
 void metric_file_of_fold(struct metric_file *file,
                          struct fold_curves *folds,
                          uint64_t fold);

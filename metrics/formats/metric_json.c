@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_json.c – finds the end of each JSON document in a file and extracts its
  * rows. */
-#include "metrics/formats/metric_json.h"
+#include "metrics/formats/internal.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json.h"
-#include "base/limits.h"
 #include "base/loose_json.h"
-#include "base/text.h"
-#include "metrics/state/scan.h"
+#include "metrics/state/state.h"
 
 struct metric_json {
     struct metric_rows *rows; /* borrowed */

@@ -7,17 +7,15 @@
  *
  * The last value of a column is often the trial's result. So an unreadable cell counts
  * as NaN; otherwise an older, better value would take its place. */
-#include "metrics/formats/metric_rows.h"
+#include "metrics/formats/internal.h"
 
 #include <math.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/limits.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "core/entry.h"
 #include "metrics/emit/emit.h"
-#include "metrics/name/naming.h"
+#include "metrics/name/name.h"
 
 /* Columns of a file whose numbers are said to be missing. */
 #define REASONS_MAX 8

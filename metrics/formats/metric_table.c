@@ -7,15 +7,10 @@
  *
  * The comma of 1,234 may be a decimal or a thousands separator. Such rows are held
  * until another number in the file decides it. */
-#include "metrics/formats/metric_table.h"
+#include "metrics/formats/internal.h"
 
-#include <string.h>
-
-#include "base/limits.h"
-#include "base/text.h"
-#include "core/table/cell_reader.h"
-#include "core/table/header.h"
-#include "metrics/state/scan.h"
+#include "base/base.h"
+#include "metrics/state/state.h"
 
 /* Lines of words that may be the header of the next row. */
 #define WAITING_MAX 4u

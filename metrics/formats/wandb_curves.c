@@ -6,15 +6,13 @@
  * therefore the first of: the `step=` argument, the metric's step metric from
  * define_metric, a key such as `epoch` in the same row, and the step after the metric's
  * previous one. */
-#include "metrics/formats/wandb_curves.h"
+#include "metrics/formats/formats.h"
 
 #include <math.h>
 
-#include "base/limits.h"
-#include "base/num.h"
-#include "base/owned.h"
-#include "metrics/formats/metric_rows.h"
-#include "metrics/state/scan.h"
+#include "base/base.h"
+#include "metrics/formats/internal.h"
+#include "metrics/state/state.h"
 
 /* Each value is compared with all patterns; programs define one or two. */
 #define GLOBS_MAX 64u

@@ -8,19 +8,13 @@
  * Chunks do not cross 32 KiB blocks, and the rest of a block that is too short for a
  * chunk's header is padding. The hook's file has the same chunks, but no signature and
  * no blocks, so that several processes can append to it without a lock. */
-#include "metrics/formats/wandb_file.h"
+#include "metrics/formats/formats.h"
 
-#include <string.h>
-
-#include "base/bits.h"
+#include "base/base.h"
 #include "base/json.h"
-#include "base/limits.h"
 #include "base/loose_json.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "base/vec.h"
 #include "core/entry.h"
-#include "metrics/formats/crc.h"
+#include "metrics/formats/internal.h"
 #include "metrics/formats/wandb.pb-c.h"
 
 #define BLOCK_BYTES  32768u

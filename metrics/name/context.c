@@ -3,11 +3,9 @@
  *
  * The result must not depend on the line's numbers, because lines of a known shape skip
  * this stage. */
-#include "metrics/name/context.h"
+#include "metrics/name/name.h"
 
-#include <string.h>
-
-#include "base/text.h"
+#include "base/base.h"
 
 /* A label has the last words before the first metric, and the first words between a
  * name and its number. */

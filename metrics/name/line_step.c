@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* line_step.c – finds steps without a separator, and tells steps from durations. Pure.
  */
-#include "metrics/name/line_step.h"
+#include "metrics/name/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "metrics/emit/emit.h"
-#include "metrics/name/shape_learn.h"
+#include "metrics/name/name.h"
 
 /* The step is named within the first bytes of a line. */
 #define STEP_WITHIN 256u

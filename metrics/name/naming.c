@@ -5,21 +5,14 @@
  * line has the name twice. A name that matches one in the sweep file becomes a series
  * of that metric (state/series.h). Sweeps from before SWEEP_RULES 4 use resolve_name
  * instead, so that their new trials stay comparable with the old ones. */
-#include "metrics/name/naming.h"
+#include "metrics/name/name.h"
 
-#include <string.h>
 #include <strings.h>
 
 #include "base/ascii.h"
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "metrics/emit/emit.h"
-#include "metrics/name/line_step.h"
-#include "metrics/name/qualifier.h"
-#include "metrics/name/running_mean.h"
-#include "metrics/name/series_match.h"
-#include "metrics/name/shape_learn.h"
-#include "metrics/state/wanted.h"
+#include "metrics/name/internal.h"
 
 /* Preceding words that may be added to a duplicate name. */
 #define WORDS_MAX 3

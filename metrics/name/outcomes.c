@@ -4,7 +4,7 @@
  *
  * Such lines are one series only as long as each step has a single value. A program
  * that prints the best value in addition to the current one has two series. */
-#include "metrics/name/outcomes.h"
+#include "metrics/name/name.h"
 
 #include <string.h>
 

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* qualifier.c – recognises words that qualify a name: "Mean loss", "val acc", "Fold 2
  * RMSE", "Accuracy of the network on 10,000 images". Pure. */
-#include "metrics/name/qualifier.h"
+#include "metrics/name/internal.h"
 
-#include <string.h>
 #include <strings.h>
 
 #include "base/ascii.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "core/vocabulary.h"
 
 /* So many such words are part of a name. */

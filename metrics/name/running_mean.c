@@ -5,12 +5,11 @@
  * in parentheses. So the second number is a running mean only after a line with a batch
  * counter where it could be one, and only if the next batch does not contradict that.
  */
-#include "metrics/name/running_mean.h"
+#include "metrics/name/internal.h"
 
 #include <math.h>
 
 #include "base/text.h"
-#include "metrics/state/wanted.h"
 
 #define COUNTER_DIGITS_MAX 15u
 /* A batch that differs less from the first one may not change the rounded mean. */

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* series_match.c – identifies a series by its name, phase and label, and ranks it.
  * Pure. */
-#include "metrics/name/series_match.h"
+#include "metrics/name/internal.h"
 
 #include <math.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/printable.h"
-#include "base/text.h"
-#include "metrics/name/context.h"
-#include "metrics/state/wanted.h"
+#include "metrics/name/name.h"
 
 /* Beyond this, a new series joins one of equal rank. */
 #define SERIES_MAX 16u

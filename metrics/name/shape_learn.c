@@ -4,7 +4,7 @@
  *
  * A program prints the same few lines many times, so shape_match.c can skip tokenizing
  * and naming for most of them. */
-#include "metrics/name/shape_learn.h"
+#include "metrics/name/name.h"
 
 #include <string.h>
 

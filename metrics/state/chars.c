@@ -4,16 +4,9 @@
  * A rough table of non-ASCII symbols decides where a name begins and ends, because a
  * regular expression would be too slow. Whether a name can be stored is decided by
  * core/entry.h. */
-#include "metrics/state/chars.h"
+#include "metrics/state/state.h"
 
-#include <string.h>
-
-#include "base/ascii.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "core/vocabulary.h"
 
 /* Marks, symbols, spaces and pictures; in order. */
 static const struct {

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* epoch_steps.c – integer steps for fractional epochs. Pure. */
-#include "metrics/state/epoch_steps.h"
+#include "metrics/state/state.h"
 
 #include <math.h>
-
-#include "base/num.h"
-#include "metrics/state/scan.h"
 
 #define STEPS_PER_EPOCH 1000
 

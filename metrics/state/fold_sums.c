@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fold_sums.c – sums a metric over folds until the last one arrives. */
-#include "metrics/state/fold_sums.h"
-
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/str.h"
+#include "metrics/state/state.h"
 
 /* Values that wait for their other folds; further ones are left out. Training of
  * 10,000 rounds with ten metrics is below it. */

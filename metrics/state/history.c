@@ -3,13 +3,10 @@
  *
  * A resumed program prints only the rest of its output, which may not show that its
  * steps restart in each epoch, or that it has a validation series. */
-#include "metrics/state/history.h"
-
-#include <string.h>
+#include "metrics/state/state.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "metrics/state/scan.h"
 
 static const char *const series_keys[ORIGIN_NR] = { "output", "other_case", "files" };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_names.c – the metric names of an attempt: their counts and limits, and what
  * presets remember. */
-#include "metrics/state/metric_names.h"
+#include "metrics/state/state.h"
 
 #include <string.h>
 #include <strings.h>
@@ -9,8 +9,6 @@
 #include "base/limits.h"
 #include "base/owned.h"
 #include "core/entry.h"
-#include "metrics/state/scan.h"
-#include "metrics/state/wanted.h"
 
 /* Distinct refused names that are told apart; more are not counted. */
 #define REFUSED_NAMES_MAX 10000u

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* series.c – names and ranks the series that compete for a metric. Pure. */
-#include "metrics/state/series.h"
-
-#include <string.h>
-
-#include "metrics/state/scan.h"
+#include "metrics/state/state.h"
 
 void series_choice_fini(struct series_choice *choice)
 {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* wanted.c – matches printed names against the metric names in the sweep file. Pure. */
-#include "metrics/state/wanted.h"
-
-#include "base/ascii.h"
+#include "metrics/state/state.h"
 
 /* Separators between the words of a name; they are interchangeable. */
 static bool is_separator(char c)

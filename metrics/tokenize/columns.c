@@ -4,15 +4,9 @@
  *
  * A line above numbers is usually prose, so a table is accepted only if one of its
  * columns is a step or a metric of the sweep file. */
-#include "metrics/tokenize/columns.h"
-
-#include <string.h>
+#include "metrics/tokenize/tokenize.h"
 
 #include "base/ascii.h"
-#include "base/text.h"
-#include "metrics/state/wanted.h"
-#include "metrics/tokenize/number.h"
-#include "metrics/tokenize/unreadable.h"
 
 /* Longer lines are no headers. */
 #define HEADER_BYTES_MAX 1000u

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* json_line.c – finds the numeric fields of a JSON object on a line, without building a
  * tree. Pure. */
-#include "metrics/tokenize/json_line.h"
+#include "metrics/tokenize/internal.h"
 
 #include "base/ascii.h"
-#include "base/num.h"
-#include "metrics/tokenize/number.h"
-#include "metrics/tokenize/unreadable.h"
+#include "metrics/tokenize/tokenize.h"
 
 struct json_scan {
     struct str text;

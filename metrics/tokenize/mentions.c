@@ -4,13 +4,9 @@
  * If only a program's training lines had a regular format, its validation values would
  * go unnoticed. To exclude prose, the name must be in the sweep file, the number must
  * have a fraction, and a phase or step must be named before them. */
-#include "metrics/tokenize/mentions.h"
+#include "metrics/tokenize/internal.h"
 
-#include <string.h>
-
-#include "base/text.h"
-#include "metrics/tokenize/number.h"
-#include "metrics/tokenize/unreadable.h"
+#include "metrics/tokenize/tokenize.h"
 
 /* Longest remark in parentheses between a name and its number. */
 #define SUFFIX_BYTES_MAX 30u

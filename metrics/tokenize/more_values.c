@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* more_values.c – reads a name with several numbers: "loss (train/val): 0.3/0.6",
  * "Accuracy: 470/1000", "loss: 0.6 -> 0.4". Pure. */
-#include "metrics/tokenize/more_values.h"
+#include "metrics/tokenize/internal.h"
 
-#include <string.h>
-
-#include "base/text.h"
-#include "metrics/state/wanted.h"
-#include "metrics/tokenize/number.h"
+#include "metrics/tokenize/tokenize.h"
 
 /* One value each for training, validation and test. */
 #define VALUES_MAX 3u

@@ -2,16 +2,11 @@
 /* number.c – parses a printed number completely or not at all. Pure.
  *
  * A unit or a bracket may follow it. Plain digits with a dot take a fast path; other
- * uses of commas and dots are resolved by core/table/number.h. */
-#include "metrics/tokenize/number.h"
-
-#include <string.h>
+ * uses of commas and dots are resolved by core/table/number.c. */
+#include "metrics/tokenize/tokenize.h"
 
 #include "base/ascii.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "core/table/number.h"
-#include "metrics/state/chars.h"
+#include "core/table/table.h"
 
 /* Longer ones are no numbers. */
 #define NUMBER_BYTES_MAX 64

@@ -3,15 +3,12 @@
  *
  * Most lines have no metric, so a line is first searched for '=' and ':' (memchr), and
  * only the text around them is parsed. */
-#include "metrics/tokenize/pairs.h"
+#include "metrics/tokenize/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/text.h"
-#include "metrics/tokenize/number.h"
-#include "metrics/tokenize/unreadable.h"
+#include "metrics/tokenize/tokenize.h"
 
 /* A name in quotes or a parenthesis behind it is looked for so far. */
 #define QUOTED_MAX 300u

@@ -3,12 +3,7 @@
  */
 #include "metrics/tokenize/tokenize.h"
 
-#include "metrics/tokenize/columns.h"
-#include "metrics/tokenize/json_line.h"
-#include "metrics/tokenize/mentions.h"
-#include "metrics/tokenize/more_values.h"
-#include "metrics/tokenize/pairs.h"
-#include "metrics/tokenize/words.h"
+#include "metrics/tokenize/internal.h"
 
 static bool has_only_steps(const struct metric_names *names)
 {

@@ -2,10 +2,7 @@
 /* unreadable.c – keeps track of values that the tokenizers give up on. Pure.
  *
  * If they were dropped silently, an earlier value would pass for the trial's result. */
-#include "metrics/tokenize/unreadable.h"
-
-#include "base/text.h"
-#include "metrics/state/wanted.h"
+#include "metrics/tokenize/tokenize.h"
 
 bool looks_numeric(struct str text)
 {

@@ -4,14 +4,10 @@
  *
  * Prose looks the same, so such a line is accepted only if it names a step or a metric
  * of the sweep file, and has nothing else on it but a logger's prefix. */
-#include "metrics/tokenize/words.h"
-
-#include <string.h>
+#include "metrics/tokenize/internal.h"
 
 #include "base/ascii.h"
-#include "base/text.h"
-#include "metrics/state/wanted.h"
-#include "metrics/tokenize/number.h"
+#include "metrics/tokenize/tokenize.h"
 
 /* Words before a number, of which the last ones may be its name. */
 #define WORDS_MAX 5u

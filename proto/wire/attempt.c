@@ -1,13 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* attempt.c – encodes and decodes the messages about attempts. */
-#include "proto/wire/attempt.h"
-
-#include <string.h>
-
-#include "base/bits.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "proto/wire/parts.h"
+#include "proto/wire/wire.h"
 
 /* ---- log ---- */
 

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* files.c – encodes and decodes the messages that carry files. */
-#include "proto/wire/files.h"
-
-#include "base/bits.h"
-#include "proto/wire/parts.h"
+#include "proto/wire/wire.h"
 
 /* ---- an agent asks for a piece ---- */
 

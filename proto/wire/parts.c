@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* parts.c – encodes, decodes and validates the fields that several messages share. */
-#include "proto/wire/parts.h"
-
-#include <string.h>
-
-#include "base/mem.h"
+#include "proto/wire/wire.h"
 
 /* Hex digits of a SHA-256. */
 #define HASH_LEN 64

@@ -4,16 +4,11 @@
  *
  * The envelope and body are on the stack. Data is borrowed where possible, and what
  * must be converted goes into reused vectors. */
-#include "proto/wire/report.h"
+#include "proto/wire/wire.h"
 
-#include "base/bits.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "core/entry.h"
-#include "core/suggest/taken_text.h"
+#include "core/suggest/suggest.h"
 #include "core/tracking/endpoint.h"
-#include "proto/wire/parts.h"
 
 /* ---- started ---- */
 

@@ -1,13 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* session.c – encodes and decodes session messages, and checks the limits on an agent's
  * description of itself. */
-#include "proto/wire/session.h"
-
-#include "base/bits.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "core/record.h"
-#include "proto/wire/parts.h"
+#include "proto/wire/wire.h"
 
 #define HOST_BYTES_MAX 255
 #define HOME_ID_BYTES  32

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep.c – encodes and decodes the messages about sweeps and checkpoints. */
-#include "proto/wire/sweep.h"
-
-#include <string.h>
-
-#include "base/bits.h"
-#include "proto/wire/parts.h"
+#include "proto/wire/wire.h"
 
 /* ---- kept ---- */
 

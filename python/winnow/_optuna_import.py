@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Converts an Optuna study to the JSON that `winnow import` reads.
 
-client/points/optuna_study.h describes the format. Optuna creates and upgrades tables when it
+client/points/optuna_study.c describes the format. Optuna creates and upgrades tables when it
 opens a storage, so it only gets a copy of an SQLite file, and the lines of a journal.
 """
 from __future__ import annotations

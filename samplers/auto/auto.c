@@ -9,16 +9,11 @@
  * Most real objectives are too noisy for that process to predict well. Its trials then
  * go to an ensemble that is made for noise. See docs/reference/samplers.md, and
  * bench/README.md for measurements. */
-#include "samplers/auto/counts.h"
-#include "samplers/auto/explore.h"
-#include "samplers/auto/families.h"
-#include "samplers/auto/near_guess.h"
-#include "samplers/auto/origin.h"
+#include "samplers/auto/internal.h"
 #include "samplers/ensemble/ensemble.h"
 #include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
 
-#include "base/mem.h"
 #include "core/spec/space.h"
 
 enum {

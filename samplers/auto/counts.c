@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* counts.c – updates the counts row by row, cached with the history. */
-#include "samplers/auto/counts.h"
-
-#include <stdbool.h>
-
-#include "base/mem.h"
-#include "base/vec.h"
+#include "samplers/auto/internal.h"
 
 enum {
     NONE = UINT32_MAX

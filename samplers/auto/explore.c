@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* explore.c – detects repeats and convergence, and finds unexplored points. */
-#include "samplers/auto/explore.h"
+#include "samplers/auto/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "samplers/ensemble/observations.h"
+#include "samplers/ensemble/ensemble.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/candidates.h"
+#include "samplers/gp/gp.h"
 
 enum {
     CANDIDATES = 24,

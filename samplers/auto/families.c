@@ -6,12 +6,10 @@
  * then sees no promise in a sensitive one, and learns nothing about it from the others.
  * So each family gets a search of its own, with a share of trials for each parameter.
  */
-#include "samplers/auto/families.h"
+#include "samplers/auto/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "core/spec/space.h"
 #include "samplers/ensemble/ensemble.h"
 #include "samplers/fresh.h"

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* near_guess.c – draws values around guesses. */
-#include "samplers/auto/near_guess.h"
+#include "samplers/auto/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/rng.h"
-#include "samplers/auto/explore.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/layout.h"
+#include "samplers/gp/gp.h"
 #include "samplers/relate.h"
 
 enum {

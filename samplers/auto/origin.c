@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* origin.c – packs the origin of a point into a cursor, and describes it. */
-#include "samplers/auto/origin.h"
-
-#include "base/assert.h"
-#include "base/limits.h"
+#include "samplers/auto/internal.h"
 
 /* Bits from the lowest on; the trial's number is above them. */
 enum {

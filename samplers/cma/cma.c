@@ -3,13 +3,10 @@
  * TPE. A point that is forbidden or was tried is redrawn. See
  * docs/reference/samplers.md. */
 #include <math.h>
-#include <string.h>
 
-#include "base/compiler.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/space.h"
-#include "samplers/cma/state.h"
-#include "samplers/cma/tpe_fill.h"
+#include "samplers/cma/internal.h"
 #include "samplers/fresh.h"
 #include "samplers/open/inferred.h"
 #include "samplers/relate.h"

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* coords.c – converts between parameter values and CMA-ES coordinates. */
-#include "samplers/cma/coords.h"
+#include "samplers/cma/internal.h"
 
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "samplers/cma/margin.h"
 
 /* Widths at which a coordinate has converged, as shares of its range or of a cell. */
 #define LEAST_OF_RANGE 1e-9

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* eigen.c – the cyclic Jacobi eigenvalue algorithm. */
-#include "samplers/cma/eigen.h"
+#include "samplers/cma/internal.h"
 
 #include <float.h>
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum {

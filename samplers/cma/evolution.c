@@ -4,16 +4,13 @@
  * Names in the literature: population lambda, parents mu, mass mu_eff, rank_one c_1,
  * rank_mu c_mu, path_c c_c, path_sigma c_sigma, damping d_sigma. The worse half of a
  * generation has negative weights (active CMA). */
-#include "samplers/cma/evolution.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/minmax.h"
 #include "core/spec/logscale.h"
-#include "samplers/cma/eigen.h"
 
 /* In place of an eigenvalue that rounding made negative. */
 #define WIDTH_LEAST 1e-4

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* learning_rate.c – estimates the signal-to-noise ratio of updates and adapts their
  * rates. */
-#include "samplers/cma/learning_rate.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/minmax.h"
 #include "core/spec/logscale.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* margin.c – corrects the mean and the stretch of a stepped coordinate. */
-#include "samplers/cma/margin.h"
+#include "samplers/cma/internal.h"
 
 #include "base/minmax.h"
 #include "samplers/tpe/score.h"

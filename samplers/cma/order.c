@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* order.c – sorts trials by outcome, constraint violation and loss or Pareto rank. */
-#include "samplers/cma/order.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/pareto.h"
 
 enum class {

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* quadratic.c – weighted least squares, with as many terms as the trials support. */
-#include "samplers/cma/quadratic.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
+#include "base/base.h"
 #include "base/cholesky.h"
-#include "base/mem.h"
 
 enum {
     TERMS_MAX = 66,  /* the work grows with their square for each trial */

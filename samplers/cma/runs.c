@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* runs.c – population size and step size after a restart. */
-#include "samplers/cma/runs.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
 

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* state.c – replays a history into CMA-ES: generations, restarts and noise detection.
  */
-#include "samplers/cma/state.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "samplers/cma/order.h"
+#include "base/base.h"
 
 enum {
     /* With more dimensions the covariance is diagonal: a full one needs too many

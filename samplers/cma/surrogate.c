@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* surrogate.c – trains the quadratic model on the newest trials and measures its
  * accuracy. */
-#include "samplers/cma/surrogate.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 
 enum {
     CHECKS_MIN = 5 /* fewer pairs say nothing */

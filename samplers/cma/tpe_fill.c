@@ -3,11 +3,10 @@
  *
  * Conditions thus see the final values of the coordinates, and TPE still learns from
  * all trials. */
-#include "samplers/cma/tpe_fill.h"
+#include "samplers/cma/internal.h"
 
 #include "base/mem.h"
 #include "core/spec/space.h"
-#include "samplers/cma/coords.h"
 #include "samplers/samplers.h"
 #include "samplers/tie.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* branch.c – upper confidence bounds of branches. */
-#include "samplers/ensemble/branch.h"
+#include "samplers/ensemble/internal.h"
 
 #include <math.h>
 

@@ -5,14 +5,12 @@
 #include "samplers/ensemble/ensemble.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/rng.h"
 #include "core/spec/logscale.h"
-#include "samplers/ensemble/branch.h"
+#include "samplers/ensemble/internal.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/candidates.h"
 
 enum {
     FIRST_CANDIDATES = 128,

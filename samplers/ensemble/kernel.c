@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* kernel.c – correlations and their Cholesky factor. Inner loops work element by
  * element, so vectorizing them changes no bit. */
-#include "samplers/ensemble/kernel.h"
+#include "samplers/ensemble/internal.h"
 
 #include "core/spec/logscale.h"
 

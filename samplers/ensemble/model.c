@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* model.c – means, deviations and expected improvement of the ensemble. */
-#include "samplers/ensemble/model.h"
+#include "samplers/ensemble/internal.h"
 
 #include <math.h>
 
 #include "base/mem.h"
 #include "core/spec/logscale.h"
-#include "samplers/gp/log_ei.h"
 
 /* Deviations are taken to be this much wider than the model says. */
 #define EXPLORATION 1.4

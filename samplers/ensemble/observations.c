@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* observations.c – selects trials, and transforms their points and results. */
-#include "samplers/ensemble/observations.h"
+#include "samplers/ensemble/ensemble.h"
 
 #include <math.h>
 

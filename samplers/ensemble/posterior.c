@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* posterior.c – Metropolis sampling of a kernel, one coordinate at a time. */
-#include "samplers/ensemble/posterior.h"
+#include "samplers/ensemble/internal.h"
 
 #include <math.h>
 

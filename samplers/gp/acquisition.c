@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* acquisition.c – combines expected improvement and feasibility. The models of the
  * outputs are independent, so their factors multiply. */
-#include "samplers/gp/acquisition.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "core/spec/logscale.h"
 #include "core/spec/results.h"
-#include "samplers/gp/augmented_ei.h"
-#include "samplers/gp/log_ei.h"
+#include "samplers/gp/internal.h"
 
 /* The value for the predictions of all outputs; `slopes` are the derivatives by these.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* augmented_ei.c – the noise factor of the augmented expected improvement. */
-#include "samplers/gp/augmented_ei.h"
+#include "samplers/gp/internal.h"
 
 #include <math.h>
 

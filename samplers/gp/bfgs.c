@@ -3,13 +3,9 @@
  *
  * A coordinate at a bound is held for a step if the gradient points outwards. If the
  * line search fails, steepest descent is tried once. */
-#include "samplers/gp/bfgs.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <stdbool.h>
-#include <string.h>
-
-#include "base/mem.h"
 
 enum {
     HALVES_MAX = 20

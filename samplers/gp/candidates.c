@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* candidates.c – scores candidates by acquisition value and probability of success. */
-#include "samplers/gp/candidates.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "core/spec/logscale.h"
 #include "samplers/relate.h"
 

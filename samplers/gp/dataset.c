@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* dataset.c – encodes the points of trials as a matrix. */
-#include "samplers/gp/dataset.h"
-
-#include "base/mem.h"
+#include "samplers/gp/internal.h"
 
 static void
 put(struct dataset *data, const struct layout *layout, size_t i, const double *x)

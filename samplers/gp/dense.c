@@ -3,13 +3,11 @@
  *
  * With the upper triangular factor, all products have the form of dense_ops.tile, in
  * which each element has its own sum. */
-#include "samplers/gp/dense.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "samplers/gp/dense_variants.h"
+#include "samplers/gp/internal.h"
 #include "samplers/tpe/score.h"
 
 enum {

@@ -5,6 +5,6 @@
 #define DENSE_OPS   dense_avx512
 #define DENSE_BYTES 64
 
-#include "samplers/gp/dense_variants.h"
+#include "samplers/gp/internal.h"
 
 #include "samplers/gp/dense_body.inc"

@@ -4,7 +4,7 @@
  * the size of the processor's registers. It does not change results: no sum runs across
  * a register but those of `spread`, which has DENSE_TILE of them whatever the width. No
  * function takes or gives a vector by value. */
-#include "samplers/gp/dense.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
 #include <stdint.h>

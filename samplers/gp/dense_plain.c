@@ -4,6 +4,6 @@
 #define DENSE_OPS   dense_plain
 #define DENSE_BYTES 16
 
-#include "samplers/gp/dense_variants.h"
+#include "samplers/gp/internal.h"
 
 #include "samplers/gp/dense_body.inc"

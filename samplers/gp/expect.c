@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* expect.c – fits a Gaussian process to a sweep's results and, if they are noisy, ranks
  * the trials by a confidence bound of its posterior. */
-#include "samplers/gp/expect.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/mem.h"
 #include "base/sort.h"
-#include "samplers/gp/dataset.h"
-#include "samplers/gp/fit.h"
-#include "samplers/gp/training_set.h"
+#include "samplers/gp/internal.h"
 
 enum {
     TRIALS_LEAST = 10 /* with fewer, noise looks like a steep slope */

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fit.c – the marginal likelihood of a Gaussian process, its priors and their
  * gradients. */
-#include "samplers/gp/fit.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "core/spec/logscale.h"
-#include "samplers/gp/bfgs.h"
 
 enum {
     STEPS_MAX = 200

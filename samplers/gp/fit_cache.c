@@ -1,14 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fit_cache.c – refits hyperparameters at geometrically growing numbers of trials, and
  * caches them with the history. */
-#include "samplers/gp/fit_cache.h"
-
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/vec.h"
-#include "samplers/gp/dataset.h"
-#include "samplers/gp/fit.h"
-#include "samplers/gp/training_set.h"
+#include "samplers/gp/internal.h"
 
 enum {
     FIRST = 2, /* trials in the first fit */

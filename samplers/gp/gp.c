@@ -3,18 +3,10 @@
  * improvement (Jones, Schonlau and Welch, "Efficient global optimization of expensive
  * black-box functions", 1998). See docs/reference/samplers.md. */
 #include <math.h>
-#include <string.h>
 
-#include "base/compiler.h"
-#include "base/mem.h"
-#include "core/spec/space.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/dataset.h"
-#include "samplers/gp/fit_cache.h"
-#include "samplers/gp/scalarize.h"
-#include "samplers/gp/search.h"
-#include "samplers/gp/stopped.h"
-#include "samplers/gp/training_set.h"
+#include "samplers/gp/gp.h"
+#include "samplers/gp/internal.h"
 #include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* layout.c – maps parameter values to the model's coordinates. */
-#include "samplers/gp/layout.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
 
-#include "base/mem.h"
 #include "core/spec/logscale.h"
 
 /* Values from before an edit may lie outside the range. They are clamped to this many

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* local_search.c – local optimization of the acquisition function, in spaces with
  * steps, choices and conditions. */
-#include "samplers/gp/local_search.h"
+#include "samplers/gp/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/rng.h"
-#include "samplers/gp/bfgs.h"
 #include "samplers/relate.h"
 #include "samplers/walk.h"
 

@@ -4,13 +4,12 @@
  *
  * Far below the incumbent the direct formula cancels, so an asymptotic series replaces
  * it. */
-#include "samplers/gp/log_ei.h"
+#include "samplers/gp/gp.h"
 
 #include "core/spec/logscale.h"
 #include "samplers/tpe/score.h"
 
 #include <assert.h>
-#include <stddef.h>
 
 #define TAIL_FROM     (-25.0)
 #define DENSITY_0     0.39894228040143267794

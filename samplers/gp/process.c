@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* process.c – posterior means and standard deviations of a Gaussian process. */
-#include "samplers/gp/process.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/compiler.h"
-#include "base/mem.h"
 #include "core/spec/logscale.h"
 
 /* Added to the variance, so that the deviation is never 0. */

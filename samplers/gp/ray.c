@@ -5,13 +5,11 @@
  * position. That probability falls from 1 to 0, each factor in its own interval. The
  * intervals are integrated by Gauss-Legendre quadrature, relative to the probability at
  * the start, which may underflow. */
-#include "samplers/gp/ray.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "core/spec/logscale.h"
-#include "samplers/gp/log_ei.h"
 
 enum {
     NODES = LOG_CDF_LANES,

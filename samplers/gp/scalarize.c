@@ -6,12 +6,10 @@
  * outwards. Trials thus spread over the whole Pareto front, including its concave
  * parts, and many objectives cost no more than two. Some rays optimize one objective
  * alone and let the others get worse, in case the front is wider than it seems. */
-#include "samplers/gp/scalarize.h"
+#include "samplers/gp/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/rng.h"
 #include "core/pareto.h"
 #include "core/spec/logscale.h"

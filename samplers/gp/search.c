@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* search.c – draws random candidates and runs a local search from the best of them. */
-#include "samplers/gp/search.h"
+#include "samplers/gp/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "core/spec/logscale.h"
 #include "samplers/fresh.h"
-#include "samplers/gp/local_search.h"
-#include "samplers/gp/stopped.h"
 #include "samplers/relate.h"
 #include "samplers/walk.h"
 

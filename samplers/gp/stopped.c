@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stopped.c – imputes targets for pruned trials. */
-#include "samplers/gp/stopped.h"
+#include "samplers/gp/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "base/sort.h"
-#include "core/spec/space.h"
-#include "samplers/gp/training_set.h"
 
 enum {
     STOPPED_MAX = 100, /* stopped trials … */

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* training_set.c – selects the trials for training and turns their results into
  * targets. */
-#include "samplers/gp/training_set.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
-#include <stdbool.h>
 
-#include "base/mem.h"
 #include "base/sort.h"
 #include "core/pareto.h"
 #include "samplers/archive.h"
-#include "samplers/gp/warp.h"
-#include "samplers/tpe/success_model.h"
+#include "samplers/gp/internal.h"
 
 /* ---- which trials ---- */
 

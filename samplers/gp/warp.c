@@ -5,11 +5,10 @@
  * Values worse than the median are compressed by a logarithm. A power transform, chosen
  * by maximum likelihood, then makes them closer to normal (Yeo and Johnson, "A new
  * family of power transformations to improve normality or symmetry", 2000). */
-#include "samplers/gp/warp.h"
+#include "samplers/gp/internal.h"
 
 #include <math.h>
 
-#include "base/mem.h"
 #include "base/sort.h"
 #include "core/spec/logscale.h"
 

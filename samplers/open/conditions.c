@@ -9,8 +9,7 @@
 
 #include <math.h>
 
-#include "base/mem.h"
-#include "base/vec.h"
+#include "base/base.h"
 
 enum {
     CLAUSES_MAX = 4,

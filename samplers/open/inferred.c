@@ -4,9 +4,8 @@
 #include "samplers/open/inferred.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "samplers/fresh.h"
 #include "samplers/open/conditions.h"
 

@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "core/spec/logscale.h"
 #include "samplers/relate.h"
-#include "samplers/tpe/split_cache.h"
+#include "samplers/tpe/internal.h"
 
 enum {
     BELOW_FINER = 3, /* good kernels may be that much narrower than their number says */

@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
-#include "samplers/tpe/split_results.h"
+#include "samplers/tpe/internal.h"
 
 bool split_counts(const struct history *history, size_t row, size_t rows)
 {

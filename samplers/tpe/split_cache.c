@@ -4,15 +4,12 @@
  * The good trials are few and sorted, so a new row is only compared with the worst of
  * them. The others are scanned only when a good one is withdrawn or their number grows.
  */
-#include "samplers/tpe/split_cache.h"
+#include "samplers/tpe/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sort.h"
-#include "base/vec.h"
 
 enum {
     NONE = UINT32_MAX

@@ -6,12 +6,11 @@
  * hypervolume. Then come pruned trials, infeasible ones by violation, and those whose
  * constraints are unknown. A trial with the largest violation is never good: if all
  * violate equally, the search explores instead. */
-#include "samplers/tpe/split_results.h"
+#include "samplers/tpe/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/pareto.h"
 #include "samplers/archive.h"
 

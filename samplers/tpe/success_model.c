@@ -12,7 +12,7 @@
 
 #include "base/mem.h"
 #include "core/spec/logscale.h"
-#include "samplers/tpe/split_results.h"
+#include "samplers/tpe/internal.h"
 
 enum {
     SAMPLE = 512, /* so many trials are looked at, spread over all */

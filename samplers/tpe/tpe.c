@@ -19,8 +19,8 @@
 #include "samplers/fresh.h"
 #include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
+#include "samplers/tpe/internal.h"
 #include "samplers/tpe/model.h"
-#include "samplers/tpe/split_cache.h"
 #include "samplers/walk.h"
 
 enum {

@@ -2,14 +2,9 @@
 /* alias.c – a check moves an alias with the field `replaces`. The registry compares it
  * with the holder in the same transaction, and keeps it in its log, where it
  * distinguishes a check's move from a person's. */
-#include "serving/check/alias.h"
-
-#include <string.h>
+#include "serving/check/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
-#include "serving/registry/shape.h"
 
 /* MLflow's JSON has some integers as strings. */
 static int64_t integer_of(const json_t *object, const char *key)

@@ -4,24 +4,11 @@
 #include "serving/check/check.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "core/tracking/output_tag.h"
-#include "serving/check/alias.h"
-#include "serving/check/check_json.h"
-#include "serving/check/evaluations.h"
-#include "serving/check/held_out.h"
-#include "serving/check/result_files.h"
-#include "serving/model/booster.h"
-#include "serving/model/table_inputs.h"
-#include "serving/monitor/reference.h"
-#include "serving/monitor/window.h"
-#include "serving/registry/check_tags.h"
-#include "serving/registry/model_access.h"
+#include "core/tracking/tracking.h"
+#include "serving/check/internal.h"
+#include "serving/model/model.h"
 
 /* The last evaluation as a baseline, of a version that has a result of its own. */
 #define CHECK_TAG_BASELINE CHECK_TAG "baseline"

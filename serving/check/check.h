@@ -1,21 +1,175 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check.h – evaluates a model version on labelled data, optionally against a baseline,
- * and moves an alias to it if all requirements hold. Blocking.
- *
- * Zero a struct check, fill in its config, and call prepare, evaluate and record in
- * this order. */
+/* check.h – evaluates a model version against requirements. */
 #ifndef SERVING_CHECK_CHECK_H
 #define SERVING_CHECK_CHECK_H
 
-#include <stdbool.h>
+#include "base/base.h"
+#include "base/warn.h"
+#include "client/connection/where.h"
+#include "core/table/table.h"
+#include "package/blob.h"
+#include "serving/deploy/deploy.h"
+#include "serving/engine/engine.h"
+#include "serving/measure/measure.h"
+#include "serving/monitor/monitor.h"
+#include "serving/registry/registry.h"
 
-#include "base/vec.h"
-#include "serving/check/check_trial.h"
-#include "serving/check/evaluate.h"
-#include "serving/check/served.h"
-#include "serving/deploy/model_folder.h"
-#include "serving/measure/require.h"
-#include "serving/registry/model_ref.h"
+/* ---- check_trial.c: runs the evaluation of a version as a trial, so that it uses an
+ * agent and the model's environment and leaves a run with a log, metrics and
+ * the predictions. Blocking. */
+
+/* Everything besides the model that decides the predictions. */
+struct check_data {
+    const char *path;
+    struct blob_hash hash;
+    const char *label;     /* the column; NULL in a step: the trial chooses it */
+    const json_t *options; /* "--name=value", for `winnow evaluate` */
+};
+
+struct input_spec;
+
+/* The evaluation of a workflow's step is a sweep with a key, which equal evaluations
+ * share, and agents fetch its data as an input. All borrowed. */
+struct check_trial_step {
+    const char *name;
+    const struct input_spec *input; /* pinned; replaces check_data's path and hash */
+    const char *directory;          /* of a relative path in it */
+    const char *experiment;         /* NULL: the default */
+    const char *parent_run;         /* NULL: none */
+    bool again;                     /* reuse nothing */
+};
+
+/* All owned. */
+struct check_trial {
+    char *scratch; /* the project */
+    char *sweep;
+    char *run;              /* once it has ended well */
+    struct blob_hash key;   /* in a step */
+    struct blob_hash files; /* in a step: the digest of the model's files in `key` */
+    char *earlier;          /* a finished sweep with this key; NULL: none */
+};
+void check_trial_fini(struct check_trial *trial);
+
+struct check_trial_config {
+    const struct model_folder *folder;
+    const struct check_data *data;
+    const struct measure_options *measure; /* for the run's own metrics */
+    const char *env; /* `project.env` of its sweep; NULL: the model's own */
+    bool is_remote;  /* agents elsewhere need the files sent */
+    const struct check_trial_step *step; /* NULL: none */
+    const char *experiment; /* in a home with users; NULL: the caller's private one */
+    bool has_only_metrics;  /* the command of outdated agents, without result files */
+};
+
+/* In a step, before check_trial_begin: sets `key` and `earlier`, and also `run` if the
+ * earlier results can be reused. Does not read config->folder. */
+enum err_code check_trial_find(const struct where *where,
+                               const char *version,
+                               const struct check_trial_config *config,
+                               struct check_trial *out,
+                               struct err *err) MUST_USE;
+
+/* Submits the sweep. A coordinator must be running. ERR_VERSION: it or all its agents
+ * are too old. */
+enum err_code check_trial_begin(const struct where *where,
+                                const struct check_trial_config *config,
+                                struct check_trial *out,
+                                struct err *err) MUST_USE;
+/* Finds the run once the sweep has stopped. ERR_STATE with the last error line if
+ * the trial failed, or ERR_INVALID if that was due to its input. */
+enum err_code check_trial_end(const struct where *where,
+                              struct check_trial *trial,
+                              struct err *err) MUST_USE;
+
+/* Whether an earlier evaluation still has its results, and used the same data and
+ * class (as in model_folder). */
+bool check_trial_cached(const struct where *where,
+                        const char *run,
+                        const struct check_data *data,
+                        bool has_base_class);
+
+/* ---- evaluate.c: runs a model on labelled rows, inside the trial of a check.
+ * Blocking. */
+
+/* The options that a check passes on to its trials. Strings are borrowed. */
+struct evaluate_options {
+    struct measure_options measure;
+    struct table_options table;
+    const char *params; /* a JSON object; NULL: none */
+    enum batching batching;
+};
+
+struct chunk;
+struct reader;
+
+/* Supplies other rows than the file's, and takes their predictions unmeasured. */
+struct evaluate_feed {
+    /* As reader_next. All rows of the previous chunk have been recorded. */
+    enum err_code (*next)(void *ctx,
+                          struct reader *reader,
+                          size_t rows,
+                          struct chunk **out,
+                          struct err *err);
+    void (*record)(void *ctx, const struct measure_row *row); /* without its label */
+    void *ctx;
+    json_t *summary; /* an object that gets the fields of evaluation.json */
+};
+
+/* All borrowed. */
+struct evaluate_config {
+    const struct model_folder *folder;
+    const char *data;  /* path of the rows */
+    const char *label; /* their label column; NULL: as in held_out.c */
+    const struct evaluate_options *options;
+    const char *results; /* directory for result_files.c; NULL: only the metrics */
+    warn_fn *log;
+    const struct evaluate_feed *feed; /* NULL: none. With one, there are no results */
+};
+
+/* Rows without a label and rows that the model rejects are counted, and the first few
+ * are logged. Any other failure of the model is an error. */
+enum err_code evaluate(const struct evaluate_config *config,
+                       struct metrics *out,
+                       struct err *err) MUST_USE;
+
+/* The value of a text from reader_label; owned. */
+json_t *evaluate_parse_label(struct str text) MUST_USE;
+
+/* ---- served.c: the parts of a check that measures served predictions with late
+ * labels. Whatever it stores of rows and ids stays in the monitoring experiment.
+ * Blocking. */
+
+/* Of the version: the run of its newest such check. */
+#define SERVED_TAG_RUN "winnow.served.run"
+
+struct check;
+
+/* All owned. */
+struct served {
+    struct labels labels;
+    json_t
+        *report; /* "served" of the JSON output; NULL: the check is not of this kind */
+    char *experiment; /* the monitoring experiment's name */
+    char *experiment_id;
+    char *scratch;   /* a directory with the baseline's data */
+    char *path;      /* of that data */
+    json_t *options; /* for evaluating it */
+};
+void served_fini(struct served *served);
+
+/* Joins the labels to the sampled rows, and sets the check's label and data. */
+enum err_code served_prepare(struct check *check, struct err *err) MUST_USE;
+/* Adds the labelled predictions as the first version. */
+void served_measure(const struct served *served, struct measure *measure);
+/* Stores the result as a run, or warns if the caller may not. Needs the coordinator of
+ * the baseline's evaluation, which it removes. */
+enum err_code served_record(struct check *check, struct err *err) MUST_USE;
+
+/* ---- check.c: evaluates a model version on labelled data, optionally against a
+ * baseline, and moves an alias to it if all requirements hold. Blocking.
+ *
+ * Zero a struct check, fill in its config, and call prepare, evaluate and record in
+ * this order. */
 
 /* A version, and what was measured of it. */
 struct side {
@@ -25,7 +179,7 @@ struct side {
     struct check_trial trial;      /* without a sweep: an earlier one counts */
     char *run;                     /* owned */
     char *name;                    /* "digits/7"; owned */
-    json_t *summary;               /* evaluation.json of result_files.h; owned */
+    json_t *summary;               /* evaluation.json of result_files.c; owned */
     const struct metrics *metrics; /* in the report */
     const char *form;              /* likewise */
 };
@@ -54,7 +208,7 @@ struct check_config {
     const char *alias; /* NULL: `against`, if that is an alias */
     const char *data;  /* path of the labelled rows */
     const char *label; /* NULL: the column that the model does not read */
-    const char *env;   /* as in check_trial.h */
+    const char *env;   /* as in check_trial.c */
     const struct evaluate_options *options;
     const json_t *forwarded; /* `options` of struct check_data */
     const char *const *requirements;
@@ -111,5 +265,51 @@ enum err_code check_record(struct check *check, struct err *err) MUST_USE;
 /* "passed: …", or "failed: …" with the requirements that do not hold; owned. */
 char *check_verdict(const struct check *check) MUST_USE;
 void check_fini(struct check *check);
+
+/* ---- check_json.c: the outcome of a recorded check, for the command and for
+ * workflows. The caller owns the results. */
+
+/* Why the task was chosen. */
+char *check_task_reason(const struct check *check) MUST_USE;
+/* Whether the alias has moved; NULL: the check has no alias. */
+char *check_alias_text(const struct check *check) MUST_USE;
+/* The fields of docs/reference/model-checks.md. */
+json_t *check_json(const struct check *check) MUST_USE;
+
+/* ---- result_files.c: the artifacts in which an evaluation passes its results to the
+ * check:
+ *
+ *   predictions.jsonl   per row: {"line", "label", "prediction"}, or "error" instead
+ *                       of "prediction"
+ *   evaluation.json     {"runtime", "label", "warnings", "reference"}; written last.
+ *                       The reference is that of serving/monitor/profile.c
+ *
+ * The check computes the metrics from them, because the rows and the task depend on
+ * both versions. Blocking. */
+
+/* Appends the row's line of predictions.jsonl. */
+void result_files_format_row(const struct measure_row *row, struct strbuf *out);
+/* Creates predictions.jsonl. */
+enum err_code
+result_files_create(const char *dir, int *fd_out, struct err *err) MUST_USE;
+enum err_code
+result_files_finish(const char *dir, const json_t *summary, struct err *err) MUST_USE;
+
+/* Whether both files of the run are stored. */
+bool result_files_exist(struct look *look, const char *run);
+/* Waits for the upload of an artifact that is one line of JSON, and parses it. */
+enum err_code result_files_read_json(struct look *look,
+                                     const char *run,
+                                     const char *name,
+                                     json_t **out,
+                                     struct err *err) MUST_USE;
+/* Waits for both files, adds the run's rows to a version of the measure, and returns
+ * evaluation.json. */
+enum err_code result_files_read(struct look *look,
+                                const char *run,
+                                struct measure *measure,
+                                size_t version,
+                                json_t **summary_out,
+                                struct err *err) MUST_USE;
 
 #endif

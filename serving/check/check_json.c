@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check_json.c – describes the outcome of a check. */
-#include "serving/check/check_json.h"
+#include "serving/check/check.h"
 
 #include <math.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 char *check_task_reason(const struct check *check)
 {

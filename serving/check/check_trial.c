@@ -4,25 +4,19 @@
  * The project is a copy of the model's directory, with the data in winnow-check/.
  * The model, data hash, label and options are parameters of the run, so that a later
  * check can reuse the result. */
-#include "serving/check/check_trial.h"
+#include "serving/check/check.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "client/project/project_send.h"
 #include "core/internal_sweep.h"
 #include "core/spec/input_spec.h"
 #include "core/step_tags.h"
-#include "core/tracking/output_tag.h"
-#include "serving/check/result_files.h"
-#include "serving/deploy/workers.h"
-#include "serving/registry/model_access.h"
+#include "core/tracking/tracking.h"
 
 /* Beside the model's own files. */
 #define DATA_FOLDER    "winnow-check"

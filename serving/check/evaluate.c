@@ -3,22 +3,15 @@
  *
  * One bad row can fail a request or crash the model. The rows are then bisected
  * until that row is found. */
-#include "serving/check/evaluate.h"
+#include "serving/check/check.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "serving/check/held_out.h"
-#include "serving/check/result_files.h"
-#include "serving/model/request.h"
-#include "serving/monitor/profile.h"
-#include "serving/worker/batch_check.h"
-#include "serving/worker/program.h"
+#include "serving/check/internal.h"
+#include "serving/model/model.h"
+#include "serving/worker/worker.h"
 
 /* Rows per request: models predict many rows nearly as fast as one. */
 #define CHUNK_ROWS_MAX        1000
@@ -40,7 +33,7 @@ struct evaluation {
     int results_fd;       /* -1: none */
     json_t *summary;      /* evaluation.json */
     struct sample sample; /* for the reference profile */
-    json_t *layout;       /* of the reference, as in serving/monitor/row.h */
+    json_t *layout;       /* of the reference, as in serving/monitor/row.c */
     uv_loop_t loop;
     struct program *program;
     struct batch_check *batch_check;

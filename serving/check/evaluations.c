@@ -4,16 +4,11 @@
  * Outdated agents cannot keep predictions, so they get no such trial. If there are no
  * others, the check starts again with the command that they support, which reports only
  * metrics. */
-#include "serving/check/evaluations.h"
+#include "serving/check/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/json_reader.h"
-#include "base/mem.h"
-#include "serving/check/held_out.h"
-#include "serving/deploy/workers.h"
-#include "serving/model/request.h"
+#include "serving/model/model.h"
 
 enum err_code
 evaluations_open_model(struct check *check, struct side *side, struct err *err)

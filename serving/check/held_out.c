@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* held_out.c – chooses the label column. */
-#include "serving/check/held_out.h"
-
-#include <string.h>
-
-#include "base/text.h"
+#include "serving/check/internal.h"
 
 /* As the model knows it. */
 static const char *name_of(const struct column *column)

@@ -1,21 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* served.c – reads the windows and the labels, and stores the result. The baseline is
  * evaluated like any version, on a temporary file of the labelled rows. */
-#include "serving/check/served.h"
-
-#include <string.h>
+#include "serving/check/check.h"
 
 #include "base/json_reader.h"
 #include "base/json_view.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "client/project/project_source.h"
-#include "core/access/private_name.h"
-#include "serving/check/check_json.h"
-#include "serving/check/held_out.h"
-#include "serving/monitor/window.h"
+#include "core/access/access.h"
+#include "serving/check/internal.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 2)
 #define CHUNK_ROWS     10000

@@ -2,26 +2,19 @@
 /* model_folder.c – resolves a model reference and fetches its files.
  *
  *   NAME@ALIAS, NAME/3, … ─▶ version ─▶ artifact URI ─▶ local directory */
-#include "serving/deploy/model_folder.h"
+#include "serving/deploy/deploy.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "client/project/project_source.h"
 #include "core/tracking/artifact_path.h"
-#include "core/tracking/output_tag.h"
-#include "package/blob.h"
-#include "serving/registry/check_tags.h"
-#include "serving/registry/model_files.h"
-#include "serving/registry/model_ref.h"
+#include "core/tracking/tracking.h"
+#include "serving/registry/registry.h"
 
 #define MODELS "models:/"
 #define RUNS   "runs:/"

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stall.c – compares the slots of the agents with those that servers hold. */
-#include "serving/deploy/stall.h"
-
-#include <string.h>
+#include "serving/deploy/deploy.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "serving/deploy/workers.h"
 
 /* Long enough for a replaced worker to exit, or an agent to reconnect. */
 #define PROBE_MS 2000

@@ -4,25 +4,19 @@
  * A worker exits with status 0 on BYE, or after some time without a dispatcher, so
  * the sweep finishes even if the process that submitted it was killed. Tags
  * identify such sweeps and that process. */
-#include "serving/deploy/workers.h"
+#include "serving/deploy/deploy.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/sys/clock.h"
 #include "base/sys/process.h"
-#include "base/text.h"
 #include "client/project/project_send.h"
 #include "client/project/project_source.h"
 #include "core/internal_sweep.h"
-#include "serving/admission.h"
-#include "serving/registry/model_access.h"
+#include "serving/registry/registry.h"
 
 #define TAG_OWNER     "winnow.serve.asker"
 #define TAG_BATCH     "winnow.serve.batch"

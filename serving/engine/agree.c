@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* agree.c – compares two JSON texts: fractions within a tolerance, everything else
  * exactly. */
-#include "serving/engine/agree.h"
+#include "serving/engine/engine.h"
 
 #include <float.h>
 #include <math.h>
 
 #include "base/ascii.h"
 #include "base/minmax.h"
-#include "base/num.h"
 
 /* Tolerances, as shares of an output's magnitude. Doubles get more than their own
  * precision needs, because they are often computed from float32 values. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* batching.c – parses --batch, and words the results of the independence check. */
-#include "serving/engine/batching.h"
-
-#include <string.h>
+#include "serving/engine/engine.h"
 
 enum err_code batching_parse(const char *text, enum batching *out, struct err *err)
 {

@@ -6,7 +6,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/vec.h"
-#include "serving/engine/serving.h"
+#include "serving/engine/engine.h"
 
 /* Batches on their way to a worker: it begins the second while the responses to the
  * first travel. */

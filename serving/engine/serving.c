@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* serving.c – the engine's interface: the queue and its limits, timeouts, steps
  * and effects. All requests have the same timeout, so the oldest expires first. */
-#include "serving/engine/serving.h"
+#include "serving/engine/engine.h"
 
 #include <inttypes.h>
 

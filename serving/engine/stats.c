@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stats.c – counts requests, errors and latencies. */
-#include "serving/engine/stats.h"
-
-#include "base/assert.h"
-#include "base/compiler.h"
-
-#include <string.h>
+#include "serving/engine/engine.h"
 
 #define NS_PER_US 1000
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/glob.h"
-#include "package/tar_reader.h"
+#include "package/package.h"
 #include "serving/image/internal.h"
 
 #define MANIFEST_BYTES_MAX ((size_t)4 * 1024 * 1024) /* as in registries */

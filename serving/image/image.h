@@ -5,7 +5,7 @@
 
 #include "base/strbuf.h"
 #include "base/warn.h"
-#include "serving/deploy/model_folder.h"
+#include "serving/deploy/deploy.h"
 
 struct image_config {
     const struct model_folder *model;

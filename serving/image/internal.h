@@ -7,10 +7,9 @@
 #include <elf.h>
 #include <sys/stat.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/owned.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "serving/image/image.h"
 
 #define IMAGE_WINNOW      "/opt/winnow"

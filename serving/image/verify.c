@@ -5,8 +5,8 @@
 #include "base/glob.h"
 #include "package/show.h"
 #include "serving/image/internal.h"
-#include "serving/model/booster.h"
-#include "serving/worker/library_ops.h"
+#include "serving/model/model.h"
+#include "serving/worker/worker.h"
 
 #define LIBRARY_PATH                                                                   \
     "/lib/x86_64-linux-gnu:/usr/lib/x86_64-linux-gnu:/lib/aarch64-linux-gnu:"          \

@@ -3,11 +3,10 @@
  * pieces then have the same brackets in every row, and can be exchanged as text. */
 #include "serving/importance/features.h"
 
-#include "base/assert.h"
+#include "base/base.h"
 #include "base/json.h"
 #include "base/json_view.h"
-#include "base/text.h"
-#include "serving/model/table_inputs.h"
+#include "serving/model/model.h"
 
 /* Rows times features: 800 MB. */
 #define CELLS_MAX ((size_t)50 * 1000 * 1000)
@@ -25,7 +24,7 @@ void features_fini(struct features *features)
 }
 
 /* Takes the name. False: there are too many cells. */
-static bool add_feature(struct features *features, struct feature feature)
+static bool add_feature(struct features *features, struct shuffled_feature feature)
 {
     feature.cells = mem_alloc_array(features->rows, sizeof *feature.cells);
     vec_push(&features->list, feature);
@@ -36,8 +35,8 @@ static bool add_column(struct features *features, struct str name)
 {
     row_columns_add(&features->columns, name);
     const char *column = features->columns.list.ptr[features->list.len].name;
-    return add_feature(
-        features, (struct feature){ .name = mem_strdup(column), .column = column });
+    return add_feature(features, (struct shuffled_feature){ .name = mem_strdup(column),
+                                                            .column = column });
 }
 
 static bool cut_row(struct features *features, size_t row, struct str text)
@@ -79,7 +78,7 @@ static size_t read_shape(struct str value, struct strbuf *out)
     return numbers;
 }
 
-static size_t count_pieces(const struct feature *column, size_t rows)
+static size_t count_pieces(const struct shuffled_feature *column, size_t rows)
 {
     AUTO_STRBUF struct strbuf first = STRBUF_INIT(column->cells[0].len);
     size_t numbers = read_shape(column->cells[0], &first);
@@ -93,12 +92,12 @@ static size_t count_pieces(const struct feature *column, size_t rows)
 }
 
 /* Adds the column, or its numbers. Consumes its cells. */
-static bool add_pieces(struct features *features, const struct feature *column)
+static bool add_pieces(struct features *features, const struct shuffled_feature *column)
 {
     size_t len = count_pieces(column, features->rows);
     bool fits = true;
     for (size_t i = 0; i < len && fits; i++) {
-        struct feature piece = *column;
+        struct shuffled_feature piece = *column;
         piece.name =
             len > 1 ? mem_printf("%s[%zu]", column->name, i) : mem_strdup(column->name);
         piece.continues = i > 0;
@@ -148,7 +147,7 @@ enum err_code features_cut(const struct reader *reader,
     whole.columns = (struct row_columns){ .as_items = false };
     table_inputs_index(columns->as_items ? NULL : signature, &inputs);
     for (size_t i = 0; i < whole.list.len && fits; i++) {
-        struct feature *column = &whole.list.ptr[i];
+        struct shuffled_feature *column = &whole.list.ptr[i];
         column->is_input =
             map_str_len(&inputs) == 0 || map_str_has(&inputs, str_from(column->name));
         fits = add_pieces(out, column);
@@ -169,7 +168,7 @@ void features_join(const struct features *features,
     size_t bracket = strlen(features->brackets) / 2;
     strbuf_add(out, features->brackets, bracket);
     for (size_t i = 0; i < features->list.len; i++) {
-        const struct feature *feature = &features->list.ptr[i];
+        const struct shuffled_feature *feature = &features->list.ptr[i];
         struct str cell = feature->cells[feature->is_shuffled ? donor : row];
         if (cell.len == 0) {
             continue;

@@ -5,10 +5,10 @@
 #ifndef SERVING_IMPORTANCE_FEATURES_H
 #define SERVING_IMPORTANCE_FEATURES_H
 
-#include "serving/score/reader.h"
+#include "serving/score/score.h"
 
 /* A column, or one number of a column of tensors. */
-struct feature {
+struct shuffled_feature {
     char *name;         /* "age" or "pixels[17]"; owned */
     const char *column; /* "age" or "pixels" */
     struct str *cells;  /* one per row; empty: the row lacks the field */
@@ -18,7 +18,7 @@ struct feature {
 };
 
 struct features {
-    VEC(struct feature) list;
+    VEC(struct shuffled_feature) list;
     size_t rows;
     const char *brackets; /* around a row: "{}", "[]" or "" */
     struct row_columns columns;

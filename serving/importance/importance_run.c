@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* importance_run.c – submits the trial, and links its run from the version. */
-#include "serving/importance/importance_run.h"
+#include "serving/importance/importance.h"
 
 #include "base/json_reader.h"
-#include "serving/check/result_files.h"
-#include "serving/deploy/workers.h"
-#include "serving/importance/permutation.h"
-#include "serving/monitor/window.h"
-#include "serving/registry/check_tags.h"
+#include "serving/deploy/deploy.h"
+#include "serving/monitor/monitor.h"
+#include "serving/registry/registry.h"
 
 enum err_code
 importance_run(struct check *check, bool is_remote, json_t **out, struct err *err)

@@ -4,20 +4,18 @@
  *
  * A shuffled pass is compared with the first like two versions in a check, so both are
  * measured on the same rows even if the model rejects some. */
-#include "serving/importance/permutation.h"
+#include "serving/importance/importance.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/json_reader.h"
-#include "base/owned.h"
+#include "base/base.h"
 #include "base/rng.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "serving/importance/features.h"
 
-#define SAMPLE_BYTES_MAX ((size_t)512 * 1024 * 1024)
-#define CHUNK_BYTES_MAX  ((size_t)1024 * 1024)
+#define SAMPLED_BYTES_MAX ((size_t)512 * 1024 * 1024)
+#define CHUNK_BYTES_MAX   ((size_t)1024 * 1024)
 
 /* All owned. */
 struct row {
@@ -123,7 +121,7 @@ sample_rows(struct permutation *p, struct reader *reader, struct err *err)
     size_t bytes = 0;
     struct chunk *chunk = NULL;
     enum err_code code = ERR_OK;
-    while (bytes <= SAMPLE_BYTES_MAX
+    while (bytes <= SAMPLED_BYTES_MAX
            && (code = reader_next(reader, SIZE_MAX, &chunk, err)) == ERR_OK
            && chunk != NULL) {
         for (size_t i = 0; i < chunk_rows(chunk); i++, all++) {
@@ -154,7 +152,7 @@ sample_rows(struct permutation *p, struct reader *reader, struct err *err)
              mem_printf("the label is missing in %zu of %zu rows, which are left out",
                         all - labelled, all));
     }
-    return bytes > SAMPLE_BYTES_MAX
+    return bytes > SAMPLED_BYTES_MAX
                ? err_set(err, ERR_INVALID, "%zu rows exceed 512 MiB: lower --max-rows",
                          p->rows.len)
                : code;
@@ -204,7 +202,7 @@ static struct entry *add_entry(struct permutation *p, struct str name)
 /* An entry's mean stays NaN if all its members are constant. */
 static void add_member(struct permutation *p, struct entry *entry, size_t at)
 {
-    struct feature *feature = &p->features.list.ptr[at];
+    struct shuffled_feature *feature = &p->features.list.ptr[at];
     vec_push(&entry->members, at);
     feature->is_shuffled = true;
     for (size_t row = 1; row < p->rows.len && isnan(entry->mean); row++) {
@@ -213,7 +211,7 @@ static void add_member(struct permutation *p, struct entry *entry, size_t at)
     }
 }
 
-static bool matches(const struct feature *feature, struct str pattern)
+static bool matches(const struct shuffled_feature *feature, struct str pattern)
 {
     return feature->is_input
            && (str_eq_c(pattern, feature->name) || str_eq_c(pattern, feature->column)
@@ -252,7 +250,7 @@ static enum err_code add_entries(struct permutation *p, struct err *err)
         code = add_group(p, str_from(p->options->groups[i]), err);
     }
     for (size_t i = 0; i < p->features.list.len; i++) {
-        struct feature *feature = &p->features.list.ptr[i];
+        struct shuffled_feature *feature = &p->features.list.ptr[i];
         if (feature->is_input && !feature->is_shuffled) {
             add_member(p, add_entry(p, str_from(feature->name)), i);
         }

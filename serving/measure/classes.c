@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* classes.c – decides which values are the same class, and which class each of a
  * model's probabilities belongs to. */
-#include "base/mem.h"
-#include "serving/measure/measure_internal.h"
+#include "serving/measure/internal.h"
 
 /* Classes that a message lists. */
 #define SHOWN_CLASSES_MAX 4

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* classification.c – matches predictions to classes, chooses the positive label, and
  * decides which classification metrics are defined. metrics.c has the formulas. */
-#include "base/mem.h"
-#include "serving/measure/measure_internal.h"
-#include "serving/measure/metrics.h"
+#include "serving/measure/internal.h"
 
 #define NEEDS_SCORES                                                                   \
     "it needs scores, but the model predicts class labels; make it return "            \

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* label_value.c – normalises, interns and sorts labels and predictions. */
-#include "serving/measure/label_value.h"
+#include "serving/measure/internal.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/owned.h"
 #include "base/printable.h"
 
 /* Characters of a string in a message. */

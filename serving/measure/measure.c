@@ -5,11 +5,7 @@
 
 #include <math.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "serving/measure/measure_internal.h"
-#include "serving/measure/metrics.h"
+#include "serving/measure/internal.h"
 
 /* How far the sum of a row's probabilities may be from 1: models round. */
 #define SUM_TOLERANCE     0.01

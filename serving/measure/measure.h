@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* measure.h – computes the metrics of one or two model versions from labels and
- * predictions. Both are measured on the same rows and with the same task. */
+/* measure.h – metrics of predictions, and requirements on them. Pure. */
 #ifndef SERVING_MEASURE_MEASURE_H
 #define SERVING_MEASURE_MEASURE_H
 
-#include <stddef.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
+#include "base/base.h"
 #include "base/json.h"
+
+/* ---- measure.c: computes the metrics of one or two model versions from labels and
+ * predictions. Both are measured on the same rows and with the same task. */
 
 #define MEASURE_VERSIONS_MAX 2
 
@@ -112,5 +111,38 @@ enum err_code measure_end(struct measure *measure,
                           const struct measure_options *options,
                           struct measure_report *out,
                           struct err *err) MUST_USE;
+
+/* ---- require.c: conditions on a version's metrics, such as "accuracy > champion +
+ * 0.002 and rejected == 0". */
+
+struct requirement;
+
+/* other: how the text calls the version to compare with; NULL: there is none.
+ * `OTHER.rmse` is a metric of it, and `OTHER` alone the one that the requirement names.
+ */
+enum err_code requirement_parse(const char *text,
+                                const char *other,
+                                struct requirement **out,
+                                struct err *err) MUST_USE;
+/* NULL allowed. */
+void requirement_destroy(struct requirement *requirement);
+
+/* In canonical spelling; borrowed. */
+const char *requirement_text(const struct requirement *requirement);
+/* Whether it refers to this metric of the checked version. */
+bool requirement_names(const struct requirement *requirement, enum metric metric);
+/* The same for either version. */
+bool requirement_uses(const struct requirement *requirement, enum metric metric);
+
+/* Whether it refers to the other version. */
+bool requirement_compares(const struct requirement *requirement);
+
+/* ERR_INVALID: it names a metric that was not measured. other NULL: comparisons with it
+ * are waived, so the requirement holds unless its remaining parts make it false. */
+enum err_code requirement_holds(const struct requirement *requirement,
+                                const struct metrics *own,
+                                const struct metrics *other,
+                                bool *out,
+                                struct err *err) MUST_USE;
 
 #endif

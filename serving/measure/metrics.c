@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metrics.c – the metrics, as scikit-learn defines them. */
-#include "serving/measure/metrics.h"
+#include "serving/measure/internal.h"
 
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/mem.h"
 #include "core/spec/logscale.h"
 
 /* Weights of the rows of one class. */

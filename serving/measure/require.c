@@ -5,13 +5,11 @@
  *   accuracy … rejected          of the checked version
  *   OTHER.accuracy …             of the baseline
  *   OTHER                        the same metric of the baseline */
-#include "serving/measure/require.h"
+#include "serving/measure/measure.h"
 
 #include <float.h>
 #include <math.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "core/spec/expr.h"
 #include "core/spec/space.h"
 

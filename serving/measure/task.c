@@ -11,9 +11,8 @@
  *   integers                        fractions                 regression
  *   integers that are not classes   many different integers   regression
  *   integers                        integers                  classification */
-#include <string.h>
 
-#include "serving/measure/measure_internal.h"
+#include "serving/measure/internal.h"
 
 /* More distinct integers than this may be quantities instead of classes. */
 #define FEW_CLASSES_MAX 20

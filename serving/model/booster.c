@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* booster.c – combines an MLmodel with its XGBoost or LightGBM file. */
-#include "serving/model/booster.h"
+#include "serving/model/model.h"
 
 #include <inttypes.h>
 #include <math.h>
-#include <string.h>
 
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
 
 #define CATEGORIES_SHOWN 8u
 

@@ -2,16 +2,12 @@
 /* booster_categories.c – looks up category codes. Without a signature, a table's cell
  * may arrive as 7 or true although the category is "07" or "True", so a value is
  * matched by its text first and then by its number. */
-#include "serving/model/booster_categories.h"
+#include "serving/model/model.h"
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
 
 /* From here on, different integers share a double. */
 #define EXACT_MAX 9007199254740992.0

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* booster_input.c – matches columns with features, and converts cells to numbers as
  * pandas and the libraries' Python packages do. */
-#include "serving/model/booster_input.h"
+#include "serving/model/model.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/json_reader.h"
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
 
 #define NO_FEATURE SIZE_MAX
 

@@ -6,13 +6,9 @@
  * categorical features. However, an ordered category is a numeric feature, and a column
  * of plain integers can be declared categorical. */
 #include <math.h>
-#include <string.h>
 
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "serving/model/booster.h"
+#include "serving/model/model.h"
 
 /* Lists times features. */
 #define PLACEMENTS_MAX ((size_t)1 << 22)

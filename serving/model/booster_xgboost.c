@@ -2,14 +2,9 @@
 /* booster_xgboost.c – reads XGBoost's JSON, UBJSON and legacy binary files, except for
  * their trees. */
 #include <math.h>
-#include <string.h>
 
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "serving/model/booster.h"
-#include "serving/model/ubjson.h"
+#include "serving/model/internal.h"
 
 /* Versions as in struct booster. */
 #define VERSION_BASELINE 107

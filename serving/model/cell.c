@@ -5,18 +5,13 @@
  * MLflow would silently change the value: 1.5 or 2^40 in a 32-bit integer column
  * is rejected, and "no" is false. Plain numbers, the common case, are copied
  * unchanged. */
-#include "serving/model/cell.h"
+#include "serving/model/model.h"
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/assert.h"
-#include "base/json.h"
 #include "base/json_view.h"
-#include "base/num.h"
-#include "serving/model/datetime.h"
 
 /* A number of up to this many characters, without exponent, fits into 32 bits. */
 #define PLAIN_BYTES_MAX 38u

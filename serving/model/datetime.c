@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* datetime.c – parses and formats dates; base/times.h handles the time of day. */
-#include "serving/model/datetime.h"
+#include "serving/model/model.h"
 
 #include "base/times.h"
 

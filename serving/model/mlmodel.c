@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* mlmodel.c – parses the flavors and the signature of an MLmodel file. A signature
  * may be JSON in strings, as MLflow writes it, or plain YAML. */
-#include "serving/model/mlmodel.h"
+#include "serving/model/model.h"
 
-#include <string.h>
-
-#include "base/json.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/plain_text.h"
-#include "base/text.h"
 #include "base/yaml.h"
 
 static const struct {

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* names.c – finds columns by name, trying the expected position before the map. */
-#include "serving/model/names.h"
-
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/owned.h"
+#include "serving/model/internal.h"
 
 /* Different columns in one request; tables of genes have tens of thousands. */
 #define COLUMNS_MAX 100000

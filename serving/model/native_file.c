@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* native_file.c – recognises the three libraries' files by their first bytes, and
  * uses the keys that MLflow's loaders expect. */
-#include "serving/model/native_file.h"
+#include "serving/model/model.h"
 
-#include "base/json.h"
-#include "base/mem.h"
 #include "base/plain_text.h"
-#include "base/strbuf.h"
-#include "base/text.h"
-#include "serving/model/booster.h"
 
 #define MLMODEL_BYTES_MAX ((size_t)64 * 1024)
 

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* request.c – parses the content type, top-level keys and parameters of a
- * request. rows.h reads the rows. */
-#include "serving/model/request.h"
+ * request. rows.c reads the rows. */
+#include "serving/model/model.h"
 
-#include <string.h>
-
-#include "base/json.h"
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/text.h"
-#include "serving/model/rows.h"
+#include "serving/model/internal.h"
 
 /* Keys at the top that mean something. */
 enum key {

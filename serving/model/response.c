@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* response.c – builds response bodies. They are always strict JSON, without Python's
  * NaN and Infinity. */
-#include "base/json.h"
 #include "base/json_view.h"
-#include "serving/model/request.h"
+#include "serving/model/model.h"
 
 void response_print(bool bare, struct str response, struct strbuf *out)
 {

@@ -3,10 +3,9 @@
  * a dict of arrays as an object of columns.
  *
  * List items are not parsed here; they are validated once, when they are written. */
-#include "serving/model/response_rows.h"
+#include "serving/model/model.h"
 
 #include "base/json_view.h"
-#include "base/strbuf.h"
 
 #define RESPONSE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 

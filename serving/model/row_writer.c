@@ -3,15 +3,9 @@
  *
  * The output is limited in proportion to the body, because a row that omits most
  * columns expands to a long line. */
-#include "serving/model/row_writer.h"
+#include "serving/model/internal.h"
 
-#include <string.h>
-
-#include "base/json.h"
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "core/table/csv_cell.h"
 
 /* Bytes of lines for a byte of the body, and what is always allowed. */
 #define GROWTH_MAX   16u

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* row_writer_head.c – finishes a request: writes its head (the forms `columns`,
- * `tensor`, `tensors` and `lines` of work.h) and decides whether it can be
+ * `tensor`, `tensors` and `lines` of work.c) and decides whether it can be
  * batched. */
-#include "base/json.h"
-#include "core/table/csv_cell.h"
-#include "serving/model/row_writer.h"
+#include "serving/model/internal.h"
 
 /* ---- shapes ---- */
 

@@ -3,10 +3,9 @@
  *
  * The body is not copied. Records are scanned twice, first to collect the column
  * names. */
-#include "serving/model/rows.h"
+#include "serving/model/internal.h"
 
 #include "base/json_view.h"
-#include "base/mem.h"
 
 static bool is_list(struct str value)
 {

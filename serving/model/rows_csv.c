@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rows_csv.c – reads a CSV body with the table reader that `winnow score` uses. */
 #include <stdio.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "serving/model/rows.h"
-#include "serving/model/table_inputs.h"
+#include "serving/model/internal.h"
 
 /* A malformed body is MLflow's BAD_REQUEST. */
 static enum err_code bad_csv(enum err_code code, struct err *err)

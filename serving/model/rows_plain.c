@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rows_plain.c – reads requests that are not tables: lists of arbitrary values,
- * and opaque objects. These are the forms `values` and `whole` of work.h. */
+ * and opaque objects. These are the forms `values` and `whole` of work.c. */
 #include "base/json_view.h"
-#include "serving/model/rows.h"
+#include "serving/model/internal.h"
 
 static struct work make_work(const struct request_context *context,
                              const char *form,

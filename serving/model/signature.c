@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* signature.c – parses a signature and its type names. */
-#include "serving/model/signature.h"
-
-#include <string.h>
+#include "serving/model/model.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 
 struct type_name {
     const char *name;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_inputs.c – matches columns to inputs by the same rules as row_writer.c. */
-#include "serving/model/table_inputs.h"
+#include "serving/model/model.h"
 
 void table_inputs_index(const struct signature *signature, struct map_str *out)
 {

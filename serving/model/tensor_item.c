@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tensor_item.c – measures nested lists while writing them. The first item sets
  * the shape, and the others must match it. */
-#include "serving/model/tensor_item.h"
+#include "serving/model/internal.h"
 
 #include "base/json_view.h"
 

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ubjson.c – converts UBJSON to JSON. A value is a one-byte marker and a big-endian
  * payload. A container may announce its item type ($) and its count (#). */
-#include "serving/model/ubjson.h"
+#include "serving/model/internal.h"
 
 #include <inttypes.h>
-
-#include "base/json.h"
-#include "base/limits.h"
-#include "base/text.h"
 
 /* Payload bytes of a number; 0: the marker is not a number's. */
 static size_t number_size(char marker)

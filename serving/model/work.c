@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work.c – copies and frees a parsed request. */
-#include "serving/model/work.h"
+#include "serving/model/model.h"
 
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "serving/model/cell.h"
 
 void work_add_id(struct str value, struct strbuf *ids)
 {

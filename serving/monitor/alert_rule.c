@@ -6,13 +6,10 @@
  * Too few rows to tell are neither drift nor recovery. One change in the data often
  * moves several columns and begins within a window. So an alert takes in all columns
  * that drift in its window or in the next, although they would qualify only later. */
-#include "serving/monitor/alert_rule.h"
+#include "serving/monitor/internal.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 
 enum {
     QUIET = '-',

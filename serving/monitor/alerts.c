@@ -4,21 +4,12 @@
  * The rule's state is a parameter of the window's run. Parameters can be written only
  * once, so the first server decides for all, and a restart continues from there. In the
  * same way, a parameter for each target decides which server notifies it. */
-#include "serving/monitor/alerts.h"
-
-#include <string.h>
+#include "serving/monitor/monitor.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "base/text.h"
-#include "coordinator/notify/notice_queue.h"
-#include "coordinator/notify/notifier_thread.h"
-#include "serving/monitor/alert_rule.h"
-#include "serving/monitor/profile.h"
-#include "serving/monitor/reference.h"
-#include "serving/monitor/report.h"
-#include "serving/monitor/report_window.h"
+#include "coordinator/notify/notify.h"
+#include "serving/monitor/internal.h"
 
 #define STATE_PARAM "drift.state"
 /* How far back to look for the state, and for windows that ended without a server. */

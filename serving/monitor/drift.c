@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* drift.c – bins, gap, noise and verdict. */
-#include "serving/monitor/drift.h"
+#include "serving/monitor/internal.h"
 
 #include <math.h>
 #include <stdbool.h>

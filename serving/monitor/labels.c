@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* labels.c – ids match exactly, after row_id. Near misses are reported but not joined,
  * because 007 and 7 may be different orders. */
-#include "serving/monitor/labels.h"
+#include "serving/monitor/monitor.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/ascii.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/owned.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 2)
 /* Excel saves 12 digits or more as 1.23457E+11, or as text with zeros after the 15th.

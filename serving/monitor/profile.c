@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* profile.c – chooses the bins of a reference, and counts rows in them. The reference
  * is counted like a window, so equal rows have a gap of exactly 0. */
-#include "serving/monitor/profile.h"
+#include "serving/monitor/monitor.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -9,12 +9,9 @@
 
 #include "base/json_reader.h"
 #include "base/minmax.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "base/vec.h"
-#include "serving/monitor/drift.h"
+#include "serving/monitor/internal.h"
 
-/* Rows need not have the same columns, so the limits of row.h are not enough. */
+/* Rows need not have the same columns, so the limits of row.c are not enough. */
 #define COLUMNS_MAX (ROW_INPUTS_MAX + ROW_PREDICTIONS_MAX)
 /* Examples for a warning. One of them may be the id column. */
 #define NEW_COLUMNS_MAX 2u

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* recorder.c – opens, saves and ends a server's windows. A save works on a copy that
  * shares the rows, so requests never wait for it. */
-#include "serving/monitor/recorder.h"
+#include "serving/monitor/monitor.h"
 
 #include <inttypes.h>
 #include <malloc.h>
 
 #include <uv.h>
 
-#include "base/owned.h"
 #include "base/sys/clock.h"
 
 #define TICK_MS 100

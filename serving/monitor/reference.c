@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reference.c – follows a version's tag to the run that has its reference. */
-#include "serving/monitor/reference.h"
+#include "serving/monitor/monitor.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "serving/monitor/window.h"
 
 #define FILE_BYTES_MAX ((size_t)64 * 1024 * 1024)
 

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* report.c – compares a window's profiles with the reference, column by column. */
-#include "serving/monitor/report.h"
+#include "serving/monitor/monitor.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "core/spec/expr.h"
 #include "core/spec/space.h"
-#include "serving/monitor/drift.h"
-#include "serving/monitor/profile.h"
-#include "serving/monitor/reference.h"
+#include "serving/monitor/internal.h"
 
 /* ---- a column ---- */
 

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* report_window.c – selects windows, and reads their rows and profiles for report.h. */
-#include "serving/monitor/report_window.h"
+#include "serving/monitor/monitor.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
-#include "serving/monitor/profile.h"
-#include "serving/monitor/reference.h"
-#include "serving/monitor/report.h"
 
 #define STALE_MS ((int64_t)60 * 60 * 1000)
 

@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* row.c – undoes the forms of work.h, and flattens the result into cells. */
-#include "serving/monitor/row.h"
+#include "serving/monitor/monitor.h"
 
 #include <float.h>
-#include <string.h>
 
 #include "base/json_reader.h"
 #include "base/json_view.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "core/table/cell_reader.h"
-#include "serving/model/cell.h"
-#include "serving/model/datetime.h"
+#include "core/table/table.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 2)
 

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sample.c – selects, prints and merges the rows with the smallest keys. */
-#include "serving/monitor/sample.h"
+#include "serving/monitor/monitor.h"
 
 #include <inttypes.h>
 
 #include "base/json_reader.h"
 #include "base/json_view.h"
-#include "base/num.h"
-#include "base/owned.h"
-#include "serving/model/cell.h"
-#include "serving/model/response_rows.h"
 
 /* Keys have 53 bits, which every reader of JSON keeps exact. */
 #define KEY_BITS       53

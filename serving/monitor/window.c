@@ -4,21 +4,17 @@
  * A process saves rows/WRITER-SEEN.jsonl or profiles/WRITER-SEEN.jsonl, and then
  * removes its previous file. Readers take each writer's last complete file, so a save
  * that fails halfway loses nothing. */
-#include "serving/monitor/window.h"
+#include "serving/monitor/monitor.h"
 
 #include <inttypes.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
-#include "base/text.h"
 #include "coordinator/files/packages.h"
-#include "core/access/private_name.h"
-#include "serving/deploy/model_folder.h"
-#include "serving/registry/model_files.h"
+#include "core/access/access.h"
 
 #define FILE_BYTES_MAX (2 * SAMPLE_BYTES_MAX)
 #define PAGE_RUNS      1000

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* check_tags.c – reads the result of a model check from a version's tags. Pure. */
-#include "serving/registry/check_tags.h"
-
-#include <string.h>
+#include "serving/registry/registry.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
 
 const char *version_tag(const json_t *version, const char *key)
 {

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* model_access.c – asks the home who the caller is, and acts on the response. */
-#include "serving/registry/model_access.h"
-
-#include <string.h>
+#include "serving/registry/registry.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "core/access/private_name.h"
+#include "core/access/access.h"
 
 void private_experiment_fini(struct private_experiment *experiment)
 {

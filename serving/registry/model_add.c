@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* model_add.c – registers an artifact of a run, a local directory or an address as a
  * new version of a model. */
-#include "serving/registry/model_add.h"
+#include "serving/registry/registry.h"
 
 #include <string.h>
 
@@ -10,8 +10,6 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
-#include "serving/registry/model_files.h"
-#include "serving/registry/model_ref.h"
 
 /* The one folder among the files that MLflow would load a model from; ERR_USAGE when
  * there is none or several. */

@@ -2,25 +2,20 @@
 /* model_files.c – finds the files of a local model and stores them in a home as a
  * logged model. Each file's entry is written before its bytes are sent, because
  * unreferenced bytes may be removed at any commit (store/artifacts.c). */
-#include "serving/registry/model_files.h"
+#include "serving/registry/registry.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
-#include "base/text.h"
-#include "client/connection/upload.h"
+#include "client/connection/connection.h"
 #include "coordinator/files/packages.h"
 #include "package/scan.h"
-#include "serving/model/mlmodel.h"
-#include "serving/model/native_file.h"
-#include "serving/registry/model_access.h"
+#include "serving/model/model.h"
 
 /* Effectively unlimited, as files are read in chunks. */
 #define MODEL_BYTES_MAX    ((uint64_t)1 << 50)

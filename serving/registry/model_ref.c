@@ -2,7 +2,7 @@
 /* model_ref.c – finds the model or version that a text names.
  * Owns the spelling, which is that of MLflow's models:/ addresses. Does not know what
  * is done with what it finds. */
-#include "serving/registry/model_ref.h"
+#include "serving/registry/registry.h"
 
 #include <string.h>
 #include <strings.h>

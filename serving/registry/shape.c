@@ -2,14 +2,13 @@
 /* shape.c – the registry's answers, which are MLflow's, as winnow prints its
  * own: names that say units, numbers as numbers, tags as an object, nothing empty.
  * Also looks up what belongs to a version. */
-#include "serving/registry/shape.h"
+#include "serving/registry/registry.h"
 
 #include <string.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/ids.h"
-#include "serving/registry/check_tags.h"
 
 void models_take(json_t *to, const char *as, const json_t *from, const char *name)
 {

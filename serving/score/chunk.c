@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* chunk.c – stores the rows of a chunk and their predictions. */
-#include "serving/score/chunk.h"
-
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "serving/model/response_rows.h"
+#include "serving/score/score.h"
 
 /* Far above what one chunk gets to hold: rows are added until it is large enough. */
 #define LINES_BYTES_MAX ((size_t)1024 * 1024 * 1024)

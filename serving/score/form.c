@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* form.c – formats values as table cells or JSON fields. */
-#include "serving/score/form.h"
+#include "serving/score/score.h"
 
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/printable.h"
-#include "core/table/cell_text.h"
-#include "core/table/csv_cell.h"
-#include "core/table/number.h"
 
 #define VALUE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 

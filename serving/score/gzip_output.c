@@ -2,12 +2,10 @@
 /* gzip_output.c – compresses each block independently, up to a byte boundary. The
  * blocks form a single gzip member, because some readers silently stop after the first
  * member of a file. */
-#include "serving/score/gzip_output.h"
+#include "serving/score/internal.h"
 
 #define ZLIB_CONST
 #include <zlib.h>
-
-#include "base/assert.h"
 
 #define MEMORY_LEVEL 8
 /* deflateBound does not count the marker that Z_SYNC_FLUSH appends. */

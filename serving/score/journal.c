@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* journal.c – reads, appends to and locks the journal, a file of JSON lines. A
  * line truncated by a crash is ignored, as is everything after it. */
-#include "serving/score/journal.h"
+#include "serving/score/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 
 /* A mark a second for a year. */

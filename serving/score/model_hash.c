@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* model_hash.c – hashes a model's directory. Times and modes are left out, because they
  * differ each time that a registered version is downloaded. */
-#include "serving/score/model_hash.h"
+#include "serving/score/internal.h"
 
-#include <string.h>
 #include <sys/stat.h>
 
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "package/scan.h"
-#include "serving/score/writer.h"
 
 static bool is_output(const struct scan_entry *entry, const char *output)
 {

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* object_rows.c – finds and formats the objects of a JSON input. Values are copied as
  * text, so that integers of any size stay exact. */
-#include "serving/score/object_rows.h"
+#include "serving/score/internal.h"
 
-#include <string.h>
-
-#include "base/json.h"
 #include "base/json_view.h"
 #include "base/loose_json.h"
-#include "base/mem.h"
-#include "serving/model/cell.h"
 
 #define TEXT_BYTES_MAX (SIZE_MAX / 2)
 

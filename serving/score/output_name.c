@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* output_name.c – maps file extensions to output formats, ignoring case. An unknown
  * extension, such as .txt, keeps the input's format. */
-#include "serving/score/output_name.h"
-
-#include "base/text.h"
+#include "serving/score/score.h"
 
 static const struct {
     const char *name;

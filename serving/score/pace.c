@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pace.c – adapts the number of rows in flight to the response time. */
-#include "serving/score/pace.h"
+#include "serving/score/internal.h"
 
 /* Chunks for each worker: one that it works on, and those that wait for it. */
 #define CHUNKS_EACH 4

@@ -7,17 +7,12 @@
  * Reader and writer each run on the thread pool, one chunk at a time. A rejected
  * request is bisected until the bad row is found. A row that timed out may only have
  * waited behind a slow one, so it is retried with no other request open. */
-#include "serving/score/pipeline.h"
+#include "serving/score/score.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/map.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/clock.h"
-#include "serving/model/request.h"
-#include "serving/score/pace.h"
+#include "serving/score/internal.h"
 
 /* Memory that chunks may take together, about. */
 #define OPEN_BYTES_MAX ((size_t)64 * 1024 * 1024)

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* predictions.c – names and writes the prediction columns. The first predictions
  * determine them, because output begins before all input is read. */
-#include "serving/score/predictions.h"
+#include "serving/score/internal.h"
 
 #include "base/json_reader.h"
 #include "base/json_view.h"
-#include "base/mem.h"
 
 #define VALUE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 

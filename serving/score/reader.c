@@ -7,22 +7,18 @@
  *
  * A row is complete if text follows it or the file has ended. Otherwise more is
  * read, and the row is parsed again. */
-#include "serving/score/reader.h"
+#include "serving/score/score.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/ascii.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "client/points/table_file.h"
-#include "serving/model/table_inputs.h"
-#include "serving/score/object_rows.h"
-#include "serving/score/table_rows.h"
+#include "client/points/points.h"
+#include "serving/score/internal.h"
 
 /* Size of the sample from which columns are decided. It grows up to ROW_BYTES_MAX while
  * it lacks a whole row, or a value of a column whose type must be inferred. */

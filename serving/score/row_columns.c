@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* row_columns.c – stores the column names of the input. */
-#include "serving/score/row_columns.h"
-
-#include "base/mem.h"
+#include "serving/score/score.h"
 
 void row_columns_add(struct row_columns *columns, struct str name)
 {

@@ -1,22 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scorer.c – opens the model and the files, starts the workers, and runs the pipeline
- * (pipeline.h) until all rows are written, a row is rejected, or the caller interrupts.
+ * (pipeline.c) until all rows are written, a row is rejected, or the caller interrupts.
  */
-#include "serving/score/scorer.h"
-
-#include <string.h>
+#include "serving/score/score.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
 #include "base/json_reader.h"
 #include "base/json_view.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/deploy/workers.h"
-#include "serving/model/request.h"
-#include "serving/score/model_hash.h"
-#include "serving/worker/program.h"
+#include "serving/deploy/deploy.h"
+#include "serving/score/internal.h"
+#include "serving/worker/worker.h"
 
 /* The number of the dispatcher's only version. */
 #define MODEL 1u

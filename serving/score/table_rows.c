@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_rows.c – formats typed cells. The model gets their values; a table as output
  * keeps their spelling. */
-#include "serving/score/table_rows.h"
-
-#include "base/json.h"
-#include "base/mem.h"
-#include "core/table/csv_cell.h"
-#include "serving/model/table_inputs.h"
+#include "serving/score/internal.h"
 
 /* ---- columns ---- */
 

@@ -1,24 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* writer.c – writes the partial output, checkpoints it, and renames it at the end.
  * A checkpoint enters the journal only after its output is on disk. */
-#include "serving/score/writer.h"
+#include "serving/score/score.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <zlib.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "serving/score/journal.h"
-#include "serving/score/output_name.h"
-#include "serving/score/predictions.h"
+#include "serving/score/internal.h"
 
 /* Increment it when the same settings start to give a different output. */
 #define JOURNAL_VERSION 3

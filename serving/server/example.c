@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* example.c – fills a signature with zeros and empty strings. */
-#include "serving/server/example.h"
+#include "serving/server/server.h"
 
 #include "base/json.h"
-#include "base/mem.h"
 
 #define VALUES_MAX 64
 

@@ -3,12 +3,10 @@
  *
  * Shutdown drains the service, closes the version manager (and with it the dispatcher
  * and the workers), and then closes the service. */
-#include "serving/server/model_server.h"
+#include "serving/server/server.h"
 
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/deploy/workers.h"
-#include "serving/server/service.h"
+#include "serving/server/internal.h"
 
 struct model_server {
     struct model_server_config config;

@@ -2,13 +2,11 @@
 /* prometheus.c – formats the statistics of all versions for Prometheus, which
  * requires the lines of a metric to be adjacent. docs/reference/serving.md lists the
  * names. */
-#include "serving/server/prometheus.h"
+#include "serving/server/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "serving/dispatcher.h"
-#include "serving/monitor/recorder.h"
-#include "serving/server/version_manager.h"
+#include "serving/monitor/monitor.h"
+#include "serving/server/server.h"
 
 #define PREFIX "winnow_serve_"
 
@@ -222,7 +220,7 @@ static void add_drift_columns(const char *name,
     }
 }
 
-/* result: as in serving/monitor/alerts.h. */
+/* result: as in serving/monitor/alerts.c. */
 static void
 add_drift(const struct served_version *served, const json_t *result, struct strbuf *out)
 {

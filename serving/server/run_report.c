@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* run_report.c – logs statistics as an MLflow batch. docs/reference/serving.md and
  * web/src/models/served.tsx depend on the names of these metrics and tags. */
-#include "serving/server/run_report.h"
+#include "serving/server/internal.h"
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
-#include "serving/server/version_manager.h"
+#include "serving/server/server.h"
 
 #define TAG "winnow.serve."
 

@@ -5,29 +5,18 @@
  * A dispatcher request's number is the HTTP request's id, with a low bit that
  * marks a bare response. Long bodies are parsed on the thread pool, so that they
  * do not delay short ones. */
-#include "serving/server/service.h"
-
-#include <string.h>
+#include "serving/server/internal.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
 #include "base/json.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/strbuf.h"
 #include "base/sys/log.h"
 #include "base/sys/socket_owner.h"
-#include "core/tracking/mlflow_words.h"
-#include "http/access.h"
+#include "core/tracking/tracking.h"
 #include "http/args.h"
 #include "http/server.h"
-#include "serving/dispatcher.h"
-#include "serving/model/request.h"
-#include "serving/monitor/recorder.h"
-#include "serving/server/model_server.h"
-#include "serving/server/prometheus.h"
-#include "serving/server/version_manager.h"
+#include "serving/monitor/monitor.h"
+#include "serving/server/server.h"
 
 /* Maximum size of request headers. */
 #define HEAD_BYTES ((size_t)16 * 1024)

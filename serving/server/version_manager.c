@@ -7,21 +7,14 @@
  *
  * Blocking calls to the registry and the coordinator run on the thread pool, one
  * at a time, so they stay in order. */
-#include "serving/server/version_manager.h"
-
-#include <string.h>
+#include "serving/server/server.h"
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/fsx.h"
-#include "base/vec.h"
-#include "serving/model/request.h"
-#include "serving/monitor/recorder.h"
-#include "serving/server/run_report.h"
-#include "serving/worker/program.h"
+#include "serving/monitor/monitor.h"
+#include "serving/server/internal.h"
+#include "serving/worker/worker.h"
 
 /* Interval between polls of the alias. */
 #define TICK_MS 1000

@@ -10,18 +10,13 @@
  * equal ones, and scaling over equal rows changes nothing. Every batch with something
  * new is checked until the evidence is sufficient. After that, batches are checked if
  * they are much larger than any before, and now and then. */
-#include "serving/worker/batch_check.h"
-
-#include <string.h>
+#include "serving/worker/worker.h"
 
 #include "base/json_view.h"
-#include "base/mem.h"
 #include "base/minmax.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
-#include "serving/engine/agree.h"
-#include "serving/worker/program.h"
-#include "serving/worker/responses.h"
+#include "serving/engine/engine.h"
+#include "serving/worker/internal.h"
 
 /* Sufficient evidence: this many different parts, with at least two predictions. */
 #define EVIDENCE_PARTS 16u

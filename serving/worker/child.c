@@ -5,15 +5,11 @@
  * Its output is a pipe, not the socket that libuv would create, because the
  * library that makes stdio line-buffered (agent/helper/flush.c) looks for the
  * pipes named in WINNOW_OUTPUTS. */
-#include "serving/worker/child.h"
+#include "serving/worker/internal.h"
 
 #include <signal.h>
-#include <stdbool.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "base/sys/subprocess.h"
 

@@ -13,26 +13,16 @@
  * waits for input again. A line too many kills it. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/printable.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/subprocess.h"
-#include "serving/model/request.h"
-#include "serving/worker/child.h"
-#include "serving/worker/idle_probe.h"
-#include "serving/worker/output_check.h"
-#include "serving/worker/program_ops.h"
-#include "serving/worker/responses.h"
+#include "serving/worker/internal.h"
 
 /* Longest waits for the process to become idle, and to exit at the end of its input. */
 #define LOADING_MS   2000

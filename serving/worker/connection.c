@@ -2,15 +2,10 @@
 /* connection.c – chooses the transport to the dispatcher. An address that does not
  * respond is given up for the next. TCP reconnects automatically; the Unix socket
  * does not. */
-#include "serving/worker/connection.h"
+#include "serving/worker/internal.h"
 
-#include <uv.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
 #include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
-#include "serving/admission.h"
 
 /* Time after which the next address is tried. */
 #define PLACE_MS 3000

@@ -4,7 +4,7 @@
  * A process that reads its input is idle, whatever its children do. One that waits for
  * something else is as busy as its children. They are listed in the order of their
  * creation, so a pipeline is visited in the direction in which its data flows. */
-#include "serving/worker/idle_probe.h"
+#include "serving/worker/internal.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -9,20 +9,11 @@
 #include <glob.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/assert.h"
-#include "base/json.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/plain_text.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "serving/model/booster_input.h"
-#include "serving/worker/library_ops.h"
-#include "serving/worker/program_ops.h"
-#include "serving/worker/responses.h"
+#include "serving/worker/internal.h"
 
 #define FILE_BYTES_MAX ((size_t)16 * 1024 * 1024 * 1024)
 
@@ -277,7 +268,7 @@ static void on_work(uv_work_t *work)
 {
     struct library *library = container_of(work, struct library, work);
     AUTO_FREE double *cells = NULL;
-    struct table table = { .params = json_object_get(library->form, "params") };
+    struct input_matrix table = { .params = json_object_get(library->form, "params") };
     struct scores scores = { 0 };
     struct err err = library->head_err;
     for (size_t i = 0; i < library->counts.len; i++) {

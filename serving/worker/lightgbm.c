@@ -2,12 +2,9 @@
 /* lightgbm.c – LightGBM boosters, through lib_lightgbm. Its scikit-learn classes
  * are saved as pickles, which need Python. */
 #include <assert.h>
-#include <stdint.h>
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "serving/worker/library_ops.h"
+#include "serving/worker/worker.h"
 
 /* As in LightGBM/c_api.h. */
 #define CELLS_ARE_DOUBLE 1
@@ -91,7 +88,7 @@ static enum err_code lightgbm_open(void *library,
 }
 
 static enum err_code lightgbm_predict(void *model,
-                                      const struct table *table,
+                                      const struct input_matrix *table,
                                       struct scores *out,
                                       struct err *err)
 {

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* output_check.c – compares a line with the signature's outputs, and with other lines.
  */
-#include "serving/worker/output_check.h"
+#include "serving/worker/internal.h"
 
 #include <math.h>
-#include <string.h>
 #include <strings.h>
 
 #include "base/json_view.h"
-#include "base/num.h"
 
 /* ---- the signature ---- */
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* program.c – chooses how to run a model, and implements the deferred callbacks
  * and the shutdown that all kinds share. */
-#include "serving/worker/program.h"
+#include "serving/worker/worker.h"
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "serving/worker/program_ops.h"
+#include "serving/worker/internal.h"
 
 /* ---- for the kinds ---- */
 

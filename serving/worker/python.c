@@ -4,20 +4,14 @@
  *
  *   to it, at start-up     SETTINGS       a JSON object: see make_settings
  *   to it, per batch       BYTES ROWS …   size of all lines; rows of each request
- *                          HEAD           as in serving/model/work.h
+ *                          HEAD           as in serving/model/work.c
  *                          the lines
  *   from it, at start-up   =              the model is loaded
  *                          !TEXT          why it cannot be loaded
  *   from it, per request   =JSON
  *                          !TEXT          why the model rejected it */
-#include <string.h>
 
-#include "base/json.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "serving/worker/child.h"
-#include "serving/worker/program_ops.h"
-#include "serving/worker/responses.h"
+#include "serving/worker/internal.h"
 
 /* Built with this program (serving/CMakeLists.txt). */
 extern const unsigned char python_runner[];

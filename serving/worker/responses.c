@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* responses.c – stores the responses in one buffer and enforces the frame size. */
-#include "serving/worker/responses.h"
+#include "serving/worker/internal.h"
 
 /* Limit for a whole batch, which is less than a full frame per response. */
 #define TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)

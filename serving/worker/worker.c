@@ -13,17 +13,10 @@
 
 #include <signal.h>
 #include <unistd.h>
-#include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
-#include "serving/link.h"
-#include "serving/worker/batch_check.h"
-#include "serving/worker/connection.h"
-#include "serving/worker/program.h"
+#include "serving/worker/internal.h"
 
 /* The worker exits after this long without a dispatcher. */
 #define OFFLINE_TIMEOUT_MS 30000

@@ -1,13 +1,157 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* worker.h – a model's worker: connects to the dispatcher (serving/dispatcher.h) and
- * predicts until it receives BYE or the dispatcher has been gone for a while. */
+/* worker.h – loads a model and computes its predictions. */
 #ifndef SERVING_WORKER_WORKER_H
 #define SERVING_WORKER_WORKER_H
 
-#include <stdint.h>
+#include "base/base.h"
+#include "base/json.h"
+#include "serving/model/model.h"
+#include "serving/serving.h"
 
-#include "base/compiler.h"
-#include "base/err.h"
+/* ---- batch_check.c: the independence check: verifies on real batches that batching
+ * does not change a model's predictions. It wraps program_predict and the `completed`
+ * callback, and may call the model several times for one batch. */
+
+struct batch_check;
+struct program;
+
+/* One per model; it outlives restarts of the program. */
+struct batch_check *batch_check_create(void) MUST_USE;
+/* NULL allowed. */
+void batch_check_destroy(struct batch_check *check);
+
+/* Replaces program_predict. Reads head, rows, counts and check of `work`, which is
+ * borrowed for the call. */
+void batch_check_predict(struct batch_check *check,
+                         struct program *program,
+                         const struct link_frame *work);
+/* Takes the arguments of the program's `completed` callback. False: another call is in
+ * progress. True: they now are the batch's responses, valid until the next batch; all
+ * are errors if batching may have changed them. */
+bool batch_check_completed(struct batch_check *check,
+                           const struct link_response **responses,
+                           size_t *len);
+/* The most severe result so far. */
+enum batch_verdict batch_check_verdict(const struct batch_check *check);
+
+/* ---- library ops: the interface that library.c needs from each model library.
+ *
+ * Libraries are loaded on demand. Their few stable functions are declared where
+ * they are used, so their headers are not needed. */
+
+/* The input: a value for each of the booster's features. */
+struct input_matrix {
+    const double *cells; /* row by row, with NaN for missing values */
+    size_t rows;
+    const json_t *params; /* values of the signature's parameters; NULL: none */
+};
+
+/* The model's output for the rows. */
+struct scores {
+    double *values;      /* row by row */
+    size_t width;        /* values of a row; 0: one, that is no list */
+    bool is_whole;       /* they are labels: 1 and not 1.0 */
+    char *const *labels; /* JSON for each value, which is an index; NULL: none */
+};
+
+/* A parameter of the library's `predict` that is implemented here. */
+struct library_param {
+    const char *name;
+    enum field_type type;
+};
+
+struct library_ops {
+    const char *name;         /* in program_runtime() */
+    const char *const *names; /* of its file, the best one first; NULL ends */
+    const char *place;        /* in an environment's site-packages, when pip made it */
+    const struct library_param *params; /* a NULL name ends */
+    /* Whether it is recent enough, since older libraries may misread a file. version:
+     * as in struct booster. */
+    bool (*reads)(void *library, int64_t version);
+    /* `library` is of dlopen and stays open. The file is followed by a NUL. `booster`
+     * outlives *out, which is for `close`. */
+    enum err_code (*open)(void *library,
+                          struct str file,
+                          const struct booster *booster,
+                          void **out,
+                          struct err *err);
+    void (*close)(void *model);
+    /* Any thread, one at a time. Allocates scores->values, which the caller frees. */
+    enum err_code (*predict)(void *model,
+                             const struct input_matrix *table,
+                             struct scores *out,
+                             struct err *err);
+};
+
+extern const struct library_ops xgboost_ops;
+extern const struct library_ops lightgbm_ops;
+
+/* Looks up functions by name, into a struct that has nothing but pointers to them, in
+ * that order. */
+enum err_code library_functions(void *library,
+                                const char *const *names,
+                                size_t len,
+                                void *functions,
+                                struct err *err) MUST_USE;
+
+/* ---- program.c: a loaded model that predicts batches. Runs on the caller's loop.
+ *
+ * Callbacks come only from the loop, never from inside these functions, and may
+ * call them. */
+
+struct uv_loop_s;
+
+struct program_callbacks {
+    /* The model is loaded. */
+    void (*ready)(void *ctx);
+    /* One response per request of the last batch. Borrowed for the call. */
+    void (*completed)(void *ctx, const struct link_response *responses, size_t len);
+    /* The program has exited, and the last batch gets no response. why: the reason,
+     * without a subject. Called once, also after program_end; the program is freed
+     * afterwards. */
+    void (*ended)(void *ctx, const char *why);
+    /* A command printed a line that is not the prediction for a row, so its earlier
+     * responses are in doubt too. why quotes the line. `ended` follows. May be NULL. */
+    void (*stray)(void *ctx, const char *why);
+};
+
+struct program_config {
+    struct uv_loop_s *loop;
+    const struct mlmodel *model; /* outlives it */
+    enum model_kind kind;        /* program_kind() */
+    const char *folder;          /* of the model; outlives it */
+    struct program_callbacks cb;
+    void *ctx;
+};
+
+/* The kind to write rows for: a command, an installed C library, or else Python. If the
+ * model's file rules out the library, program_start runs Python with the same rows. */
+enum model_kind program_kind(const struct mlmodel *model);
+
+/* Starts to load it. */
+enum err_code program_start(const struct program_config *config,
+                            struct program **out,
+                            struct err *err) MUST_USE;
+/* What runs the model and why, as "NAME: reason". NAME is command, python, libxgboost
+ * or lib_lightgbm. Valid until `ended` returns. */
+const char *program_runtime(const struct program *program);
+/* One batch at a time, and not before `ready`. Fields as in struct link_frame; borrowed
+ * for the call. */
+void program_predict(struct program *program,
+                     const char *head,
+                     struct str rows,
+                     const uint32_t *counts,
+                     size_t counts_len);
+/* During `completed`: adds what is known of how the model matches the batch's columns
+ * to a layout of serving/monitor/row.c. */
+void program_describe_inputs(struct program *program, json_t *layout);
+/* Ends it, whatever it does. */
+void program_end(struct program *program);
+/* Ends an idle program by closing its input. `stray` may precede `ended`. */
+void program_finish(struct program *program);
+
+/* ---- worker.c: a model's worker: connects to the dispatcher (serving/dispatcher.c)
+ * and predicts until it receives BYE or the dispatcher has been gone for a while. */
 
 struct worker_config {
     const char *token;  /* dispatcher_token */

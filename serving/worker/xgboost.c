@@ -4,14 +4,9 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <math.h>
-#include <stdint.h>
 
-#include "base/assert.h"
-#include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "serving/worker/library_ops.h"
+#include "serving/worker/worker.h"
 
 /* The prediction config: 1 for margins, and the range of iterations; 0 to 0 is all. */
 #define PREDICT_TEXT                                                                   \
@@ -172,7 +167,7 @@ struct result {
 };
 
 static enum err_code submit_matrix(const struct xgboost *self,
-                                   const struct table *table,
+                                   const struct input_matrix *table,
                                    const char *config,
                                    struct result *out,
                                    struct err *err)
@@ -196,7 +191,7 @@ static enum err_code submit_matrix(const struct xgboost *self,
 }
 
 static enum err_code submit_cells(const struct xgboost *self,
-                                  const struct table *table,
+                                  const struct input_matrix *table,
                                   const char *config,
                                   struct result *out,
                                   struct err *err)
@@ -233,7 +228,7 @@ static enum err_code read_range(const struct booster *file,
 }
 
 static enum err_code xgboost_predict(void *model,
-                                     const struct table *table,
+                                     const struct input_matrix *table,
                                      struct scores *out,
                                      struct err *err)
 {

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* snapshot.c – loads the policy, and keeps the writer's copy up to date. */
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 
 #include <unistd.h>
 
 #include "base/mem.h"
 #include "base/sys/user.h"
-#include "core/access/policy_build.h"
-#include "core/access/private_name.h"
 #include "store/store_internal.h"
 
 /* No new model gets the experiment of a deleted one, whatever it is called. */

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* token.c – access tokens. With 256 random bits they cannot be guessed, so a fast hash
  * without salt protects them, and the time of looking one up reveals nothing useful. */
-#include "store/access/token.h"
+#include "store/access/access.h"
 
 #include <sodium.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/clock.h"
 
 #define TOKEN_RANDOM_BYTES 32

@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* directory.c – lists directories and parses numbers in entry names. */
-#include "store/journal/directory.h"
+#include "store/journal/journal.h"
 
-#include <string.h>
-
-#include "base/num.h"
-#include "base/str.h"
 #include "base/sys/dir.h"
 
 enum err_code

@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* holder.c – creates, reads and removes the directory that describes the lease holder.
  */
-#include "store/journal/holder.h"
+#include "store/journal/journal.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "base/sys/process.h"
-#include "store/journal/directory.h"
 
 #define PROCESS_BYTES_MAX ((size_t)16 * 1024)
 

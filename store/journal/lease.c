@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lease.c – maintains the lease file. A thread renews it, because holders may block for
  * long, in a large transaction or while waiting for input. */
-#include "store/journal/lease.h"
+#include "store/journal/journal.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,12 +10,9 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "store/journal/directory.h"
 
 /* Names the format of the whole journal. A new format gets another prefix. */
 #define PREFIX "v1"

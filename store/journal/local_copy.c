@@ -1,24 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* local_copy.c – creates, locks and cleans up the local working copies and replicas. */
-#include "store/journal/local_copy.h"
+#include "store/journal/journal.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/str.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "store/journal/directory.h"
-#include "store/journal/lease.h"
-#include "store/journal/segments.h"
 
 /* A work directory also holds a Unix socket, whose path has at most 107 bytes. */
 #define TMP_BYTES_MAX 48

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* page_file.c – writes and reads the format that page_file.h describes. */
-#include "store/journal/page_file.h"
+#include "store/journal/journal.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zlib.h>
 
-#include "base/assert.h"
 #include "base/big_endian.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* segments.c – restores a database from its journal, and compacts the journal. Needs no
  * lease: it only reads committed bytes, and a snapshot is right whoever wrote it. */
-#include "store/journal/segments.h"
+#include "store/journal/journal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,14 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "base/vec.h"
-#include "store/journal/directory.h"
-#include "store/journal/lease.h"
-#include "store/journal/page_file.h"
 
 #define RESTORE_TRIES    5
 #define RESTORE_RETRY_MS 500

@@ -1,21 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shared_store.c – opens a shared home for writing, taking over its lease if necessary.
  */
-#include "store/journal/shared_store.h"
+#include "store/journal/journal.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "store/journal/holder.h"
-#include "store/journal/lease.h"
-#include "store/journal/wal_capture.h"
-#include "store/journal/writer.h"
 
 /* Each try that fails means that another process took and released the lease. */
 #define TAKE_TRIES 20

@@ -3,15 +3,11 @@
  * syncs of the WAL. Its layout is described at sqlite.org/fileformat2.html#walformat: a
  * header, then frames of a header and a page. A frame header starts with the page
  * number and, in the last frame of a transaction, the new size of the database. */
-#include "store/journal/wal_capture.h"
+#include "store/journal/journal.h"
 
 #include <sqlite3.h>
-#include <stddef.h>
 
-#include "base/assert.h"
 #include "base/big_endian.h"
-#include "base/mem.h"
-#include "store/journal/writer.h"
 
 #define WAL_HEADER_BYTES   32
 #define FRAME_HEADER_BYTES 24

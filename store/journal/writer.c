@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* writer.c – appends to the open segment, and runs the compaction thread. */
-#include "store/journal/writer.h"
+#include "store/journal/journal.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "store/journal/lease.h"
 
 /* The thread has it to itself until `done`. */
 struct compaction {

@@ -9,7 +9,7 @@
 #include <sqlite3.h>
 #include <string.h>
 
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 /* Violations named for each check; the rest are counted. */
 #define NAMED_MAX 5

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cache.c – keeps the cached trials up to date. Trials change only through events, so
  * each query reads only the events since the previous one. */
-#include "store/query/cache.h"
-
-#include "base/mem.h"
+#include "store/query/query.h"
 
 /* An event: its id, and what a later one with the same id would hardly share. */
 struct mark {

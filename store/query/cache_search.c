@@ -5,14 +5,11 @@
  * parameters and latest metrics are supported; other searches fall back to SQL. */
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
 #include "core/states.h"
-#include "core/tracking/filter_match.h"
-#include "store/query/cache.h"
-#include "store/query/logged/members.h"
+#include "core/tracking/tracking.h"
+#include "store/query/logged/logged.h"
+#include "store/query/query.h"
 
 /* Choices with more items are left to the search. */
 #define ITEMS_MAX 1000

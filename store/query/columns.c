@@ -2,18 +2,13 @@
 /* columns.c – reads the trials of a sweep into arrays. A trial's parameters come from
  * its creation event, in the space of the revision that was current then. If that space
  * was open, they come from the table of params, which has what the trial asked for. */
-#include "store/query/columns.h"
+#include "store/query/query.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/vec.h"
 #include "base/yaml.h"
 #include "core/spec/spec_space.h"
 #include "store/blob.h"
-#include "store/track/search.h"
 
 /* Columns of SQL_COLUMNS_RUNS and SQL_COLUMNS_POINTS. */
 enum {

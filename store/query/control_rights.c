@@ -3,11 +3,8 @@
  * on an unrestricted reader. */
 #include "store/rights.h"
 
-#include <string.h>
-
-#include "base/text.h"
-#include "core/access/private_name.h"
-#include "store/query/reader.h"
+#include "core/access/access.h"
+#include "store/query/query.h"
 #include "store/track/require.h"
 
 static enum err_code close_reader(struct store_reader *reader, struct err *err)

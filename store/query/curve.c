@@ -3,7 +3,7 @@
  * Owns nothing. Knows the metric table. Does not know what the curve is for. */
 #include "store/store_internal.h"
 
-#include "store/query/reader.h"
+#include "store/query/query.h"
 #include "store/store.h"
 
 static enum err_code read_curve(struct db *db,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* downsample.c – selects the rows to keep in each bucket. */
-#include "store/query/downsample.h"
+#include "store/query/internal.h"
 
 #include <math.h>
 

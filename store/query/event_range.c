@@ -5,7 +5,7 @@
  * ordered by time, so a trial's events lie between its creation and its last state
  * change. If the clock went backwards, or later events are possible, the range is the
  * whole table. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include "core/record.h"
 

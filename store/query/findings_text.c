@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings_text.c – formats each finding as a sentence. */
-#include "store/query/findings_text.h"
+#include "store/query/internal.h"
 
 #include <math.h>
-#include <string.h>
-
-#include "base/json_reader.h"
-#include "base/strbuf.h"
 
 #define NOTE_BYTES_MAX ((size_t)16 * 1024)
 

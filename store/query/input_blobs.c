@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* input_blobs.c – lists the blobs that stored sweep files name as `inputs`. */
-#include "store/query/reader.h"
-
-#include "base/mem.h"
+#include "store/query/query.h"
 
 static const char texts_sql[] =
     "SELECT v.text, r.name FROM sweep_revisions v JOIN sweeps s ON s.id = v.sweep"

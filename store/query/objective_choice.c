@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* objective_choice.c – ranks the metrics of a sample of runs, and finds the goal of the
  * chosen one. */
-#include "store/query/objective_choice.h"
+#include "store/query/query.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/owned.h"
-#include "base/text.h"
 #include "core/metric_name.h"
-#include "core/tracking/objective_tags.h"
-#include "store/store_internal.h"
+#include "core/tracking/tracking.h"
 
 /* Children that are sampled at each end. */
 #define SAMPLE_END 8

@@ -1,20 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* outcomes.c – reads the values of trials, and the learning curves that forecasts need.
  */
-#include "store/query/outcomes.h"
+#include "store/query/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/importance.h"
-#include "base/mem.h"
 #include "base/rng.h"
-#include "base/vec.h"
 #include "base/yaml.h"
 #include "core/states.h"
-#include "store/query/reports.h"
-#include "store/store_internal.h"
-#include "store/track/search.h"
 
 size_t outcomes_objectives(const struct outcome_source *source)
 {

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pareto_flags.c – maps a ranking to rows and columns by trial number. */
-#include "store/query/pareto_flags.h"
+#include "store/query/internal.h"
 
 #include <math.h>
 
 #include "base/map.h"
-#include "base/mem.h"
-#include "store/query/downsample.h"
-#include "store/query/query_results.h"
 
 enum mark {
     FLAG_MISSED = 1u << 0,

@@ -2,16 +2,10 @@
 /* query.c – pieces that the query verbs share: arguments, optional members, and the
  * params, tags and metrics of a run. Does not know any verb.
  */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/owned.h"
-#include "base/text.h"
 #include "core/value.h"
 
 struct page arg_page(struct json_reader *args)

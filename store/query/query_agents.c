@@ -5,7 +5,7 @@
  */
 #include "store/store.h"
 
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 enum err_code
 store_agents_aside(struct store_reader *reader, struct strbuf *lines, struct err *err)

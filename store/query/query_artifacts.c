@@ -6,7 +6,7 @@
  * among the links to those in a bucket.
  * Does not know how they come there.
  */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <string.h>
 #include <sys/stat.h>

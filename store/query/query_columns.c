@@ -8,28 +8,24 @@
  *
  * `x` has an array for each parameter, and `about` its kind, scale, and bounds or
  * items. `trials` is the total number of trials. With several objectives or
- * constraints, `missed` and `front` have a flag for each row (pareto_flags.h).
+ * constraints, `missed` and `front` have a flag for each row (pareto_flags.c).
  * Arguments:
  *
  *   limit      downsample to at most this many rows, keeping extremes
  *   points     0 omits the parameters, which is faster
  *   params     an array of names; `x` has only these parameters
- *   important  return this many of the most important parameters (outcomes.h) in
+ *   important  return this many of the most important parameters (outcomes.c) in
  *              `important`, and their values in `x`
  *   forecast   1 adds `forecast`: the predicted final values of pruned trials
  *   ids        1 adds `run_id`
  *
  * Logged runs also have a `name`. */
-#include "store/query/columns.h"
+#include "store/query/query.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "core/states.h"
-#include "store/query/cache.h"
-#include "store/query/outcomes.h"
-#include "store/query/pareto_flags.h"
+#include "store/query/internal.h"
 
 static void push_number(json_t *array, double value)
 {

@@ -17,17 +17,9 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/json_reader.h"
-#include "base/mem.h"
 #include "base/minmax.h"
-#include "base/num.h"
-#include "base/text.h"
-#include "base/vec.h"
 #include "core/states.h"
-#include "store/query/downsample.h"
-#include "store/query/pareto_flags.h"
-#include "store/store_internal.h"
-#include "store/track/search.h"
+#include "store/query/internal.h"
 
 #define CURVES_DEFAULT   60
 #define CURVES_MAX       2000

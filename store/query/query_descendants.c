@@ -5,11 +5,7 @@
  * The walk keeps no stack, so the key of the next run is enough to continue it,
  * and each run costs a few index lookups. It never enters the root again, so it ends
  * even if a damaged store has a cycle of parents. */
-#include "store/query/reader.h"
-
-#include "base/mem.h"
-#include "base/num.h"
-#include "store/track/search.h"
+#include "store/query/query.h"
 
 struct walk {
     struct db *db;

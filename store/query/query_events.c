@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_events.c – the `events` query: the events of a home, in order, after a given
  * id. Ids ascend and are committed in order, so a client can continue without gaps. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include "store/events_internal.h"
 #include "store/track/audit/audit.h"

@@ -5,11 +5,9 @@
 
 #include <math.h>
 
-#include "base/compiler.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/history.h"
-#include "samplers/gp/expect.h"
-#include "samplers/gp/training_set.h"
+#include "samplers/gp/gp.h"
 
 /* ---- the model's training trials ---- */
 

@@ -6,13 +6,10 @@
  * Only failures since the last resume count, because earlier ones may have been fixed.
  * To keep listing sweeps fast, only the newest events are searched for the resume; if
  * it is older, all failures count. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
-#include "analysis/checks/metric_advice.h"
-#include "base/json_reader.h"
-#include "base/mem.h"
+#include "analysis/checks/checks.h"
 #include "base/minmax.h"
-#include "base/text.h"
 #include "core/error_line.h"
 #include "core/output_guess.h"
 #include "core/record.h"

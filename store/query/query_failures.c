@@ -14,20 +14,15 @@
  * Extreme outliers form the cause "diverged". If very many trials succeeded, a rule has
  * a `sample`: the number of them that were examined, from which `trials` and `others`
  * are extrapolated. Failed trials are always counted exactly. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "analysis/failures.h"
-#include "base/json_reader.h"
+#include "analysis/analysis.h"
 #include "base/map.h"
-#include "base/mem.h"
 #include "base/rng.h"
 #include "base/sort.h"
-#include "base/text.h"
-#include "base/vec.h"
 #include "core/error_line.h"
 #include "core/repeat.h"
 #include "core/states.h"

@@ -2,23 +2,14 @@
 /* query_findings.c – the `findings` query: caveats about the best trial of a sweep.
  * Converts columns, constraints and repeats to the input of analysis/findings/, using
  * at most a few hundred trials however large the sweep is. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "analysis/findings/bounds.h"
-#include "analysis/findings/noise.h"
-#include "analysis/findings/ranges.h"
-#include "analysis/findings/surrogate.h"
-#include "analysis/forecast.h"
-#include "base/json_reader.h"
-#include "base/mem.h"
+#include "analysis/findings/findings.h"
 #include "core/spec/guess.h"
-#include "store/query/findings_text.h"
-#include "store/query/outcomes.h"
-#include "store/query/reports.h"
+#include "store/query/internal.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
  * guess), of the latest, and of all, evenly. */

@@ -4,7 +4,7 @@
  * attempt that went wrong.
  * Knows which events set a state. Does not know why the engine decided so now.
  */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <math.h>
 #include <string.h>

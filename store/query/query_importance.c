@@ -12,19 +12,13 @@
  *     {"trials": 88, "axes": [{"parameter": "lr", "scale": "log", "values": […]}],
  *      "mean": […], "count": […], "points": {"number": […], "value": […], "x": [[…]]}}
  */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/grid_shares.h"
-#include "analysis/importance.h"
-#include "analysis/influence.h"
-#include "base/assert.h"
-#include "base/mem.h"
 #include "core/spec/expr.h"
 #include "core/states.h"
-#include "store/query/outcomes.h"
+#include "store/query/internal.h"
 
 /* Points of an answer; of more trials some, and always the best and the worst. */
 #define POINTS_MAX 2000

@@ -5,7 +5,7 @@
  * A chunk never ends inside a character, so chunks can be concatenated. Invalid UTF-8
  * and NUL become U+FFFD. Where the middle of a log was removed, the chunk contains a
  * note. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <string.h>
 

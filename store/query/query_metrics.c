@@ -5,7 +5,7 @@
  * A trial's history is its newest attempt's points and, if that attempt resumed from a
  * checkpoint, the points of earlier attempts below its first step. `attempt` selects a
  * single attempt, or "all". */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <math.h>
 

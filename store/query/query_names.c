@@ -5,10 +5,8 @@
  * The complete list requires reading all data of the runs. Two variants are fast:
  * `some` reads an even sample of the runs, and `among` checks only the words of a given
  * string. */
-#include <string.h>
 
-#include "store/query/reader.h"
-#include "store/track/search.h"
+#include "store/query/query.h"
 
 #define SOME_MAX 1000
 

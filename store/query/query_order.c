@@ -3,14 +3,8 @@
  * numbers of all trials that match a filter, with the rows of the first `limit`; `rows`
  * returns the rows of given trials. With `best`, trials are sorted by the sweep's
  * objectives and constraints. */
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "store/query/cache.h"
-#include "store/query/pareto_flags.h"
-#include "store/query/subject.h"
-#include "store/track/search.h"
+#include "store/query/internal.h"
 
 /* Rows asked for at once: a few screens. */
 #define ROWS_MAX 500

@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_outputs.c – the `outputs` query: a sweep's result as the next step needs it.
- * client/connection/outputs.h describes the response. */
-#include "store/query/reader.h"
+ * client/connection/outputs.c describes the response. */
+#include "store/query/query.h"
 
 #include <math.h>
-#include <string.h>
 #include <sys/stat.h>
 
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 #include "base/yaml.h"
 #include "core/output_names.h"
 #include "core/record.h"
 #include "core/states.h"
 #include "store/claims.h"
-#include "store/track/trial_ranking.h"
 
 /* An output of which nothing has arrived for so long counts as lost. */
 #define UPLOAD_SILENCE_MS ((int64_t)120 * MS_PER_S)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_results.c – the `results` query, and the best trials of a sweep with several
  * objectives or constraints. */
-#include "store/query/query_results.h"
+#include "store/query/internal.h"
 
 #include <math.h>
-#include <string.h>
 
 void put_objectives(const struct sweep_spec *spec, json_t *object)
 {

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "core/access/private_name.h"
+#include "core/access/access.h"
 #include "store/query/lineage/lineage.h"
 
 /* Columns of SQL_RUN_COLUMNS. */

@@ -4,10 +4,8 @@
 #include "store/query/subject.h"
 #include "store/track/search.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/num.h"
 
 /* MLflow's limits and default. */
 #define PAGE_RUNS_MAX     50000

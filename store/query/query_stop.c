@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_stop.c – statistics of a sweep's early stopping: its rungs, and an estimate of
  * the savings from the pruner's events and the last steps of trials. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <stdlib.h>
 
-#include "base/assert.h"
-#include "base/vec.h"
 #include "core/states.h"
 
 /* Columns of SQL_RUNG_ENTRIES. */

@@ -1,22 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_sweeps.c – the `ls`, `progress`, `show`, `revisions` and `resolve`
  * queries. Counting trials takes one pass over the sweep's runs. */
-#include "base/text.h"
 #include "core/spec/results.h"
-#include "store/query/cache.h"
-#include "store/query/query_results.h"
-#include "store/query/reader.h"
-#include "store/store.h"
+#include "store/query/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/forecast.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "core/notify/url_mask.h"
+#include "core/notify/notify.h"
 #include "core/spec/spec_secret.h"
-#include "core/spec/sweep_spec.h"
 #include "core/states.h"
 
 /* `progress` names at most so many running trials. */

@@ -13,9 +13,8 @@
  * agent "runs". */
 #include "store/query/subject.h"
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/clock.h"
-#include "base/vec.h"
 #include "core/states.h"
 
 #define BUCKETS_DEFAULT     120

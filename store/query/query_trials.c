@@ -1,19 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_trials.c – the `trials` and `best` queries, and `show` of a trial. Rows are
  * streamed once, with one lookup of params per trial. */
-#include "analysis/findings/noise.h"
+#include "analysis/findings/findings.h"
 #include "core/spec/results.h"
-#include "store/query/cache.h"
-#include "store/query/query_results.h"
-#include "store/query/subject.h"
+#include "store/query/internal.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/json_reader.h"
-#include "core/spec/sweep_spec.h"
 #include "core/states.h"
-#include "store/track/search.h"
 
 /* Columns of SQL_TRIAL_COLUMNS. */
 enum trial_column {

@@ -2,14 +2,9 @@
 /* query_warnings.c – the `warnings` query: signs that a sweep does not measure what its
  * file describes. `show` and `findings` include them, and `winnow run` polls them, so
  * only the first and the latest trials are read. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
-#include <string.h>
-
-#include "analysis/checks/delivery.h"
-#include "analysis/checks/identical.h"
-#include "base/limits.h"
-#include "base/mem.h"
+#include "analysis/checks/checks.h"
 #include "base/yaml.h"
 #include "core/logged_param.h"
 #include "core/spec/spec_reproduce.h"

@@ -2,7 +2,7 @@
 /* query_webhooks.c – finds what a webhook has yet to receive. */
 #include "store/webhooks.h"
 
-#include "store/query/reader.h"
+#include "store/query/query.h"
 #include "store/track/audit/audit.h"
 
 enum err_code

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reader.c – opens a home read-only and dispatches queries. Each query runs in one
  * snapshot of the store. */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #include <string.h>
 
@@ -9,9 +9,8 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/migrated_copy.h"
-#include "store/query/browse/browse_cache.h"
-#include "store/query/cache.h"
-#include "store/query/logged/members.h"
+#include "store/query/browse/browse.h"
+#include "store/query/logged/logged.h"
 #include "store/store.h"
 
 static const struct verb {

@@ -10,10 +10,7 @@
  * s for a million). */
 #include "store/query/subject.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "core/states.h"
 
 #define PREFIX_DIGITS_MIN 6

@@ -13,7 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/owned.h"
-#include "store/query/reader.h"
+#include "store/query/query.h"
 #include "store/store_internal.h"
 
 /* One attempt that was assigned. */
@@ -184,7 +184,7 @@ static void columns_reset(struct point_columns *points)
     map_str_init(&points->index);
 }
 
-static void columns_fini(struct point_columns *points)
+static void point_columns_fini(struct point_columns *points)
 {
     vec_fini(&points->names);
     vec_fini(&points->name);
@@ -294,7 +294,7 @@ static void replay_mark(struct replay *replay, const struct live *live)
 static void replay_fini(struct replay *replay)
 {
     map_u64_destroy_all(&replay->sweeps, mem_free);
-    columns_fini(&replay->points);
+    point_columns_fini(&replay->points);
     event_scratch_fini(&replay->scratch);
     vec_fini(&replay->live);
     map_u64_fini(&replay->live_index);

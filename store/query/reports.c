@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reports.c – reads the curves of trials for analyses. */
-#include "store/query/reports.h"
+#include "store/query/internal.h"
 
 #include <math.h>
 
-#include "analysis/findings/rereading.h"
-#include "store/store_internal.h"
-#include "store/track/search.h"
+#include "analysis/findings/findings.h"
 
 /* The finding reads no more points, however large the sweep is. */
 #define FINDING_POINTS_MAX 100000u

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* siblings.c – summarizes the sweep of a trial in one pass over its runs: the number of
  * trials in each state, and the best trial. */
-#include "store/store.h"
 
 #include <math.h>
 
 #include "core/spec/results.h"
-#include "store/query/reader.h"
-#include "store/track/trial_ranking.h"
+#include "store/query/query.h"
 
 /* Columns of SQL_SIBLINGS. */
 enum {

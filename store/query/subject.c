@@ -4,13 +4,9 @@
 #include "store/query/subject.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/text.h"
 #include "core/states.h"
-#include "store/query/cache.h"
-#include "store/query/reports.h"
-#include "store/track/search.h"
+#include "store/query/internal.h"
 
 /* Runs of an experiment whose metrics are candidates for the objective. */
 #define SAMPLE_RUNS 64

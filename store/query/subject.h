@@ -5,9 +5,9 @@
 #ifndef STORE_QUERY_SUBJECT_H
 #define STORE_QUERY_SUBJECT_H
 
-#include "analysis/table.h"
-#include "store/query/logged/members.h"
-#include "store/query/objective_choice.h"
+#include "analysis/analysis.h"
+#include "store/query/logged/logged.h"
+#include "store/query/query.h"
 #include "store/track/trial_ranking.h"
 
 struct search;

@@ -2,13 +2,9 @@
 /* sweep_experiments.c – chooses the experiment of a new sweep, and reads it back. */
 #include "store/sweep_experiments.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/owned.h"
 #include "core/spec/spec_experiment.h"
-#include "store/access/snapshot.h"
-#include "store/query/reader.h"
+#include "store/access/access.h"
+#include "store/query/query.h"
 #include "store/track/track.h"
 
 /* ---- choosing ---- */

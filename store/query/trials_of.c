@@ -4,8 +4,7 @@
  * The index of children works for any layout, but costs one lookup per trial. Run keys
  * ascend with time, so a sweep's trials are usually adjacent; scanning from the first
  * to the last is then two to three times as fast. */
-#include "store/query/reader.h"
-#include "store/track/search.h"
+#include "store/query/query.h"
 
 struct stmt *trials_of(struct store_reader *reader,
                        enum sql_id by_index,

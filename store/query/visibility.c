@@ -4,13 +4,11 @@
 #include "store/visibility.h"
 
 #include <sqlite3.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "store/access/snapshot.h"
-#include "store/query/browse/browse_cache.h"
-#include "store/query/logged/members.h"
-#include "store/query/reader.h"
+#include "store/access/access.h"
+#include "store/query/browse/browse.h"
+#include "store/query/logged/logged.h"
+#include "store/query/query.h"
 
 /* Decisions that are cached for each kind of object, by id modulo this number. */
 #define DECISIONS_MAX 4096

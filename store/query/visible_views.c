@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* visible_views.c – shadows the tables of a restricted reader, and translates the two
  * constructs that views cannot serve: index hints, and the test for a top-level run. */
-#include "store/query/reader.h"
-
-#include <string.h>
-
-#include "base/mem.h"
+#include "store/query/query.h"
 
 static const struct table {
     const char *name, *condition;

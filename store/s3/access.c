@@ -1,18 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* access.c – reads region, endpoint and TLS settings with the precedence of the AWS
  * tools. */
-#include "store/s3/access.h"
+#include "store/s3/internal.h"
 
-#include <string.h>
 #include <strings.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
 #include "base/sys/environ.h"
-#include "store/s3/address.h"
-#include "store/s3/ini.h"
-#include "store/s3/profile.h"
 
 /* With the pauses of request.c they span about 3 s. */
 #define ATTEMPTS_DEFAULT 6u

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* address.c – parses S3 addresses and builds bucket URLs. */
-#include "store/s3/address.h"
-
-#include <string.h>
+#include "store/s3/internal.h"
 
 #include "base/ascii.h"
-#include "base/mem.h"
 
 #define SCHEME "s3://"
 

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* bucket.c – puts, gets and deletes the objects of a home in an S3 bucket. */
-#include "store/s3/bucket.h"
+#include "store/s3/s3.h"
 
-#include "base/mem.h"
-#include "base/text.h"
-#include "package/blob.h"
-#include "store/s3/bucket_internal.h"
+#include "store/s3/internal.h"
 
 enum err_code bucket_open(const char *address,
                           const char *server,

@@ -2,18 +2,12 @@
 /* credentials.c – finds credentials and runs a credential_process. A source that
  * needs another AWS service is rejected at its place in the order of sources:
  * skipping it would sign with a different identity than the AWS tools. */
-#include "store/s3/credentials.h"
-
-#include <string.h>
+#include "store/s3/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/command.h"
 #include "base/sys/environ.h"
-#include "store/s3/ini.h"
-#include "store/s3/profile.h"
 
 #define PROCESS_TIMEOUT_MS ((int64_t)30 * MS_PER_S)
 #define PROCESS_BYTES_MAX  ((size_t)64 * 1024)

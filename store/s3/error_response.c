@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* error_response.c – maps S3 error responses to error codes and messages. */
-#include "store/s3/error_response.h"
-
-#include <string.h>
-
-#include "base/mem.h"
-#include "store/s3/request.h"
+#include "store/s3/internal.h"
 
 #define QUOTE_BYTES_MAX 120
 

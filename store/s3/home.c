@@ -1,22 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* home.c – configures a home's bucket, reads and checks offloaded files, and
  * downloads them all when the home leaves the bucket. */
-#include "store/s3/home.h"
+#include "store/s3/s3.h"
 
-#include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/vec.h"
-#include "package/blob.h"
 #include "store/offloaded.h"
-#include "store/s3/access.h"
-#include "store/s3/address.h"
-#include "store/s3/bucket.h"
-#include "store/s3/profile.h"
-#include "store/s3/uploader.h"
+#include "store/s3/internal.h"
 
 /* Size of one download request. */
 #define CHUNK_BYTES ((size_t)8 * 1024 * 1024)

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ini.c – parses the AWS configuration files, and splits commands into arguments. */
-#include "store/s3/ini.h"
-
-#include <string.h>
+#include "store/s3/internal.h"
 
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 
 /* Its keys are defaults for all other sections. */
 #define DEFAULTS "DEFAULT"

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* last_error.c – reads and writes the last upload error of a home. */
-#include "store/s3/last_error.h"
+#include "store/s3/s3.h"
 
-#include <string.h>
 #include <unistd.h>
 
-#include "base/err.h"
-#include "base/mem.h"
 #include "base/sys/fsx.h"
 
 static char *path_of(const char *home)

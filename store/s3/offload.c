@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* offload.c – uploads the pending files of a home now, with one thread for each shard.
  */
-#include "store/s3/offload.h"
+#include "store/s3/s3.h"
 
 #include <pthread.h>
-#include <stdatomic.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/num.h"
 #include "base/sys/clock.h"
 #include "store/offloaded.h"
-#include "store/s3/uploader.h"
 #include "store/store.h"
 
 #define POLL_MS     100

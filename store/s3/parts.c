@@ -5,14 +5,10 @@
  * upload, it starts again. */
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
-#include "package/blob.h"
-#include "store/s3/bucket_internal.h"
+#include "store/s3/internal.h"
 
 /* Size of the journal, and of the list of all parts. */
 #define JOURNAL_BYTES_MAX ((size_t)(PARTS_MAX + 8) * (BUCKET_ETAG_SIZE + 80))

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* profile.c – locates the two AWS configuration files and selects the sections of a
  * profile. */
-#include "store/s3/profile.h"
-
-#include <string.h>
+#include "store/s3/internal.h"
 
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "store/s3/ini.h"
 
 #define FILE_BYTES_MAX ((size_t)4 * 1024 * 1024)
 

@@ -4,22 +4,17 @@
  * paths and queries are escaped and sorted here, and each request states the hash of
  * its body. A body is sent as an upload, because 7.88 signs posted fields with a
  * hash of its own. */
-#include "store/s3/request.h"
+#include "store/s3/s3.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/libcurl.h"
-#include "store/s3/access.h"
-#include "store/s3/credentials.h"
-#include "store/s3/error_response.h"
-#include "store/s3/profile.h"
+#include "store/s3/internal.h"
 
 /* The first version whose signatures S3 takes: 7.87. */
 #define VERSION_MIN 0x075700

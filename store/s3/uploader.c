@@ -3,24 +3,18 @@
  * store may delete a file while it is being sent, so after the upload its existence
  * is checked under a lock: if it exists, it is linked to the object and then
  * unlinked; otherwise the object is marked for deletion. */
-#include "store/s3/uploader.h"
+#include "store/s3/s3.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/owned.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
-#include "base/vec.h"
 #include "package/blob.h"
 #include "store/offloaded.h"
-#include "store/s3/bucket.h"
-#include "store/s3/home.h"
 
 /* After a refused deletion, and how many more are tried before that pause. */
 #define REJECTION_PAUSE_MS ((int64_t)60 * MS_PER_S)

@@ -7,7 +7,7 @@
 #ifndef STORE_TRACK_APPROVALS_H
 #define STORE_TRACK_APPROVALS_H
 
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/track/track.h"
 
 /* ---- registry_protections.c ---- */

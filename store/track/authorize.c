@@ -4,15 +4,13 @@
  *
  * Every write passes here, whichever way it came, in the transaction that makes it. So
  * neither the grants nor the objects can change between the check and the write. */
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/text.h"
 #include "core/internal_sweep.h"
 #include "core/step_tags.h"
 #include "core/tracking/artifact_path.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/rights.h"
 #include "store/track/nesting.h"
 #include "store/track/require.h"

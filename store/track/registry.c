@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* registry.c – helpers for all endpoints of the model registry: stage names, lookup of
  * models and versions, their JSON, and the audit log. */
-#include <string.h>
 #include <strings.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/track/approvals.h"
 
 static const char *const stage_names[STAGE_NR] = { "None", "Staging", "Production",

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* registry_models.c – the endpoints for registered models: create, update, rename, tag,
  * alias, delete, and list changes. Every change is logged with its user. */
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "store/access/snapshot.h"
+#include "base/base.h"
+#include "store/access/access.h"
 #include "store/track/approvals.h"
 #include "store/track/monitoring.h"
 

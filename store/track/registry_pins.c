@@ -8,13 +8,11 @@
  * and after pinning. */
 #include <sodium.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "core/tracking/artifact_path.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/track/approvals.h"
 
 #define DIGEST_SIZE   (2 * crypto_hash_sha256_BYTES + 1)

@@ -2,10 +2,9 @@
 /* registry_protections.c – protected names of a model: who may assign them, and the
  * endpoints that add and lift protections. A name covers both the alias and the stage
  * that are spelled so, in any case, so that no look-alike remains open. */
-#include <string.h>
 #include <strings.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "store/track/approvals.h"
 
 #define APPROVERS_MAX 100

@@ -6,11 +6,9 @@
  *
  * Approvals are counted again whenever a request is read, so those of people who have
  * lost the right no longer count. */
-#include <string.h>
 #include <strings.h>
 
-#include "base/mem.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "store/track/approvals.h"
 
 #define CHECK_BYTES_MAX ((size_t)64 * 1024)

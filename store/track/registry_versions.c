@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* registry_versions.c – the endpoints for model versions: create, change stage, tag and
  * delete. A version number is never reused. */
-#include "base/json_reader.h"
 #include "base/mem.h"
 #include "store/track/approvals.h"
 

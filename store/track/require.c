@@ -4,11 +4,7 @@
  * an ordinary write costs no further statement. */
 #include "store/track/require.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "core/tracking/artifact_path.h"
 
 /* The string in the statement's only row; owned. NULL if there is none. */

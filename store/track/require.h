@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "core/access/policy.h"
+#include "core/access/access.h"
 #include "store/track/track.h"
 
 struct db_caller {

@@ -2,8 +2,6 @@
 /* run_set.c – sets of run keys. Does not know SQL. */
 #include "store/track/run_set.h"
 
-#include "base/mem.h"
-
 void run_set_seal(struct run_set *set)
 {
     uint64_t first = UINT64_MAX;

@@ -3,12 +3,7 @@
 #ifndef STORE_TRACK_RUN_SET_H
 #define STORE_TRACK_RUN_SET_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/vec.h"
+#include "base/base.h"
 
 #define RUN_SET_ABSENT SIZE_MAX
 

@@ -16,9 +16,7 @@
  * index of start times shows without reading them all. */
 #include "store/track/search_ways.h"
 
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 
 static bool is_about_param(const struct searcher *s, const struct filter_clause *clause)
 {

@@ -7,12 +7,8 @@
 #include "store/track/search_set.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/bits.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/owned.h"
+#include "base/base.h"
 
 /* Steps of SQLite that an index scan may take for each run of the set. */
 #define INDEX_STEPS_PER_RUN 30

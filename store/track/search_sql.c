@@ -20,7 +20,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "core/states.h"
-#include "core/tracking/filter_match.h"
+#include "core/tracking/tracking.h"
 #include "store/track/nesting.h"
 #include "store/track/track.h"
 

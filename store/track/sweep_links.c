@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep_links.c – links a new sweep's run to its inputs, as MLflow datasets, and a step
  * to the run of its workflow. Both are committed together with the sweep. */
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "core/spec/input_spec.h"
 #include "core/step_tags.h"
 #include "store/store_internal.h"

@@ -5,9 +5,7 @@
  * store/query/query_trials.c. */
 #include "store/track/track.h"
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
+#include "base/base.h"
 #include "core/spec/sweep_spec.h"
 #include "core/states.h"
 #include "store/track/trial_ranking.h"

@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "base/json_reader.h"
 #include "core/value.h"
 
 /* ---- metrics ---- */

@@ -4,13 +4,9 @@
  * runs. */
 #include "store/track/track.h"
 
-#include <string.h>
-
-#include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "core/access/private_name.h"
-#include "store/access/snapshot.h"
+#include "base/base.h"
+#include "core/access/access.h"
+#include "store/access/access.h"
 #include "store/track/monitoring.h"
 #include "store/track/require.h"
 

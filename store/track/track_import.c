@@ -9,9 +9,7 @@
 
 #include <math.h>
 
-#include "base/json_reader.h"
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "core/point_text.h"
 #include "core/tracking/metric_batch.h"
 #include "store/track/nesting.h"

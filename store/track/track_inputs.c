@@ -6,7 +6,7 @@
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "core/tracking/listed.h"
+#include "core/tracking/tracking.h"
 #include "store/track/track.h"
 
 /* Tag in which MLflow keeps the models that a run logged, as a JSON list. */

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/owned.h"
-#include "core/tracking/filter_match.h"
+#include "core/tracking/tracking.h"
 
 /* Models that hold prompts are left out unless a filter names this tag. */
 #define PROMPT_TAG "mlflow.prompt.is_prompt"

@@ -8,11 +8,8 @@
  * the trial. */
 #include "store/track/track.h"
 
-#include <string.h>
-
-#include "base/json_reader.h"
-#include "base/mem.h"
-#include "core/access/private_name.h"
+#include "base/base.h"
+#include "core/access/access.h"
 #include "core/tracking/run_name.h"
 #include "store/spared_runs.h"
 #include "store/track/nesting.h"

@@ -6,9 +6,8 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/states.h"
 
 /* Columns of SQL_RESULTS_OF_SWEEP. */

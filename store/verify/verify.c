@@ -6,18 +6,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/map.h"
-#include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/vec.h"
 #include "package/blob.h"
 #include "store/offloaded.h"
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 #define TEXT_BYTES_MAX ((size_t)64 * 1024)
 /* Files named in each finding; the rest are counted. */

@@ -5,12 +5,7 @@
 #ifndef STORE_VERIFY_VERIFY_H
 #define STORE_VERIFY_VERIFY_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/compiler.h"
-#include "base/err.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 
 struct db;
 struct store_reader;

@@ -2,7 +2,7 @@
 /* fuzz_config_merge.c – the first line has names, separated by spaces; the rest is a
  * config file. A merge fails with a message, or gives a file that has all the names and
  * that the same merge leaves unchanged. */
-#include "core/config/config_merge.h"
+#include "core/config/config.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* fuzz_link.c – any bytes as a frame of a model's worker: an error with words, or
  * answers that lie within the frame and can be packed again. */
-#include "serving/link.h"
+#include "serving/serving.h"
 
 #include "base/assert.h"
 #include "base/mem.h"

@@ -10,7 +10,7 @@
 #include "core/spec/metric_presets.h"
 #include "core/spec/sweep_spec.h"
 #include "metrics/metric_line.h"
-#include "metrics/state/scan.h"
+#include "metrics/state/state.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Every kind of source. Made once: compiling takes longer than reading. */

@@ -4,9 +4,7 @@
  * an MLmodel's categories are applied to a fixed one. */
 #include "base/assert.h"
 #include "base/mem.h"
-#include "serving/model/booster_input.h"
-#include "serving/model/mlmodel.h"
-#include "serving/model/native_file.h"
+#include "serving/model/model.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "base/json_view.h"
 #include "base/mem.h"
-#include "serving/model/request.h"
+#include "serving/model/model.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PYTHON  "flavors: {python_function: {}}\nsignature: "

@@ -9,10 +9,7 @@
 #include "base/assert.h"
 #include "base/json_view.h"
 #include "base/strbuf.h"
-#include "core/table/cell_reader.h"
-#include "core/table/header.h"
-#include "core/table/number.h"
-#include "core/table/table_reader.h"
+#include "core/table/table.h"
 #include "metrics/formats/metric_file.h"
 #include "tests/fuzz/fuzz.h"
 

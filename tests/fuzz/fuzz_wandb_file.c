@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/map.h"
-#include "metrics/formats/wandb_file.h"
+#include "metrics/formats/formats.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/wandb_records.h"
 

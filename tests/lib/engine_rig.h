@@ -16,7 +16,7 @@
 #include "base/vec.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/outbox.h"
-#include "coordinator/pool/pool_call.h"
+#include "coordinator/pool/pool.h"
 
 #define RIG_LEASE_MS 30000
 

@@ -10,10 +10,7 @@
 #include "base/mem.h"
 #include "coordinator/peers/wire.h"
 #include "proto/codec.h"
-#include "proto/wire/attempt.h"
-#include "proto/wire/report.h"
-#include "proto/wire/session.h"
-#include "proto/wire/sweep.h"
+#include "proto/wire/wire.h"
 #include "tests/sim/coord.h"
 
 #define SPOILT_BYTES_MAX 4

@@ -10,7 +10,7 @@
 
 #include "agent/engine/agent_core.h"
 #include "coordinator/engine/effect.h"
-#include "coordinator/pool/pool_call.h"
+#include "coordinator/pool/pool.h"
 #include "core/record.h"
 #include "core/spec/sweep_spec.h"
 #include "tests/sim/proc.h"

@@ -6,7 +6,7 @@
 #ifndef TESTS_SIM_SITE_H
 #define TESTS_SIM_SITE_H
 
-#include "coordinator/pool/pool_call.h"
+#include "coordinator/pool/pool.h"
 #include "tests/sim/sim.h"
 
 struct sim_site *sim_site_create(struct sim *sim);

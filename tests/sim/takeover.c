@@ -5,8 +5,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "store/journal/holder.h"
-#include "store/journal/lease.h"
+#include "store/journal/journal.h"
 
 enum err_code frozen_replace(struct frozen *frozen,
                              const char *home,

@@ -3,9 +3,7 @@
 #ifndef CLIENT_MLFLOW_IMPORT_IMPORT_MLFLOW_H
 #define CLIENT_MLFLOW_IMPORT_IMPORT_MLFLOW_H
 
-#include <stdbool.h>
-
-#include "base/err.h"
+#include "base/base.h"
 #include "base/json.h"
 #include "base/warn.h"
 

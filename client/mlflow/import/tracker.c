@@ -11,7 +11,7 @@
 #include "base/sys/clock.h"
 #include "base/vec.h"
 #include "client/connection/client.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 #include "store/store.h"
 
 /* Of one commit, whose wait for the disk should not count: as a message to a

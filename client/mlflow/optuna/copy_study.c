@@ -2,14 +2,11 @@
 /* copy_study.c – imports a study's runs, and notes where they differ from the study. */
 #include "client/mlflow/optuna/copy_study.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/mem.h"
 #include "client/mlflow/import/tracker.h"
 #include "client/mlflow/optuna/study_runs.h"
-#include "client/points/import_rows.h"
-#include "client/points/points_file.h"
+#include "client/points/points.h"
 #include "store/track/track.h"
 
 /* The last four digits of the run ids tell the copies apart. */

@@ -4,16 +4,13 @@
 #include "client/mlflow/optuna/study_runs.h"
 
 #include <math.h>
-#include <string.h>
 
+#include "base/base.h"
 #include "base/json_reader.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/vec.h"
 #include "client/mlflow/source_internal.h"
-#include "client/points/optuna_study.h"
+#include "client/points/points.h"
 #include "core/tracking/endpoint.h"
-#include "core/tracking/objective_tags.h"
+#include "core/tracking/tracking.h"
 #include "store/track/nesting.h"
 
 /* Points in one write, well below the size of a request. */

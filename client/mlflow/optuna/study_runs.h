@@ -12,7 +12,7 @@
 /* The tag with a trial's digest. */
 #define STUDY_DIGEST_TAG "optuna.digest"
 
-/* `study` is as in client/points/optuna_study.h, and must outlive the source. */
+/* `study` is as in client/points/optuna_study.c, and must outlive the source. */
 struct mlflow_source *study_runs_open(const json_t *study) MUST_USE;
 
 /* Whether the trial is neither running nor waiting. */

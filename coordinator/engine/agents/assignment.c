@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* assignment.c – limits agents to their own work. An agent's owner and secrets come
  * with each hello and are not recorded: they affect only new assignments, which are. */
-#include "coordinator/engine/agents/assignment.h"
+#include "coordinator/engine/agents/agents.h"
 
-#include <string.h>
-
-#include "base/text.h"
-#include "coordinator/engine/agents/outdated.h"
+#include "base/base.h"
 
 /* ---- what it may be given ---- */
 

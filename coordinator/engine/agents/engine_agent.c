@@ -10,23 +10,17 @@
  * When the lease is over the connection is forgotten too, so that a thawed agent is
  * asked to say hello and comes back through the same door as everybody else.
  */
-#include "coordinator/engine/agents/engine_agent.h"
+#include "coordinator/engine/agents/agents.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
-#include "coordinator/engine/agents/assignment.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/engine_pool.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/engine_limits.h"
-#include "coordinator/engine/trials/engine_trial.h"
-#include "coordinator/pool/pool_call.h"
-#include "coordinator/pool/pool_exclude.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
+#include "coordinator/pool/pool.h"
 
 /* Takes text. */
 static void

@@ -5,12 +5,10 @@
  *
  * An agent stays drained across restarts until the user undoes it, because the machine
  * may be rebooted several times before it is repaired. */
-#include "coordinator/engine/agents/engine_drain.h"
+#include "coordinator/engine/agents/agents.h"
 
-#include <string.h>
-
+#include "base/base.h"
 #include "base/json.h"
-#include "base/mem.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
 

@@ -9,10 +9,10 @@
  * excluded gets nothing at all until an edit or a resume. The sweep itself pauses when
  * nobody else is at work on it, or could be (engine_trial.c).
  */
-#include "coordinator/engine/agents/exclusion.h"
+#include "coordinator/engine/agents/agents.h"
 
 #include "base/mem.h"
-#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 static size_t find(const struct sweep *sweep, const struct agent *agent)
 {

@@ -10,14 +10,14 @@
  * to stop, or those that a rule of `on_log` tells more of; one that could not be
  * prepared tells of its sweep only (exclusion.c).
  */
-#include "coordinator/engine/agents/failure_streak.h"
+#include "coordinator/engine/agents/agents.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
-#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 enum lesson {
     LESSON_NONE,

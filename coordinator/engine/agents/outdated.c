@@ -4,17 +4,14 @@
  * no files of working copies. They still get
  * such trials, because a cluster must keep working while it is upgraded. Some kinds of
  * sweeps they cannot run at all (outdated_needs). */
-#include "coordinator/engine/agents/outdated.h"
+#include "coordinator/engine/agents/agents.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/internal_sweep.h"
 #include "core/spec/spec_sections.h"
 #include "core/work_files.h"

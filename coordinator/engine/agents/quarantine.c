@@ -15,22 +15,18 @@
  * back the tries that it cost them (apply.c). Before it is known whose fault they are,
  * its failures do not speak against the sweep.
  */
-#include "coordinator/engine/agents/quarantine.h"
+#include "coordinator/engine/agents/agents.h"
 
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "coordinator/engine/agents/assignment.h"
-#include "coordinator/engine/agents/exclusion.h"
-#include "coordinator/engine/agents/failure_streak.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/trials/engine_stop.h"
-#include "coordinator/engine/trials/repeats.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 
 #define NAME_BYTES_SHOWN 40
 

@@ -33,17 +33,10 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/owned.h"
-#include "coordinator/engine/agents/exclusion.h"
-#include "coordinator/engine/agents/failure_streak.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/apply/apply_taken.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/engine_notify.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/engine_suggest.h"
-#include "coordinator/engine/trials/engine_promote.h"
-#include "coordinator/engine/trials/engine_stop.h"
-#include "coordinator/engine/trials/repeats.h"
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 
 /* ---- trials ---- */
 

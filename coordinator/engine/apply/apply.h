@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* apply.h – applies records to the engine's state. */
+/* apply.h – applies records to the engine's state. Pure. */
 #ifndef COORDINATOR_ENGINE_APPLY_APPLY_H
 #define COORDINATOR_ENGINE_APPLY_APPLY_H
 
 #include "coordinator/engine/engine_state.h"
+
+/* ---- apply.c: applies records to the engine's state. */
 
 /* Changes state by one record. ERR_CORRUPT when it does not fit. */
 MUST_USE
@@ -85,5 +87,76 @@ void past_add_evidence(const struct attempt *attempt,
 void engine_resume_holds(struct engine *engine);
 /* Trials whose back-off is over may be given out. */
 void engine_release_holds(struct engine *engine);
+
+/* ---- apply_edit.c: revisions of a sweep's file. */
+
+/* For sweep_spec_parse; borrows the texts. */
+struct sweep_spec_input engine_spec_input(const struct engine *engine,
+                                          const char *source,
+                                          const char *text,
+                                          const char *mlproject);
+/* Both stop trials early by the same rules. */
+bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b);
+/* Makes it the sweep's newest; copies the texts, takes the spec. */
+void sweep_add_revision(struct sweep *sweep,
+                        const char *text,
+                        const char *mlproject,
+                        const char *project,
+                        struct sweep_spec *spec);
+/* All results that the file names are gathered from points: core/spec/results.h. */
+bool sweep_gathers(const struct sweep *sweep, const struct sweep_spec *spec);
+const struct revision *sweep_newest(const struct sweep *sweep);
+/* The file with which the trial's next attempt runs. */
+const struct revision *trial_file(const struct trial *trial);
+void sweep_free_revisions(struct sweep *sweep);
+/* REC_SWEEP_EDITED, REC_PROJECT and REC_PRIOR of this sweep. */
+MUST_USE
+enum err_code apply_to_sweep(const struct engine *engine,
+                             struct sweep *sweep,
+                             const struct record *record,
+                             struct err *err);
+
+/* Sets or removes sweep->step_key if these tags of a record do. */
+void sweep_read_step_key(struct sweep *sweep, const struct rec_note *tags, size_t len);
+
+/* ---- apply_taken.c: the parameters that trials of an open sweep have asked for. */
+
+struct taken_value {
+    const struct space *asked; /* has only this parameter; owned by the sweep */
+    double v;                  /* internal value there */
+    uint32_t attempt;          /* the last one that asked for it */
+};
+
+/* The trial's values in the order of their first request, over all its attempts. */
+const struct taken_value *trial_taken(const struct trial *trial, size_t *len_out);
+
+/* NULL if the trial has not taken `name`. */
+const struct taken_value *trial_find_taken(const struct trial *trial, const char *name);
+
+/* Whether a user chose the trial's point in an open space. */
+bool trial_was_enqueued(const struct trial *trial);
+
+/* The point that the trial has really used, in the space `to`: what it has taken, and
+ * NaN for what it never asked for. Otherwise as space_map_point. */
+bool trial_used_point(const struct trial *trial,
+                      const struct space *to,
+                      double *x_out) MUST_USE;
+
+/* The point with which the trial gets the same values again. `to` extends the layout of
+ * its own space. */
+void trial_next_point(const struct trial *trial, const struct space *to, double *x_out);
+
+/* ---- for apply.c and apply_attempt.c ---- */
+
+void trial_mark_enqueued(struct trial *trial);
+/* A note with an empty value removes the parameter. */
+enum err_code apply_taken(struct trial *trial,
+                          const struct rec_taken *taken,
+                          struct err *err) MUST_USE;
+/* trial_next_point for a new attempt; valid as long as the trial. */
+const double *trial_keep_point(struct trial *trial, const struct space *to);
+/* NULL allowed. */
+void taken_destroy(struct taken *taken);
+void sweep_free_asked(struct sweep *sweep);
 
 #endif

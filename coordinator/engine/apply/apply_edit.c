@@ -8,18 +8,17 @@
  * A trial's point is never rewritten: it stays in the layout of the revision it was
  * created under. Attempts are given out with the newest revision of that layout,
  * to which an open space may have appended parameters. */
-#include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/apply/apply.h"
 
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "coordinator/engine/agents/exclusion.h"
-#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply_internal.h"
-#include "coordinator/engine/schedule/engine_suggest.h"
-#include "coordinator/engine/trials/engine_stop.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/spec/expr.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_keys.h"

@@ -5,7 +5,7 @@
  */
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
-#include "coordinator/engine/trials/engine_stop.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <string.h>
 

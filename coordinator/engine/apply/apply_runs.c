@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* apply_runs.c – applies the records of a trial's repeated runs. Called only by
  * apply.c. */
-#include "coordinator/engine/trials/repeats.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_internal.h"
-#include "coordinator/engine/trials/retention.h"
 
 /* The outcome of its own run. */
 static void keep_first(struct runs *runs, const struct trial *trial)

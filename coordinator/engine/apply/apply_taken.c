@@ -3,16 +3,13 @@
  *
  * trial->x stays what the sampler suggested. Samplers see it while the trial is open,
  * because a replay cannot tell which values had been taken when they were asked. */
-#include "coordinator/engine/apply/apply_taken.h"
+#include "coordinator/engine/apply/apply.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/owned.h"
+#include "base/base.h"
 #include "core/spec/space_map.h"
-#include "core/suggest/taken_text.h"
+#include "core/suggest/suggest.h"
 
 struct taken {
     VEC(struct taken_value) values;

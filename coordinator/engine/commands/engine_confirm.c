@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* engine_confirm.c – handles `winnow confirm`, which repeats the best trials, also in a
  * finished sweep. Selects the trials unless the user lists them, and queues their runs
- * (repeats.h). The caller reads the results from the store. */
-#include "coordinator/engine/trials/repeats.h"
+ * (repeats.c). The caller reads the results from the store. */
+#include "coordinator/engine/trials/trials.h"
 
 #include <math.h>
 
-#include "base/mem.h"
-#include "base/strbuf.h"
-#include "coordinator/engine/commands/engine_retry.h"
+#include "base/base.h"
+#include "coordinator/engine/commands/commands.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/trials/retention.h"
 
 /* Further runs that finished, or may. */
 static uint32_t further_runs(const struct trial *trial)

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* engine_data.c – keeps each sweep to one version of its data, and finds the sweep of a
  * step by its key. The engine never sees the data; clients compute hashes and keys. */
-#include "coordinator/engine/commands/engine_data.h"
+#include "coordinator/engine/commands/commands.h"
 
-#include <string.h>
-
-#include "base/text.h"
+#include "base/base.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "core/step_tags.h"
 

@@ -5,7 +5,7 @@
  * queued trials follows from state (cancel_outside in engine_sweep.c).
  *
  * An edit is a whole new file. A refused one changes nothing. */
-#include "coordinator/engine/commands/engine_edit.h"
+#include "coordinator/engine/commands/commands.h"
 
 #include <string.h>
 
@@ -16,18 +16,11 @@
 #include "base/strbuf.h"
 #include "base/text.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/commands/engine_data.h"
-#include "coordinator/engine/commands/engine_points.h"
-#include "coordinator/engine/commands/engine_retry.h"
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_project.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/engine_open.h"
-#include "coordinator/engine/trials/repeats.h"
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_keys.h"

@@ -7,7 +7,7 @@
  * Points to try are taken all or none. Of results those outside the space are counted
  * and left out: a table from another sweep rarely fits whole.
  */
-#include "coordinator/engine/commands/engine_points.h"
+#include "coordinator/engine/commands/commands.h"
 
 #include <math.h>
 #include <string.h>
@@ -18,11 +18,9 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/commands/engine_retry.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/engine_suggest.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/engine_open.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
 #include "core/spec/space_map.h"

@@ -5,7 +5,7 @@
  * There is no record of a removal: the sweep's own records are deleted, so a restart
  * does not see the sweep. Its key is never reused, because agents may still refer to
  * it. */
-#include "coordinator/engine/agents/failure_streak.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 
 #include "base/assert.h"

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* engine_reproduce.c – submits a new sweep with the parameters, sweep file and package
  * of an earlier trial. */
-#include "coordinator/engine/commands/engine_reproduce.h"
+#include "coordinator/engine/commands/commands.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "coordinator/engine/apply/apply_taken.h"
+#include "base/base.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
-#include "core/suggest/open_space.h"
+#include "core/suggest/suggest.h"
 
 /* NULL with the error set when it has not run. */
 static const struct trial *

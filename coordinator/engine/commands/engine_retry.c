@@ -8,7 +8,7 @@
  * words `state`, `end` (how the newest attempt ended; unknown when none did) and
  * `number`, unless a parameter has that name.
  */
-#include "coordinator/engine/commands/engine_retry.h"
+#include "coordinator/engine/commands/commands.h"
 
 #include <math.h>
 #include <string.h>
@@ -19,9 +19,8 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/trials/repeats.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/spec/expr.h"
 
 #define WORDS_MAX       3u

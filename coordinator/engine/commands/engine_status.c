@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* engine_status.c – read-only views of the engine: agents and their load, counts for
  * monitoring, and single trials. */
-#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/trials/trials.h"
 
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
+#include "base/base.h"
 
 void engine_each_agent(const struct engine *engine, engine_agent_fn fn, void *ctx)
 {

@@ -11,11 +11,10 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
-#include "coordinator/engine/apply/apply_edit.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/explain/explain_internal.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 
 #define NAME_CASE(suffix, name)                                                        \
     case EXPLAIN_##suffix:                                                             \

@@ -13,14 +13,9 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/strbuf.h"
-#include "coordinator/engine/agents/assignment.h"
-#include "coordinator/engine/agents/exclusion.h"
-#include "coordinator/engine/agents/outdated.h"
-#include "coordinator/engine/agents/quarantine.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/agents/agents.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* One line. */
 #define TEXT_BYTES_MAX 1024u

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* ---- budgets ---- */
 

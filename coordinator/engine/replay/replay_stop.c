@@ -21,9 +21,7 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
-#include "coordinator/engine/trials/advice.h"
-#include "coordinator/engine/trials/engine_promote.h"
-#include "coordinator/engine/trials/engine_stop.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/entry.h"
 
 #define NOTHING "nothing"

@@ -16,16 +16,12 @@
  * grow while slots are held. A heap key dates from the last refresh, so it is never too
  * high; only the top key is recomputed, until it stays on top. Kinds of needs are also
  * split by whatever makes these keys comparable. */
-#include "coordinator/engine/schedule/active_sweeps.h"
+#include "coordinator/engine/schedule/schedule.h"
 
-#include "base/assert.h"
-#include "base/compiler.h"
+#include "base/base.h"
 #include "base/sort.h"
 #include "coordinator/engine/engine_model.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/engine_limits.h"
-#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/trials/trials.h"
 
 /* For a sweep that has not been refreshed since they were discarded. */
 #define NEEDS_NONE UINT32_MAX

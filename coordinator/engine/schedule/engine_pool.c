@@ -2,19 +2,12 @@
 /* engine_pool.c – connects sweeps and agents to pools: counts the trials that no agent
  * has capacity for, maps agents to jobs, and emits the records of pools.
  * coordinator/pool/ decides how many jobs to submit. */
-#include "coordinator/engine/schedule/engine_pool.h"
+#include "coordinator/engine/schedule/schedule.h"
 
-#include <string.h>
-
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/pool/pool_call.h"
-#include "coordinator/pool/pool_exclude.h"
+#include "coordinator/pool/pool.h"
 
 typedef VEC(struct pool_need) pool_needs;
 

@@ -8,7 +8,7 @@
  * sampler may read it on another thread; and the number of rows it saw is stored with
  * each trial, so that the suggestion can be derived again.
  */
-#include "coordinator/engine/schedule/engine_suggest.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 #include <math.h>
 #include <string.h>
@@ -17,12 +17,8 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/apply/apply_taken.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/repeats.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/forecast_row.h"
 #include "core/spec/command.h"
 #include "core/spec/space_map.h"

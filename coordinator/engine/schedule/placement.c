@@ -13,21 +13,15 @@
  * built on first use and updated when an agent changes. The few special agents, whose
  * capacity also depends on the sweep or the time, are in a list and are evaluated on
  * every query. Only sweeps with secrets, which any agent may lack, visit all. */
-#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/compiler.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/minmax.h"
 #include "base/priority_set.h"
-#include "coordinator/engine/agents/failure_streak.h"
-#include "coordinator/engine/agents/quarantine.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/agents/agents.h"
+#include "coordinator/engine/apply/apply.h"
 #include "core/spec/gpu_share.h"
 
 /* ---- needs ---- */

@@ -17,29 +17,17 @@
  * anywhere; trials behind it do not wait. Then it begins elsewhere, with an empty
  * folder. A restart gives a full lease again, as it does to agents.
  */
-#include "coordinator/engine/schedule/sched.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "coordinator/engine/agents/failure_streak.h"
-#include "coordinator/engine/agents/outdated.h"
-#include "coordinator/engine/agents/quarantine.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/active_sweeps.h"
-#include "coordinator/engine/schedule/engine_pool.h"
-#include "coordinator/engine/schedule/engine_suggest.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/trials/engine_limits.h"
-#include "coordinator/engine/trials/engine_promote.h"
-#include "coordinator/engine/trials/engine_stop.h"
-#include "coordinator/engine/trials/engine_trial.h"
-#include "coordinator/engine/trials/repeats.h"
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/spec/guess.h"
 
 /* Most trials asked of a sampler at once, so that one request stays short. */

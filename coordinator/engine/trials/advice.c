@@ -4,9 +4,7 @@
  * Advice is about the newest point, as Optuna's should_prune() is: a program that asks
  * only from some epoch on must not get the verdict on an earlier one. A pruner with
  * rungs has no opinion between them, so its advice stands until the next rung. */
-#include "coordinator/engine/trials/advice.h"
-
-#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/trials/trials.h"
 
 bool attempt_gets_advice(const struct attempt *attempt)
 {

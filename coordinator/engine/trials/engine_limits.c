@@ -7,13 +7,11 @@
  * Limits go with the assignment and with each welcome. They are pushed when they have
  * changed, of a sweep at most once in LIMITS_GAP_MS: each report at a rung may change
  * them for all attempts. With `stop.advisory` there are none. */
-#include "coordinator/engine/trials/engine_limits.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <string.h>
 
 #include "base/mem.h"
-#include "coordinator/engine/trials/advice.h"
-#include "coordinator/engine/trials/engine_stop.h"
 
 #define LIMITS_GAP_MS 1000
 

@@ -4,20 +4,15 @@
  * The space grows when an attempt ends, by everything that its trial has taken. So a
  * trial costs at most one revision however many names it brings, and samplers lose
  * nothing, because they learn only from trials that have ended. */
-#include "coordinator/engine/trials/engine_open.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/limits.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/apply/apply_taken.h"
 #include "core/spec/point.h"
 #include "core/spec/space_map.h"
-#include "core/suggest/open_space.h"
-#include "core/suggest/taken_text.h"
+#include "core/suggest/suggest.h"
 
 /* Trials widen ranges in at most so many revisions. A bound that follows the trial's
  * number would otherwise use up all of them. */

@@ -6,7 +6,7 @@
  * They go to the agent that runs the trial, which numbers them among the attempt's own
  * entries. So there is one way in for points: objective, early stopping, resending and
  * replay know no other. Owns who still waits for an answer. Does not know HTTP. */
-#include "coordinator/engine/trials/engine_posted.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include "coordinator/engine/engine.h"
 

@@ -10,7 +10,7 @@
  * Owns which of them goes on next and where, and who is told that its files are not
  * needed. Knows promotions (core/promote.h) and that checkpoints may be at one agent.
  * Does not know rules, nor when there is room. */
-#include "coordinator/engine/trials/engine_promote.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <math.h>
 #include <string.h>
@@ -19,14 +19,9 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
-#include "coordinator/engine/agents/assignment.h"
-#include "coordinator/engine/agents/engine_agent.h"
-#include "coordinator/engine/agents/exclusion.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/schedule/placement.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/engine_stop.h"
-#include "coordinator/engine/trials/engine_trial.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* ---- who stands by; for apply.c ---- */
 

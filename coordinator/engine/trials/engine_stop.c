@@ -9,8 +9,8 @@
  * A report may bring several steps; the rule is asked for each in turn, with the curve
  * as it was then. Only steps behind all earlier ones count: what comes late is kept in
  * the curve but decides nothing. Where a program's steps begin anew the curve goes on,
- * and rungs and stops are told in its steps. See advice.h for `stop.advisory`. */
-#include "coordinator/engine/trials/engine_stop.h"
+ * and rungs and stops are told in its steps. See advice.c for `stop.advisory`. */
+#include "coordinator/engine/trials/trials.h"
 
 #include <math.h>
 #include <string.h>
@@ -18,11 +18,7 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
-#include "coordinator/engine/schedule/engine_suggest.h"
-#include "coordinator/engine/trials/advice.h"
-#include "coordinator/engine/trials/engine_promote.h"
-#include "coordinator/engine/trials/repeats.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* ---- what rules look at ---- */
 

@@ -8,7 +8,7 @@
  * …". What a superseded attempt says is kept as its own history and acknowledged, so
  * that its agent can let go of it.
  */
-#include "coordinator/engine/trials/engine_trial.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <math.h>
 
@@ -16,20 +16,11 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "coordinator/engine/agents/engine_agent.h"
-#include "coordinator/engine/agents/failure_streak.h"
-#include "coordinator/engine/agents/quarantine.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/sched.h"
-#include "coordinator/engine/trials/engine_open.h"
-#include "coordinator/engine/trials/engine_posted.h"
-#include "coordinator/engine/trials/engine_promote.h"
-#include "coordinator/engine/trials/engine_stop.h"
-#include "coordinator/engine/trials/repeats.h"
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/whole_job.h"
 #include "core/tracking/endpoint.h"
 

@@ -4,11 +4,7 @@
 #include "coordinator/engine/trials/joined.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/mem.h"
 #include "core/spec/results.h"
 
 struct joined *joined_create(size_t more)

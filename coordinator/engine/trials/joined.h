@@ -20,12 +20,8 @@
 #ifndef COORDINATOR_ENGINE_TRIALS_JOINED_H
 #define COORDINATOR_ENGINE_TRIALS_JOINED_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
+#include "base/base.h"
 #include "base/times.h"
-#include "base/vec.h"
 #include "core/record.h"
 #include "core/spec/sweep_spec.h"
 

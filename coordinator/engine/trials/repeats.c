@@ -4,17 +4,14 @@
  *
  * With `stop: clear`, a trial doubles its number of runs, up to the limit in the sweep
  * file, as long as it may still be better than the best trial. */
-#include "coordinator/engine/trials/repeats.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <math.h>
 
-#include "base/assert.h"
-#include "base/limits.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
-#include "coordinator/engine/schedule/engine_suggest.h"
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* ---- the runs of a trial ---- */
 

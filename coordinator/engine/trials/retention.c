@@ -7,15 +7,12 @@
  * displace many. Both lists are derived only from the records of finished attempts, so
  * they survive a restart and an edit of the rules. The store deletes the files when it
  * applies REC_ARTIFACTS_DROPPED. */
-#include "coordinator/engine/trials/retention.h"
+#include "coordinator/engine/trials/trials.h"
 
 #include <inttypes.h>
-#include <string.h>
 
-#include "base/bits.h"
-#include "base/limits.h"
+#include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
-#include "coordinator/engine/apply/apply_edit.h"
 #include "core/work_files.h"
 
 /* ---- of one objective ---- */

@@ -4,7 +4,7 @@
  * instead of those of a preemption. */
 #include "coordinator/engine/trials/whole_job.h"
 
-#include "coordinator/engine/schedule/placement.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* Such an agent has no job's time limit, so it may finish the trial. */
 static bool has_agent_outside_jobs(const struct engine *engine,

@@ -27,7 +27,7 @@ from winnow.optuna_runner.script import Refused, is_user_file
 
 STARTED_BYTES_READ = 1 << 16
 CALLBACK_POLL_S = 0.005
-# Empty unless a coordinator's job runs the script (client/launch/detached_command.h).
+# Empty unless a coordinator's job runs the script (client/launch/detached_command.c).
 EXIT_FILE = os.environ.get("WINNOW_COMMAND_EXIT_FILE", "")
 
 

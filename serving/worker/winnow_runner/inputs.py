@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Converts the lines of a batch to the value that predict gets (serving/model/work.h)."""
+"""Converts the lines of a batch to the value that predict gets (serving/model/work.c)."""
 from __future__ import annotations
 
 import base64

@@ -3,11 +3,8 @@
  */
 #include "store/access/endpoints/request.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/text.h"
-#include "store/access/snapshot.h"
+#include "base/base.h"
+#include "store/access/access.h"
 
 /* A revocation that names no level. */
 #define LEVEL_UNSPECIFIED (-1)

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/sys/clock.h"
-#include "store/access/snapshot.h"
+#include "store/access/access.h"
 
 static const struct {
     void (*fn)(struct access_request *r);

@@ -4,7 +4,7 @@
 #ifndef STORE_ACCESS_ENDPOINTS_REQUEST_H
 #define STORE_ACCESS_ENDPOINTS_REQUEST_H
 
-#include "core/access/policy.h"
+#include "core/access/access.h"
 #include "store/track/track.h"
 
 struct access_request {

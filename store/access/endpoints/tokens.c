@@ -3,11 +3,8 @@
  */
 #include "store/access/endpoints/request.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/num.h"
-#include "store/access/token.h"
+#include "base/base.h"
+#include "store/access/access.h"
 
 #define TOKEN_LIFETIME_MS_DEFAULT   (INT64_C(365) * 24 * 60 * 60 * 1000)
 #define TOKEN_DESCRIPTION_BYTES_MAX 500

@@ -2,16 +2,14 @@
 /* users.c – the endpoints for users and groups, and the rules for their names. */
 #include "store/access/endpoints/request.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "base/ascii.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/socket_owner.h"
 #include "base/sys/user.h"
-#include "base/text.h"
 
 /* Enough for the e-mail addresses that proxies report. */
 #define SUBJECT_NAME_BYTES_MAX 100

@@ -3,11 +3,9 @@
 #include "store/query/browse/arguments.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "analysis/logged_column.h"
-#include "base/mem.h"
-#include "base/owned.h"
+#include "analysis/analysis.h"
+#include "base/base.h"
 
 #define ROWS_DEFAULT 100
 /* Many screens; together they bound a response to a million cells. */

@@ -5,7 +5,7 @@
 #define STORE_QUERY_BROWSE_ARGUMENTS_H
 
 #include "core/tracking/filter.h"
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
 /* true, false, 1 or 0, also as a string. Default: false. */
 bool browse_read_flag(struct json_reader *args, const char *name);

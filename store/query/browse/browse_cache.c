@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* browse_cache.c – one cache for each reader, for the scope that it served last. */
-#include "store/query/browse/browse_cache.h"
+#include "store/query/browse/browse.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/owned.h"
+#include "base/base.h"
 
 /* The top level, the flat list, and two expanded rows. */
 #define LEVELS_MAX 4

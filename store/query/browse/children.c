@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* children.c – counts the children of each row and finds the one that `winnow best`
  * reports. Parents with the same objective metric share one read of it. */
-#include "store/query/browse/children.h"
+#include "store/query/browse/browse.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/results.h"
 #include "core/states.h"
-#include "store/query/logged/best_params.h"
+#include "store/query/logged/logged.h"
 #include "store/query/subject.h"
 #include "store/track/search.h"
 

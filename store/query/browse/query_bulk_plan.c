@@ -5,11 +5,9 @@
  * Ancestors come first, and a run that one of them takes along gets no request. The
  * store then records one deletion for a whole subtree, whatever the order of the ids.
  */
-#include "store/query/reader.h"
+#include "store/query/query.h"
 
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 #include "store/query/subject.h"
 #include "store/track/run_set.h"
 #include "store/track/search.h"

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_experiments.c – the `experiments` query: each experiment with its number of
  * runs and the time of the newest. */
-#include "store/query/reader.h"
 
-#include "store/query/browse/selection.h"
+#include "store/query/browse/browse.h"
 
 /* Columns of SQL_BROWSE_EXPERIMENTS. */
 enum {

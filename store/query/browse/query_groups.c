@@ -5,16 +5,14 @@
  * Parameters that are equal numbers form one group, named by its first run. Statistics
  * are computed only for the groups on the page, and for a metric that decides the
  * order. */
-#include "store/query/reader.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "store/query/browse/arguments.h"
-#include "store/query/browse/selection.h"
+#include "store/query/browse/browse.h"
 
 struct group {
     const struct search_value *value; /* borrowed */

@@ -6,17 +6,13 @@
  * then supply the names that the sample lacks, and settle whether a parameter varies,
  * so both are exact. If that takes long because most entries belong to other runs, the
  * sample is extended to all runs instead. */
-#include "store/query/reader.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/mem.h"
-#include "base/owned.h"
+#include "base/base.h"
 #include "core/metric_name.h"
 #include "store/query/browse/arguments.h"
-#include "store/query/browse/selection.h"
-#include "store/query/objective_choice.h"
+#include "store/query/browse/browse.h"
 
 #define KEYS_DEFAULT 200
 #define SAMPLE_RUNS  256

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_tree.c – the `tree` query: a page of one level of runs, or of the runs that
  * match at any depth, with their number. */
-#include "base/text.h"
-#include "store/query/reader.h"
-#include "core/tracking/filter_match.h"
+#include "base/base.h"
+#include "core/tracking/tracking.h"
 
 #include <math.h>
-#include <string.h>
 
-#include "base/mem.h"
 #include "store/query/browse/arguments.h"
-#include "store/query/browse/browse_cache.h"
+#include "store/query/browse/browse.h"
 
 /* Columns of SQL_BROWSE_ROW. */
 enum {

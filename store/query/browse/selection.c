@@ -2,10 +2,9 @@
 /* selection.c – finds the runs of a selection. Relies on runs forming a forest
  * (store/track/nesting.h): each run of the scope is then below exactly one run of the
  * top level. */
-#include "store/query/browse/selection.h"
+#include "store/query/browse/browse.h"
 
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "store/query/browse/arguments.h"
 
 /* ---- arguments ---- */

@@ -7,9 +7,7 @@
  */
 #include "store/query/lineage/lineage.h"
 
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 #include "store/track/track.h"
 
 /* Autologging records a dataset on every run of a search. Runs that lead to no further

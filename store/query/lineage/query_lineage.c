@@ -4,10 +4,7 @@
  * cycle of a step that copies its input. */
 #include "store/query/lineage/lineage.h"
 
-#include <string.h>
-
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 
 /* Rows of one response. */
 #define LINEAGE_ROWS_MAX 10000

@@ -3,9 +3,7 @@
  * MLflow client can write these tags, so malformed parts are ignored. */
 #include "store/query/lineage/lineage.h"
 
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 #include "store/track/track.h"
 
 static json_t *read_json_tag(struct db *db, uint64_t run, const char *name)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* best_params.c – compares children with their parent's `best_NAME` parameters. */
-#include "store/query/logged/best_params.h"
+#include "store/query/logged/logged.h"
 
 #include <string.h>
 

@@ -3,12 +3,11 @@
  * runs, with each search replaced by its children, at any depth.
  *
  * Deleted runs take part, so that deleting a run does not renumber the others. */
-#include "store/query/logged/members.h"
+#include "store/query/logged/logged.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/owned.h"
+#include "base/base.h"
 #include "core/internal_sweep.h"
 
 /* Children whose parameters are compared. */

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* member_keys.c – reads one metric, parameter, tag or attribute of all members. */
-#include "store/query/logged/members.h"
+#include "store/query/logged/logged.h"
 
 #include <float.h>
 #include <math.h>
-#include <string.h>
 
-#include "base/text.h"
+#include "base/base.h"
 #include "store/track/search.h"
 
 /* An entry of the index of values is read several times as fast as one run is looked

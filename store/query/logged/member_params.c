@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* member_params.c – reads the parameters of logged runs for analysis/infer_space.h, and
  * describes what was inferred. */
-#include "store/query/logged/members.h"
+#include "store/query/logged/logged.h"
 
-#include <string.h>
-
-#include "base/owned.h"
+#include "base/base.h"
 
 /* Runs that are always read, so that all queries infer nearly the same space. */
 #define SAMPLE_RUNS 1000

@@ -8,14 +8,11 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "core/states.h"
-#include "core/tracking/filter_match.h"
-#include "store/query/cache.h"
-#include "store/query/logged/best_params.h"
+#include "core/tracking/tracking.h"
+#include "store/query/logged/logged.h"
 #include "store/track/search.h"
 
 /* ---- values ---- */

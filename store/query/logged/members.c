@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* members.c – reads the members of a subject and their states, and caches them. */
-#include "store/query/logged/members.h"
+#include "store/query/logged/logged.h"
 
 #include <stdlib.h>
 

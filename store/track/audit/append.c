@@ -2,12 +2,9 @@
 /* append.c – writes entries of the audit log, and decides which requests get one. */
 #include "store/track/audit/audit.h"
 
-#include <string.h>
-
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/clock.h"
-#include "base/text.h"
-#include "core/notify/url_mask.h"
+#include "core/notify/notify.h"
 
 static void bind_if(struct stmt *stmt, bool present, int64_t value)
 {

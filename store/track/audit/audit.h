@@ -5,7 +5,7 @@
 #ifndef STORE_TRACK_AUDIT_AUDIT_H
 #define STORE_TRACK_AUDIT_AUDIT_H
 
-#include "core/access/policy.h"
+#include "core/access/access.h"
 #include "store/track/track.h"
 
 struct audit_entry {

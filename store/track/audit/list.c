@@ -2,11 +2,8 @@
 /* list.c – reads the audit log, as far as the caller may see it. */
 #include "store/track/audit/audit.h"
 
-#include <string.h>
-
-#include "base/num.h"
-#include "base/text.h"
-#include "store/access/snapshot.h"
+#include "base/base.h"
+#include "store/access/access.h"
 
 #define PAGE_ENTRIES_MAX INT64_C(1000)
 

@@ -4,13 +4,11 @@
 #include "store/webhooks.h"
 
 #include <sodium.h>
-#include <string.h>
 
 #include "base/ascii.h"
-#include "base/mem.h"
+#include "base/base.h"
 #include "base/sys/clock.h"
-#include "base/text.h"
-#include "core/notify/url_mask.h"
+#include "core/notify/notify.h"
 #include "store/track/audit/audit.h"
 
 /* Each has a thread in the coordinator. */

@@ -12,7 +12,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "proto/wire/report.h"
+#include "proto/wire/wire.h"
 
 static void open_identity(const char *dir, const char *key, struct identity *identity)
 {

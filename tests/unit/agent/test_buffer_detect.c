@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_buffer_detect.c – output that a buffer held back is told from output that was
  * not written before. */
-#include "agent/process/buffer_detect.h"
+#include "agent/process/process.h"
 
 #include "agent/engine/agent_core.h"
 #include "tests/lib/test.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_gpu_claim.c – agents that share the GPUs of a machine. */
-#include "agent/machine/gpu_claim.h"
+#include "agent/machine/machine.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>

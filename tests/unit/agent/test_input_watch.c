@@ -11,7 +11,7 @@
 #include "agent/prepare/input_watch.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "package/data_hash.h"
+#include "package/package.h"
 
 #define FILE_PATH "data/sub/file"
 

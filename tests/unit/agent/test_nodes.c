@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_nodes.c – machines of a job, as batch systems name them. */
-#include "agent/machine/nodes.h"
+#include "agent/machine/machine.h"
 
 #include <string.h>
 

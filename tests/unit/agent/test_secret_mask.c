@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_secret_mask.c – secrets are masked however a stream is split. */
-#include "agent/process/secret_mask.h"
+#include "agent/process/process.h"
 #include "tests/lib/test.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_task.c – tasks of jobs are told apart by what each batch system sets. */
 #define _GNU_SOURCE /* gethostname */
-#include "agent/batch/task.h"
+#include "agent/batch/batch.h"
 
 #include <stdlib.h>
 #include <string.h>

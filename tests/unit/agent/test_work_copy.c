@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_work_copy.c – which copies of a project are handed on, and that none is that
  * somebody has touched. */
-#include "agent/process/work_copy.h"
+#include "agent/process/process.h"
 #include "tests/lib/test.h"
 
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "agent/process/write_watch.h"
+#include "agent/process/process.h"
 #include "base/bits.h"
 #include "base/text.h"
 #include "tests/lib/test.h"

@@ -3,7 +3,7 @@
 #ifndef TESTS_UNIT_ANALYSIS_GOLDEN_H
 #define TESTS_UNIT_ANALYSIS_GOLDEN_H
 
-#include "analysis/table.h"
+#include "analysis/analysis.h"
 #include "base/json.h"
 #include "core/spec/sweep_spec.h"
 

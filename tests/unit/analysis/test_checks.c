@@ -4,9 +4,7 @@
  */
 #include <string.h>
 
-#include "analysis/checks/delivery.h"
-#include "analysis/checks/identical.h"
-#include "analysis/checks/metric_advice.h"
+#include "analysis/checks/checks.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/rng.h"

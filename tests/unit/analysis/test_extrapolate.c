@@ -5,7 +5,7 @@
 
 #include <math.h>
 
-#include "analysis/extrapolate.h"
+#include "analysis/analysis.h"
 
 #define TRIALS  12
 #define REPORTS 8

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_findings.c – noise, bounds and ranges of functions whose truth is known. */
-#include "analysis/findings/bounds.h"
-#include "analysis/findings/noise.h"
-#include "analysis/findings/ranges.h"
+#include "analysis/findings/findings.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_forecast.c – what more trials would bring: searches that learn, that stand
  * still, and such that say nothing. */
-#include "analysis/forecast.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 

@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "analysis/importance.h"
-#include "analysis/influence.h"
+#include "analysis/analysis.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/rng.h"
@@ -135,7 +134,7 @@ static struct golden_set made(size_t len)
 }
 
 /* All parameters get this verdict, by both methods. */
-static void expect(struct golden_set *set, enum verdict verdict)
+static void expect(struct golden_set *set, enum effect_verdict verdict)
 {
     for (size_t fast = 0; fast < 2; fast++) {
         struct importance importance;

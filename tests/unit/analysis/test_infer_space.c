@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_infer_space.c – types, scales and verdicts for logged parameters. */
-#include "analysis/infer_space.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "analysis/influence.h"
+#include "analysis/analysis.h"
 #include "base/mem.h"
 #include "base/rng.h"
 #include "tests/unit/analysis/golden.h"

@@ -4,7 +4,7 @@
 
 #include <math.h>
 
-#include "analysis/ped.h"
+#include "analysis/internal.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/states.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_related.c – which points of a related task are tried first. */
-#include "analysis/related.h"
+#include "analysis/analysis.h"
 
 #include <math.h>
 

@@ -6,9 +6,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "analysis/importance.h"
-#include "analysis/shares.h"
-#include "analysis/spread.h"
+#include "analysis/analysis.h"
+#include "analysis/internal.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "tests/unit/analysis/golden.h"

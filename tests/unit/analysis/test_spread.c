@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "analysis/spread.h"
+#include "analysis/internal.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "tests/unit/analysis/golden.h"

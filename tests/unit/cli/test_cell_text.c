@@ -4,8 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "cli/io/output.h"
-#include "core/table/cell_text.h"
-#include "core/table/csv.h"
+#include "core/table/table.h"
 
 static const char *const formulas[] = {
     "=HYPERLINK(\"http://page.example/?\"&A1)",

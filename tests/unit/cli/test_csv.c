@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "base/str.h"
-#include "core/table/csv.h"
+#include "core/table/table.h"
 
 static void expect_rows(const char *text, const char *want)
 {

@@ -2,7 +2,7 @@
 /* test_display.c – columns of text in several scripts. */
 #include "tests/lib/test.h"
 
-#include "cli/term/display.h"
+#include "cli/term/term.h"
 
 static void test_width(void **state)
 {

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
-#include "cli/io/opt.h"
+#include "cli/io/io.h"
 
 static const struct verb verb = {
     .name = "look",

@@ -4,8 +4,7 @@
 
 #include <math.h>
 
-#include "cli/term/chart.h"
-#include "cli/term/display.h"
+#include "cli/term/term.h"
 
 static const struct chart_style ascii = { .unicode = false };
 static const struct chart_style braille = { .unicode = true };

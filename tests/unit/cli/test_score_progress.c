@@ -2,7 +2,7 @@
 /* test_score_progress.c – the progress line of `winnow score`. */
 #include "tests/lib/test.h"
 
-#include "cli/serve/score_progress.h"
+#include "cli/serve/internal.h"
 
 static void test_line(void **state)
 {

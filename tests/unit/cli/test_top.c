@@ -6,7 +6,7 @@
 
 #include "base/json_reader.h"
 #include "base/vec.h"
-#include "cli/top/view.h"
+#include "cli/top/internal.h"
 
 static json_t *parse(const char *text)
 {

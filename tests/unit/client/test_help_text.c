@@ -8,7 +8,7 @@
 
 #include "base/num.h"
 #include "base/sys/fsx.h"
-#include "client/init/help_text.h"
+#include "client/init/init.h"
 
 static const char *form_text(enum setting_form form)
 {

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "base/json.h"
-#include "cli/serve/cluster.h"
+#include "cli/serve/internal.h"
 
 /* One trial that says on which try it is. */
 static const char sweep_file[] = "sweep: 1\n"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_metric_source.c – metrics are traced to their lines, and an objective that was
  * missed to the name that may be meant. */
-#include "client/plan/metric_source.h"
+#include "client/plan/plan.h"
 
 #include "base/json_reader.h"
 #include "tests/lib/test.h"

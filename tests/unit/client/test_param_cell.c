@@ -9,9 +9,9 @@
 #include "base/rng.h"
 #include "base/strbuf.h"
 #include "cli/io/output.h"
-#include "client/points/param_cell.h"
+#include "client/points/points.h"
 #include "core/spec/sweep_spec.h"
-#include "core/table/csv.h"
+#include "core/table/table.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

@@ -6,9 +6,8 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
-#include "client/init/help_text.h"
-#include "client/init/search_range.h"
-#include "client/init/source.h"
+#include "client/init/init.h"
+#include "client/init/internal.h"
 #include "core/metric_name.h"
 
 /* What is guessed for `flag` with that type and default: a range, "- why", "? why" for

@@ -4,10 +4,8 @@
 
 #include <string.h>
 
-#include "client/init/python.h"
-#include "client/init/source.h"
-#include "client/init/source_path.h"
-#include "client/init/source_start.h"
+#include "client/init/init.h"
+#include "client/init/internal.h"
 
 /* The only option of a source, as "flag default type". */
 static void

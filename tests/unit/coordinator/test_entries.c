@@ -11,7 +11,7 @@
 #include "coordinator/peers/wire.h"
 #include "core/entry.h"
 #include "metrics/metric_line.h"
-#include "proto/wire/report.h"
+#include "proto/wire/wire.h"
 #include "store/store_internal.h"
 #include "tests/unit/store/records.h"
 

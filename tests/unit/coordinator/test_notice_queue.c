@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_notice_queue.c – order, pace and patience of notifications. */
-#include "coordinator/notify/notice_queue.h"
+#include "coordinator/notify/notify.h"
 
 #include "base/limits.h"
 #include "base/mem.h"

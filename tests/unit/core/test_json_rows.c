@@ -5,7 +5,7 @@
 #include "base/loose_json.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "core/table/json_rows.h"
+#include "core/table/table.h"
 
 static void expect_rows(const char *text, const char *unit, const char *want)
 {

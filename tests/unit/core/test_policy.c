@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_policy.c – the access decision against tables that were written from the rules
  * in docs/guides/teams.md, not generated from the code. */
-#include "core/access/policy_build.h"
+#include "core/access/access.h"
 
 #include <string.h>
 

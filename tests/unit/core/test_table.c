@@ -6,9 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "core/table/cell_reader.h"
-#include "core/table/header.h"
-#include "core/table/number.h"
+#include "core/table/table.h"
 
 static void read_next(struct cell_reader *cells)
 {

@@ -7,12 +7,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "figure/kriging.h"
-#include "figure/label.h"
-#include "figure/levels.h"
-#include "figure/outline.h"
-#include "figure/svg.h"
-#include "figure/ticks.h"
+#include "figure/figure.h"
+#include "figure/internal.h"
 
 #define SVG_BYTES_MAX ((size_t)16 * 1024 * 1024)
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "http/access.h"
+#include "http/http.h"
 
 struct row {
     struct access_head head; /* method NULL: "GET" */

@@ -2,7 +2,7 @@
 /* test_duplicates.c – the curve of a metric that is both printed and logged. */
 #include "base/num.h"
 #include "base/strbuf.h"
-#include "metrics/duplicates.h"
+#include "metrics/metrics.h"
 #include "tests/lib/test.h"
 
 /* A point is p (printed) or l (logged), a step, a colon and a value. */

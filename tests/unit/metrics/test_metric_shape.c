@@ -2,7 +2,7 @@
 /* test_metric_shape.c – lines of a known shape give what the long way gives: random
  * sentences with random numbers, each read both ways. */
 #include "metrics/metric_line.h"
-#include "metrics/state/scan.h"
+#include "metrics/state/state.h"
 #include "tests/lib/test.h"
 
 #include <inttypes.h>

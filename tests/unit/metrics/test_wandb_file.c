@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_wandb_file.c – W&B's records: the choice of steps, and random files that are cut
  * and damaged anywhere. */
-#include "metrics/formats/wandb_file.h"
+#include "metrics/formats/formats.h"
 #include "tests/lib/test.h"
 #include "tests/lib/wandb_records.h"
 

@@ -7,8 +7,8 @@
 
 #include "base/assert.h"
 #include "base/sys/fsx.h"
+#include "package/package.h"
 #include "package/tar.h"
-#include "package/tar_reader.h"
 
 static void add_member(int fd, const char *name, uint64_t size)
 {

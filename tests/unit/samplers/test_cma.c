@@ -6,9 +6,7 @@
 
 #include "base/mem.h"
 #include "core/spec/sweep_spec.h"
-#include "samplers/cma/coords.h"
-#include "samplers/cma/runs.h"
-#include "samplers/cma/state.h"
+#include "samplers/cma/internal.h"
 #include "samplers/sampler.h"
 #include "samplers/samplers.h"
 #include "tests/unit/core/spec_rig.h"

@@ -5,10 +5,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
-#include "samplers/cma/coords.h"
-#include "samplers/cma/evolution.h"
-#include "samplers/cma/learning_rate.h"
-#include "samplers/cma/margin.h"
+#include "samplers/cma/internal.h"
 #include "tests/unit/core/spec_rig.h"
 
 #include <math.h>

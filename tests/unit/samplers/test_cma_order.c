@@ -3,7 +3,7 @@
  * failed; and with several objectives. */
 #include "tests/lib/test.h"
 
-#include "samplers/cma/order.h"
+#include "samplers/cma/internal.h"
 
 #include <math.h>
 

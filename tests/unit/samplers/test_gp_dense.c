@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "samplers/gp/dense.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
 #include <string.h>
@@ -25,17 +25,17 @@ static double *element(struct matrix m, size_t row, size_t column)
 }
 
 /* What a variant makes of the same points. */
-struct results {
+struct dense_results {
     struct dense_points points;
     struct matrix all; /* rows: kernel, factor, inverse, square; then vectors */
 };
 
-static struct matrix part(const struct results *results, size_t k)
+static struct matrix part(const struct dense_results *results, size_t k)
 {
     return matrix_from(results->all, k * N, 0);
 }
 
-static void results_init(struct results *results, const struct dense_ops *ops)
+static void results_init(struct dense_results *results, const struct dense_ops *ops)
 {
     static const double differs[DIMS - NUMBERS] = { 0.5, 2 };
     struct rng rng = rng_stream(3, 0, STR_LIT("points"), RNG_TEST);
@@ -72,7 +72,7 @@ static void results_init(struct results *results, const struct dense_ops *ops)
     vectors[4 * N] = ops->dot(N, vectors, vectors + 2 * N);
 }
 
-static void results_fini(struct results *results)
+static void results_fini(struct dense_results *results)
 {
     mem_free(results->points.x.at);
     mem_free(results->all.at);
@@ -83,10 +83,10 @@ static void variants_give_the_same_bits(void **state)
     UNUSED(state);
     size_t len = 0;
     const struct dense_ops *const *variants = dense_variants(&len);
-    struct results plain;
+    struct dense_results plain;
     results_init(&plain, variants[0]);
     for (size_t v = 1; v < len; v++) {
-        struct results other;
+        struct dense_results other;
         results_init(&other, variants[v]);
         assert_memory_equal(other.all.at, plain.all.at,
                             (4 * N + 6) * N * sizeof(double));
@@ -115,7 +115,7 @@ static double product(struct matrix u, size_t i, size_t j)
 static void inverses_are_right(void **state)
 {
     UNUSED(state);
-    struct results results;
+    struct dense_results results;
     results_init(&results, dense_best());
     for (size_t i = 0; i < N; i++) {
         for (size_t j = 0; j < N; j++) {

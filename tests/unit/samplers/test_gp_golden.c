@@ -7,8 +7,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "core/spec/logscale.h"
-#include "samplers/gp/fit.h"
-#include "samplers/gp/log_ei.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
 

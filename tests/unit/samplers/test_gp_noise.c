@@ -7,8 +7,8 @@
 #include "base/rng.h"
 #include "core/spec/logscale.h"
 #include "core/spec/space.h"
-#include "samplers/gp/augmented_ei.h"
-#include "samplers/gp/expect.h"
+#include "samplers/gp/gp.h"
+#include "samplers/gp/internal.h"
 #include "tests/unit/core/spec_rig.h"
 
 #include <math.h>

@@ -3,8 +3,7 @@
  * plain sum over many places, and its derivatives beside small differences. */
 #include "tests/lib/test.h"
 
-#include "samplers/gp/log_ei.h"
-#include "samplers/gp/ray.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
 

@@ -3,7 +3,7 @@
  */
 #include "tests/lib/test.h"
 
-#include "samplers/gp/training_set.h"
+#include "samplers/gp/gp.h"
 
 #include <math.h>
 

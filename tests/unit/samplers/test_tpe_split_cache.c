@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "samplers/tpe/split_cache.h"
+#include "samplers/tpe/internal.h"
 
 #include <math.h>
 

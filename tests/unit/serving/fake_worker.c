@@ -10,7 +10,7 @@
 #include "base/strbuf.h"
 #include "proto/join_token.h"
 #include "proto/transport_zmq.h"
-#include "serving/link.h"
+#include "serving/serving.h"
 
 #define TEXT_BYTES_MAX ((size_t)64 * 1024 * 1024)
 #define BEAT_MS        100

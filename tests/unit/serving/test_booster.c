@@ -7,8 +7,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/model/booster_input.h"
-#include "serving/model/native_file.h"
+#include "serving/model/model.h"
 
 #define XGBOOST  "flavors: {xgboost: {data: m}}\n"
 #define LIGHTGBM "flavors: {lightgbm: {data: m}}\n"

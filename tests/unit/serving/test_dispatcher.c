@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_dispatcher.c – a front and workers that connect to it. */
-#include "serving/dispatcher.h"
+#include "serving/serving.h"
 
 #include <inttypes.h>
 #include <string.h>

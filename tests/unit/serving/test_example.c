@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_example.c – questions for models without an example can be asked as they are. */
-#include "serving/server/example.h"
+#include "serving/server/server.h"
 
 #include "base/mem.h"
 #include "tests/lib/test.h"

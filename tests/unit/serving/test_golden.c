@@ -8,7 +8,7 @@
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
-#include "serving/model/request.h"
+#include "serving/model/model.h"
 
 /* By name, and why. */
 static const struct {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link.c – what one side packs the other reads, and nothing malformed. */
-#include "serving/link.h"
+#include "serving/serving.h"
 
 #include "base/limits.h"
 #include "base/mem.h"

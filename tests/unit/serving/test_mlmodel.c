@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "serving/model/mlmodel.h"
+#include "serving/model/model.h"
 
 static void parse(const char *text, struct mlmodel *out)
 {

@@ -8,9 +8,9 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/check/held_out.h"
+#include "serving/check/internal.h"
 #include "serving/importance/features.h"
-#include "serving/importance/permutation.h"
+#include "serving/importance/importance.h"
 
 #define BYTES_MAX 65536
 

@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/model/request.h"
+#include "serving/model/model.h"
 
 #define JSON "application/json"
 #define CSV  "text/csv"

@@ -3,7 +3,7 @@
  * it, and who does not ask for it is found out. */
 #include "tests/unit/store/records.h"
 
-#include "store/query/reader.h"
+#include "store/query/query.h"
 #include "store/store_internal.h"
 
 struct home {

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "base/rng.h"
-#include "core/tracking/filter_match.h"
+#include "core/tracking/tracking.h"
 #include "store/store_internal.h"
 #include "store/track/search.h"
 

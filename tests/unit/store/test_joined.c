@@ -6,7 +6,7 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "store/query/reader.h"
+#include "store/query/query.h"
 #include "store/store_internal.h"
 
 #define RUN 2

@@ -13,9 +13,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/sys/fsx.h"
-#include "store/journal/directory.h"
-#include "store/journal/page_file.h"
-#include "store/journal/segments.h"
+#include "store/journal/journal.h"
 #include "store/shared_home.h"
 #include "store/store_internal.h"
 

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/rng.h"
-#include "store/query/reader.h"
+#include "store/query/query.h"
 #include "store/store_internal.h"
 #include "store/track/search_set.h"
 

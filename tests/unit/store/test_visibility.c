@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "store/internal_sweep.h"
-#include "store/query/reader.h"
+#include "store/query/query.h"
 #include "store/visibility.h"
 
 static const char *const listed_tables[] = {

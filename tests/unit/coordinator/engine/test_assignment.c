@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_assignment.c – agents get, fetch and report only their own work. */
-#include "coordinator/engine/agents/assignment.h"
+#include "coordinator/engine/agents/agents.h"
 #include "tests/lib/engine_rig.h"
 
 #include "base/mem.h"

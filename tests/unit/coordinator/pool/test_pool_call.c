@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_pool_call.c – names of jobs, and the words and variables of calls. */
-#include "coordinator/pool/pool_call.h"
+#include "coordinator/pool/pool.h"
 
 #include <stdio.h>
 #include <string.h>

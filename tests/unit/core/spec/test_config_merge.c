@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_config_merge.c – the exact text of merged files, and a property test in which
  * base/yaml.h, which resolves aliases and `<<` by its own code, reads them. */
-#include "core/config/config_merge.h"
+#include "core/config/config.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #define TESTS_UNIT_SERVING_ENGINE_RIG_H
 
 #include "base/strbuf.h"
-#include "serving/engine/serving.h"
+#include "serving/engine/engine.h"
 #include "tests/lib/test.h"
 
 #define RIG_LIMIT_MS 60000

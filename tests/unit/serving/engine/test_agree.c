@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_agree.c – answers that say the same, and such that do not. */
-#include "serving/engine/agree.h"
+#include "serving/engine/engine.h"
 
 #include <string.h>
 

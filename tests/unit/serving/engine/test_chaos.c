@@ -4,7 +4,7 @@
  * question gets one answer, and the right one.
  *
  * A world under a virtual clock: whatever is on its way or under way is a `thing` in a
- * heap. Workers do as serving/link.h says. A question's rows are its number, and behind
+ * heap. Workers do as serving/link.c says. A question's rows are its number, and behind
  * it what they do to a program. */
 #include <inttypes.h>
 #include <string.h>
@@ -14,7 +14,7 @@
 #include "base/rng.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
-#include "serving/engine/serving.h"
+#include "serving/engine/engine.h"
 #include "tests/lib/test.h"
 
 #define SEEDS        40u

@@ -3,7 +3,7 @@
  * others. */
 #include "tests/lib/test.h"
 
-#include "serving/measure/require.h"
+#include "serving/measure/measure.h"
 
 #include <math.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /* test_alert_rule.c – which windows of a sequence raise an alert. */
 #include "tests/lib/test.h"
 
-#include "serving/monitor/alert_rule.h"
+#include "serving/monitor/internal.h"
 
 #include "base/mem.h"
 

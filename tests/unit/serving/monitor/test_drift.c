@@ -3,7 +3,7 @@
  * columns, merged profiles, requirements, and error rates on seeded data. */
 #include "tests/lib/test.h"
 
-#include "serving/monitor/drift.h"
+#include "serving/monitor/internal.h"
 
 #include <math.h>
 #include <string.h>
@@ -12,8 +12,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/sys/fsx.h"
-#include "serving/monitor/profile.h"
-#include "serving/monitor/report.h"
+#include "serving/monitor/monitor.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 

@@ -2,7 +2,7 @@
 /* test_labels.c – which ids match, and the warnings about those that do not. */
 #include "tests/lib/test.h"
 
-#include "serving/monitor/labels.h"
+#include "serving/monitor/monitor.h"
 
 #include <string.h>
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_sample.c – rows have one representation, and samples are bounded, unbiased and
  * mergeable. */
-#include "serving/monitor/sample.h"
+#include "serving/monitor/monitor.h"
 
 #include <math.h>
 #include <string.h>
 
 #include "base/json_reader.h"
 #include "base/mem.h"
-#include "serving/model/request.h"
+#include "serving/model/model.h"
 #include "tests/lib/test.h"
 
 #define TEXT_MAX (4 * SAMPLE_BYTES_MAX)

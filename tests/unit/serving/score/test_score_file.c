@@ -9,8 +9,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/score/reader.h"
-#include "serving/score/writer.h"
+#include "serving/score/score.h"
 
 #define TEXT_MAX ((size_t)64 * 1024 * 1024)
 

@@ -3,7 +3,7 @@
  * said of both. */
 #include "tests/lib/test.h"
 
-#include "serving/score/pace.h"
+#include "serving/score/internal.h"
 
 /* Rows a second that workers get through which take so long for each, and for each
  * piece. */

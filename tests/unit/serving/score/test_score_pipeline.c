@@ -11,7 +11,7 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "base/sys/fsx.h"
-#include "serving/score/pipeline.h"
+#include "serving/score/score.h"
 
 #define TEXT_MAX ((size_t)64 * 1024 * 1024)
 

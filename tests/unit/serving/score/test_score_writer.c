@@ -9,10 +9,9 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/model/response_rows.h"
-#include "serving/score/model_hash.h"
-#include "serving/score/output_name.h"
-#include "serving/score/writer.h"
+#include "serving/model/model.h"
+#include "serving/score/internal.h"
+#include "serving/score/score.h"
 
 #define TEXT_MAX ((size_t)1024 * 1024)
 

@@ -16,8 +16,8 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/rng.h"
-#include "serving/model/request.h"
-#include "serving/score/reader.h"
+#include "serving/model/model.h"
+#include "serving/score/score.h"
 
 #define TABLES      120 /* for each writer */
 #define COLUMNS_MAX 4
@@ -67,7 +67,7 @@ enum kind {
     KIND_NR
 };
 
-struct sample {
+struct table_sample {
     const struct writer *writer;
     size_t columns;
     size_t rows;
@@ -111,7 +111,7 @@ static void draw_cell(struct rng *rng, enum kind kind, char *out, size_t size)
     }
 }
 
-static void draw_table(struct rng *rng, struct sample *table)
+static void draw_table(struct rng *rng, struct table_sample *table)
 {
     const struct writer *writer = table->writer;
     bool spreadsheet = writer->program >= EXCEL;
@@ -183,7 +183,8 @@ static void add_number(const struct writer *writer,
     add_field(writer, strbuf_cstr(&text), false, out);
 }
 
-static void add_cell(const struct sample *table, size_t r, size_t c, struct strbuf *out)
+static void
+add_cell(const struct table_sample *table, size_t r, size_t c, struct strbuf *out)
 {
     static const char *const truths[][2] = { { "False", "True" },
                                              { "FALSE", "TRUE" },
@@ -205,7 +206,7 @@ static void add_cell(const struct sample *table, size_t r, size_t c, struct strb
     }
 }
 
-static void write_table(const struct sample *table, struct strbuf *out)
+static void write_table(const struct table_sample *table, struct strbuf *out)
 {
     const struct writer *writer = table->writer;
     strbuf_adds(out, writer->program == EXCEL ? "\xEF\xBB\xBF" : "");
@@ -283,7 +284,7 @@ is_warned(const char *want, struct str got, const char *name, const char *warnin
     return str_eq_c(got, "NaN") && want[0] == 'N' && strstr(warnings, warning) != NULL;
 }
 
-static void compare_row(const struct sample *table,
+static void compare_row(const struct table_sample *table,
                         size_t r,
                         struct str row,
                         const char *warnings,
@@ -303,7 +304,7 @@ static void compare_row(const struct sample *table,
     }
 }
 
-static void compare(const struct sample *table,
+static void compare(const struct table_sample *table,
                     const struct chunk *chunk,
                     const char *warnings,
                     const char *text)
@@ -339,7 +340,7 @@ static void compare_with_request(const struct mlmodel *model,
     work_fini(&served);
 }
 
-static void make_model(const struct sample *table, struct mlmodel *out)
+static void make_model(const struct table_sample *table, struct mlmodel *out)
 {
     static const char *const types[KIND_NR] = { "double", "double",  "double",
                                                 "double", "boolean", "string" };
@@ -366,8 +367,10 @@ read_all(struct reader *reader, struct chunk **out, struct err *err)
 }
 
 /* Returns false if the file is refused. */
-static bool
-read_back(const struct sample *table, const char *path, struct str text, char decimal)
+static bool read_back(const struct table_sample *table,
+                      const char *path,
+                      struct str text,
+                      char decimal)
 {
     static const atomic_bool never;
     AUTO_MLMODEL struct mlmodel model = { .run = NULL };
@@ -410,7 +413,7 @@ static void tables_are_equal_or_refused(void **state)
     for (size_t i = 0; i < TABLES * ARRAY_LEN(writers); i++) {
         struct rng rng = rng_stream(35, i, STR_LIT("table"), RNG_TEST);
         const struct writer *writer = &writers[i % ARRAY_LEN(writers)];
-        struct sample table = { .writer = writer };
+        struct table_sample table = { .writer = writer };
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_MAX);
         const char *path = tmpdir_path(&dir, "table");
         draw_table(&rng, &table);

@@ -8,8 +8,8 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "serving/model/mlmodel.h"
-#include "serving/score/reader.h"
+#include "serving/model/model.h"
+#include "serving/score/score.h"
 
 #define TEXT_MAX ((size_t)64 * 1024 * 1024)
 #define MIB      ((size_t)1024 * 1024)

@@ -9,7 +9,7 @@
 
 #include <uv.h>
 
-#include "serving/worker/program.h"
+#include "serving/worker/worker.h"
 
 struct asked {
     uv_loop_t loop;

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_batch_check.c – the independence check on models that are C functions. */
-#include "serving/worker/batch_check.h"
+#include "serving/worker/worker.h"
 
 #include <math.h>
 #include <stdlib.h>
 
 #include "base/rng.h"
-#include "serving/worker/program_ops.h"
-#include "serving/worker/responses.h"
+#include "serving/worker/internal.h"
 #include "tests/lib/test.h"
 
 #define ROWS 12

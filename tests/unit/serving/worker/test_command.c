@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "serving/worker/output_check.h"
+#include "serving/worker/internal.h"
 #include "tests/unit/serving/worker/asked.h"
 
 #define LINES "{\"form\":\"lines\"}"

@@ -9,7 +9,7 @@
 #include "proto/keys.h"
 #include "proto/transport_unix.h"
 #include "serving/listener.h"
-#include "serving/worker/connection.h"
+#include "serving/worker/internal.h"
 
 struct pair {
     uv_loop_t loop;

@@ -10,8 +10,8 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "serving/dispatcher.h"
-#include "serving/model/request.h"
+#include "serving/model/model.h"
+#include "serving/serving.h"
 #include "serving/worker/worker.h"
 
 #define REQUESTS_MAX 1000u

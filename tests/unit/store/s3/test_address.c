@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "store/s3/address.h"
+#include "store/s3/internal.h"
 
 static void assert_reads(const char *text,
                          const char *bucket,

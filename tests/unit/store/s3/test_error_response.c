@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "store/s3/error_response.h"
+#include "store/s3/internal.h"
 
 static void says_what_it_means(void **state)
 {

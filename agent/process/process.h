@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* process.h – the directories, files and streams of an attempt's processes. */
+#ifndef AGENT_PROCESS_PROCESS_H
+#define AGENT_PROCESS_PROCESS_H
+
+#include <sys/stat.h>
+#include <time.h>
+
+#include "base/base.h"
+#include "base/map.h"
+#include "package/package.h"
+
+/* ---- buffer_detect.c: detects from the timing of a program's output that the program
+ * buffers it. Pure. */
+
+struct agent_point;
+
+/* Of one stream of an attempt; zeroed at its start. Times are milliseconds since then.
+ */
+struct buffer_detect {
+    int64_t bytes_ms; /* when output came last */
+    uint64_t burst;   /* bytes that came without a pause until then … */
+    bool is_open;     /* … and they end within a line */
+    int64_t first_ms; /* when the first metric came */
+    char *name;       /* of that metric, owned */
+    uint32_t values;  /* that it had so far */
+};
+void buffer_detect_fini(struct buffer_detect *held);
+
+/* Output was read. True: what came before it was a full buffer and nothing else. */
+bool buffer_detect_read(struct buffer_detect *held,
+                        struct str bytes,
+                        int64_t now_ms) MUST_USE;
+/* Metrics were found in it. */
+void buffer_detect_points(struct buffer_detect *held,
+                          const struct agent_point *points,
+                          size_t len,
+                          int64_t now_ms);
+/* The program has ended. True: a whole curve came only then, though it ran for long. */
+bool buffer_detect_until_end(const struct buffer_detect *held, int64_t now_ms) MUST_USE;
+
+/* ---- line_flush.c: makes the output of a trial's programs line-buffered on a pipe. */
+
+/* Puts the library agent/helper/flush.c into a folder below the first of the places
+ * that can be named in LD_PRELOAD, and gives what to say there (mem_free). NULL: this
+ * machine has no use for it, which is no fault. Blocks; once at an agent's start. */
+char *line_flush_open(const char *const *places, size_t len) MUST_USE;
+
+/* ---- overlay.c: a view of a directory in which one file has other contents. Nothing
+ * is ever written through a link, so the original is safe. `path` is relative and has
+ * no
+ * "." or "..". Blocking; any thread. */
+
+/* Creates `dir` with the file at `path`. Everything else in the directories on that
+ * path is a link into `from`, so that paths relative to the file keep working. Small
+ * files beside it are copies. */
+enum err_code overlay_create(const char *dir,
+                             const char *from,
+                             const char *path,
+                             struct str bytes,
+                             struct err *err) MUST_USE;
+/* Replaces the file in `copy`, a copy of `from`. A directory on the path that is a link
+ * is replaced by an overlay. */
+enum err_code overlay_in_copy(const char *copy,
+                              const char *from,
+                              const char *path,
+                              struct str bytes,
+                              struct err *err) MUST_USE;
+/* Writes a new file in place of whatever has that name. */
+enum err_code
+overlay_write(const char *path, struct str bytes, struct err *err) MUST_USE;
+
+/* Detects by its access time whether a file has been read. Zeroed: not watching. */
+struct read_watch {
+    bool works; /* the file system records reads */
+    struct stat was;
+};
+void read_watch_begin(struct read_watch *watch, const char *path);
+/* True only if that is certain. */
+bool read_watch_is_unread(const struct read_watch *watch, const char *path);
+
+/* ---- secret_mask.c: replaces the values of secrets by "***" in texts and in streams.
+ */
+
+/* Shorter values would also match ordinary output, and corrupt its metrics. */
+#define SECRET_BYTES_MIN 8
+
+/* Zeroed, it masks nothing. */
+struct secret_mask {
+    VEC(char *) patterns;
+    bool starts[256]; /* the first bytes of the patterns */
+};
+
+/* Adds the value, each of its lines, and its escaped forms in JSON and in URLs. Fails
+ * if it is NULL, too short or a number; `name` is for that message. */
+enum err_code secret_mask_add(struct secret_mask *mask,
+                              const char *name,
+                              const char *value,
+                              struct err *err) MUST_USE;
+void secret_mask_fini(struct secret_mask *mask);
+
+/* A masked copy (mem_free); NULL stays NULL. */
+char *secret_mask_text(const struct secret_mask *mask, const char *text) MUST_USE;
+
+/* Masks values that are split across chunks. Zeroed is ready. */
+struct secret_stream {
+    struct strbuf held; /* the last bytes, which may be the start of a secret */
+    size_t masked;      /* how many of them belong to a secret that was replaced */
+    struct strbuf out;
+};
+
+/* Returns what can be passed on, valid until the next call. With `is_last`, nothing is
+ * held back. */
+struct str secret_stream_add(struct secret_stream *stream,
+                             const struct secret_mask *mask,
+                             struct str chunk,
+                             bool is_last);
+void secret_stream_fini(struct secret_stream *stream);
+
+/* ---- stamp.c: detects whether a file or directory has changed since it was stamped.
+ *
+ * Any change to a file updates its ctime, and adding or removing an entry updates the
+ * times of its directory. But file system clocks tick every 10 ms or even every 2 s,
+ * and a program may write within the tick of the stamp. So a file is backdated before
+ * it is stamped, and any later write gives it another time.
+ *
+ * Blocking; any thread. */
+
+struct stamp {
+    struct stat was;
+};
+
+/* Paths are taken as openat(2) does, links are not followed. False: it cannot be
+ * stamped. */
+bool stamp_take(int at, const char *path, struct stamp *stamp_out) MUST_USE;
+/* Nothing was done to it. A stamp that was never taken does not hold. */
+bool stamp_holds(int at, const char *path, const struct stamp *stamp) MUST_USE;
+
+/* ---- work_copy.c: copies of a project, one for each running attempt.
+ *
+ * Copying and removing a small project costs several times as much as a short trial. So
+ * a copy that an attempt left completely unchanged is reused for the next attempt; any
+ * other is removed.
+ *
+ * Everything runs on the loop's thread, except where noted. */
+
+struct uv_loop_s;
+/* Copies of one folder. */
+struct work_copies;
+/* One of them; it belongs to one attempt at a time. */
+struct work_copy;
+
+/* `from` does not change while there are copies of it, `parent` is a folder of the
+ * agent's own. NULL and err when there is no place for copies. */
+struct work_copies *work_copies_create(struct uv_loop_s *loop,
+                                       const char *from,
+                                       const char *parent,
+                                       struct err *err) MUST_USE;
+/* Copies get `source` at this relative path, instead of a top-level entry of that name.
+ * Before the first copy is taken, and parents first. */
+void work_copies_add(struct work_copies *copies,
+                     const char *path,
+                     const char *source,
+                     enum entry_placement placement);
+/* If `dir` passes its group on to new files, so do the copies. */
+void work_copies_inherit_group(const struct work_copies *copies, const char *dir);
+/* Relative links that leave the directory keep their targets in copies. Before the
+ * first copy is taken. */
+void work_copies_keep_outer_links(struct work_copies *copies);
+/* The folder is not needed any more. Copies go when their attempts give them back. NULL
+ * allowed. */
+void work_copies_close(struct work_copies *copies);
+
+/* A copy for an attempt, which may have to be made first. */
+struct work_copy *work_copy_take(struct work_copies *copies) MUST_USE;
+/* Absolute; there once the copy is made. */
+const char *work_copy_dir(const struct work_copy *copy);
+bool work_copy_is_made(const struct work_copy *copy);
+/* Makes it; any thread. */
+enum err_code work_copy_make(struct work_copy *copy, struct err *err) MUST_USE;
+/* The agent has changed the copy in a way that it repeats for each attempt, so this
+ * does not prevent its reuse. Any thread. */
+void work_copy_accept(struct work_copy *copy);
+/* After the attempt: true if it is quickly seen to have changed nothing. */
+bool work_copy_is_plainly_unchanged(struct work_copy *copy);
+/* After the attempt: whether it changed nothing. Any thread. */
+bool work_copy_is_unchanged(struct work_copy *copy);
+/* Whether the copy had this relative path before the attempt, and it is still the same.
+ * Any thread. */
+bool work_copy_has_original(const struct work_copy *copy, const char *path);
+/* Nothing of the attempt runs any more. */
+void work_copy_release(struct work_copy *copy);
+
+/* ---- write_watch.c: detects that trials which share a directory write the same path.
+ *
+ * The directory is scanned after some of the first trials. A file is shared if it was
+ * replaced between two scans, and there are too few files like it for each trial to
+ * have its own. So a download, a log that grows and the checkpoint of a trial that is
+ * still running are not reported. */
+
+/* The files of a directory that were written since some time. */
+struct write_scan {
+    VEC(struct written_file) files;
+    size_t trials; /* at least so many had finished */
+    struct timespec since;
+};
+
+/* Zeroed: no trial has started. */
+struct write_watch {
+    struct timespec since;
+    size_t trials;
+    struct write_scan last;
+    bool has_reported;
+};
+
+/* One for each sweep, whatever its revision. Starts zeroed. */
+struct write_watches {
+    struct map_u64 by_sweep;
+};
+
+/* Valid until the next call. */
+struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep);
+void write_watch_trial_started(struct write_watch *watch, struct timespec now);
+/* True if the caller is to run the scan and pass it to write_watch_compare. */
+bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out);
+/* Reads a bounded number of entries, nearest to the top. Blocking; any thread. */
+void write_scan_run(struct write_scan *scan, const char *dir);
+/* Empties the scan. Returns the relative path of the largest shared file, at most once
+ * (owned); NULL: none. */
+char *write_watch_compare(struct write_watch *watch, struct write_scan *scan) MUST_USE;
+
+void write_scan_fini(struct write_scan *scan);
+void write_watches_fini(struct write_watches *watches);
+
+#endif

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* internal.h – declarations that only the files of cli/run/ use. */
+#ifndef CLI_RUN_INTERNAL_H
+#define CLI_RUN_INTERNAL_H
+
+#include "base/base.h"
+#include "cli/background.h"
+#include "cli/io/io.h"
+#include "cli/local_run.h"
+#include "cli/workflow/workflow.h"
+#include "client/launch/launch.h"
+#include "coordinator/coordinator.h"
+
+/* ---- attach.c: starting a sweep that is running already. */
+
+/* If a coordinator runs the sweep of `config`, or its job is queued, follows the sweep
+ * to its end; with --detach, only prints where it stands. False: the caller starts a
+ * coordinator. */
+bool attach(const struct opts *opts,
+            const struct local_run_config *config,
+            int *status_out);
+
+/* The coordinator job of a launch, which may be empty. A second job would compete with
+ * the first, so an unknown state is an error. */
+enum err_code attach_find_job(const char *home,
+                              const struct launch *launch,
+                              struct coordinator_job_status *job,
+                              struct err *err) MUST_USE;
+
+/* Prints how to watch and stop a detached sweep, or a command with several sweeps. */
+void attach_print_help(const char *home, const char *name, bool is_command);
+
+/* If the home's coordinator is exiting, waits until another one can start. */
+void attach_await_exit(const char *home);
+
+/* ---- job_command.c: runs the command of a launch (client/launch/detached_command.c)
+ * as a child of a coordinator job or standby. `home` is absolute. */
+
+/* The command was killed, and should be started again. */
+#define JOB_COMMAND_CRASHED 70
+
+/* Takes the place of local_run, in launch->directory. hooks.tick gets no coordinator.
+ * Returns 0 once the command has ended permanently and its jobs are cancelled;
+ * otherwise LOCAL_RUN_HANDED_OVER, LOCAL_RUN_INTERRUPTED or JOB_COMMAND_CRASHED. */
+int job_command_run(const char *home,
+                    const struct launch *launch,
+                    struct local_run_hooks hooks);
+
+/* Cancels the jobs of a command that has ended, in launch->directory. The newest
+ * coordinator job is left alone if it is running, because it exits by itself. */
+int job_command_cancel_jobs(const char *home, const struct launch *launch);
+
+/* For hooks.tick: as coordinator_pool_activity and POOL_VERB_JOB_ENDS, through requests
+ * to the command's coordinator. It need not have one. */
+struct pool_activity job_command_pool_activity(const char *home);
+void job_command_leave_job(const char *home, const char *job_name);
+
+/* In the command: prepares its coordinator, and gives its launch. Returns
+ * config->job_lines, owned. NULL: this process is not such a command, and *out is
+ * empty. */
+char *job_command_configure(struct local_run_config *config,
+                            struct launch *out) MUST_USE;
+
+/* ---- start.c: where a sweep, a workflow or an Optuna script runs: in the foreground,
+ * in the background, in batch jobs, or nowhere because it is running already. */
+
+/* Starts or continues the sweep that `config` names; gives the exit status. earlier:
+ * the launch that is being resumed; NULL: none. */
+int start_sweep(const struct opts *opts,
+                const struct launch *earlier,
+                struct local_run_config *config);
+
+/* Continues a sweep with the pool that it was launched with, and with the options that
+ * `config` leaves open. Borrows. */
+void start_config_from(const struct launch *launch, struct local_run_config *config);
+
+struct start {
+    /* Set by the caller; borrowed. */
+    const struct opts *opts;
+    const struct local_run_config *config;
+    const struct launch *earlier; /* that a sweep continues; NULL: none */
+    char **script;                /* the rest of `winnow optuna`; else NULL */
+    /* Owned. */
+    char *id, *name;
+    char *first_pool, *job_pool, *directory; /* as in struct launch */
+    json_t *command;
+    bool is_running; /* the same command is detached already, as `id` */
+    struct background background;
+};
+
+/* For a workflow or a script, once `name` and `first_pool` are set. Both resume when
+ * they are run again, so the coordinator's jobs do just that (job_command.c). Where a
+ * job is only the default and is not possible, the command stays on this machine. */
+enum err_code start_place_command(struct start *start, struct err *err) MUST_USE;
+/* Creates a home that jobs can use, or converts a local one, which must be closed. */
+enum err_code start_share_home(const char *home, struct err *err) MUST_USE;
+/* With job_pool and `id`: submits the first job and waits for it; gives the exit
+ * status. */
+int start_submit_job(const struct start *start);
+/* Without job_pool, in the child of `background`. */
+enum err_code start_leave_terminal(struct start *start, struct err *err) MUST_USE;
+void start_fini(struct start *start);
+
+typedef VEC(char *) start_words; /* owned */
+/* Appends the given options of `winnow run` as "--name" or "--name=value". `except` is
+ * made by OPTS. */
+void start_add_options(const struct opts *opts,
+                       const uint8_t *except,
+                       start_words *words);
+
+/* ---- workflow_run.c: the commands that run and control a workflow. They return an
+ * exit status. */
+
+/* `winnow run` passes the options of a coordinator to start if none is running;
+ * `winnow submit` passes NULL. */
+int workflow_run(const struct opts *opts,
+                 const struct where *where,
+                 const struct local_run_config *local);
+
+/* ERR_USAGE if a sweep file is given with options that only apply to workflows. */
+enum err_code workflow_refuse_options(const struct opts *opts,
+                                      struct err *err) MUST_USE;
+
+#endif

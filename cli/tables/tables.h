@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tables.h – tables and summaries of results. */
+#ifndef CLI_TABLES_TABLES_H
+#define CLI_TABLES_TABLES_H
+
+#include "base/base.h"
+#include "base/json.h"
+#include "cli/io/io.h"
+#include "cli/io/output.h"
+#include "cli/io/pages.h"
+#include "cli/term/term.h"
+#include "client/connection/where.h"
+
+/* ---- descendants.c: the options --descendants and --depth of `show` and `export`. */
+
+#define DESCENDANTS_OPTIONS OPT_DESCENDANTS, OPT_DEPTH
+/* The help text of --depth for these commands. */
+#define DESCENDANTS_DEPTH "include nested runs, down to N levels"
+
+bool descendants_wanted(const struct opts *opts);
+
+/* As pages_init, for the runs below `run`, depth first. The caller sets pages->look. */
+enum err_code descendants_pages(struct pages *pages,
+                                const struct opts *opts,
+                                const char *run,
+                                bool with_root,
+                                struct err *err) MUST_USE;
+
+/* Prints such pages, without the root, as a table with indented names. Returns the exit
+ * status. */
+int descendants_print(struct pages *pages, const struct opts *opts);
+
+/* ---- final_report.c: the report printed when a sweep ends or pauses: the two best
+ * trials, the most important parameters, and suggested commands. */
+
+struct final_report {
+    struct look *look;
+    const struct where *where;
+    const json_t *sweep;    /* as `show` gives it */
+    const json_t *findings; /* the response to `findings`; NULL: there is none */
+    size_t width;           /* of the screen; 0: there is none */
+    bool has_plot;          /* this program draws plots */
+};
+
+/* Appends the best trials and the most important parameters. If no trial has a value,
+ * appends nothing and sets *found_out to false. */
+enum err_code final_report_best(const struct final_report *report,
+                                bool *found_out,
+                                struct strbuf *out,
+                                struct err *err) MUST_USE;
+/* Appends the notes of a response to `findings`, wrapped to that width (0: none). */
+void final_report_notes(const json_t *findings, size_t width, struct strbuf *out);
+/* Appends how to fetch the files that the best trial wrote in its working copy. */
+void final_report_files(const struct final_report *report, struct strbuf *out);
+/* Warns on stderr if files of the best trial are missing, or if the sweep's `model` was
+ * not registered. Returns whether its registration was denied. */
+bool final_report_warn(const struct final_report *report);
+/* Appends the three commands that fit how the sweep ended. */
+void final_report_next(const struct final_report *report, struct strbuf *out);
+
+/* ---- kept_files.c: reports what became of the files that trials wrote in their
+ * working copies (core/work_files.h). */
+
+/* Appends how to fetch the files of the sweep's best trial, if it has any. `sweep` is
+ * the response to `show`, and `name` refers to it in the command. */
+void kept_files_locate(struct look *look,
+                       const struct where *where,
+                       const json_t *sweep,
+                       const char *name,
+                       struct strbuf *out);
+/* Warns of files of the sweep that were discarded or that trials shared. */
+void kept_files_warn(struct look *look, const json_t *sweep);
+/* Suggests `reproduce` if files of `best`, a trial of the sweep `name`, are gone. */
+void kept_files_warn_gone(struct look *look, const json_t *best, const char *name);
+
+/* ---- list.c: prints a paginated list of any length as a table. */
+
+/* The options of commands that print lists. */
+#define LIST_OPTIONS OPT_COLUMNS, OPT_QUIET
+/* What -q does for them. */
+#define LIST_QUIET "do not use a pager"
+
+struct list {
+    /* The next rows, a new array, empty at the end; *more_out: others follow. */
+    enum err_code (*next)(void *ctx,
+                          json_t **rows_out,
+                          bool *more_out,
+                          struct err *err);
+    void *ctx;
+    const struct table_column *columns; /* borrowed */
+    size_t columns_len;
+    struct look *look; /* to look up columns that no row has had yet; may be NULL */
+    bool trials;       /* rows are trials of `of` */
+    const char *of;    /* … in this sweep; NULL: everywhere */
+};
+
+/* `next` for a search; ctx: struct pages. */
+enum err_code
+list_next_page(void *ctx, json_t **rows_out, bool *more_out, struct err *err) MUST_USE;
+
+/* Prints a table and any error, and returns the exit status. */
+int list_print(const struct list *list, const struct opts *opts);
+
+/* Reads the output format and opens the home. --columns is valid only for tables. */
+enum err_code list_open(const struct opts *opts,
+                        enum output_format *format_out,
+                        struct look **look_out,
+                        struct err *err) MUST_USE;
+
+/* As list_print, for rows that are already in memory. */
+int list_print_rows(const struct opts *opts,
+                    json_t *rows,
+                    const struct table_column *columns,
+                    size_t columns_len);
+
+#endif

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* connection.h – finds a home or a coordinator, and exchanges requests and files with
+ * it. */
+#ifndef CLIENT_CONNECTION_CONNECTION_H
+#define CLIENT_CONNECTION_CONNECTION_H
+
+#include "base/base.h"
+#include "base/json.h"
+#include "client/connection/where.h"
+#include "package/blob.h"
+
+/* ---- access.c: the access file: a coordinator's address and key in a shared
+ * directory, so that agents and commands started there need no options to connect. */
+
+struct keys_agent;
+
+/* Packages of projects leave `.winnow` out. */
+#define ACCESS_FILE ".winnow/access"
+
+/* A coordinator that shares a directory. Borrowed. */
+struct access_share {
+    const char *home;
+    const char *dir;
+    const char *key_path;
+};
+
+/* The absolute path (owned) of the access file that belongs to this home alone. Jobs of
+ * its pools read that one, so that several coordinators can share a directory. */
+char *access_own_file(const struct access_share *share) MUST_USE;
+/* Writes that file and ACCESS_FILE, for their owner only: the endpoint, as other
+ * machines reach it, and the bytes of the key file. Unless `replace`, an ACCESS_FILE of
+ * another coordinator that is running is left alone. Call while holding the home. */
+enum err_code access_write(const struct access_share *share,
+                           const char *endpoint,
+                           bool replace,
+                           struct err *err) MUST_USE;
+/* The path of the key that all users of the access file share; created if missing.
+ * Owned. */
+enum err_code access_key(const char *home, char **path_out, struct err *err) MUST_USE;
+/* Where the coordinator listens: at the port it had before, so that agents with a fixed
+ * address find it again; else at ACCESS_LISTEN_ANY. Owned. */
+#define ACCESS_LISTEN_ANY "tcp://*:*"
+char *access_listen(const struct access_share *share) MUST_USE;
+/* The host (owned) of a coordinator of an earlier release that shared `dir`; NULL: none
+ * did, or a current one has since. */
+char *access_old_host(const char *dir) MUST_USE;
+
+struct access {
+    char *endpoint; /* owned */
+    char *key_path; /* the file itself, which is a key file, too; owned */
+};
+
+/* Reads such a file, and writes one with an agent's own key. False: there is none that
+ * is ours. */
+bool access_read(const char *path, struct access *out);
+enum err_code access_save(const char *path,
+                          const char *endpoint,
+                          const struct keys_agent *keys,
+                          struct err *err) MUST_USE;
+
+/* Looks in the working directory and above it. False: there is none that is ours. */
+bool access_find(struct access *out);
+void access_fini(struct access *access);
+
+/* ---- access_watch.c: polls an access file (access.c) for a coordinator that has
+ * moved. Polling, because file notifications do not report changes made by other hosts.
+ */
+
+struct access_watch;
+struct uv_loop_s;
+
+struct access_watch_config {
+    struct uv_loop_s *loop;
+    const char *path;              /* absolute; outlives the watch */
+    const struct keys_agent *keys; /* the file counts only while it has these; copied */
+    /* The file was read and names this endpoint, borrowed for the call. NULL: it has
+     * other keys. */
+    void (*read)(void *ctx, const char *endpoint);
+    int64_t (*interval_ms)(void *ctx); /* between two reads, as of now */
+    void *ctx;
+};
+
+struct access_watch *
+access_watch_create(const struct access_watch_config *config) MUST_USE;
+/* No callback follows; the loop must run on. NULL allowed. */
+void access_watch_close(struct access_watch *watch);
+
+/* ---- default_home.c: the home that commands use when none is given: `./.winnow`.
+ *
+ * For a working directory on a network file system, earlier releases put the home on
+ * the local disk of the machine where the command ran. Such a home is still used on
+ * that machine until `winnow move-home` moves it. */
+
+#define DEFAULT_HOME "./.winnow"
+/* Names the host whose local disk has the directory's home. */
+#define DEFAULT_HOME_POINTER DEFAULT_HOME "/home-on-host"
+
+/* All are borrowed for as long as the process lives. */
+const char *default_home(void);
+/* The home of an earlier release on this machine; NULL: there is none. It is the one in
+ * use unless DEFAULT_HOME has a store as well. */
+const char *default_home_old(void);
+
+/* The other host that has the directory's home on its local disk (owned); NULL: none is
+ * known. */
+char *default_home_host(void) MUST_USE;
+
+/* ---- outputs.c: requests the result of a sweep that has ended: its best trial, and
+ * that trial's outputs and model version. Nothing is downloaded to the caller.
+ *
+ *   state    ready: everything has arrived
+ *            pending: files or the model's registration are on their way; ask again
+ *            missing: no trial has a result, or it lacks an output or its model
+ *            removed: something existed and is gone, so the sweep must run again
+ *            refused: the home's disk is full or its quota is exceeded
+ *   reason   names the output, unless the state is ready
+ *   trial    as in `best`, with `spelled`: the text of each parameter as the command
+ *            received it. Absent if no trial has a result
+ *   warning  if the best trial was pruned and another one provides the outputs
+ *   model    {name, version}, if the sweep registered one
+ *   outputs  by declared path, each with the keys of a pinned input
+ *   files    the artifacts that hold them, as in `artifacts` */
+
+/* Works on a home and through a coordinator. With `stage`, outputs that are ready also
+ * become available to agents as inputs; gc spares them for an hour, and after that for
+ * as long as a sweep names them. */
+enum err_code where_outputs(const struct where *where,
+                            const char *sweep,
+                            bool stage,
+                            json_t **out,
+                            struct err *err) MUST_USE;
+
+/* ---- run_origins.c: finds the sweeps that the runs in a table belong to, for those
+ * runs that exist in the home. */
+
+/* The metric that the sweep seeks, borrowed from `known`, where it is kept by the
+ * sweep's id. */
+enum err_code run_origins_metric(struct look *look,
+                                 const char *sweep,
+                                 json_t *known,
+                                 const char **out,
+                                 struct err *err) MUST_USE;
+
+/* Looks for the runs that the rows name in this member. *out has the ids of those that
+ * are trials here, each with {"sweep": id, "metric": what it seeks}. */
+enum err_code run_origins_find(struct look *look,
+                               const json_t *rows,
+                               const char *member,
+                               json_t **out,
+                               struct err *err) MUST_USE;
+
+/* ---- run_tree.c: lists nested runs below their parents. Collapsed levels are never
+ * queried. */
+
+struct run_tree_level; /* children of one run, as far as they have been read */
+
+struct run_tree {
+    struct look *look;   /* borrowed */
+    const char *root;    /* only this run and what is below it; NULL: all; borrowed */
+    size_t depth;        /* levels below the first that are opened */
+    uint64_t left;       /* rows still wanted */
+    bool hides_internal; /* the sweeps of serve, score and check; … */
+    size_t hidden;       /* … the runs left out so far */
+    /* private */
+    VEC(struct run_tree_level *) open;
+    bool begun;
+};
+
+void run_tree_fini(struct run_tree *tree);
+#define AUTO_RUN_TREE CLEANUP(run_tree_fini)
+
+/* The next page of rows; ctx: struct run_tree. Names are indented; a run with children
+ * has `children`, their number, and a sweep the value of its `best` trial. */
+enum err_code
+run_tree_next(void *ctx, json_t **rows_out, bool *more_out, struct err *err) MUST_USE;
+
+/* The run with its name indented. */
+json_t *run_tree_indented(json_t *run, size_t depth);
+
+/* ---- upload.c: sends a file to a coordinator or a home, see
+ * coordinator/files/packages.h.
+ */
+
+/* A file that is to be sent. */
+struct upload_file {
+    int fd; /* borrowed; read with its own offsets */
+    struct blob_hash hash;
+    uint64_t size;
+};
+/* Sends it as far as it is not there. A line that breaks is tried again for a while,
+ * from where it broke. verb: PACKAGE_PUT_VERB or ARTIFACT_PUT_VERB. */
+enum err_code upload_file(const struct where *where,
+                          const char *verb,
+                          const struct upload_file *file,
+                          struct err *err) MUST_USE;
+
+/* The same for a package in the directory `dir`. */
+enum err_code upload_blob(const struct where *where,
+                          const char *dir,
+                          const struct blob_hash *hash,
+                          struct err *err) MUST_USE;
+
+#endif

@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* init.h – drafts a sweep file for a program. */
+#ifndef CLIENT_INIT_INIT_H
+#define CLIENT_INIT_INIT_H
+
+#include "base/base.h"
+#include "base/pattern.h"
+#include "base/warn.h"
+#include "base/yaml.h"
+
+/* ---- distribution.c: prints numbers for sweep files, and reads optional YAML nodes.
+ */
+
+void number_print(double value, struct strbuf *out);
+/* Rounds to significant digits. */
+double number_round(double value, int digits);
+
+/* A key's value; NULL also if the node is NULL or not a map. */
+const struct yaml_node *node_get(const struct yaml_node *node, const char *key);
+/* The node's string, or `otherwise`. */
+const char *node_text(const struct yaml_node *node, const char *otherwise);
+
+/* ---- draft.c: builds a sweep file with comments. Values are passed as YAML
+ * (draft_text quotes a string); other strings are quoted here. Strings are copied
+ * unless a function notes otherwise. */
+
+/* Marks comments that the user must review. */
+#define DRAFT_CHECK "CHECK: "
+
+struct draft_row {
+    const char *name;
+    const char *value; /* YAML */
+    const char *note;  /* "": none */
+};
+
+struct draft {
+    struct arena texts;
+    const char *name;                /* of the sweep */
+    const char *metric;              /* the objective; NULL: a key has `objectives` */
+    const char *goal;                /* min or max */
+    const char *read;                /* objective.read */
+    VEC(const char *) title;         /* paragraphs of the comment at the top */
+    VEC(const char *) command_notes; /* paragraphs above the command */
+    VEC(const char *) words; /* of the command, quoted; none: it has no command */
+    VEC(const char *) objective_notes; /* paragraphs above the objective */
+    VEC(struct draft_row) space;
+    VEC(struct draft_row) offered;        /* parameters that are commented out */
+    VEC(struct draft_row) skipped;        /* settings: flag, "", and the reason */
+    VEC(struct draft_row) after_space;    /* other top-level keys */
+    VEC(struct draft_row) before_command; /* likewise */
+};
+
+void draft_init(struct draft *draft);
+/* A zeroed one is allowed. */
+void draft_fini(struct draft *draft);
+#define AUTO_DRAFT CLEANUP(draft_fini)
+
+/* A copy that lives as long as the draft. */
+const char *draft_keep(struct draft *draft, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* The same for a string as a YAML scalar, quoted if necessary. */
+const char *draft_text(struct draft *draft, const char *text);
+
+/* Derives the sweep's name from a path: its last component without the extension. */
+void draft_set_name(struct draft *draft, const char *text);
+
+/* Appends a literal argument to the command. */
+void draft_add_word(struct draft *draft, struct str word);
+/* The same, but its braces are placeholders. */
+void draft_add_pattern(struct draft *draft, const char *word);
+/* Appends an argument with placeholders in braces; it is not quoted. */
+void draft_add_template(struct draft *draft, const char *word);
+
+/* Whether the name is reserved or collides with another parameter. */
+bool draft_is_taken(const struct draft *draft, const char *name);
+/* Adds a parameter and returns its name in the file: invalid characters become `_`,
+ * and a name that is taken gets a number. */
+const char *draft_add_param(struct draft *draft,
+                            struct str name,
+                            const char *value,
+                            const char *note);
+
+/* Adds a top-level key after the space. The strings are not copied. */
+void draft_add_key(struct draft *draft,
+                   const char *name,
+                   const char *value,
+                   const char *note);
+
+/* Appends the file. */
+void draft_print(const struct draft *draft, struct strbuf *out);
+
+/* ---- find.c: one-off regular expression searches and bracket matching in short
+ * strings. */
+
+/* Searches from byte `from`. The pattern must be a valid literal. Without a match,
+ * returns false and leaves *out unchanged. */
+bool find_from(const char *pattern,
+               struct str text,
+               size_t from,
+               struct pattern_match *out);
+bool find(const char *pattern, struct str text, struct pattern_match *out);
+/* Whether the pattern matches. */
+bool finds(const char *pattern, struct str text);
+
+/* For a pattern that is applied to many lines: compiling costs far more than a search.
+ */
+struct pattern *find_compile(const char *pattern) MUST_USE;
+void find_cleanup(struct pattern **pattern);
+#define AUTO_COMPILED CLEANUP(find_cleanup)
+/* Moves *match to the next match; start with a zeroed one. */
+bool find_next(struct pattern *pattern, struct str text, struct pattern_match *match);
+
+/* Whether the text contains one of the strings that `|` separates in `parts`. */
+bool contains_any(struct str text, const char *parts);
+/* The first occurrence of a whole identifier from byte `from` on, or text.len. */
+size_t find_word(struct str text, struct str word, size_t from);
+
+/* Replaces each `from` with `to`. */
+void replace_char(char *text, char from, char to);
+
+/* The bracket that closes the one at `at` ([, (, { or <), or text.len. Brackets within
+ * quotes do not count. */
+size_t find_closing(struct str text, size_t at);
+
+/* ---- settings.c: a program's command-line settings, as found in its --help output,
+ * its source or a configuration file. */
+
+#define SETTING_CHOICES_MAX 64
+
+enum setting_type {
+    SETTING_ANY, /* unknown */
+    SETTING_INT,
+    SETTING_FLOAT,
+    SETTING_BOOL,
+    SETTING_TEXT,
+    SETTING_PATH,
+    SETTING_TYPE_NR
+};
+
+/* How it is written on the command line. */
+enum setting_form {
+    FORM_JOINED, /* --lr=0.1 */
+    FORM_APART,  /* -c 1 */
+    FORM_SWITCH, /* --nesterov, or nothing */
+    FORM_PLAIN,  /* lr=0.1 */
+    FORM_ENTRY, /* not at all: it arrives by MLproject, a config file or wandb.config */
+    FORM_POSITIONAL /* 0.1 */
+};
+
+/* Strings are owned by the `struct settings`, and not NULL unless noted. */
+struct setting {
+    const char *flag;    /* "--lr", or "lr" if it is not an option */
+    const char *off;     /* "--no-bias", which undoes a switch; NULL: there is none */
+    const char *metavar; /* placeholder for the value: "LR" */
+    const char *description;   /* from --help */
+    const char *default_value; /* NULL: unknown, or none */
+    const char *aliases; /* all its flags, quoted: "-b", "--batch"; NULL: not known */
+    const char *dest; /* the attribute that the source declares for it; may be NULL */
+    const char *uses; /* lines of the source that mention it */
+    const char *key;  /* its key in the config file; NULL: none */
+    const char *override; /* the user's argument that sets the key too; may be NULL */
+    const char
+        *anchor; /* the section that has it, if others repeat that; may be NULL */
+    const char *excluded; /* why it must not be searched; NULL: its name decides */
+    const char *doubt;    /* why it is at most offered; NULL: its name decides */
+    const char *assigned; /* a value, with placeholders, that trials get; NULL: none */
+    const char *choices[SETTING_CHOICES_MAX];
+    size_t choices_len;
+    enum setting_type type;
+    enum setting_form form;
+    double low, high;   /* bounds; NAN: unknown */
+    double multiple_of; /* a layer's width must be a multiple of this; 0: any */
+    bool untyped;       /* `type` only describes the default: 0 may stand for 0.0 */
+    bool takes_rest;    /* consumes all arguments after it */
+    bool always_true;   /* parses "False" as true, so it cannot be searched */
+    bool many;          /* several values, each a word of its own */
+    bool appends;       /* every occurrence counts, not only the last */
+    bool abbreviates;   /* a unique prefix of its flag is accepted */
+    bool no_effect;     /* a switch that sets what is the default anyway */
+    bool required;
+    bool given; /* is in the user's command; `default_value` is the value */
+};
+
+struct settings {
+    struct arena texts;
+    VEC(struct setting) list;
+};
+
+void settings_init(struct settings *settings);
+/* A zeroed one is allowed. */
+void settings_fini(struct settings *settings);
+#define AUTO_SETTINGS CLEANUP(settings_fini)
+
+/* A copy that lives as long as the settings. */
+const char *settings_keep(struct settings *settings, struct str text);
+/* A setting of which only the flag is known. */
+struct setting setting_named(struct settings *settings, struct str flag);
+/* Appends it unless its flag exists. The pointer is valid until the next call. */
+struct setting *settings_add(struct settings *settings, const struct setting *setting);
+/* By its flag or its `off`; NULL: none. */
+struct setting *settings_find(const struct settings *settings, struct str flag);
+/* The same, or else by an alias or an abbreviation, as the program would. */
+struct setting *settings_resolve(const struct settings *settings, struct str flag);
+
+/* The last part of a dotted name, without leading dashes: "lr" for "--optim.lr". */
+struct str setting_leaf(const struct setting *setting);
+/* The name that the source uses for it: "batch_size" for "--batch-size". Owned. */
+char *setting_identifier(const struct setting *setting) MUST_USE;
+/* Whether it is written with a flag. */
+bool setting_is_option(const struct setting *setting);
+
+/* Splits "[64, 32]", "(0.9, 0.999)", "64,32" or "a b" into trimmed, unquoted parts.
+ * Returns their number, at most `max`. */
+size_t setting_parts(struct str text, struct str *parts, size_t max);
+
+/* Sets the default; None, null and "" mean that there is none. */
+void setting_set_default(struct settings *owner,
+                         struct setting *setting,
+                         struct str text);
+
+/* ---- help_text.c: parses the output of --help. */
+
+/* Longer output is truncated. */
+#define HELP_BYTES_MAX ((size_t)1024 * 1024)
+
+/* Appends the text without colours, box drawing and tabs, preserving the columns. */
+void help_clean(struct str text, struct strbuf *out);
+
+/* Adds the options that a cleaned text lists: argparse, click and typer, absl, gflags,
+ * R's optparse, cxxopts, CLI11, boost, and what people write by hand in such a form. */
+void help_read(struct str text, struct settings *out);
+
+/* Reads default, type, choices and bounds from one option's description.
+ * takes_value: the option has a value even without a metavar. */
+void help_describe(struct settings *owner, struct setting *setting, bool takes_value);
+
+/* Reads Hydra's nested `name: value` lines. Returns false if the text is not from
+ * Hydra. */
+bool help_read_hydra(struct str text, struct settings *out);
+
+/* Reads the next line such as "model: cnn, mlp" of Hydra's configuration groups, and
+ * advances *rest. */
+bool help_next_hydra_group(struct str *rest, struct str *name, struct str *options);
+
+/* The text after "usage:" up to the next empty line or heading; may be empty. */
+struct str help_usage_line(struct str text);
+
+/* The arguments that the usage line requires. */
+#define USAGE_WORDS_MAX 8
+struct usage {
+    struct str words[USAGE_WORDS_MAX]; /* positional arguments, as "data" */
+    size_t words_len;
+    struct str program; /* the program's name or title, and its subcommands */
+    bool command;       /* a subcommand is required: `train.py fit` */
+};
+/* Marks required options and returns the other arguments, as views into the text. */
+struct usage help_usage(struct str text, struct settings *settings);
+
+/* ---- infer.c: drafts a sweep file from the command that runs a program. Blocking. */
+
+/* Runs `command` (NULL-terminated, not empty) with --help, appends a valid sweep file
+ * to `text` and the names of its parameters, separated by commas, to `names`. `file` is
+ * where the caller will write it ("-": standard output). `err` must not be NULL. */
+enum err_code infer_sweep_file(char *const *command,
+                               const char *file,
+                               warn_fn *warn,
+                               struct strbuf *text,
+                               struct strbuf *names,
+                               struct err *err) MUST_USE;
+
+/* ---- program.c: runs a program with --help, and finds its source. Blocking. */
+
+/* The user's command. The first `len` words start the program; the rest are its
+ * arguments. */
+struct program {
+    char *const *words; /* ends in NULL */
+    size_t len;
+};
+
+/* How many words of a command run its program: 3 of `python -u train.py --lr 1`, 1 of
+ * `./train`. */
+size_t program_len(char *const *words);
+
+struct help_request {
+    const char *word; /* appended to the command, usually --help */
+    bool bare;        /* omit the user's arguments */
+    bool narrow;      /* on a wide terminal, tyro prints groups side by side */
+    int64_t timeout_ms;
+};
+
+/* Runs the command without a terminal, and appends its cleaned output (help_text.c).
+ * ERR_TIMEOUT: it did not exit; ERR_STATE: it failed, possibly after printing its
+ * usage; ERR_NOTFOUND: there is no such program. */
+enum err_code program_help(const struct program *program,
+                           const struct help_request *request,
+                           struct strbuf *out,
+                           struct err *err) MUST_USE;
+
+/* Whether the program is interpreted rather than compiled. */
+bool program_is_script(const struct program *program);
+/* Also true for a shell script that only wraps a Python script. */
+bool program_is_python(const struct program *program);
+/* Whether it is a local script whose source cannot be read. */
+bool program_is_unreadable(const struct program *program);
+
+/* Appends the program's source, if it is found. For Python, appends the statements
+ * (python.c) of the script and of all local modules that it imports. */
+void program_source(const struct program *program, struct strbuf *out);
+/* Appends another local module, such as "src.models.net", and its imports. */
+void program_add_module(const struct program *program,
+                        struct str name,
+                        struct strbuf *out);
+
+/* ---- source.c: finds defaults and metric names in a program's source. It uses
+ * patterns rather than a parser, as option declarations look alike in Python and R. */
+
+/* Total size of the source that is read. */
+#define SOURCE_BYTES_MAX ((size_t)4 * 1024 * 1024)
+
+/* Adds the options that the source declares, for a program that is not started or
+ * fails. `word` is the user's first argument that may be a subcommand, or NULL. */
+struct usage source_read(struct str source, const char *word, struct settings *out);
+/* The same for the function that Fire calls. */
+struct usage
+source_read_fire(struct str source, const char *word, struct settings *out);
+/* Adds the options that dataclasses and absl's DEFINE_ calls declare. */
+void source_read_fields(struct str source, struct settings *out);
+/* Sets the choices from a list of literals. */
+void source_read_choices(struct settings *owner,
+                         struct setting *setting,
+                         struct str list);
+/* Fills in defaults, types and choices that are not known yet. */
+void source_describe(struct str source, struct settings *settings);
+/* Fills in `uses`, and excludes settings that the program overwrites or never reads. */
+void source_find_uses(struct str source, struct settings *settings);
+
+/* Whether the program reads values from wandb.config. */
+bool source_reads_wandb(struct str source);
+/* Adds the keys of wandb.config that are not settings yet. */
+void source_read_wandb(struct str source, struct settings *out);
+
+/* Where a program reports a metric. Of two equally good metrics, the later one wins. */
+enum metric_origin {
+    ORIGIN_UNKNOWN, /* its name occurs in the source, but not in a logging call */
+    ORIGIN_CSV,
+    ORIGIN_TENSORBOARD,
+    ORIGIN_LIGHTNING,
+    ORIGIN_WANDB,
+    ORIGIN_OUTPUT, /* also MLflow, which needs no metric source */
+    ORIGIN_NR
+};
+
+/* The metric that is most likely the objective. */
+struct inferred_objective {
+    char metric[128]; /* "": none was found */
+    enum metric_origin origin;
+    bool max;          /* greater is better */
+    bool sure;         /* a validation or test metric, or the only one */
+    char pattern[320]; /* that reads it from the output; "": none is needed */
+    char others[256];  /* other metrics, separated by ", " */
+};
+struct inferred_objective source_objective(struct str source);
+
+/* ---- sweep_check.c: validates a drafted sweep file as `winnow plan` does. */
+
+/* `mlproject` is the project's MLproject file, or empty. *err includes the position. */
+enum err_code
+sweep_check(struct str text, struct str mlproject, struct err *err) MUST_USE;
+
+#endif

@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* internal.h – declarations that only the files of client/init/ use. */
+#ifndef CLIENT_INIT_INTERNAL_H
+#define CLIENT_INIT_INTERNAL_H
+
+#include "base/base.h"
+#include "base/warn.h"
+#include "client/init/init.h"
+
+/* ---- given.c: matches the arguments in the user's command with the program's
+ * settings. */
+
+#define GIVEN_NO_SETTING SIZE_MAX
+
+/* A flag with its values, or one other word. */
+struct given_argument {
+    char *const *words; /* in the user's command */
+    size_t len;
+    size_t setting;    /* index; GIVEN_NO_SETTING for a subcommand, `--` and `~key` */
+    const char *value; /* owned by the settings; NULL: it has none */
+    bool overridden;   /* by a later occurrence */
+};
+
+struct given {
+    VEC(struct given_argument) list;
+    bool has_command; /* a subcommand is among them */
+};
+
+/* Marks the settings that the user gave, and makes their values the defaults. Adds
+ * settings for unknown flags and for positional arguments, also the missing ones. */
+void given_read(const struct program *program,
+                const struct usage *usage,
+                struct settings *settings,
+                struct given *out);
+
+/* The first argument if it may be a subcommand, or NULL. */
+const char *given_first_word(const struct program *program);
+
+/* ---- inference: the state of one `winnow init`, and its steps in the order in which
+ * infer.c takes them. Internal to this directory. Blocking. */
+
+/* Names the files of one attempt. The trial's number alone would recur in other sweeps,
+ * repeats and attempts. */
+#define ATTEMPT_NAME      "{trial}-{run_id}-{attempt}"
+#define ATTEMPT_DIRECTORY "outputs/" ATTEMPT_NAME
+
+struct inference {
+    const char *file; /* "-": standard output */
+    warn_fn *warn;
+    struct program program;
+    struct settings settings;
+    struct usage usage; /* points into `help` or `source` */
+    struct given given;
+    struct strbuf help;
+    struct strbuf source;
+    struct strbuf mlproject;
+    struct inferred_objective objective;
+    struct draft draft;
+    bool ignores_arguments;      /* the source does not read the command line */
+    bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
+                                  */
+    bool is_hydra;
+    bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
+    const char *config;        /* the file that each trial gets a copy of; NULL: none */
+    bool config_in_place;      /* the copy replaces it in the trial's working copy */
+    bool copy_project;         /* write `copy: true` */
+    VEC(const char *) metrics; /* items of `metrics`, as YAML */
+};
+
+/* inspect.c: the command as it was typed, for comments and messages. */
+const char *inference_command(struct inference *init);
+/* Finds the program's settings. It starts the program only to print its help. */
+enum err_code inspect_program(struct inference *init, struct err *err) MUST_USE;
+/* Runs the user's command with one more argument; see program_help. */
+enum err_code inspect_with(struct inference *init,
+                           const char *word,
+                           struct strbuf *out,
+                           struct err *err) MUST_USE;
+
+/* config_draft.c: adds the keys of the config file that the program reads. */
+void config_draft_read(struct inference *init);
+/* Adds the key `config`. */
+void config_draft_write(struct inference *init);
+/* Whether the string names a YAML or JSON file. */
+bool config_is_path(const char *text);
+
+/* frameworks.c: completes the settings of a jsonargparse program. Returns false for
+ * other programs. */
+bool frameworks_read_jsonargparse(struct inference *init);
+/* Adds the modules that `_target_` and `class_path` name to the source. */
+void frameworks_read_classes(struct inference *init);
+/* Assigns the settings that Hydra, Lightning and Hugging Face need in a sweep. */
+void frameworks_prepare(struct inference *init);
+
+/* outputs.c: gives each attempt its own output files. */
+void outputs_separate(struct inference *init);
+
+/* objective_draft.c: writes the objective and the metric source that reports it. */
+void objective_draft(struct inference *init);
+/* Adds `{KIND: DIRECTORY/BELOW}` to `metrics`. */
+void objective_add_source(struct inference *init,
+                          const char *kind,
+                          const char *directory,
+                          const char *below);
+
+/* ---- command_draft.c: drafts the command and the search space of a sweep file from
+ * the user's command and the program's settings. */
+
+/* Fills in the command, the space and the lists of settings that are not searched. The
+ * user's arguments keep their order and spelling; hyperparameters among them are
+ * searched around the given value. */
+void command_draft(struct inference *init);
+
+/* The same for an entry point of an MLproject file, which has the command. */
+void entry_draft(struct inference *init);
+
+/* ---- default_guess.c: a program's default becomes the `guess` of a drafted parameter.
+ */
+
+/* Appends `range`, a parameter as YAML. It gets a `guess` if the default, spelled as
+ * the program prints it, is one of its values; a value near it is never used instead.
+ */
+void default_guess_add(const char *range, struct str default_value, struct strbuf *out);
+
+/* ---- entry_point.c: programs whose parameters are declared in a file: MLproject, and
+ * the configuration of the `xgboost` program. */
+
+/* Reads the parameters of one entry point, and appends its command. */
+enum err_code mlproject_read(struct str text,
+                             const char *source,
+                             const char *entry,
+                             struct settings *out,
+                             struct strbuf *command,
+                             struct err *err) MUST_USE;
+
+/* For `xgboost FILE name=value …`: reads the searchable parameters with the file's
+ * values, and the evaluation metric. */
+void xgboost_read(struct str config,
+                  struct settings *out,
+                  struct inferred_objective *objective);
+
+/* ---- meaning.c: what the name of a setting means: a known hyperparameter, or
+ * something that must not be searched. */
+
+/* The kind of range that suits a hyperparameter. */
+enum shape {
+    SHAPE_RATE,    /* learning rate: log scale, rarely above 1 */
+    SHAPE_DECAY,   /* weight decay: orders of magnitude, at most 1 */
+    SHAPE_PENALTY, /* orders of magnitude */
+    SHAPE_FACTOR,  /* from a third of the default to three times the default */
+    SHAPE_DROP,    /* a fraction that is rarely above a half */
+    SHAPE_SHARE,   /* from 0 to 1 */
+    SHAPE_SAMPLE,  /* a fraction of rows or columns, where 1 is all */
+    SHAPE_NEAR_1,  /* momentum, decay, discount */
+    SHAPE_BATCH,   /* powers of two */
+    SHAPE_WIDTH,   /* powers of two that divide among the attention heads */
+    SHAPE_LAYERS,  /* a few layers */
+    SHAPE_COUNT,   /* an integer from 1 */
+    SHAPE_SPLIT,   /* an integer from 2 */
+    SHAPE_CHOICE,  /* the choices that the program lists */
+    SHAPE_SWITCH,  /* on and off */
+    SHAPE_NR
+};
+
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the columns of a table */
+struct meaning {
+    const char *names; /* patterns, separated by spaces */
+    enum shape shape;
+    double typical;      /* stands in for an unknown default; 0: none */
+    double default_max;  /* a greater default contradicts the meaning; 0: no limit */
+    const char *context; /* for an ambiguous name: see contains_any; NULL: not needed */
+    const char *why;     /* why it is only offered; NULL: it is searched */
+    int priority;        /* if there are too many, higher ones are searched */
+};
+
+/* The hyperparameter that the name, or a description of a few words, stands for. NULL
+ * if there is none, or if the name also refers to evaluation or logging. */
+const struct meaning *meaning_find(const struct setting *setting);
+/* Why a setting of this name is not a hyperparameter; NULL if the name does not show.
+ */
+const char *meaning_excluded(const struct setting *setting);
+/* Whether it controls the argument parser itself, as --help does. */
+bool meaning_is_builtin(const struct setting *setting);
+/* Whether the last part of its name, in snake case, matches one of the patterns. */
+bool meaning_has_name(const struct setting *setting, const char *names);
+/* Whether the last parts of both names are the same but for their spelling. */
+bool meaning_is_same(const struct setting *a, const struct setting *b);
+
+/* ---- python.c: the little Python syntax that `winnow init` needs: statements, blocks,
+ * arguments and literals. Results are views into the text; empty means "not found". */
+
+/* The line that follows each file in a program's source. */
+#define PYTHON_FILE_END "#"
+
+/* Appends a file with one statement a line, without comments and docstrings. An
+ * `imported` file also loses its `if __name__ == "__main__":` block. The functions
+ * below expect this form. */
+void python_statements(struct str text, bool imported, struct strbuf *out);
+
+size_t python_indent(struct str line);
+/* The line that contains byte `at`. */
+struct str python_line_at(struct str source, size_t at);
+/* Whether `line`, a view into `source`, is in an `if` whose condition contains one of
+ * `parts` (see contains_any) and none of `unless`, which may be NULL. */
+bool python_is_guarded(struct str source,
+                       struct str line,
+                       const char *parts,
+                       const char *unless);
+/* The indented lines below `line`, a view into `source`. */
+struct str python_block(struct str source, struct str line);
+/* The name that a `def` or `class` statement defines. */
+struct str python_defined_name(struct str line);
+/* The line `def NAME(…` or `class NAME…`. */
+struct str python_definition(struct str source, struct str name);
+/* The right side of the first assignment to `name`. */
+struct str python_assigned(struct str source, struct str name);
+
+/* The index of the first `wanted` outside strings and brackets, or text.len. */
+size_t python_find(struct str text, char wanted);
+/* Whether byte `at` is inside a string literal. */
+bool python_is_in_string(struct str text, size_t at);
+/* The text between the bracket at `at` and the one that closes it. */
+struct str python_inside(struct str text, size_t at);
+/* The arguments of the first call that begins with `opening`, such as "open(". The
+ * pointer is NULL if there is no such call. */
+struct str python_call(struct str text, const char *opening);
+/* Takes the next of the items that `separator` divides, trimmed. */
+bool python_next_item(struct str *rest, char separator, struct str *item_out);
+/* The argument `name=…`, or else the positional one with that index (-1: none). */
+struct str python_argument(struct str arguments, const char *name, int index);
+
+/* The content of a string literal, or of an f-string; the pointer is NULL if the
+ * expression is something else. */
+struct str python_string(struct str expression);
+/* The expression if it is a number, string, boolean or list, or the value of the
+ * constant that it names. */
+struct str python_literal(struct str source, struct str expression);
+
+/* ---- search_range.c: decides whether a setting is searched, and in which range. */
+
+enum range_action {
+    RANGE_SEARCH, /* `value` is its range as YAML; empty if it takes several values */
+    RANGE_OFFER,  /* `value` is a range for the user to enable; `why` has the reason */
+    RANGE_SKIP,   /* `why` has the reason */
+    RANGE_HIDE    /* not listed either, such as --help */
+};
+
+struct range_choice {
+    enum range_action kind;
+    const char *why; /* borrowed */
+    int priority;    /* if there are too many, higher ones are searched */
+};
+
+/* Decides from the setting's name, type, default, choices and bounds. `value` must
+ * be empty, and gets the range. */
+struct range_choice search_range_choose(const struct setting *setting,
+                                        struct strbuf *value);
+
+/* The range around one default value of a setting that takes several. */
+void search_range_for_number(const struct setting *setting,
+                             struct str default_value,
+                             struct strbuf *value);
+
+/* ---- settings_tree.c: flattens a YAML or JSON document into settings with dotted
+ * names.
+ */
+
+/* A document with more keys holds data. */
+#define SETTINGS_TREE_MAX 3000
+
+/* Adds a FORM_PLAIN setting for each scalar and list whose dotted name is a valid
+ * parameter name. `source` names the text in errors. */
+enum err_code settings_tree_parse(struct str text,
+                                  const char *source,
+                                  struct settings *out,
+                                  struct err *err) MUST_USE;
+/* The same for a file. Blocking. */
+enum err_code
+settings_tree_load(const char *path, struct settings *out, struct err *err) MUST_USE;
+
+/* ---- source_path.c: evaluates a Python expression for a path, as far as the source
+ * allows. */
+
+/* Returns the path, with the values that trials get for settings, and `*` for each part
+ * that is not known. Owned. */
+char *source_path(struct str source,
+                  const struct settings *settings,
+                  struct str expression) MUST_USE;
+
+/* ---- source_start.c: decides from a script's source whether `--help` would print its
+ * help or start its work. */
+
+enum start_kind {
+    START_HELP,         /* it prints its help before it does any work */
+    START_NO_ARGUMENTS, /* it does not read its command line */
+    START_NO_HELP,      /* it reads its command line, but has no --help */
+    START_FIXED,        /* it parses a fixed list instead of its command line */
+    START_WORKS_FIRST,  /* it trains or writes files before it parses */
+    START_FIRE          /* Fire calls the function first, and prints help afterwards */
+};
+
+struct start {
+    enum start_kind kind;
+    struct str line; /* START_FIXED, START_WORKS_FIRST: the statement that shows it */
+};
+
+/* For statements (python.c): the script, followed by the modules that it imports. */
+struct start source_start_python(struct str source);
+/* For scripts in other languages. */
+struct start source_start_other(struct str source);
+
+#endif

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* plan.h – previews, simulates and tries a sweep. */
+#ifndef CLIENT_PLAN_PLAN_H
+#define CLIENT_PLAN_PLAN_H
+
+#include "agent/observer.h"
+#include "analysis/checks/checks.h"
+#include "base/base.h"
+#include "base/json.h"
+#include "base/warn.h"
+#include "client/points/curves_file.h"
+#include "core/spec/sweep_spec.h"
+
+/* ---- contest.c: compares pruners by replaying recorded learning curves. */
+
+/* How the next training is chosen. */
+enum order {
+    ORDER_RANDOM,
+    ORDER_SAMPLER,
+    ORDER_NR
+};
+
+struct contestant {
+    char *label;
+    const struct stop_rules *rules; /* of `spec`, or of the sweep file's */
+    struct sweep_spec *spec;        /* NULL: the sweep file's */
+};
+
+struct contest {
+    const struct sweep_spec *spec;
+    struct curves_file file;
+    uint32_t trials, parallel, seeds;
+    VEC(struct contestant) rules;
+    struct sim_sampler sampler;         /* the sweep's */
+    struct sim_outcome *full[ORDER_NR]; /* by seed: without rules */
+};
+
+/* Adds the pruner of the sweep file, then those of `list`, which has the syntax of
+ * --rules. If there are none, it adds all pruners. */
+enum err_code
+contest_add_rules(struct contest *contest, const char *list, struct err *err) MUST_USE;
+
+/* Appends a row for each pruner and order. Limits `trials` to the number of curves. */
+void contest_run(struct contest *contest, json_t *rows);
+
+/* The forecast for further trials after all recorded ones, and the best value so far.
+ * Both are owned. NULL if there is no forecast. */
+json_t *contest_outlook(const struct contest *contest, json_t **best_out);
+
+void contest_fini(struct contest *contest);
+
+/* ---- metric_source.c: finds the output line that each metric was read from. Pure. */
+
+struct sweep_spec;
+
+/* Returns an owned object that maps each metric to {line, value}: its last
+ * source line, and the value there. */
+enum err_code metric_source_lines(const struct sweep_spec *spec,
+                                  struct str output,
+                                  json_t **lines_out,
+                                  struct err *err) MUST_USE;
+
+/* The part of a metric's line that begins with its name, or all of it. */
+struct str metric_source_excerpt(const char *name, struct str line);
+
+/* The key of `names` that most resembles `metric`; NULL if none is similar. */
+const char *metric_similar_name(const char *metric, json_t *names);
+
+/* ---- parallel_warning.c: warns when most trials would start before the first result.
+ */
+
+/* slots: the trials that the machines can run concurrently; 0: unknown, so only
+ * `run.parallel` counts. */
+void parallel_warn(const struct sweep_spec *spec, uint64_t slots, warn_fn *warn);
+
+/* The slots of the sweep's pools and of one more, as pool_spec_parse reads it (NULL:
+ * none). */
+uint64_t parallel_pool_slots(const struct sweep_spec *spec, const char *pool_text);
+
+/* ---- preview.c: computes the size, budget and first trials of a sweep without running
+ * it. Returned JSON is owned. */
+
+struct spec_file;
+
+struct point_count {
+    uint64_t len;
+    bool
+        exact; /* false: too many to enumerate, so `len` is the product of the ranges */
+};
+
+/* Counts the distinct, allowed points of a space. */
+struct point_count preview_count_points(const struct space *space);
+/* 0 if the number of trials is not bounded. */
+uint64_t preview_count_trials(const struct sweep_spec *spec, struct point_count points);
+
+/* Appends {number, params, argv} for each of the first three trials. `imports` is as in
+ * struct ev_submit. */
+enum err_code preview_samples(const char *imports,
+                              const struct sweep_spec *spec,
+                              json_t *samples,
+                              struct err *err) MUST_USE;
+
+/* {params, drawn}, where `drawn` names the parameters without a guess. */
+json_t *preview_guess(const struct sweep_spec *spec);
+
+/* The package that agents would receive: {files, bytes} or {problem}. Empty if the
+ * project is not packaged or not on this machine. */
+json_t *preview_project(const struct spec_file *file, const struct sweep_spec *spec);
+
+/* The output of `winnow plan -o json`. Takes `samples`. */
+json_t *
+preview_json(const struct sweep_spec *spec, json_t *samples, const json_t *project);
+
+/* ---- saved_files.c: collects the settings files that a tried trial writes. */
+
+struct saved_files;
+
+/* Borrows the spec. */
+struct saved_files *saved_files_create(const struct sweep_spec *spec) MUST_USE;
+/* Accepts NULL. */
+void saved_files_destroy(struct saved_files *files);
+
+/* For the agent that runs the trial. Borrowed. */
+const struct trial_observer *saved_files_observer(const struct saved_files *files);
+
+/* Passes each collected file to delivery_read_file. */
+void saved_files_deliver(const struct saved_files *files, struct delivery *delivery);
+
+/* The paths of the settings files that the program may read: `config`, and those that
+ * the command names. Some may not exist. A new array. */
+json_t *input_files(const struct sweep_spec *spec) MUST_USE;
+/* Reads a regular file as text; `out` is empty before. False on any error. */
+bool input_file_read(const char *directory, const char *path, struct strbuf *out);
+
+/* Appends the output without verbatim copies of the trial's merged config file. */
+void saved_files_omit_config(const struct saved_files *files,
+                             struct str output,
+                             struct strbuf *out);
+
+/* ---- try_point.c: chooses the parameters of `winnow plan --try`. A value that equals
+ * the program's default would look delivered even if the program ignored it. */
+
+/* Maps parameters to the program's defaults, where known: the value in an input file in
+ * `directory` (may be NULL), or else the guess. New reference. */
+json_t *try_defaults(const struct sweep_spec *spec, const char *directory) MUST_USE;
+
+/* The sweep's first point, with the values that look like their default moved to a
+ * nearby one, as far as the space allows. `x_out` has room for all parameters. */
+enum err_code try_point(const struct sweep_spec *spec,
+                        const json_t *defaults,
+                        double *x_out,
+                        struct err *err) MUST_USE;
+
+/* Moves the parameter `name` of the point to a nearby value, and others only if the
+ * space requires it. False: it has no other value. */
+bool try_point_move(const struct sweep_spec *spec, const char *name, double *x);
+
+/* The internal value `x` of parameter i as JSON. New reference. */
+json_t *try_value_json(const struct space *space, size_t i, double x) MUST_USE;
+
+/* ---- try_report.c: the one-trial sweep of `winnow plan --try`, and the report on its
+ * output. */
+
+/* Time limit of the trial: enough for one epoch of most programs. */
+#define TRY_LIMIT "60s"
+
+/* Rewrites a sweep file to run the point x with a time limit, without pruning, retries,
+ * repeats or shared checkpoints. *out is owned. */
+enum err_code try_sweep_text(struct str original,
+                             const struct sweep_spec *spec,
+                             const double *x,
+                             char **out,
+                             struct err *err) MUST_USE;
+
+/* The one-trial sweep after it ran. Borrowed. */
+struct try_source {
+    const struct sweep_spec *original; /* as the user wrote it */
+    const struct sweep_spec *spec;     /* as it ran */
+    const char *home;
+    const char *sweep_id;
+    const json_t *defaults; /* of try_defaults */
+    const struct saved_files *files;
+};
+
+/* Fills `report` with the fields that docs/reference/json.md lists for `plan --try`. */
+enum err_code
+try_report(const struct try_source *run, json_t *report, struct err *err) MUST_USE;
+
+/* ---- try_scaled.c: tells a number that the program scales from one that it ignores.
+ *
+ * Both look the same in one trial: the program reports another value. If that value
+ * changes in a second trial, which differs only in this parameter, the parameter
+ * arrives. A `row` is an element of the report's `delivery`. */
+
+/* The parameter is a number, and is contradicted by another number. */
+bool try_may_be_scaled(const json_t *row);
+
+/* In the second trial's `delivery`, the parameter and its evidence both differ. */
+bool try_evidence_changed(const json_t *row, const json_t *delivery);
+
+/* For a parameter that has no second value: the evidence is the given value times or
+ * divided by an integer, such as the number of GPUs, and is not the default. */
+bool try_evidence_is_multiple(const json_t *row);
+
+#endif

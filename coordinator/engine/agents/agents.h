@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* agents.h – the engine's decisions about agents. Pure. */
+#ifndef COORDINATOR_ENGINE_AGENTS_AGENTS_H
+#define COORDINATOR_ENGINE_AGENTS_AGENTS_H
+
+#include "base/strbuf.h"
+#include "coordinator/engine/engine_state.h"
+
+/* ---- assignment.c: which sweeps an agent may be given, and what it was given. */
+
+/* The agent is shared, or belongs to the sweep's owner. */
+bool agent_serves_owner(const struct agent *agent, const struct sweep *sweep);
+/* The first of the sweep's secrets that the agent does not have; NULL: it has all. */
+const char *agent_missing_secret(const struct agent *agent, const struct sweep *sweep);
+/* Its owner, version and secrets allow it to run the sweep's trials. */
+bool agent_is_eligible(const struct agent *agent, const struct sweep *sweep);
+
+/* The trial's next attempt goes to the agent. Call before it is counted. */
+void assignment_note(const struct engine *engine,
+                     struct trial *trial,
+                     const struct agent *agent);
+/* The agent is not confined, or the attempt, which may have ended, was its own. */
+bool agent_may_report(const struct engine *engine,
+                      const struct agent *agent,
+                      struct attempt_key key);
+/* Whether the hello claims the id of an agent that is at work for somebody else. */
+bool hello_impersonates(const struct agent *known, const struct msg_hello *hello);
+
+/* Whether the package or input belongs to a sweep of the agent on this connection. */
+bool engine_peer_may_fetch(const struct engine *engine,
+                           uint64_t peer,
+                           const char *hash);
+
+/* The trial behind a request that an agent forwards. */
+struct forwarder {
+    const char *owner; /* of its sweep; "": the home's owner */
+    uint64_t run_key;  /* 0: one of several trials */
+};
+
+/* `key` is NULL for older agents, which do not name the attempt; then the owner is
+ * known only if all of the agent's attempts have the same. With `has_users` false,
+ * owners make no difference. ERR_DENIED: no such attempt is running there. */
+enum err_code engine_find_forwarder(const struct engine *engine,
+                                    uint64_t peer,
+                                    const struct attempt_key *key,
+                                    bool has_users,
+                                    struct forwarder *out,
+                                    struct err *err) MUST_USE;
+
+/* ---- engine_agent.c: sessions and leases of agents. */
+
+void engine_on_hello(struct engine *engine,
+                     const struct event *event,
+                     struct effects *effects);
+void engine_on_heartbeat(struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects);
+void engine_on_want(struct engine *engine,
+                    const struct event *event,
+                    struct effects *effects);
+void engine_on_bye(struct engine *engine,
+                   const struct event *event,
+                   struct effects *effects);
+void engine_on_peer_lost(struct engine *engine, uint64_t peer);
+/* The agent of a connection, with its lease renewed; NULL after requesting a hello from
+ * it. */
+struct agent *
+engine_heard(struct engine *engine, const struct event *event, struct effects *effects);
+/* The same for EV_REPORT and EV_LOG, which the collector may send too: then *agent_out
+ * is the agent of the attempt, or NULL if that is over. False: ignore the event. */
+bool engine_reporter(struct engine *engine,
+                     const struct event *event,
+                     struct agent **agent_out,
+                     struct effects *effects);
+/* No agent gets the acknowledgement of a collected end, so the collector is asked to
+ * remove the trial's shared checkpoint. */
+void engine_after_report(const struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects);
+void engine_expire_leases(struct engine *engine, struct effects *effects);
+/* Starts the lease. */
+void engine_expect(struct engine *engine, struct agent *agent);
+/* After a restart: an agent that has attempts gets a full lease, unless its lease was
+ * over before. */
+void engine_await(struct engine *engine, struct agent *agent, struct effects *effects);
+
+/* ---- engine_drain.c: draining an agent at the user's request. */
+
+/* Answered with {"agent", "drained", "running": attempts that end there first}. */
+void engine_on_drain(struct engine *engine,
+                     const struct event *event,
+                     struct effects *effects);
+
+/* ---- exclusion.c: agents that are temporarily excluded from one sweep. */
+
+/* For apply.c: the attempt, still live, ends by this record. */
+void unprepared_note(const struct attempt *attempt, const struct record *record);
+/* Everybody may try again. */
+void unprepared_forget(struct sweep *sweep);
+/* Why the agent gets nothing of the sweep that others can run; NULL: it may. */
+const struct unprepared *agent_lacks(const struct engine *engine,
+                                     const struct agent *agent,
+                                     const struct sweep *sweep);
+
+/* ---- failure_streak.c: tracks the consecutive failed attempts of each agent. */
+
+/* An attempt ended at that time; it is still live. */
+void failure_streak_note(struct engine *engine,
+                         struct attempt *attempt,
+                         const struct rec_ended *ended,
+                         struct wall time);
+/* A new process of the agent: nothing is held against it. */
+void failure_streak_forget(struct engine *engine, struct agent *agent);
+/* The sweep is about to be destroyed. */
+void failure_streak_forget_sweep(struct engine *engine,
+                                 struct agent *agent,
+                                 const struct sweep *sweep);
+void agent_set_quarantined(struct engine *engine,
+                           struct agent *agent,
+                           bool quarantined,
+                           const char *cause,
+                           struct wall time);
+void agent_set_drained(struct engine *engine, struct agent *agent, bool drained);
+/* The number of consecutive failures that quarantines the agent; lower if it has never
+ * succeeded. */
+size_t agent_failure_limit(const struct agent *agent);
+/* True if it has reached that number, or is quarantined. */
+bool agent_at_failure_limit(const struct agent *agent);
+/* True if every step must check it. */
+bool agent_is_watched(const struct agent *agent);
+/* Sets probe_at from quarantine_ms; again after a restart. */
+void agent_rest(const struct engine *engine, struct agent *agent);
+
+/* Whether an attempt that started was left to run: a recall stops only unstarted ones.
+ */
+bool ran_undisturbed(enum stop_reason stop);
+
+/* ---- outdated.c: reports trials that an older agent runs differently than recorded.
+ */
+
+/* If the agent would pass one of the trial's values in another spelling, or give a
+ * pruner other steps or series, appends that to the cause of the assignment, and warns
+ * once per sweep in the log and in a tag. */
+void outdated_check(struct engine *engine,
+                    const struct agent *agent,
+                    const struct trial *trial,
+                    struct strbuf *cause,
+                    struct effects *effects);
+
+/* Which agents can run the sweep. */
+struct agent_need outdated_needs(const struct sweep *sweep);
+/* The sweep needs features that the agent lacks, so the agent gets none of its trials.
+ */
+bool outdated_cannot_run(const struct agent *agent, const struct sweep *sweep);
+/* A connected agent for which that is true, or NULL. */
+const struct agent *outdated_find(const struct engine *engine,
+                                  const struct sweep *sweep);
+/* Warns once per sweep if there is such an agent. */
+void outdated_warn_unused(struct engine *engine,
+                          struct sweep *sweep,
+                          struct effects *effects);
+
+/* ---- quarantine.c: quarantines agents on which every attempt fails. */
+
+/* Quarantines and releases agents, and requeues the trials that failed on them.
+ * Idempotent. */
+void engine_watch_agents(struct engine *engine, struct effects *effects);
+/* Some other agent, connected or within its lease, may run attempts of the sweep. */
+bool others_can(const struct engine *engine,
+                const struct agent *agent,
+                const struct sweep *sweep);
+/* Calls back what waits at the agent; of one sweep only, or NULL: of all. */
+void engine_recall_waiting(struct engine *engine,
+                           const struct agent *agent,
+                           const struct sweep *sweep,
+                           const char *cause,
+                           struct effects *effects);
+/* Another agent ran trials of the sweep well, or has one under way. */
+bool others_work(const struct engine *engine,
+                 const struct agent *agent,
+                 const struct sweep *sweep);
+/* The trial of an attempt that could not be prepared runs again: on another agent, or
+ * after the user has restored an input with `package: false`. */
+bool unprepared_requeues(const struct engine *engine, const struct attempt *attempt);
+/* True if the agent gets no attempt of the sweep now, because it is quarantined or
+ * could not prepare the sweep. */
+bool agent_rests(const struct engine *engine,
+                 const struct agent *agent,
+                 const struct sweep *sweep);
+/* When the next agent's rest is over; false when none rests. */
+bool engine_next_probe(const struct engine *engine, struct mono *at_out);
+
+/* Its newest attempts failed, and another agent shows or will show whether that is its
+ * own fault. */
+bool agent_is_suspected(const struct engine *engine,
+                        const struct agent *agent,
+                        const struct sweep *sweep);
+/* Failed trials of the sweep that such agents have on their account. */
+uint32_t failures_on_suspected_agents(const struct engine *engine,
+                                      const struct sweep *sweep);
+
+#endif

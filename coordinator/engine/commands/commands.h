@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* commands.h – the engine's handling of users' commands. Pure. */
+#ifndef COORDINATOR_ENGINE_COMMANDS_COMMANDS_H
+#define COORDINATOR_ENGINE_COMMANDS_COMMANDS_H
+
+#include "base/json.h"
+#include "coordinator/engine/engine_state.h"
+
+/* ---- engine_data.c: the identity of a sweep's data, and of a workflow's step. */
+
+/* ERR_INVALID unless the client has pinned every input. */
+MUST_USE
+enum err_code data_check_pinned(const struct sweep_spec *spec, struct err *err);
+
+/* ERR_STATE, naming the input, unless both files have the same data under the same
+ * names. Its location may differ. */
+MUST_USE
+enum err_code data_check_same(const struct sweep_spec *was,
+                              const struct sweep_spec *spec,
+                              struct err *err);
+
+/* The submission has a step key, so its name alone does not identify a sweep. */
+bool step_is_submitted(const struct ev_submit *submit, const struct sweep_spec *spec);
+
+/* The sweep that such a submission reuses or continues; NULL: a new one is needed. */
+struct sweep *step_find_sweep(const struct engine *engine,
+                              const struct ev_submit *submit,
+                              const struct sweep_spec *spec);
+
+/* ---- engine_edit.c: edits the file of an existing sweep. */
+
+/* STEER_EDIT of this sweep. */
+void engine_on_edit(struct engine *engine,
+                    struct sweep *sweep,
+                    const struct event *event,
+                    struct effects *effects);
+
+/* Resumes a finished sweep with the submitted file, if that leaves work to do and is
+ * the same search: it may change how and how long trials run, but not their results.
+ * The sweep keeps its project. ERR_NOTFOUND: nothing to do, or a different search;
+ * ERR_STATE and ERR_TOOBIG as for an edit. */
+enum err_code engine_raise_budget(struct engine *engine,
+                                  struct sweep *sweep,
+                                  struct sweep_spec *spec,
+                                  const struct ev_submit *submit,
+                                  struct effects *effects,
+                                  struct err *err) MUST_USE;
+
+/* Applies the file of a submission with the sweep's step key: to a finished sweep only
+ * if its budget gives it more to do. A stopped sweep runs again. */
+MUST_USE
+enum err_code engine_continue_step(struct engine *engine,
+                                   struct sweep *sweep,
+                                   struct sweep_spec *spec,
+                                   const struct ev_submit *submit,
+                                   struct effects *effects,
+                                   struct err *err);
+
+/* ---- engine_points.c: enqueues points and imports results that users supply. */
+
+/* STEER_ENQUEUE and STEER_IMPORT of this sweep. */
+void engine_on_points(struct engine *engine,
+                      struct sweep *sweep,
+                      const struct event *event,
+                      struct effects *effects);
+
+/* Creates the trial of the file's guess, unless the sweep has or lists that point, or
+ * its budget is used up. */
+void engine_queue_guess(struct engine *engine,
+                        struct sweep *sweep,
+                        struct effects *effects);
+
+/* What was submitted for `import` of the spec; *list_out is not written if it has none.
+ * An error means that the sweep must not be created. */
+MUST_USE
+enum err_code engine_read_imports(const struct ev_submit *submit,
+                                  const struct sweep_spec *spec,
+                                  json_t **list_out,
+                                  struct err *err);
+
+/* Gives a sweep its guess and its imports (may be NULL). Call it in the step that
+ * creates the sweep: a step is committed as a whole, and no trial precedes it. */
+void engine_start_sweep(struct engine *engine,
+                        struct sweep *sweep,
+                        const json_t *imports,
+                        struct effects *effects);
+
+/* ---- engine_reproduce.c: reruns a trial as a new sweep. */
+
+/* STEER_REPRODUCE of this sweep; answered as a submit. */
+void engine_on_reproduce(struct engine *engine,
+                         const struct sweep *sweep,
+                         const struct event *event,
+                         struct effects *effects);
+
+/* ---- engine_retry.c: retries trials at the user's request. */
+
+/* The sweep runs again because the user asks for it. */
+void engine_reopen_sweep(struct engine *engine,
+                         const struct sweep *sweep,
+                         const char *cause,
+                         struct effects *effects);
+/* STEER_RETRY of this sweep. */
+void engine_on_retry(struct engine *engine,
+                     struct sweep *sweep,
+                     const struct event *event,
+                     struct effects *effects);
+
+#endif

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* schedule.h – decides which trial runs where and when. Pure. */
+#ifndef COORDINATOR_ENGINE_SCHEDULE_SCHEDULE_H
+#define COORDINATOR_ENGINE_SCHEDULE_SCHEDULE_H
+
+#include "coordinator/engine/engine_state.h"
+
+/* ---- active_sweeps.c: an index of the active sweeps, so that a step need not visit
+ * all of them. */
+
+/* ---- active sweeps; for apply.c and engine_sweep.c ---- */
+
+/* Adds it to the active sweeps, in order of creation, and marks it dirty. */
+void sweep_activate(struct engine *engine, struct sweep *sweep);
+/* Takes those out that have ended and have nothing left to end. */
+void engine_drop_ended(struct engine *engine);
+
+/* Before the sweeps go. */
+void snapshots_fini(struct engine *engine);
+
+/* ---- sweeps to refresh in this step ---- */
+
+/* Something about the sweep has changed: records do this by themselves. */
+void sweep_mark_dirty(struct engine *engine, const struct sweep *sweep);
+/* … or about the agents. */
+void engine_mark_all_dirty(struct engine *engine);
+/* Marks the sweeps whose deadline has passed. */
+void engine_mark_due_dirty(struct engine *engine);
+/* At the end of a step: clears all dirty marks. */
+void engine_settle(struct engine *engine);
+/* The next time at which a sweep must be refreshed; INT64_MAX: none. */
+int64_t engine_next_due_ns(const struct engine *engine);
+
+/* ---- for sched.c ---- */
+
+/* Updates the snapshot of an active sweep. */
+void sweep_refresh(struct engine *engine, struct sweep *sweep);
+void engine_refresh_dirty(struct engine *engine);
+/* Counts the room for each kind of needs. False: there is none, but perhaps for sweeps
+ * that are odd. */
+bool engine_count_capacity(struct engine *engine);
+/* A sweep whose room is that of all with these needs; NULL: there is none. */
+const struct sweep *engine_sweep_like(struct engine *engine, uint32_t kind);
+/* The sweep that gives out a trial next, of those for which there may be room and that
+ * are not blocked. NULL: there is none. */
+struct sweep *engine_neediest(struct engine *engine);
+/* Its place among those that need the same. */
+int64_t sweep_turn_key(const struct engine *engine, const struct sweep *sweep);
+
+/* The best of those that were considered for the next slot. Zeroed: none yet. */
+struct chance {
+    const struct sweep *sweep;
+    int32_t priority;
+    int64_t key;  /* less is better … */
+    double share; /* … with this share_among */
+};
+/* The sweep waits for a slot. */
+void engine_consider(const struct engine *engine,
+                     const struct sweep *sweep,
+                     struct chance *best);
+/* The one that works, when only one does. */
+struct sweep *engine_worker(struct engine *engine);
+
+typedef VEC(uint32_t) sweep_keys;
+/* Keys, in order of creation, of the dirty and odd sweeps. With `asking`, also of those
+ * that request trials and have fewer than the last counted capacity allows. */
+void engine_find_wanting(const struct engine *engine, bool asking, sweep_keys *out);
+
+/* ---- engine_pool.c: requests as many batch jobs as the sweeps need. */
+
+void engine_on_pool(struct engine *engine,
+                    const struct event *event,
+                    struct effects *effects);
+void engine_on_pool_response(struct engine *engine,
+                             const struct event *event,
+                             struct effects *effects);
+/* Submits, polls and cancels jobs as the current state requires. */
+void engine_run_pools(struct engine *engine, struct effects *effects);
+/* When that must be done again; false: when something happens. */
+bool engine_pools_due(const struct engine *engine, struct mono *at_out);
+
+/* Fills in the job of an agent that runs in one. The strings are borrowed. */
+void engine_describe_job(const struct engine *engine,
+                         const struct msg_hello *hello,
+                         struct rec_agent *agent);
+/* Warns, once for each sweep, if its trials leave GPUs of the attempt's job idle. */
+void engine_warn_idle_gpus(const struct attempt *attempt, struct effects *effects);
+
+/* ---- engine_suggest.c: requests new trials from samplers, and maintains their
+ * history. */
+
+struct new_trial {
+    const double *x;  /* the space's length */
+    uint64_t cursor;  /* sampler's, after this point */
+    uint64_t history; /* rows the sampler knew of */
+    bool enqueued;
+    bool by_user;        /* enqueued by a verb, not by the file */
+    bool guess, related; /* as in struct rec_trial_created */
+    const char *cause;   /* for the record; may be NULL */
+    /* It is the run of that number of a trial; NULL: it is a trial. */
+    const struct trial *again;
+    uint32_t run;
+};
+
+void engine_create_trial(struct engine *engine,
+                         struct sweep *sweep,
+                         struct new_trial made,
+                         struct effects *effects);
+/* Asks for `count` points; nothing may be asked already. */
+void engine_ask_sampler(struct engine *engine,
+                        struct sweep *sweep,
+                        uint32_t count,
+                        struct effects *effects);
+void engine_on_suggested(struct engine *engine,
+                         const struct event *event,
+                         struct effects *effects);
+/* Adds an imported result. */
+void sweep_learn_prior(struct sweep *sweep, const struct rec_prior *prior);
+/* The row that it becomes; x: room for its columns. */
+struct history_row
+sweep_prior_row(const struct sweep *sweep, const struct rec_prior *prior, double *x);
+/* Adds the trial's current state to its sweep's history; apply.c calls it after the
+ * trial has ended or was requeued. */
+void sweep_learn(struct sweep *sweep, const struct trial *trial);
+/* As prune_view.point_of; ctx is the sweep. */
+bool sweep_point_of(const void *ctx, uint32_t number, double *x_out);
+/* apply_edit.c: what is known, in the space of the newest revision. */
+void sweep_learn_again(struct sweep *sweep);
+/* NULL is fine. */
+void knowledge_destroy(struct knowledge *known);
+
+/* ---- placement.c: the free capacity of agents, and reservations. */
+
+/* What the next attempt of the sweep needs: the head of its queue. Nothing that needs
+ * something else is given out before. */
+const struct resources *sweep_next_needs(const struct sweep *sweep);
+bool same_needs(const struct resources *a, const struct resources *b);
+/* Devices in a mask. */
+uint32_t gpus_in(uint64_t mask);
+/* It gets nothing more: it is shutting down, or a user drains it. */
+bool agent_is_leaving(const struct agent *agent);
+/* It may be given work to run. */
+bool agent_is_usable(const struct agent *agent);
+/* … and has room for one attempt when nothing runs there. */
+bool agent_could(const struct agent *agent, const struct resources *need);
+/* The cost of such an attempt for fair share: the agent's slots that it blocks through
+ * its use of CPUs or memory; at least 1. */
+uint32_t agent_slots_for(const struct agent *agent, const struct resources *need);
+/* Attempts of the sweep that the agent could begin now. */
+uint64_t agent_room(const struct engine *engine,
+                    const struct agent *agent,
+                    const struct sweep *sweep);
+
+/* Devices for an attempt that the agent has room for: the fullest that fit, and of
+ * those the lowest, so that fractions leave as many devices idle as possible. */
+uint64_t agent_pick_gpus(const struct agent *agent, const struct resources *need);
+
+/* The sum of agent_room over all connected agents. */
+uint64_t engine_room(const struct engine *engine, const struct sweep *sweep);
+/* The connected agent with most room for the sweep, or NULL. An agent whose recent
+ * attempts all failed is taken last: other agents show whose fault that was. */
+struct agent *engine_emptiest(const struct engine *engine, const struct sweep *sweep);
+/* A connected agent that knows only older SWEEP_RULES than these, or NULL. */
+const struct agent *engine_agent_before(const struct engine *engine, uint32_t rules);
+/* Slots, free or not, of the agents that take attempts of any sweep. */
+uint64_t engine_slots(const struct engine *engine);
+/* A connected agent works on demand for this sweep. */
+bool engine_has_on_demand(const struct engine *engine, const struct sweep *sweep);
+
+/* The index that answers these four without visiting every agent. */
+struct agent_index *agent_index_create(void) MUST_USE;
+void agent_index_destroy(struct agent_index *index);
+/* The agent connected, or disconnected. */
+void agent_index_add(struct agent_index *index, struct agent *agent);
+void agent_index_remove(struct agent *agent);
+/* Must follow every change of a field that agent_room or agent_at_failure_limit reads.
+ */
+void agent_reindex(struct agent *agent);
+/* Takes the earliest connected agent that is due for such a visit; NULL: none. */
+struct agent *engine_next_visit(struct engine *engine, enum agent_visit visit);
+/* Makes a connected agent due again although it has not changed. */
+void agent_revisit(struct agent *agent, enum agent_visit visit);
+
+/* Has agents keep room for the sweeps that need that. alone: fewer than two have work.
+ */
+void engine_keep_room(struct engine *engine, bool alone);
+
+/* Cancels its reservation. */
+void room_release(struct sweep *sweep);
+
+/* Room bookkeeping of agents: called by apply.c only. */
+void agent_take_room(struct agent *agent, const struct attempt *attempt);
+void agent_give_room(struct agent *agent, const struct attempt *attempt);
+
+/* Whether a connected agent runs only this user's sweeps. */
+bool engine_has_own_agent(const struct engine *engine, const struct user *user);
+
+/* ---- sched.c: assigns trials to agents. */
+
+/* Gives queued trials to agents with room, fairly between sweeps, and asks samplers for
+ * more where there is room for more. */
+void engine_dispatch(struct engine *engine, struct effects *effects);
+/* Calls back what waits at agents and has not begun. */
+void engine_recall_prefetched(struct engine *engine,
+                              const char *cause,
+                              struct effects *effects);
+/* Sends the attempt (and before it the sweep's file, once a connection) to its agent.
+ */
+void engine_send_assign(struct attempt *attempt, struct effects *effects);
+/* Resends that file to the attempt's agent before its next attempt of the sweep,
+ * because the project information sent with it may be out of date. */
+void engine_forget_sent(const struct attempt *attempt);
+/* Trials that may still be created under the sweep's budget now. */
+uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep);
+/* Points that the user listed and that are no trials yet. */
+uint32_t sweep_enqueued_left(const struct sweep *sweep);
+/* Trials that `budget.trials` still allows to be created; UINT64_MAX: it is not set. */
+uint64_t sweep_budget_left(const struct sweep *sweep);
+/* True while new attempts of the sweep may begin, as far as it is concerned. */
+bool sweep_may_run(const struct engine *engine, const struct sweep *sweep);
+/* Less than run.parallel attempts hold a slot. */
+bool sweep_below_parallel(const struct sweep *sweep);
+/* Slots that all sweeps of the user may still take. */
+uint32_t user_slots_left(const struct engine *engine, const struct user *user);
+/* They have more: attempts came back after others were given out. */
+bool user_is_above(const struct engine *engine, const struct user *user);
+/* Slots that the sweep may still take, also by run.parallel. */
+uint64_t sweep_slots_left(const struct engine *engine, const struct sweep *sweep);
+/* Queued trials can be more than the budget has left only after it was lowered. */
+bool trial_is_in_budget(const struct trial *trial);
+/* The agent that has the trial's checkpoint; NULL: none, or every agent sees it. */
+struct agent *trial_holder(const struct trial *trial);
+/* The engine looks at its queues again then. */
+void engine_wait(struct engine *engine, struct mono until);
+
+#endif

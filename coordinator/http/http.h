@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* http.h – the coordinator's HTTP interface. */
+#ifndef COORDINATOR_HTTP_HTTP_H
+#define COORDINATOR_HTTP_HTTP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "coordinator/http_ops.h"
+
+/* ---- http_thread.c: the coordinator's HTTP side: a thread with a loop, a server and
+ * readers of the store of its own. What it has to ask of the coordinator goes through a
+ * queue, and so do the answers; they share nothing else. */
+
+/* Where it listens unless something else is said, and where if that is taken. */
+#define HTTP_DEFAULT_ADDRESS  "127.0.0.1:5000"
+#define HTTP_ANY_PORT_ADDRESS "127.0.0.1:0"
+
+extern const struct http_ops http_thread_ops;
+
+/* ---- page.c: the files of the web page, which are embedded in the program. */
+
+struct http_thread;
+struct http_request;
+
+/* "/" and what it asks for. Everybody may have them: they hold no results. */
+bool page_has_route(const char *method, const char *path);
+bool page_is_asked(const struct http_request *request);
+void page_answer(struct http_thread *http, struct http_request *request);
+
+/* A file of the page as it is, owned; NULL: this program was built without the page. */
+char *page_file(const char *name, size_t *len_out);
+
+#endif

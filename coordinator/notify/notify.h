@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* notify.h – delivers notifications. */
+#ifndef COORDINATOR_NOTIFY_NOTIFY_H
+#define COORDINATOR_NOTIFY_NOTIFY_H
+
+#include "base/base.h"
+#include "base/json.h"
+#include "base/list.h"
+#include "base/map.h"
+#include "base/times.h"
+#include "base/warn.h"
+#include "core/spec/sweep_spec.h"
+
+/* ---- notice_queue.c: holds notifications until they are delivered or dropped. Pure:
+ * each call passes in the time. */
+
+/* Minimum interval between notifications of a sweep's best trial; the newest is
+ * sent. */
+#define NOTICE_BEST_GAP_MS 60000
+/* Delivery attempts per notification, and the delay after the first. The delay grows
+ * fourfold, so the last attempt comes after eleven minutes. */
+#define NOTICE_TRIES_MAX  6u
+#define NOTICE_BACKOFF_MS 2000
+
+/* One notification for one command or URL; free it with notice_destroy. */
+struct notice {
+    struct list_node node;
+    uint32_t sweep;
+    uint32_t rule; /* index in its file's `notify` */
+    enum notify_event event;
+    char *command, *url; /* one of them */
+    bool is_detached;    /* the command is only started, and then has no timeout */
+    char *body;          /* JSON, one object */
+    unsigned tries;      /* that failed */
+    struct mono due;
+};
+void notice_destroy(struct notice *notice);
+
+struct notice_queue {
+    struct list waiting;
+    struct map_u64 best_told; /* sweep << 32 | rule → when a best trial was last sent */
+};
+void notice_queue_init(struct notice_queue *queue);
+void notice_queue_fini(struct notice_queue *queue);
+
+/* Takes it. False: there are NOTICES_MAX already, and it was dropped. */
+bool notice_queue_add(struct notice_queue *queue,
+                      struct notice *notice,
+                      struct mono now) MUST_USE;
+/* The next one that is due; NULL: none. at_once: whatever its time. */
+struct notice *
+notice_queue_take(struct notice_queue *queue, struct mono now, bool at_once) MUST_USE;
+/* It could not be delivered: takes it back until its next try; false: that was the
+ * last, and it stays the caller's. */
+bool notice_queue_again(struct notice_queue *queue,
+                        struct notice *notice,
+                        struct mono now) MUST_USE;
+/* When something is due; false: nothing waits. */
+bool notice_queue_due(const struct notice_queue *queue, struct mono *at_out);
+
+/* ---- notice_send.c: sends one notification to a command or a URL. Blocking. */
+
+/* The command gets the notice's JSON as its input, each member of it as WINNOW_NAME,
+ * and the home as WINNOW_HOME; the URL gets the JSON as a POST. ERR_INVALID: another
+ * try would come to the same. */
+enum err_code notice_send(const struct notice *notice,
+                          const char *home,
+                          int64_t limit_ms,
+                          struct err *err) MUST_USE;
+
+/* Expands $NAME and ${NAME} from the environment of this process. */
+enum err_code
+notice_expand_url(const char *text, struct strbuf *out, struct err *err) MUST_USE;
+
+/* Where it goes, for people: of a URL only scheme and host, because the rest of a
+ * webhook's is a secret; mem_free. */
+char *notice_target(const char *command, const char *url) MUST_USE;
+
+/* ---- notifier.c: delivers notifications in the background, one at a time, on a thread
+ * that starts with the first one. All functions run on the loop's thread. */
+
+struct notifier;
+struct uv_loop_s;
+
+struct notifier_config {
+    struct uv_loop_s *loop; /* borrowed */
+    const char *home;       /* borrowed */
+    /* A delivery failed; called once per target, until it succeeds again. */
+    void (*on_error)(void *ctx, const char *target, const char *words);
+    void *ctx;
+};
+struct notifier *notifier_create(const struct notifier_config *config) MUST_USE;
+
+/* Takes a notice and sends it. */
+void notifier_add(struct notifier *notifier, struct notice *notice);
+/* Sends it to the sweep's rules that subscribe to it; body: one JSON object on one
+ * line. */
+void notifier_tell(struct notifier *notifier,
+                   uint32_t sweep,
+                   const struct sweep_spec *spec,
+                   enum notify_event event,
+                   const char *body);
+
+/* What could not be delivered of that sweep last: [{"to", "error"}]; NULL: nothing. */
+json_t *notifier_troubles(const struct notifier *notifier, uint32_t sweep) MUST_USE;
+
+/* Tries once more what still waits, for a few seconds, then ends the thread, frees the
+ * notifier and calls closed from the loop, never from inside this call. */
+void notifier_close(struct notifier *notifier, void (*closed)(void *ctx), void *ctx);
+
+/* ---- notifier_thread.c: a notifier with a loop of its own, for callers that block. */
+
+struct notifier_thread;
+
+/* `home` is borrowed. `warn` gets failed deliveries, on another thread. */
+struct notifier_thread *notifier_thread_create(const char *home, warn_fn *warn);
+/* Takes the notice. A detached command starts before this returns. Any thread. */
+void notifier_thread_add(struct notifier_thread *self, struct notice *notice);
+/* Waits for notifier_close. */
+void notifier_thread_destroy(struct notifier_thread *self);
+
+/* ---- webhook.c: posts JSON to a URL. Blocking. */
+
+/* Only http and https, also after redirects; the response body is discarded.
+ * `extra_headers` is NULL or ends in NULL. ERR_INVALID: a retry would fail in the same
+ * way. */
+enum err_code webhook_post(const char *url,
+                           const char *json,
+                           const char *const *extra_headers,
+                           int64_t limit_ms,
+                           struct err *err) MUST_USE;
+
+#endif

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* browse.h – the queries of the web page's table. */
+#ifndef STORE_QUERY_BROWSE_BROWSE_H
+#define STORE_QUERY_BROWSE_BROWSE_H
+
+#include "base/map.h"
+#include "store/query/query.h"
+#include "store/track/search_set.h"
+
+/* ---- selection.c: the runs that a browsing query is about.
+ *
+ * The scope of a selection is the runs of its experiments and view, without internal
+ * sweeps. Its parent and filter narrow that to the runs that are listed. */
+
+struct selection {
+    struct db *db;
+    struct search search;       /* experiments, view, parent, filter and order */
+    struct map_u64 experiments; /* those of the search, for lookups */
+    struct run_set hidden;      /* internal sweeps and their descendants */
+    bool top_level;             /* only runs whose parent is not in the scope */
+    bool only_parents;          /* only runs with children in the scope */
+};
+
+/* Reads `view` and `internal`, and selects no experiment yet. */
+struct selection selection_read_view(struct store_reader *reader,
+                                     struct json_reader *args);
+/* Also reads `experiments`, `filter` and `parent`. */
+struct selection selection_read(struct store_reader *reader, struct json_reader *args);
+void selection_fini(struct selection *selection);
+#define AUTO_SELECTION CLEANUP(selection_fini)
+
+/* The runs that are listed. */
+struct run_set selection_runs(const struct selection *selection);
+/* The same without the filter. */
+struct run_set selection_level(const struct selection *selection);
+
+/* A statement of sql_read.def about one key and the selection's view. */
+struct stmt *
+selection_stmt(const struct selection *selection, enum sql_id id, uint64_t key);
+
+struct child {
+    uint64_t run;
+    enum run_status status;
+    bool in_scope;  /* its experiment is selected */
+    bool is_member; /* it is an active logged run, as the parent's analysis includes */
+};
+
+/* The next child in the view, from selection_stmt with SQL_BROWSE_CHILDREN. */
+bool selection_next_child(const struct selection *selection,
+                          struct stmt *row,
+                          struct child *child_out);
+
+/* ---- children.c: summarizes the children of the rows on a page. */
+
+/* A run on the page. */
+struct tree_row {
+    uint64_t run;
+    enum run_kind kind;
+    bool deleted;
+    json_t *json; /* borrowed */
+};
+
+/* Adds `children` to each row, and `best` where one of them has a result. */
+void children_summarize(struct store_reader *reader,
+                        const struct selection *selection,
+                        const struct tree_row *rows,
+                        size_t len);
+
+/* ---- browse_cache.c: caches what sorting and filtering a table do not change: the
+ * runs of its level, and the summaries of large families. Valid until the next commit.
+ */
+
+struct browse_cache;
+
+void browse_cache_destroy(struct browse_cache *cache);
+
+/* As selection_runs. */
+struct run_set browse_cache_runs(struct store_reader *reader,
+                                 const struct selection *selection);
+
+/* As children_summarize. */
+void browse_cache_summarize(struct store_reader *reader,
+                            const struct selection *selection,
+                            const struct tree_row *rows,
+                            size_t len);
+
+#endif

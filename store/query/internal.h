@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* internal.h – declarations that only the files of store/query/ use. */
+#ifndef STORE_QUERY_INTERNAL_H
+#define STORE_QUERY_INTERNAL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "analysis/analysis.h"
+#include "base/json.h"
+#include "store/query/query.h"
+#include "store/query/subject.h"
+#include "store/track/trial_ranking.h"
+
+/* ---- downsample.c: selects a subset of rows that looks the same in a plot. Adjacent
+ * rows share a bucket, and each bucket keeps its first and last row, its minimum and
+ * maximum, and its first row without a value. The best value so far is therefore
+ * preserved. */
+
+/* Sets keep[i] for at most `max` of n rows (at least 5 when max is less); all when they
+ * fit. A value is NaN when there is none. */
+void downsample(const double *values, size_t n, size_t max, bool *keep);
+
+/* ---- findings_text.c: the findings of a sweep as sentences, so that the terminal, the
+ * web page and reports show the same ones. */
+
+/* Adds `notes`, a list of {kind, text}, to a response of the query `findings`. */
+void findings_put_notes(json_t *findings);
+
+/* ---- outcomes.c: the values of one objective as input for analyses: final values of
+ * finished trials, and forecasts for pruned ones. */
+
+/* All borrowed. */
+struct outcome_source {
+    const struct subject *subject;
+    const struct columns *columns;
+};
+
+struct outcomes {
+    struct trials trials; /* borrows from the columns, and from the arrays below */
+    char *metric;
+    /* private: */
+    double *values;
+    struct extrapolation *stopped;
+};
+
+size_t outcomes_objectives(const struct outcome_source *source);
+
+/* A columns_wanted_fn for the trials that analyses use; `ctx` is an outcome_source,
+ * whose columns need not be set. */
+void outcomes_want(void *ctx, const struct columns *columns, bool *wanted_out);
+
+/* The outcomes of the objective with that index, for the `rows` that are true; NULL:
+ * those of outcomes_want. Returns false after an error of the connection; `out` must be
+ * finalized in any case. */
+bool outcomes_read(const struct outcome_source *source,
+                   size_t objective,
+                   const bool *rows,
+                   struct outcomes *out) MUST_USE;
+void outcomes_fini(struct outcomes *outcomes);
+#define AUTO_OUTCOMES CLEANUP(outcomes_fini)
+
+/* At most `most` names of parameters: the important ones by their shares, then the
+ * others in the order of the file. New reference. */
+json_t *outcomes_important(const struct outcome_source *source, size_t most) MUST_USE;
+
+/* ---- pareto_flags.c: annotates tables and plots of a sweep with several objectives or
+ * constraints: the Pareto front, violated constraints, and the order of the trials. */
+
+/* Sorts an array of trial numbers by rank; trials without results come last. */
+void pareto_flags_order(const struct trial_ranking *ranking, json_t *numbers);
+
+/* Adds `front` and `missed` (the violated constraints) to trial objects. */
+void pareto_flags_put_rows(const struct trial_ranking *ranking, json_t *rows);
+
+/* For plots, `ranking` is NULL if the sweep has a single objective and no
+ * constraint. */
+
+/* For each row, whether it misses a constraint. The caller frees the array. */
+bool *pareto_flags_missed(const struct trial_ranking *ranking,
+                          const struct columns *columns) MUST_USE;
+
+/* Like downsample(), but keeps the Pareto front and each best-so-far feasible trial. */
+void pareto_flags_downsample(const struct trial_ranking *ranking,
+                             const struct columns *columns,
+                             size_t max,
+                             bool *keep);
+
+/* Adds the arrays `missed` and, with several objectives, `front`, with a boolean for
+ * each kept row. */
+void pareto_flags_put_columns(const struct trial_ranking *ranking,
+                              const struct columns *columns,
+                              const bool *keep,
+                              json_t *result);
+
+/* ---- query_results.c: renders ranked trials (store/track/trial_ranking.h) as JSON. */
+
+/* `objectives`, each with its metric and goal. */
+void put_objectives(const struct sweep_spec *spec, json_t *object);
+/* `values` of a trial besides `value`, if it has any. */
+void put_results(struct store_reader *reader, json_t *trial, uint64_t run);
+
+/* Adds `front` if the trial is on the Pareto front, and `missed` with the constraints
+ * that it violates. */
+void put_ranked_trial(const struct trial_ranking *ranking, size_t i, json_t *trial);
+
+/* The best `count` trials as `best` lists them, with violated constraints in `missed`.
+ * 0: the Pareto front. `prefer`: a condition that filters the front, see
+ * docs/guides/results.md; NULL: none. */
+json_t *ranking_best(struct store_reader *reader,
+                     const struct trial_ranking *ranking,
+                     int64_t count,
+                     const char *prefer);
+
+/* ---- reports.c: the stored curves of trials, and their results under another `read`.
+ */
+
+typedef VEC(double) report_list;
+
+/* Appends at most `limit` reports of the trial's metric, and returns how many. */
+size_t reports_read(const struct subject *subject,
+                    uint64_t run,
+                    int64_t key,
+                    size_t limit,
+                    report_list *reports);
+
+/* The trial's result by the subject's `read`, averaged over its runs; NaN: no curve. */
+double reports_result(const struct subject *subject, uint64_t run, int64_t key);
+
+/* Adds `read` to findings if another `read` than `last` clearly prefers another of
+ * these trials than the first. `rows` index the columns, the most promising first;
+ * `noise` is the standard deviation of results, or 0. */
+void reports_put_finding(const struct subject *subject,
+                         const struct columns *columns,
+                         const row_list *rows,
+                         double noise,
+                         json_t *findings);
+
+#endif

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* logged.h – presents logged runs as the trials of a sweep. */
+#ifndef STORE_QUERY_LOGGED_LOGGED_H
+#define STORE_QUERY_LOGGED_LOGGED_H
+
+#include "analysis/analysis.h"
+#include "core/tracking/filter.h"
+#include "store/query/query.h"
+#include "store/stmt.h"
+
+/* ---- best_params.c: decides ties as the search that logged the runs did.
+ * scikit-learn's autologging records its winner in the parent's parameters `best_NAME`.
+ */
+
+/* The index of the first of these children that has the parent's best parameters; 0 if
+ * none has. Errors are the connection's. */
+size_t
+best_params_find(struct db *db, uint64_t parent, const uint64_t *runs, size_t len);
+
+/* ---- members.c: the runs that are analysed as the trials of a parent run or an
+ * experiment, or of a sweep that is ranked by another metric than its objective.
+ *
+ * Writes of MLflow clients create no events that a cache could follow. A reader caches
+ * the members of one subject until the next commit instead, and reads each metric or
+ * parameter only when a query needs it. Errors are the connection's. */
+
+enum subject_kind {
+    SUBJECT_SWEEP,
+    SUBJECT_RUN,
+    SUBJECT_EXPERIMENT
+};
+
+/* Metrics and parameters that are cached. */
+#define MEMBER_KEYS_MAX 8
+
+/* One metric, parameter, tag or attribute, with a cell for each member. A metric that
+ * is NaN has a label. */
+struct member_key {
+    enum filter_entity entity;
+    enum filter_field field;
+    struct logged_column column;
+    uint32_t *folds; /* of a metric: the number of children whose mean the cell is */
+};
+
+struct members {
+    enum subject_kind kind;
+    uint64_t key;           /* of the run, or the experiment's id */
+    struct columns columns; /* the active runs; without space, values and x */
+    size_t deleted;
+    size_t searches; /* in an experiment: runs that were replaced by their children */
+    size_t internal; /* in an experiment: internal sweeps, which are left out */
+    /* private: */
+    int64_t version;
+    struct member_key keys[MEMBER_KEYS_MAX];
+    size_t keys_read;
+    json_t *param_notes;
+};
+
+/* Borrowed until the next call or query. Empty after an error. */
+struct members *
+members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key);
+/* Logged runs with ascending keys and MLflow's statuses, whatever their parents. Owned
+ * by the caller. */
+struct members *members_of_runs(struct db *db,
+                                const uint64_t *runs,
+                                const uint8_t *statuses,
+                                size_t len);
+void members_destroy(struct members *members);
+
+/* The key of the member with that number; 0: none. */
+uint64_t members_run(const struct members *members, uint64_t number);
+
+/* ---- experiment_members.c ---- */
+
+/* A row of `runs`. */
+struct member {
+    uint64_t run, parent, agent;
+    int64_t start_ms, end_ms;
+    int64_t order_ms; /* members are numbered by it */
+    uint32_t number, attempts;
+    uint8_t kind, state;
+    bool deleted;
+};
+typedef VEC(struct member) member_list;
+
+/* Reduces all runs of an experiment, by key, to its members, and sets the counts of
+ * `members`. */
+void experiment_select_members(struct db *db,
+                               member_list *runs,
+                               struct members *members);
+
+/* Whether these sibling runs differ in a parameter other than a seed, and are not the
+ * folds of one cross-validation. */
+bool runs_are_search(struct db *db, const uint64_t *runs, size_t len);
+
+/* ---- member_keys.c ---- */
+
+/* The last value of a metric for each of the columns' runs; NaN: none. `found_out` may
+ * be NULL. */
+void metric_read_last(struct db *db,
+                      const struct columns *columns,
+                      const char *metric,
+                      double *values_out,
+                      bool *found_out);
+
+/* Borrowed until the next call. A member that lacks a metric has the mean of its
+ * children, if they have it. */
+const struct member_key *
+members_key(struct db *db, struct members *members, const struct filter_key *key);
+const struct member_key *
+members_metric(struct db *db, struct members *members, const char *metric);
+void member_key_fini(struct member_key *key);
+
+/* ---- member_params.c ---- */
+
+/* Sets the space and points of `columns`, which has the members' runs. The space is
+ * inferred from the `wanted` rows (NULL: all) and an even sample; other rows have no
+ * valid point. */
+void members_read_points(struct db *db, const bool *wanted, struct columns *columns);
+
+/* Sentences on what was inferred about the parameters; borrowed like the members. */
+const json_t *members_param_notes(struct db *db, struct members *members);
+
+#endif
