@@ -45,14 +45,23 @@ enum {
     COL_TRIAL_END,
 };
 
+/* For a fact that has its default unless the file contains `word`. This is only a
+ * shortcut: parsing every file would double the cost of listing sweeps. */
+static struct sweep_facts facts_about(struct stmt *row, const char *word)
+{
+    const char *text = col_text(row, COL_TEXT);
+    return db_sweep_facts(row->db,
+                          text != NULL && strstr(text, word) != NULL ? text : NULL);
+}
+
 /* Goal and, if asked for, reading of the sweep of the current row; a long file takes a
  * while to read. */
 static struct objective objective_of(struct stmt *row, bool with_read)
 {
-    const char *text = with_read ? col_text(row, COL_TEXT) : NULL;
     bool maximize = col_i64(row, COL_MAXIMIZE) != 0;
     return (struct objective){ .goal = maximize ? GOAL_MAX : GOAL_MIN,
-                               .read = db_sweep_facts(row->db, text).read };
+                               .read = with_read ? facts_about(row, "read").read
+                                                 : READ_LAST };
 }
 
 struct objective sweep_objective(struct store_reader *reader, uint64_t run)
@@ -189,7 +198,7 @@ static bool goes_on_alike(struct stmt *of)
 {
     const char *text = col_text(of, COL_TEXT);
     const char *cause = col_text(of, COL_CAUSE);
-    return text != NULL && !db_sweep_facts(of->db, text).is_grid
+    return text != NULL && !facts_about(of, "grid").is_grid
            && (cause == NULL || strcmp(cause, sweep_end_text(SWEEP_END_TRIED)) != 0);
 }
 
