@@ -17,10 +17,9 @@
 #include <unistd.h>
 
 #include "agent/identity.h"
-#include "agent/logged_param.h"
+#include "agent/internal.h"
 #include "agent/prepare/fetch.h"
 #include "agent/prepare/programs.h"
-#include "agent/secrets.h"
 #include "agent/usage.h"
 #include "agent/wire.h"
 #include "base/limits.h"

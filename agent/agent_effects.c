@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "agent/identity.h"
+#include "agent/internal.h"
 #include "agent/prepare/fetch.h"
-#include "agent/report_truncate.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"

@@ -11,6 +11,7 @@
 #include "agent/depot.h"
 #include "agent/engine/agent_core.h"
 #include "agent/follow/follow.h"
+#include "agent/internal.h"
 #include "agent/machine/cpu_claim.h"
 #include "agent/machine/gpu_watch.h"
 #include "agent/machine/groups.h"
@@ -18,18 +19,14 @@
 #include "agent/machine/node_usage.h"
 #include "agent/machine/resources.h"
 #include "agent/prepare/prepare.h"
-#include "agent/prepare/sweep_file.h"
 #include "agent/process/helper_link.h"
 #include "agent/process/poller.h"
 #include "agent/process/process.h"
 #include "agent/process/scratch.h"
 #include "agent/process/trial_log.h"
-#include "agent/publisher.h"
-#include "agent/recovery.h"
 #include "agent/run_files.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
-#include "agent/trial_advice.h"
 #include "agent/trial_env.h"
 #include "base/list.h"
 #include "base/map.h"
@@ -207,7 +204,7 @@ struct agent {
     uint64_t takings;         /* so far */
     uint64_t notes_shown[32]; /* keys of the latest notes on metrics … */
     size_t notes_shown_count; /* … and how many there were */
-    bool peer_counts_bytes;   /* its coordinator is older: report_truncate.h */
+    bool peer_counts_bytes;   /* its coordinator is older: report_truncate.c */
     bool spool_failed;        /* said once: the spool cannot be written */
     bool idle_gpus_told;      /* trials leave the job's GPUs idle */
     bool gpu_locks_warned;    /* GPUs cannot be claimed */

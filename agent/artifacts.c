@@ -17,10 +17,9 @@
 #include <unistd.h>
 
 #include "agent/capture.h"
-#include "agent/declared_outputs.h"
 #include "agent/helper/protocol.h"
+#include "agent/internal.h"
 #include "agent/observer.h"
-#include "agent/work_files.h"
 #include "base/limits.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"

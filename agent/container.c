@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "agent/helper/protocol.h"
-#include "agent/trial_wandb.h"
+#include "agent/internal.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"

@@ -3,7 +3,7 @@
  *
  * An output is stored in the form in which inputs travel, so the coordinator passes it
  * to the next step without repacking it. */
-#include "agent/declared_outputs.h"
+#include "agent/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* logged_param.c – compares a logged parameter with the trial's. Whether a difference
  * is only rounding is decided by those who read the tag. */
-#include "agent/logged_param.h"
+#include "agent/internal.h"
 
 #include <math.h>
 
 #include "agent/agent_internal.h"
-#include "base/limits.h"
 #include "core/logged_param.h"
 #include "core/spec/point.h"
 #include "core/spec/sweep_spec.h"

@@ -20,8 +20,8 @@
 
 #include "agent/agent_internal.h"
 
-#include "agent/follow/wandb_source.h"
-#include "agent/trial_wandb.h"
+#include "agent/follow/follow.h"
+#include "agent/internal.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"

@@ -4,7 +4,7 @@
  * Each bundle holds only what is new since the previous one. Reports must not wait for
  * large files, so a job writes its bundle first, and the next job may start while it
  * copies files. The shared file system is accessed only on the thread pool. */
-#include "agent/publisher.h"
+#include "agent/internal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
-#include "proto/bundle.h"
+#include "proto/proto.h"
 #include "proto/wire/wire.h"
 
 /* The end of an attempt is published immediately. Progress is published at intervals

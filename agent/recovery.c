@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* recovery.c – writes the markers in attempts/, and captures the files that an earlier
  * agent process left there. */
-#include "agent/recovery.h"
+#include "agent/internal.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
-#include "base/base.h"
-#include "base/json.h"
 #include "base/json_reader.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"

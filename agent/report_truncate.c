@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* report_truncate.c – truncates the strings of a report to the limits of release 0.1,
  * which has the same limits as we do but counts bytes. */
-#include "agent/report_truncate.h"
+#include "agent/internal.h"
 
 #include <stdio.h>
 

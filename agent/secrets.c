@@ -2,10 +2,9 @@
 /* secrets.c – masks events before the core sees them, so that no value reaches the
  * spool or the coordinator. Each sweep has its own mask: otherwise one sweep could
  * corrupt the metrics of another by naming a variable. */
-#include "agent/secrets.h"
+#include "agent/internal.h"
 
 #include "agent/agent_internal.h"
-#include "base/base.h"
 
 /* Leaves room for held attempts in a hello. */
 #define NAMES_BYTES_MAX ((size_t)256 * 1024)

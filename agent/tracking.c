@@ -7,8 +7,7 @@
 
 #include <string.h>
 
-#include "agent/logged_param.h"
-#include "agent/secrets.h"
+#include "agent/internal.h"
 #include "base/json.h"
 #include "base/sys/clock.h"
 #include "core/spec/sweep_spec.h"

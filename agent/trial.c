@@ -19,10 +19,9 @@
 #include "agent/agent_internal.h"
 
 #include "agent/helper/protocol.h"
+#include "agent/internal.h"
 #include "agent/mirror/mirror.h"
 #include "agent/prepare/environment.h"
-#include "agent/trial_data.h"
-#include "agent/trial_inputs.h"
 #include "agent/usage.h"
 #include "base/limits.h"
 #include "base/sys/clock.h"

@@ -4,11 +4,7 @@
  * A program has ignored the advice if it logs a later step, or asks again at one. A
  * step that is only printed or written to a file proves nothing: the agent may read it
  * after the advice although the program wrote it before. */
-#include "agent/trial_advice.h"
-
-#include <string.h>
-
-#include "agent/engine/agent_core.h"
+#include "agent/internal.h"
 
 void trial_advice_points(struct trial_advice *advice,
                          const char *metric,

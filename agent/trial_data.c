@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial_data.c – gives an attempt its inputs, and checks that they stay unchanged. */
-#include "agent/trial_data.h"
+#include "agent/internal.h"
 
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "agent/prepare/input_watch.h"
-#include "base/base.h"
+#include "agent/prepare/prepare.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "core/discarded.h"

@@ -11,15 +11,15 @@
 
 #include "agent/container.h"
 #include "agent/helper/protocol.h"
+#include "agent/internal.h"
 #include "agent/prepare/environment.h"
-#include "agent/trial_wandb.h"
 #include "base/ascii.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/text.h"
 #include "core/spec/point.h"
-#include "core/spec/spec_reproduce.h"
+#include "core/spec/spec.h"
 #include "core/spec/sweep_spec.h"
 #include "core/value.h"
 

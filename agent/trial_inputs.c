@@ -3,12 +3,11 @@
  *
  * {config} is a file below WINNOW_TMP. Without that placeholder the merged file
  * replaces the original in the attempt's copy of the project. */
-#include "agent/trial_inputs.h"
+#include "agent/internal.h"
 
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial_wandb.c – sets W&B's variables for a trial, and warns if its metrics could not
  * be read completely or in time. agent/follow/wandb_source.c reads them. */
-#include "agent/trial_wandb.h"
+#include "agent/internal.h"
 
 #include "agent/agent_internal.h"
-#include "agent/follow/wandb_source.h"
-#include "agent/logged_param.h"
+#include "agent/follow/follow.h"
 #include "agent/prepare/environment.h"
-#include "base/base.h"
 #include "base/sys/fsx.h"
 #include "core/spec/sweep_spec.h"
 #include "metrics/state/state.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work_files.c – finds an attempt's files in its working copy, and captures the newest
  * that fit. Symbolic links are never followed. */
-#include "agent/work_files.h"
+#include "agent/internal.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -9,7 +9,6 @@
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
-#include "base/base.h"
 #include "base/glob.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"

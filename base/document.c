@@ -3,18 +3,14 @@
  * bytes, and its marks of empty values and block collections depend on the next token,
  * so both are corrected here. */
 #include "base/document.h"
-#include "base/assert.h"
+#include "base/base.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 #include <yaml.h>
 
 #include "base/ascii.h"
-#include "base/limits.h"
 #include "base/map.h"
-#include "base/owned.h"
-#include "base/text.h"
 
 static void node_fini(struct doc_node *node)
 {

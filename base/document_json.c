@@ -4,11 +4,9 @@
  * program that reads the file decides which it accepts. */
 #include "base/document.h"
 
-#include <string.h>
-
 #include "base/ascii.h"
+#include "base/base.h"
 #include "base/json.h"
-#include "base/text.h"
 
 struct scanner {
     struct document *doc;

@@ -4,11 +4,8 @@
 #include "base/json_reader.h"
 
 #include <stdarg.h>
-#include <string.h>
 
-#include "base/assert.h"
-#include "base/num.h"
-#include "base/str.h"
+#include "base/base.h"
 
 struct json_reader json_reader(const json_t *object, struct err *err)
 {

@@ -3,11 +3,7 @@
 #include "base/json_view.h"
 
 #include "base/ascii.h"
-#include "base/assert.h"
-#include "base/limits.h"
-
-#include <stdint.h>
-#include <string.h>
+#include "base/base.h"
 
 static_assert(JSON_DEPTH_MAX <= 64, "a bit for each level");
 

@@ -3,9 +3,7 @@
  * parser does, and line numbers stay the same. */
 #include "base/loose_json.h"
 
-#include <string.h>
-
-#include "base/compiler.h"
+#include "base/base.h"
 
 /* What stands for a word outside of texts. */
 struct word {

@@ -2,9 +2,7 @@
 /* printable.c – filters control characters and escape sequences from UTF-8 text. */
 #include "base/printable.h"
 
-#include <string.h>
-
-#include "base/text.h"
+#include "base/base.h"
 
 #define ESCAPE      '\x1b'
 #define COLOURS_END "\x1b[0m"

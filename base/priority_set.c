@@ -3,9 +3,7 @@
  */
 #include "base/priority_set.h"
 
-#include "base/compiler.h"
-#include "base/mem.h"
-#include "base/owned.h"
+#include "base/base.h"
 
 struct priority_set_entry {
     struct heap_node node;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* text.c – searches and comparisons in C strings and views. */
-#include "base/text.h"
+#include "base/base.h"
 
-#include <string.h>
 #include <strings.h>
 
 #include "base/ascii.h"

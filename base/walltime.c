@@ -2,8 +2,7 @@
 /* walltime.c – parses [DAYS-]HOURS:MINUTES:SECONDS. */
 #include "base/walltime.h"
 
-#include "base/compiler.h"
-#include "base/num.h"
+#include "base/base.h"
 #include "base/times.h"
 
 /* Of each field, so that the sum cannot overflow. */

@@ -2,12 +2,8 @@
 /* yaml_python.c – respells the scalars of YAML 1.1 in the YAML 1.2 core schema. */
 #include "base/yaml_python.h"
 
-#include <string.h>
-
 #include "base/ascii.h"
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/text.h"
+#include "base/base.h"
 
 #define DIGITS "0123456789"
 

@@ -2,12 +2,8 @@
 /* yaml_value.c – interprets YAML nodes by the YAML 1.2 core schema, and compares them.
  */
 #include "base/ascii.h"
-#include "base/text.h"
+#include "base/base.h"
 #include "base/yaml.h"
-
-#include "base/assert.h"
-#include "base/num.h"
-#include "base/vec.h"
 
 #include <math.h>
 

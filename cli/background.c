@@ -3,7 +3,7 @@
  *
  * _GNU_SOURCE for pipe2. */
 #define _GNU_SOURCE
-#include "cli/background.h"
+#include "cli/cli.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -21,7 +21,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "base/walltime.h"
-#include "cli/end_signals.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
 #include "client/chaos/chaos_trial.h"

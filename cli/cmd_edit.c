@@ -18,7 +18,7 @@
 #include "client/project/project.h"
 #include "client/project/project_send.h"
 #include "client/project/spec_file.h"
-#include "core/spec/spec_secret.h"
+#include "core/spec/spec.h"
 #include "core/spec/spec_set.h"
 #include "package/manifest.h"
 

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* commands.c – looks up the rows of commands.def. */
-#include "cli/commands.h"
-
-#include <string.h>
-
-#include "cli/io/io.h"
+#include "cli/cli.h"
 
 static const struct command_row rows[] = {
 #define COMMAND(name, group) { &cli_##name, COMMANDS_##group },

@@ -2,7 +2,7 @@
 /* driver_pipe.c – the pipe from `winnow run` to its driver. WINNOW_DRIVER starts with
  * "DESCRIPTOR:INODE:". Trials inherit the variable but not the pipe, so the inode keeps
  * a nested `winnow run` from writing to an unrelated descriptor. */
-#include "cli/driver_pipe.h"
+#include "cli/cli.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -12,7 +12,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/base.h"
 #include "base/sys/environ.h"
 
 static bool next_number(struct str *rest, uint64_t *out)

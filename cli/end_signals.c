@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* end_signals.c – turns signals into shutdown levels. */
-#include "cli/end_signals.h"
+#include "cli/cli.h"
 
 #include <signal.h>
 
-#include "base/base.h"
 #include "base/sys/environ.h"
 
 /* A TERM this soon after the last one is a duplicate. */

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* follow.c – polls the query `progress` and reconnects if the coordinator goes away. */
-#include "cli/follow.h"
+#include "cli/cli.h"
 
 #include <time.h>
 
 #include "base/json_reader.h"
-#include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "cli/term/progress.h"
 #include "client/connection/where.h"

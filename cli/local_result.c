@@ -2,10 +2,8 @@
 /* local_result.c – prints how a sweep ended, and its best trials. */
 #include "cli/local_run.h"
 
-#include <string.h>
-
 #include "base/json_reader.h"
-#include "cli/commands.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/tables/tables.h"
 #include "client/connection/where.h"

@@ -25,7 +25,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
-#include "cli/end_signals.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/term/progress.h"
 #include "client/connection/where.h"

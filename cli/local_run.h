@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cli/driver_pipe.h"
+#include "cli/cli.h"
 #include "cli/offer.h"
 #include "client/project/spec_file.h"
 
@@ -81,7 +81,7 @@ struct local_run_config {
     struct driver_pipe *driver;            /* may be NULL */
     const struct trial_observer *observer; /* of its agent; may be NULL */
     bool has_pool;    /* jobs run the trials, and not this process */
-    const char *pool; /* added to those of the sweep file (core/spec/pool_spec.h); may
+    const char *pool; /* added to those of the sweep file (core/spec/pool_spec.c); may
                          be NULL */
     bool keeps_pool;  /* its jobs outlive the run, and it survives outages of the batch
                          system */

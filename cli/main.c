@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "base/text.h"
-#include "cli/commands.h"
+#include "cli/cli.h"
 #include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "cli/option_rules.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep_option.c – collects the --set options that belong to the sweep file. */
-#include "cli/sweep_option.h"
+#include "cli/cli.h"
 
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"

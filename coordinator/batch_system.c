@@ -13,7 +13,7 @@
 #include "base/list.h"
 #include "base/sys/fsx.h"
 #include "base/sys/subprocess.h"
-#include "proto/host.h"
+#include "proto/proto.h"
 
 /* A batch system under load may take a minute to answer. */
 #define CALL_MS 120000

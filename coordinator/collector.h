@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* collector.h – collects the results that agents left in a shared directory
- * (proto/bundle.h), at the start, every second, and once more before closing. */
+ * (proto/bundle.c), at the start, every second, and once more before closing. */
 #ifndef COORDINATOR_COLLECTOR_H
 #define COORDINATOR_COLLECTOR_H
 

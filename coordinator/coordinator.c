@@ -12,8 +12,8 @@
  * round follows in the same or the next iteration, whoever appended. */
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/peers/peers.h"
-#include "coordinator/requests/model_registration.h"
 #include "coordinator/requests/posted.h"
+#include "coordinator/requests/requests.h"
 
 #include "base/assert.h"
 #include "base/mem.h"

@@ -30,7 +30,7 @@
 #include "coordinator/peers/sessions.h"
 #include "coordinator/peers/wire.h"
 #include "coordinator/requests/queries.h"
-#include "coordinator/requests/removals.h"
+#include "coordinator/requests/requests.h"
 #include "coordinator/requests/tracking.h"
 #include "coordinator/store_thread.h"
 #include "proto/codec.h"

@@ -11,7 +11,7 @@
 #include "coordinator/peers/peers.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
-#include "coordinator/requests/model_registration.h"
+#include "coordinator/requests/requests.h"
 
 /* The peer does not read: what it missed is gone, so the engine must take it for lost.
  * It is asked for a hello with its next word. */

@@ -370,7 +370,7 @@ struct rec_model {
 /* key.sweep: the sweep that it serves; 0: all of them. */
 struct rec_pool {
     uint32_t pool;    /* key given by the engine, from 1 */
-    const char *text; /* core/spec/pool_spec.h; NULL: it is gone */
+    const char *text; /* core/spec/pool_spec.c; NULL: it is gone */
     bool stopped;     /* no more is asked for; the record's cause says why */
     bool leaving;     /* … and it goes when its jobs have */
 };
@@ -379,7 +379,7 @@ struct rec_pool {
 struct job_size {
     uint32_t slots;      /* trials at once */
     uint32_t cpus, gpus; /* of one trial … */
-    uint32_t gpu_share;  /* … see core/spec/gpu_share.h */
+    uint32_t gpu_share;  /* … see core/spec/spec.h */
     uint64_t memory_bytes;
     uint32_t nodes; /* machines that it may span; 0: 1 */
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* host.c – resolves host names in endpoints. */
-#include "proto/host.h"
+#include "proto/proto.h"
 
 #include <arpa/inet.h>
 #include <net/if.h>

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* invite_create.c – creates a join token and records it in the keys directory. */
-#include "proto/invite_create.h"
+#include "proto/proto.h"
 
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
-#include "proto/addresses.h"
-#include "proto/invites.h"
-#include "proto/join_token.h"
 #include "proto/keys.h"
 
 #define FOR_MS_DEFAULT ((int64_t)3600 * MS_PER_S)

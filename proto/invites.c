@@ -4,16 +4,14 @@
  * An invite's id is derived from its key, so it is found without reading the others. A
  * use is counted on disk before the key is admitted, so a crash never admits one agent
  * too many. */
-#include "proto/invites.h"
+#include "proto/proto.h"
 
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
-#include "proto/key_role.h"
 #include "proto/zmq_curve.h"
 
 #include <sodium.h>
-#include <stdio.h>
 
 #define SUFFIX         ".invite"
 #define FILE_BYTES_MAX 4096

@@ -6,7 +6,7 @@
  *   HOME/keys/agents/NAME.pub     allow-list: one public key an agent or client
  *   HOME/keys/NAME.key            all that agent NAME needs (its keys and the
  *                                 coordinator's public key), 0600: the one file to copy
- *   HOME/keys/invites/            see proto/invites.h
+ *   HOME/keys/invites/            see proto/invites.c
  *
  * Files are text: lines of `word value`, `#` comments; keys in Z85. Blocking; any
  * thread. Messages name the file and never show a secret. */
@@ -74,7 +74,7 @@ enum err_code keys_make_agent(const char *coordinator_key,
                               struct keys_agent *out,
                               struct err *err) MUST_USE;
 
-/* ---- keys whose holders made them (proto/invites.h) ---- */
+/* ---- keys whose holders made them (proto/invites.c) ---- */
 
 enum keys_name {
     KEYS_NAME_FREE,

@@ -13,7 +13,7 @@
 struct keys_file {
     char name[NAME_BYTES_MAX + 1];
     char user[NAME_BYTES_MAX + 1];
-    bool joined; /* only read: its comment says so, see key_role.h */
+    bool joined; /* only read: its comment says so, see key_role.c */
     char public_key[KEYS_TEXT_SIZE];
     char secret_key[KEYS_TEXT_SIZE];
     char coordinator_key[KEYS_TEXT_SIZE];

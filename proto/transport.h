@@ -65,7 +65,7 @@ struct transport_callbacks {
      * tell. */
     void (*stranger)(void *ctx, uint64_t peer, uint32_t uid);
     /* May be NULL. One frame of a peer that holds a token and no key of its own
-     * (proto/invites.h), borrowed for the call. As for strangers, transport_send may
+     * (proto/invites.c), borrowed for the call. As for strangers, transport_send may
      * answer, and no other callback names it. */
     void (*guest)(
         void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *invite);

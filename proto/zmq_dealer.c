@@ -23,7 +23,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "proto/backlog.h"
-#include "proto/host.h"
+#include "proto/proto.h"
 #include "proto/zmq_end.h"
 #include "proto/zmq_hub.h"
 #include "proto/zmq_zap.h"

@@ -33,7 +33,7 @@
 #include "base/sys/socket_owner.h"
 #include "proto/backlog.h"
 #include "proto/connections.h"
-#include "proto/host.h"
+#include "proto/proto.h"
 #include "proto/zmq_end.h"
 #include "proto/zmq_hub.h"
 #include "proto/zmq_zap.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* zmq_zap.h – decides who may connect to a server (ZeroMQ's RFC 27, "ZAP"): holders of
  * keys that it knows, or, without keys, everybody, each under a number. Denies by
- * default. Holders of a token (proto/invites.h) are admitted as guests, to whom the
+ * default. Holders of a token (proto/invites.c) are admitted as guests, to whom the
  * owner says whether they may join. Loop thread. */
 #ifndef PROTO_ZMQ_ZAP_H
 #define PROTO_ZMQ_ZAP_H

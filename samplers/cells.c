@@ -17,8 +17,8 @@
 
 #include "base/mem.h"
 #include "base/num.h"
-#include "core/spec/linear.h"
-#include "samplers/count.h"
+#include "core/spec/spec.h"
+#include "samplers/internal.h"
 
 #include <math.h>
 #include <string.h>

@@ -5,11 +5,10 @@
  * relations that are still open have the same continuations, so they merge into one
  * state with a count. Five ordered numbers up to 1000 have 8 * 10^12 points, but only
  * 1000 states per parameter. Sums are stored in fixed point. */
-#include "samplers/count.h"
+#include "samplers/internal.h"
 
 #include "base/base.h"
 #include "base/map.h"
-#include "core/spec/linear.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* joint.c – finds groups of related parameters, and propagates their ranges through the
  * relations. */
-#include "samplers/joint.h"
+#include "samplers/internal.h"
 
 #include "base/mem.h"
 #include "base/minmax.h"

@@ -10,7 +10,7 @@
 #include "base/base.h"
 #include "core/spec/logscale.h"
 #include "samplers/fresh.h"
-#include "samplers/joint.h"
+#include "samplers/internal.h"
 
 #include <math.h>
 

@@ -4,9 +4,7 @@
  * enough to find both. */
 #include "serving/listener.h"
 
-#include "proto/addresses.h"
-#include "proto/join_token.h"
-#include "proto/transport_unix.h"
+#include "proto/proto.h"
 #include "proto/transport_zmq.h"
 
 #define BACKLOG_BYTES ((size_t)64 * 1024 * 1024)

@@ -4,7 +4,7 @@
 #define SERVING_SERVING_H
 
 #include "base/base.h"
-#include "proto/join_token.h"
+#include "proto/proto.h"
 #include "serving/engine/engine.h"
 #include "serving/model/model.h"
 

@@ -13,7 +13,7 @@
 #include "agent/engine/agent_core_internal.h"
 
 #include "base/limits.h"
-#include "core/spec/gpu_share.h"
+#include "core/spec/spec.h"
 
 /* ---- lists ------------------------------------------------------------------------
  */

@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "agent/follow/internal.h"
-#include "agent/follow/wandb_source.h"
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/owned.h"

@@ -11,14 +11,13 @@
  * Programs often print what they log, rounded and in either order. Whether a printed
  * name is also logged is known only when it is, or when the program exits; until then
  * its points wait here. */
-#include "agent/follow/wandb_source.h"
+#include "agent/follow/follow.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/entry.h"

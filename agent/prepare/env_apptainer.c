@@ -9,8 +9,6 @@
 #include "agent/prepare/environment.h"
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/programs.h"
-#include "agent/prepare/sweep_file.h"
-#include "base/base.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
 #include "core/spec/sweep_spec.h"

@@ -9,7 +9,6 @@
 #include "agent/prepare/environment.h"
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/programs.h"
-#include "agent/prepare/sweep_file.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/mem.h"

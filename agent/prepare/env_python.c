@@ -16,7 +16,6 @@
 #include "agent/prepare/environment.h"
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/programs.h"
-#include "agent/prepare/sweep_file.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/dir.h"

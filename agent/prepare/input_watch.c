@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* input_watch.c – records the metadata of an input, and compares it later. */
-#include "agent/prepare/input_watch.h"
+#include "agent/prepare/prepare.h"
 
 #include <pthread.h>
 #include <sys/stat.h>
 
 #include "base/sys/clock.h"
-#include "package/package.h"
 
 /* More than a tick of the clock that dates files. */
 #define TICK_MS     20

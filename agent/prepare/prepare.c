@@ -17,7 +17,6 @@
 
 #include "agent/engine/agent_core.h"
 #include "agent/prepare/environment.h"
-#include "agent/prepare/sweep_file.h"
 #include "agent/process/process.h"
 #include "agent/process/trial_log.h"
 #include "base/limits.h"

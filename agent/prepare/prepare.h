@@ -1,6 +1,96 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* prepare.h – what must be there before programs of a sweep's revision can start: its
- * project, its config file, its inputs, then its environment.
+/* prepare.h – prepares a sweep's project, environment and inputs. */
+#ifndef AGENT_PREPARE_PREPARE_H
+#define AGENT_PREPARE_PREPARE_H
+
+#include <stdatomic.h>
+#include <uv.h>
+
+#include "agent/prepare/fetch.h"
+#include "agent/prepare/tool.h"
+#include "agent/process/process.h"
+#include "base/base.h"
+#include "base/list.h"
+#include "base/map.h"
+#include "base/sys/cache.h"
+#include "core/message.h"
+#include "metrics/state/state.h"
+#include "package/blob.h"
+#include "package/package.h"
+
+/* ---- input_watch.c: detects changes to an input while trials use it, without reading
+ * it.
+ *
+ * A check compares the names, inodes, sizes, modification times and ctimes of all
+ * entries with those at the start. Only the ctime shows that a file was changed and put
+ * back. But `ln` changes it too, so once a file's link count has changed, a new ctime
+ * only means that its hash is checked.
+ *
+ * Blocking; any thread, also concurrently. */
+
+#define INPUT_SMALL_ENTRIES_MAX 256
+
+enum input_place {
+    INPUT_IN_PLACE,
+    INPUT_CACHED,  /* alone in its parent directory, which must not change either */
+    INPUT_PRIVATE, /* one attempt's copy, whose modes and links it may change */
+};
+
+struct input_watch;
+
+struct input_watch_config {
+    const char *path;
+    const char *hash;          /* that the content must have */
+    const char *cache_dir;     /* for remembered hashes; NULL: none */
+    const atomic_bool *cancel; /* stops hashing; outlives the watch; NULL: none */
+    enum input_place place;
+};
+
+/* Records the current state; the strings are copied. If the input cannot be scanned,
+ * input_watch_verify gives the reason. */
+struct input_watch *
+input_watch_create(const struct input_watch_config *config) MUST_USE;
+/* NULL allowed. */
+void input_watch_destroy(struct input_watch *watch);
+
+/* Hashes the input. ERR_CORRUPT: it has another hash, which the message gives. */
+enum err_code input_watch_verify(const struct input_watch *watch,
+                                 struct err *err) MUST_USE;
+/* Equal for two watches of an input that was not touched in between. */
+uint64_t input_watch_seal(const struct input_watch *watch);
+/* Disk space that the input took at the start. */
+uint64_t input_watch_bytes(const struct input_watch *watch);
+
+/* It has more than INPUT_SMALL_ENTRIES_MAX entries, so a check takes a while. */
+bool input_watch_is_large(const struct input_watch *watch);
+
+/* False if the input has changed; it then stays false. *entry_out (owned) is the name
+ * of the entry that changed last, or NULL if that is the input itself or unknown. */
+bool input_watch_check(struct input_watch *watch, char **entry_out) MUST_USE;
+/* True once a check has failed. Does not block. */
+bool input_watch_has_changed(const struct input_watch *watch);
+
+/* ---- prepare_inputs.c: the `inputs` of a sweep on this machine. */
+
+struct prepared_input {
+    char *path;               /* absolute; in the cache, alone in its directory */
+    struct cache_entry entry; /* fd -1: it is used in place (`package: false`) */
+    struct input_watch *watch;
+};
+
+/* In the order of the sweep's inputs. Zeroed: none. */
+struct prepared_inputs {
+    struct prepared_input *ptr;
+    size_t len;         /* the last one may still be in preparation */
+    atomic_bool cancel; /* nobody waits for the preparation any more */
+};
+
+/* True if a check has found one of them changed. */
+bool prepared_inputs_have_changed(const struct prepared_inputs *inputs);
+void prepared_inputs_fini(struct prepared_inputs *inputs);
+
+/* ---- prepare.c: what must be there before programs of a sweep's revision can start:
+ * its project, its config file, its inputs, then its environment.
  *
  * One preparation a revision, shared by the attempts that wait for it (agent_core:
  * state `preparing`). Its steps run one after the other, without ever blocking the
@@ -11,25 +101,6 @@
  *
  * To add a step: a struct prepare_step, its place in STEPS of prepare.c, what programs
  * need of it in struct prepared. Everything here on the loop's thread. */
-#ifndef AGENT_PREPARE_PREPARE_H
-#define AGENT_PREPARE_PREPARE_H
-
-#include "agent/prepare/fetch.h"
-#include "agent/prepare/prepare_inputs.h"
-#include "agent/prepare/tool.h"
-#include "agent/process/process.h"
-#include "base/compiler.h"
-#include "base/err.h"
-#include "base/list.h"
-#include "base/map.h"
-#include "base/strbuf.h"
-#include "base/sys/cache.h"
-#include "package/package.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <uv.h>
 
 struct agent_event;
 struct environment;
@@ -187,5 +258,64 @@ void preparations_drop(struct preparer *preparer);
 void preparations_close(struct preparer *preparer);
 /* After `closed`. */
 void preparer_fini(struct preparer *preparer);
+
+/* ---- prepare_config.c: reads the base file of a sweep's `config`. */
+
+/* `path` is relative to the directory `project`, or absolute. Initialises `bytes`, also
+ * after an error. */
+enum err_code config_base_read(const char *project,
+                               const char *path,
+                               struct strbuf *bytes,
+                               struct blob_hash *hash_out,
+                               struct err *err) MUST_USE;
+
+/* Whether the file can be read and has that SHA-256. */
+bool config_base_is(const char *project, const char *path, const char *sha256);
+
+/* ---- sweep_file.c: one revision of a sweep file, received from the coordinator and
+ * parsed. */
+
+struct metric_rules;
+struct pruner_registry;
+struct sampler_registry;
+struct sweep_spec;
+
+/* Shared by its attempts. */
+struct sweep_file {
+    size_t refs;
+    uint32_t sweep;
+    uint32_t revision;
+    char *sweep_id;
+    char *experiment; /* its name; NULL: Default */
+    char *experiment_id;
+    char *experiment_location;  /* of its runs' artifacts; NULL: the home */
+    char *directory;            /* of the project: directory + project.path */
+    struct blob_hash package;   /* of the project; empty: `directory` is used itself */
+    uint64_t package_bytes;     /* 0: the coordinator does not have it */
+    uint64_t kept_bytes;        /* of an attempt's working copy, at most; 0: none */
+    char *checkpoint_path;      /* of run.checkpoint.path, absolute; NULL: not given */
+    struct sweep_spec *spec;    /* NULL when `error` is set */
+    struct metric_rules *rules; /* NULL when `error` is set */
+    char *error;
+    bool takes_turns;        /* the user was told that its trials do not run at once */
+    bool suggest_warned;     /* the user has seen a warning of `winnow suggest` */
+    unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
+    uint64_t private_inputs; /* bit i % 64: attempts get a copy of input i */
+    struct series_history series;
+    struct secret_mask secrets;
+};
+
+/* Parses what the coordinator sent; never fails, see `error`. One reference. */
+struct sweep_file *sweep_file_create(const struct msg_sweep *message,
+                                     const struct sampler_registry *samplers,
+                                     const struct pruner_registry *pruners) MUST_USE;
+void sweep_file_unref(struct sweep_file *file);
+/* The files that the command of a trial at x names are there; `folder`: the project. */
+enum err_code sweep_file_check(const struct sweep_file *file,
+                               const struct prepared *prepared,
+                               const double *x,
+                               struct err *err) MUST_USE;
+/* Of one revision of a sweep's file. */
+uint64_t sweep_file_key(uint32_t sweep, uint32_t revision);
 
 #endif

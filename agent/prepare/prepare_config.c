@@ -3,12 +3,10 @@
  * revision. Trials that were merged into different files are not comparable, so a file
  * that differs from the submitted one is taken from the package instead. Without one
  * the preparation fails, which pauses the sweep. */
-#include "agent/prepare/prepare_config.h"
+#include "agent/prepare/prepare.h"
 
 #include <sys/stat.h>
 
-#include "agent/prepare/prepare.h"
-#include "agent/prepare/sweep_file.h"
 #include "base/sys/fsx.h"
 #include "core/spec/spec_config.h"
 

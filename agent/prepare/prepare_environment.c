@@ -26,7 +26,6 @@
 #include "agent/prepare/env_work.h"
 #include "agent/prepare/environment.h"
 #include "agent/prepare/prepare.h"
-#include "agent/prepare/sweep_file.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"

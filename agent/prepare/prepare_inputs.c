@@ -6,7 +6,7 @@
  *                      seal        its metadata when its hash was last verified
  *
  * The key covers the content and the base name, which programs may depend on. */
-#include "agent/prepare/prepare_inputs.h"
+#include "agent/prepare/prepare.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,11 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/prepare/input_watch.h"
-#include "agent/prepare/prepare.h"
 #include "agent/prepare/prepare_package.h"
-#include "agent/prepare/sweep_file.h"
-#include "base/base.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/spec/sweep_spec.h"

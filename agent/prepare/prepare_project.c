@@ -10,10 +10,7 @@
 #include <inttypes.h>
 
 #include "agent/prepare/prepare.h"
-#include "agent/prepare/prepare_config.h"
 #include "agent/prepare/prepare_package.h"
-#include "agent/prepare/sweep_file.h"
-#include "base/base.h"
 #include "base/sys/fsx.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/sweep_spec.h"

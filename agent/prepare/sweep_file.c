@@ -6,11 +6,10 @@
  * Knows: where a project lies. Does not know attempts.
  *
  * Until projects are packaged the agent must see the project's folder itself. */
-#include "agent/prepare/sweep_file.h"
+#include "agent/prepare/prepare.h"
 
 #include <string.h>
 
-#include "agent/prepare/prepare.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"

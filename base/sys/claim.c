@@ -6,14 +6,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"

@@ -4,13 +4,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 
 #define LUSTRE 0x0bd00bd0
 #define WEKAFS 0x18031977

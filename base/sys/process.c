@@ -2,13 +2,10 @@
 /* process.c – reads /proc/PID/stat. */
 #include "base/sys/process.h"
 
-#include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "base/mem.h"
-#include "base/num.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
 
 #define STAT_BYTES_MAX 4096u

@@ -12,13 +12,10 @@
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/num.h"
-#include "base/str.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
 
 /* One end, IPv4 as ::ffff:a.b.c.d: a client's socket may be of either family. */

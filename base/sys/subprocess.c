@@ -7,18 +7,14 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <uv.h>
 
-#include "base/assert.h"
-#include "base/mem.h"
-#include "base/strbuf.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
-#include "base/vec.h"
 
 #define READ_BYTES    ((size_t)64 * 1024)
 #define PARTS_MAX     4u

@@ -4,8 +4,7 @@
 
 #include <pwd.h>
 
-#include "base/mem.h"
-#include "base/num.h"
+#include "base/base.h"
 
 /* An entry with its names and paths. */
 #define PASSWD_BYTES_MAX 4096

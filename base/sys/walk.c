@@ -5,9 +5,8 @@
 #include <errno.h>
 #include <fcntl.h>
 
-#include "base/owned.h"
+#include "base/base.h"
 #include "base/sys/fsx.h"
-#include "base/text.h"
 
 struct walk walk_open(const char *root)
 {

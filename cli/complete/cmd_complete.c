@@ -5,7 +5,7 @@
  * lines `:files` and `:folders` make the shell complete paths. Errors are never
  * printed, because the user is typing. */
 
-#include "cli/commands.h"
+#include "cli/cli.h"
 #include "cli/complete/internal.h"
 #include "cli/io/output.h"
 #include "cli/mlflow/models.h"

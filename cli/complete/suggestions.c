@@ -7,7 +7,7 @@
 #include "base/json_reader.h"
 #include "base/yaml.h"
 #include "cli/io/output.h"
-#include "core/spec/spec_keys.h"
+#include "core/spec/spec.h"
 
 /* Maximum number of trials suggested. */
 #define TRIALS_SHOWN 500

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/commands.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/manual/man_page.h"
 

@@ -4,7 +4,7 @@
 #define CLI_MANUAL_MAN_PAGE_H
 
 #include "base/strbuf.h"
-#include "cli/commands.h"
+#include "cli/cli.h"
 #include "cli/io/io.h"
 
 /* Appends the page of one command, winnow-COMMAND(1). */

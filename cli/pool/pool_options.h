@@ -15,7 +15,7 @@
 /* Whether `--set KEY=VALUE` goes to the pool of `--pool`, and not to the sweep file. */
 bool pool_has_key(const struct opts *opts, const char *item);
 
-/* As core/spec/pool_spec.h reads it, and checked; owned. words: for the site's own
+/* As core/spec/pool_spec.c reads it, and checked; owned. words: for the site's own
  * command. */
 enum err_code pool_text(const struct opts *opts,
                         const char *kind,

@@ -6,11 +6,11 @@
 #include "base/shell_word.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "cli/follow.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/run/resume.h"
 #include "client/local_cluster/local_cluster.h"
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 #include "store/shared_home.h"
 
 #define EXIT_POLL_MS 100

@@ -22,7 +22,7 @@
 #include "base/sys/log.h"
 #include "base/sys/process.h"
 #include "cli/run/internal.h"
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 #include "store/shared_home.h"
 
 /* The hand-over begins a quarter of the job's time before its end, or at most this

@@ -3,11 +3,11 @@
  * project. */
 
 #include "base/sys/fsx.h"
+#include "cli/cli.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/internal.h"
 #include "cli/run/resume.h"
-#include "cli/sweep_option.h"
 #include "client/plan/plan.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"

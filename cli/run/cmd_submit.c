@@ -9,11 +9,10 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
-#include "cli/follow.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/local_run.h"
 #include "cli/run/internal.h"
-#include "cli/sweep_option.h"
 #include "client/launch/launch.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
@@ -35,12 +34,12 @@ static void say_outside(const struct sweep_spec *spec, const char *folder)
 }
 
 /* Packs and sends the project, then asks for the sweep. */
-static enum err_code send(const struct opts *opts,
-                          const struct where *where,
-                          const struct spec_file *file,
-                          const struct sweep_spec *spec,
-                          json_t **answer_out,
-                          struct err *err)
+static enum err_code submit_file(const struct opts *opts,
+                                 const struct where *where,
+                                 const struct spec_file *file,
+                                 const struct sweep_spec *spec,
+                                 json_t **answer_out,
+                                 struct err *err)
 {
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
     /* Packing may take its time: first a look whether anybody is there. */
@@ -80,7 +79,7 @@ static enum err_code submit(const struct opts *opts,
     }
     pool_warn_idle_gpus(spec, NULL, output_say);
     *total_out = sweep_spec_trials(spec);
-    enum err_code code = send(opts, where, &file, spec, answer_out, err);
+    enum err_code code = submit_file(opts, where, &file, spec, answer_out, err);
     if (code == ERR_OK) {
         spec_file_report_imports(&file, json_str(*answer_out, "status"), output_say);
     }

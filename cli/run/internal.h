@@ -4,7 +4,7 @@
 #define CLI_RUN_INTERNAL_H
 
 #include "base/base.h"
-#include "cli/background.h"
+#include "cli/cli.h"
 #include "cli/io/io.h"
 #include "cli/local_run.h"
 #include "cli/workflow/workflow.h"

@@ -13,7 +13,7 @@
 #include "cli/pool/pool_options.h"
 #include "client/local_cluster/local_cluster.h"
 #include "client/project/project.h"
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 #include "workflow/workflow.h"
 
 /* Airflow's BashOperator reports this status as "skipped". */

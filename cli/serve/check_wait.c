@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "cli/follow.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 
 static atomic_int deferred_signal;

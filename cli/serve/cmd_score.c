@@ -5,7 +5,7 @@
 
 #include <uv.h>
 
-#include "cli/end_signals.h"
+#include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
 #include "cli/serve/internal.h"

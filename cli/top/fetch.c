@@ -10,7 +10,7 @@
 #include "base/sys/clock.h"
 #include "cli/io/io.h"
 #include "client/connection/client.h"
-#include "core/spec/spec_facts.h"
+#include "core/spec/spec.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 

@@ -10,9 +10,8 @@
 #include "base/sys/fsx.h"
 #include "base/sys/secret_file.h"
 #include "client/connection/client.h"
-#include "proto/host.h"
-#include "proto/key_role.h"
 #include "proto/keys.h"
+#include "proto/proto.h"
 #include "store/shared_home.h"
 
 #define TITLE          "winnow coordinator at "

@@ -8,7 +8,7 @@
 #include "analysis/analysis.h"
 #include "core/pareto.h"
 #include "core/spec/expr.h"
-#include "core/spec/guess.h"
+#include "core/spec/spec.h"
 
 /* Only rows of the first class that the table has are candidates. */
 enum row_class {

@@ -5,7 +5,7 @@
 #include "agent/prepare/env_recipe.h"
 #include "base/sys/fsx.h"
 #include "core/config/config.h"
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 #include "package/manifest.h"
 #include "package/package.h"
 

@@ -8,7 +8,7 @@
 
 #include <sys/stat.h>
 
-#include "agent/prepare/prepare_config.h"
+#include "agent/prepare/prepare.h"
 #include "base/json_reader.h"
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"

@@ -9,7 +9,7 @@
 #include "base/json_reader.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 #include "core/spec/sweep_spec.h"
 #include "store/home_place.h"
 

@@ -3,7 +3,7 @@
  * sweep file, ties the sweep to its content, and checks it. */
 #include "client/project/project.h"
 
-#include "agent/prepare/prepare_config.h"
+#include "agent/prepare/prepare.h"
 #include "base/sys/fsx.h"
 #include "core/config/config.h"
 #include "core/spec/spec_set.h"

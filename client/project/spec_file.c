@@ -15,7 +15,7 @@
 #include "client/points/points.h"
 #include "client/project/project.h"
 #include "client/project/project_check.h"
-#include "core/spec/spec_read.h"
+#include "core/spec/spec.h"
 #include "core/workflow/workflow.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"

@@ -6,7 +6,7 @@
 
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 #include "core/spec/spec_set.h"
 
 /* Messages are equal if this many bytes are; their ends may have been cut off. */

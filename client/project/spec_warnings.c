@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* spec_warnings.c – warns of likely mistakes in a sweep file and its project. Checks of
- * the text alone are in core/spec/spec_warnings.h. */
+ * the text alone are in core/spec/spec_warnings.c. */
 #include "client/project/project.h"
 
 #include <sys/stat.h>
@@ -9,9 +9,8 @@
 #include "base/sys/fsx.h"
 #include "core/metric_name.h"
 #include "core/spec/command.h"
-#include "core/spec/guess.h"
+#include "core/spec/spec.h"
 #include "core/spec/spec_config.h"
-#include "core/spec/spec_warnings.h"
 #include "package/show.h"
 
 /* A larger file that the command names is data. */

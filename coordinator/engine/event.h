@@ -184,7 +184,7 @@ enum pool_verb {
 struct ev_pool {
     enum pool_verb verb;
     const char *name;  /* not for POOL_VERB_ADD */
-    const char *text;  /* POOL_VERB_ADD: core/spec/pool_spec.h */
+    const char *text;  /* POOL_VERB_ADD: core/spec/pool_spec.c */
     const char *cause; /* "by user", for the record */
 };
 

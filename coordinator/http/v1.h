@@ -6,7 +6,7 @@
 
 #include "base/json.h"
 #include "base/str.h"
-#include "coordinator/requests/verbs.h"
+#include "coordinator/requests/requests.h"
 
 #define V1_PREFIX "/api/winnow/v1/"
 

@@ -6,7 +6,7 @@
 #include "base/base.h"
 #include "core/access/access.h"
 #include "core/message.h"
-#include "proto/key_role.h"
+#include "proto/proto.h"
 #include "store/claims.h"
 
 /* ---- agent_claims.c: which agents must upload every file that they name; see
@@ -107,7 +107,7 @@ struct transport;
 
 /* Handles a frame from a peer with a token. Clients ping first, then send `join
  * {public, name?, time_ms?}`, which returns `{name}` and admits the public key under
- * that name (invites_admit in proto/invites.h). Any other request is rejected. Logs
+ * that name (invites_admit in proto/invites.c). Any other request is rejected. Logs
  * each outcome. invite: the id of the token's invite. */
 void join_requests_handle(struct coordinator *c,
                           struct transport *transport,

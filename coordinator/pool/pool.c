@@ -7,7 +7,7 @@
  * batch system is never flooded. */
 #include "coordinator/pool/pool.h"
 
-#include "core/spec/gpu_share.h"
+#include "core/spec/spec.h"
 
 void pools_init(struct pools *pools)
 {

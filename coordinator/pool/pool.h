@@ -6,7 +6,7 @@
 #include "base/base.h"
 #include "base/times.h"
 #include "core/record.h"
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 
 /* ---- pool.c: pools of batch jobs that run agents: how many jobs are needed, and the
  * state of each.
@@ -140,7 +140,7 @@ enum err_code pools_apply(struct pools *pools,
 struct pool_need {
     uint32_t sweep;
     uint32_t cpus, gpus; /* of one trial */
-    uint32_t gpu_share;  /* see core/spec/gpu_share.h */
+    uint32_t gpu_share;  /* see core/spec/spec.h */
     uint64_t memory_bytes;
     uint32_t nodes; /* machines that one trial spans */
     uint64_t trials;

@@ -6,11 +6,10 @@
  * requests are not examined. */
 #include "coordinator/requests/internal.h"
 
-#include "base/json_reader.h"
 #include "base/yaml.h"
 #include "coordinator/access/current.h"
 #include "coordinator/files/files.h"
-#include "coordinator/requests/sweep_scope.h"
+#include "coordinator/requests/requests.h"
 #include "coordinator/wiring.h"
 #include "core/step_tags.h"
 #include "store/store.h"

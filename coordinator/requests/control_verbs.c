@@ -2,15 +2,13 @@
 /* control_verbs.c – the verbs that the engine answers: submitting and controlling
  * sweeps, agents and pools. They parse their arguments and step the engine. */
 
-#include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "coordinator/notices.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/internal.h"
 #include "coordinator/requests/origin.h"
-#include "coordinator/requests/steer_args.h"
-#include "coordinator/requests/sweep_scope.h"
+#include "coordinator/requests/requests.h"
 #include "store/store.h"
 
 uint64_t requests_token(struct coordinator *c, const struct pending *pending)

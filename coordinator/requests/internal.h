@@ -7,7 +7,7 @@
 #include "base/json.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
-#include "coordinator/requests/verbs.h"
+#include "coordinator/requests/requests.h"
 #include "core/access/access.h"
 #include "store/rights.h"
 

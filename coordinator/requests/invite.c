@@ -6,7 +6,7 @@
 #include "base/json_reader.h"
 #include "coordinator/access/current.h"
 #include "coordinator/requests/internal.h"
-#include "proto/invite_create.h"
+#include "proto/proto.h"
 
 /* Shared agents see everybody's sweeps, so inviting them is for admins too. `owner` has
  * no name for those. */

@@ -8,7 +8,7 @@
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/files/files.h"
-#include "coordinator/requests/sweep_scope.h"
+#include "coordinator/requests/requests.h"
 
 /* Sweeps that are not over; a home with more is not watched sweep by sweep. */
 #define SWEEPS_MAX 256

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* model_registration.c – builds the tracking request that registers a model, and passes
  * its outcome to the engine. */
-#include "coordinator/requests/model_registration.h"
+#include "coordinator/requests/requests.h"
 
 #include <unistd.h>
 
-#include "base/base.h"
-#include "base/json_reader.h"
 #include "base/sys/user.h"
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
-#include "coordinator/requests/sweep_scope.h"
 #include "store/store.h"
 
 struct registered {

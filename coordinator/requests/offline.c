@@ -6,7 +6,6 @@
  * loops, threads, agents. The engine is not started: whatever it would tell to agents
  * is due when a coordinator starts. */
 
-#include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator.h"
@@ -15,9 +14,7 @@
 #include "coordinator/files/packages.h"
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/internal.h"
-#include "coordinator/requests/removals.h"
-#include "coordinator/requests/steer_args.h"
-#include "coordinator/requests/verbs.h"
+#include "coordinator/requests/requests.h"
 #include "coordinator/wiring.h"
 #include "store/access/access.h"
 #include "store/home_place.h"

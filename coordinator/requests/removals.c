@@ -4,7 +4,7 @@
  *
  * The engine first hides the sweep, so that no more records are emitted for it. The
  * writer removes it after all earlier records, and then the engine frees it. */
-#include "coordinator/requests/removals.h"
+#include "coordinator/requests/requests.h"
 
 #include "base/json.h"
 #include "coordinator/coordinator_internal.h"

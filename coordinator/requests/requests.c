@@ -7,14 +7,12 @@
  * Every error names the verb's argument; nothing happens on an error. */
 #include "coordinator/requests/requests.h"
 
-#include "base/json_reader.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/files.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
 #include "coordinator/requests/internal.h"
 #include "coordinator/requests/look.h"
-#include "coordinator/requests/sweep_scope.h"
 #include "store/store.h"
 
 #ifndef WINNOW_VERSION

@@ -1,5 +1,53 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* requests.h – what clients may ask a coordinator, as verb and JSON arguments.
+/* requests.h – handles clients' requests. */
+#ifndef COORDINATOR_REQUESTS_REQUESTS_H
+#define COORDINATOR_REQUESTS_REQUESTS_H
+
+#include "base/base.h"
+#include "base/json_reader.h"
+#include "coordinator/engine/sweep_scope.h"
+#include "coordinator/requests/origin.h"
+#include "core/access/access.h"
+#include "core/ids.h"
+
+/* ---- model_registration.c: registers a sweep's best model through the same write path
+ * as client requests. Runs on the loop's thread. */
+
+struct coordinator;
+struct fx_register;
+struct registered;
+
+void model_registration_start(struct coordinator *c, const struct fx_register *fx);
+/* Passes an inbox item to the engine. */
+void model_registration_step(struct coordinator *c,
+                             const struct registered *registered);
+void registered_destroy(struct registered *registered);
+
+/* ---- removals.c: removes runs permanently while the coordinator is running, one
+ * removal at a time. */
+
+struct removal;
+
+/* {"run": ID} or {"experiment": ID}, for a command line that has the home alone too.
+ * Owned; NULL after an error of the reader. */
+struct removal *removal_read(struct json_reader *r);
+/* What the answer to it is; owned. */
+char *removal_print(const struct removal *removal);
+
+/* Takes the removal; the answer goes to the peer once it is done. ERR_AGAIN: another is
+ * under way. */
+enum err_code removals_add(struct coordinator *c,
+                           struct removal *removal,
+                           uint64_t peer,
+                           uint64_t id,
+                           struct err *err) MUST_USE;
+/* What goes with the batch that is about to be written; NULL: nothing. */
+struct removal *removals_seal(struct coordinator *c);
+void removals_committed(struct coordinator *c);
+/* NULL allowed. */
+void removal_destroy(struct removal *removal);
+
+/* ---- requests.c: what clients may ask a coordinator, as verb and JSON arguments.
  *
  *   ping     {}                     {"home_id", "agents": connected, "attempts": live,
  *                                   "exiting"?: it accepts no more work,
@@ -43,16 +91,7 @@
  * errors. A client has at most REQUESTS_PER_CLIENT_MAX requests open; more are answered
  * ERR_AGAIN.
  */
-#ifndef COORDINATOR_REQUESTS_REQUESTS_H
-#define COORDINATOR_REQUESTS_REQUESTS_H
 
-#include "base/err.h"
-#include "base/str.h"
-
-#include <stddef.h>
-#include <stdint.h>
-
-struct coordinator;
 struct principal;
 struct session;
 
@@ -80,5 +119,93 @@ void requests_handle(struct coordinator *c,
                      struct session *session,
                      uint64_t id,
                      struct request_words words);
+
+/* ---- steer_args.c: the arguments of the requests that control a sweep. */
+
+/* The event borrows from the JSON arguments and from the other fields. */
+struct steer_args {
+    struct ev_steer event;
+    struct trial_range ranges[RETRY_RANGES_MAX];
+    uint32_t numbers[RUNS_MAX];
+    char *points;
+    struct origin_args origin;
+};
+void steer_args_fini(struct steer_args *args);
+#define AUTO_STEER_ARGS CLEANUP(steer_args_fini)
+
+/* `name` is that of a request with the handler on_steer. *out must be zeroed. */
+void steer_args_read(struct json_reader *r,
+                     const char *name,
+                     const struct home_caller *caller,
+                     struct steer_args *out);
+
+const char *steer_request_name(enum steer_verb verb);
+json_t *steer_args_write(const struct ev_steer *steer) MUST_USE;
+
+/* ---- sweep_scope.c: applies the policy to the engine's sweeps. On the main loop. */
+
+/* Borrows from `who`. */
+struct sweep_scope sweep_scope_of(const struct coordinator *c,
+                                  const struct principal *who) MUST_USE;
+
+struct found_sweep {
+    uint32_t key;
+    struct run_id id;
+    const char *owner; /* NULL: the home's; borrowed from the engine */
+    int64_t experiment;
+};
+
+/* Resolves an id, a prefix, a name or `last` among the sweeps that `who` may read, own
+ * ones first. ERR_NOTFOUND: there is none. */
+enum err_code sweep_scope_find(const struct coordinator *c,
+                               const struct principal *who,
+                               const char *ref,
+                               struct found_sweep *out,
+                               struct err *err) MUST_USE;
+
+/* ---- verbs.c: the rows of core/requests.def. */
+
+enum verb_id {
+#define REQUEST(name, ...) VERB_##name,
+#include "core/requests.def"
+    VERB_NR
+};
+
+/* What a verb's action applies to. */
+enum verb_object {
+    VERB_ON_HOME,
+    VERB_ON_VISIBLE,          /* the home; the response omits what is hidden */
+    VERB_ON_ENDPOINTS,        /* the home; its tracking requests have their own rows */
+    VERB_ON_SWEEP,            /* the argument `sweep` */
+    VERB_ON_CONTROLLED_SWEEP, /* likewise, and it needs MAY_CONTROL too */
+    VERB_ON_SWEEP_FILE,       /* the experiment that the argument `text` names */
+    VERB_ON_RUN /* the argument `run`; without it, MAY_OPERATE is needed */
+};
+
+/* The path is below V1_PREFIX. Words in braces become arguments of that name. */
+struct verb_route {
+    const char *method;
+    const char *path;
+    const char *summary; /* for the OpenAPI description */
+};
+#define VERB_ROUTES_MAX 3
+
+struct request_row {
+    const char *name;
+    enum policy_action action;
+    enum verb_object object;
+    bool is_query;
+    bool is_streamed; /* over HTTP, because the response may be a list of any length */
+    const char *fields; /* for the OpenAPI description, separated by spaces; or NULL */
+    struct verb_route routes[VERB_ROUTES_MAX + 1]; /* up to one without a path */
+};
+
+const struct request_row *verb_get(enum verb_id id);
+
+/* ERR_UNSUPPORTED: there is no such verb. */
+enum err_code
+verb_find(const char *name, enum verb_id *id_out, struct err *err) MUST_USE;
+/* For a name that must be in the table. */
+enum verb_id verb_id_of(const char *name);
 
 #endif

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* steer_args.c – converts between struct ev_steer and the arguments of a request. */
-#include "coordinator/requests/steer_args.h"
-
-#include "base/base.h"
+#include "coordinator/requests/requests.h"
 
 static const struct {
     const char *name, *default_cause;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep_scope.c – a sweep is visible if its experiment is. */
-#include "coordinator/requests/sweep_scope.h"
+#include "coordinator/requests/requests.h"
 
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"

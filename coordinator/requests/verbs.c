@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* verbs.c – the names, permissions and routes of core/requests.def. */
-#include "coordinator/requests/verbs.h"
-
-#include "base/base.h"
+#include "coordinator/requests/requests.h"
 
 /* clang-format off */
 #define GET(path, summary)  { "GET", path, summary }

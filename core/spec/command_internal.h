@@ -12,8 +12,8 @@
 #include "base/str.h"
 #include "base/vec.h"
 #include "core/spec/command.h"
-#include "core/spec/input_spec.h"
 #include "core/spec/shell_text.h"
+#include "core/spec/spec.h"
 
 /* ---- splitting ---- */
 

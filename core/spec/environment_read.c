@@ -3,8 +3,7 @@
  * files that they name, with MLflow's keys. */
 #include "core/spec/environment.h"
 
-#include "base/base.h"
-#include "core/spec/spec_read.h"
+#include "core/spec/spec.h"
 
 /* ---- small parts ---- */
 

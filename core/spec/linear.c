@@ -3,11 +3,10 @@
  *
  * It runs the program symbolically: each stack entry is a constant and a coefficient
  * for each parameter in the expression. */
-#include "core/spec/linear.h"
+#include "core/spec/spec.h"
 
 #include <math.h>
 
-#include "base/base.h"
 #include "core/spec/expr_internal.h"
 
 /* A comparison needs no more than this for sums without parentheses. */

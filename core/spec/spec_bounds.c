@@ -4,10 +4,7 @@
  * `b: {int: [1, a]}` becomes the widest possible range, [1, high of a], and the
  * forbidden region `b > a`. Code that handles ranges and `forbid` thus handles such
  * bounds too. */
-#include "core/spec/spec_bounds.h"
-
-#include "base/base.h"
-#include "core/spec/spec_relate.h"
+#include "core/spec/internal.h"
 
 #include <math.h>
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* spec_experiment.c – reads and prints the key `experiment`. */
-#include "core/spec/spec_experiment.h"
+#include "core/spec/spec.h"
 
-#include "base/base.h"
 #include "core/spec/spec_sections.h"
 
 /* MLflow's limit. */

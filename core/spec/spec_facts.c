@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* spec_facts.c – reads a few typed facts from a stored sweep file. */
-#include "core/spec/spec_facts.h"
+#include "core/spec/spec.h"
 
-#include "base/base.h"
 #include "core/spec/spec_sections.h"
 
 /* "" unless the node is a scalar. */

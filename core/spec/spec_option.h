@@ -4,7 +4,7 @@
 #define CORE_SPEC_SPEC_OPTION_H
 
 #include "core/option.h"
-#include "core/spec/spec_read.h"
+#include "core/spec/spec.h"
 
 struct option_list {
     const struct option_def *defs;

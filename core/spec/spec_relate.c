@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* spec_relate.c – parses `order` and `sum`, and translates them into `forbid`
  * expressions. */
-#include "core/spec/spec_relate.h"
+#include "core/spec/internal.h"
 
-#include "base/base.h"
 #include "core/spec/expr.h"
 
 #include <math.h>

@@ -3,8 +3,7 @@
  * in spec_keys.def. */
 #include "core/spec/spec_sections.h"
 
-#include "base/base.h"
-#include "core/spec/gpu_share.h"
+#include "core/spec/spec.h"
 
 #include <inttypes.h>
 #include <math.h>

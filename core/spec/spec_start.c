@@ -5,11 +5,10 @@
 
 #include <math.h>
 
-#include "base/base.h"
 #include "core/record.h"
 #include "core/spec/expr.h"
-#include "core/spec/guess.h"
 #include "core/spec/point.h"
+#include "core/spec/spec.h"
 
 /* ---- the guess ---- */
 

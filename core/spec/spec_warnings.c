@@ -2,14 +2,10 @@
 /* spec_warnings.c – finds text that a program would receive differently than its author
  * expects: shell syntax without a shell, typographic characters, and names that YAML
  * reads as numbers. */
-#include "core/spec/spec_warnings.h"
+#include "core/spec/spec.h"
 
 #include "base/ascii.h"
-#include "base/base.h"
-#include "base/yaml.h"
 #include "core/record.h"
-#include "core/spec/spec_param.h"
-#include "core/spec/spec_space.h"
 
 #include "core/metric_name.h"
 

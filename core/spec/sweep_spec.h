@@ -21,8 +21,8 @@
 #include "core/sampler.h"
 #include "core/spec/command.h"
 #include "core/spec/environment.h"
-#include "core/spec/input_spec.h"
 #include "core/spec/space.h"
+#include "core/spec/spec.h"
 #include "core/states.h"
 
 enum goal {
@@ -78,7 +78,7 @@ struct resources {
     uint32_t cpus;
     bool cpus_share; /* `share`: cpus is 1, and it gets an even share of its agent's */
     uint32_t gpus;   /* devices that it sees */
-    uint32_t gpu_share;    /* of its one device, see gpu_share.h; 0: all */
+    uint32_t gpu_share;    /* of its one device, see spec.h; 0: all */
     uint64_t memory_bytes; /* 0: not asked for */
     uint32_t nodes; /* machines of one job; of more than one it has all that its agent
                        offers, and CPUs, GPUs and memory are those of each */
@@ -287,7 +287,7 @@ struct sweep_spec {
     size_t pools_len;
     double *enqueued; /* points to try first, enqueued_len rows of space->len */
     size_t enqueued_len;
-    double *guess; /* the point of the parameters' guesses (guess.h); NULL: none */
+    double *guess; /* the point of the parameters' guesses (guess.c); NULL: none */
     struct import_source *imports;
     size_t imports_len;
     struct tag *tags;
@@ -326,7 +326,7 @@ struct sweep_spec_input {
 };
 
 /* Parses and checks. Every error is `file:line:col: what, what was expected, nearest`.
- * The project's URL is without its password (spec_secret.h); who fetches the project
+ * The project's URL is without its password (spec_secret.c); who fetches the project
  * asks sweep_spec_parse_project. */
 MUST_USE
 enum err_code sweep_spec_parse(const struct sweep_spec_input *input,

@@ -5,7 +5,7 @@
 
 #include "base/base.h"
 #include "core/record.h"
-#include "core/spec/spec_param.h"
+#include "core/spec/spec.h"
 #include "core/spec/spec_set.h"
 
 /* Maps that a step extends key by key. It replaces all other shared values whole. */

@@ -5,7 +5,7 @@
 
 #include "base/json.h"
 #include "base/vec.h"
-#include "core/spec/spec_read.h"
+#include "core/spec/spec.h"
 #include "core/spec/sweep_spec.h"
 
 /* ---- step_key.c: everything that determines a step's result, and how it differs

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs `winnow run` as a child process, and yields the sweep's trials as they end.
 
-The child writes the sweep's id and the number of ended trials to a pipe (cli/driver_pipe.h). It
+The child writes the sweep's id and the number of ended trials to a pipe (cli/driver_pipe.c). It
 has a session of its own, so it gets only the signals that the driver forwards, and SIGTERM when
 the driver dies.
 """

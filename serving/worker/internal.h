@@ -6,7 +6,7 @@
 #include <uv.h>
 
 #include "base/base.h"
-#include "proto/join_token.h"
+#include "proto/proto.h"
 #include "serving/model/model.h"
 #include "serving/serving.h"
 #include "serving/worker/worker.h"

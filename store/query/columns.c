@@ -7,7 +7,7 @@
 #include <math.h>
 
 #include "base/yaml.h"
-#include "core/spec/spec_space.h"
+#include "core/spec/spec.h"
 #include "store/blob.h"
 
 /* Columns of SQL_COLUMNS_RUNS and SQL_COLUMNS_POINTS. */

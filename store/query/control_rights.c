@@ -5,7 +5,7 @@
 
 #include "core/access/access.h"
 #include "store/query/query.h"
-#include "store/track/require.h"
+#include "store/track/track.h"
 
 static enum err_code close_reader(struct store_reader *reader, struct err *err)
 {

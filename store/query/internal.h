@@ -10,7 +10,7 @@
 #include "base/json.h"
 #include "store/query/query.h"
 #include "store/query/subject.h"
-#include "store/track/trial_ranking.h"
+#include "store/track/track.h"
 
 /* ---- downsample.c: selects a subset of rows that looks the same in a plot. Adjacent
  * rows share a bucket, and each bucket keeps its first and last row, its minimum and
@@ -93,7 +93,7 @@ void pareto_flags_put_columns(const struct trial_ranking *ranking,
                               const bool *keep,
                               json_t *result);
 
-/* ---- query_results.c: renders ranked trials (store/track/trial_ranking.h) as JSON. */
+/* ---- query_results.c: renders ranked trials (store/track/trial_ranking.c) as JSON. */
 
 /* `objectives`, each with its metric and goal. */
 void put_objectives(const struct sweep_spec *spec, json_t *object);

@@ -13,7 +13,7 @@
 #include "store/store.h"
 #include "store/store_internal.h"
 #include "store/track/search.h"
-#include "store/track/trial_ranking.h"
+#include "store/track/track.h"
 
 /* ---- reader.c: declarations shared by the query files. Private to store/query/. */
 

@@ -8,7 +8,7 @@
 
 #include "base/sys/fsx.h"
 #include "core/notify/notify.h"
-#include "core/spec/spec_secret.h"
+#include "core/spec/spec.h"
 #include "core/states.h"
 
 /* `progress` names at most so many running trials. */

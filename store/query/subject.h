@@ -8,7 +8,7 @@
 #include "analysis/analysis.h"
 #include "store/query/logged/logged.h"
 #include "store/query/query.h"
-#include "store/track/trial_ranking.h"
+#include "store/track/track.h"
 
 struct search;
 

@@ -5,15 +5,11 @@
  * Every write passes here, whichever way it came, in the transaction that makes it. So
  * neither the grants nor the objects can change between the check and the write. */
 
-#include "base/base.h"
-#include "base/json_reader.h"
 #include "core/internal_sweep.h"
 #include "core/step_tags.h"
 #include "core/tracking/artifact_path.h"
-#include "store/access/access.h"
 #include "store/rights.h"
-#include "store/track/nesting.h"
-#include "store/track/require.h"
+#include "store/track/track.h"
 
 static const struct policy_target HOME = { .scope = SCOPE_HOME };
 

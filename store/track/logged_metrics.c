@@ -3,7 +3,6 @@
  * dataset they were measured on. track_data.c also stores them as points of their run.
  */
 
-#include "base/json_reader.h"
 #include "store/track/track.h"
 
 /* Columns of SQL_LOGGED_METRICS. */

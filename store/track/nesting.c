@@ -3,8 +3,6 @@
  *
  * A run whose link would close a cycle has no parent, so it is the root of the tree
  * that contains the rest of that cycle. Only roots therefore need a second check. */
-#include "store/track/nesting.h"
-
 #include "store/track/track.h"
 
 /* The run that the tag names; 0: none. */

@@ -3,10 +3,7 @@
  * models and versions, their JSON, and the audit log. */
 #include <strings.h>
 
-#include "base/base.h"
-#include "base/json_reader.h"
-#include "store/access/access.h"
-#include "store/track/approvals.h"
+#include "store/track/track.h"
 
 static const char *const stage_names[STAGE_NR] = { "None", "Staging", "Production",
                                                    "Archived" };

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* registry_assign.c – gives a version an alias or a stage, directly or by an approved
  * request. */
-#include "base/mem.h"
-#include "store/track/approvals.h"
+#include "store/track/track.h"
 
 /* Of SQL_VERSION_ROW. */
 #define COLUMN_STAGE 2

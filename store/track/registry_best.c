@@ -4,7 +4,6 @@
  * The engine requests this when a sweep finishes, and again after a restart if the
  * outcome was not recorded. A repeated request returns the same version. */
 
-#include "base/base.h"
 #include "core/spec/sweep_spec.h"
 #include "store/track/track.h"
 

@@ -3,7 +3,7 @@
  * with their numbers, stages and times. Requests are idempotent: two versions are the
  * same if their creation times are equal. Aliases are set through the ordinary
  * endpoint. */
-#include "store/track/approvals.h"
+#include "store/track/track.h"
 
 /* Later versions count on from an imported number, and clients read them as doubles. */
 #define VERSION_NUMBER_MAX INT64_C(999999999999999)

@@ -2,10 +2,8 @@
 /* registry_models.c – the endpoints for registered models: create, update, rename, tag,
  * alias, delete, and list changes. Every change is logged with its user. */
 
-#include "base/base.h"
-#include "store/access/access.h"
-#include "store/track/approvals.h"
 #include "store/track/monitoring.h"
+#include "store/track/track.h"
 
 static void answer_model(struct track *t, int64_t model)
 {

@@ -10,10 +10,8 @@
 #include <stdio.h>
 
 #include "base/ascii.h"
-#include "base/base.h"
 #include "core/tracking/artifact_path.h"
-#include "store/access/access.h"
-#include "store/track/approvals.h"
+#include "store/track/track.h"
 
 #define DIGEST_SIZE   (2 * crypto_hash_sha256_BYTES + 1)
 #define HOLDER_DIGITS 32

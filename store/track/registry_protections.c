@@ -4,8 +4,7 @@
  * that are spelled so, in any case, so that no look-alike remains open. */
 #include <strings.h>
 
-#include "base/base.h"
-#include "store/track/approvals.h"
+#include "store/track/track.h"
 
 #define APPROVERS_MAX 100
 

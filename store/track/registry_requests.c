@@ -8,8 +8,7 @@
  * lost the right no longer count. */
 #include <strings.h>
 
-#include "base/base.h"
-#include "store/track/approvals.h"
+#include "store/track/track.h"
 
 #define CHECK_BYTES_MAX ((size_t)64 * 1024)
 

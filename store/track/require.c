@@ -2,9 +2,8 @@
 /* require.c – maps runs, logged models and files to the experiment or model whose
  * grants apply. Owners and names are read only if the grants alone do not suffice, so
  * an ordinary write costs no further statement. */
-#include "store/track/require.h"
+#include "store/track/track.h"
 
-#include "base/base.h"
 #include "core/tracking/artifact_path.h"
 
 /* The string in the statement's only row; owned. NULL if there is none. */

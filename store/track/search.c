@@ -18,7 +18,6 @@
 #include "base/bits.h"
 #include "base/mem.h"
 #include "base/num.h"
-#include "store/track/nesting.h"
 #include "store/track/track.h"
 
 /* A way past fewer runs than this is taken at once. */

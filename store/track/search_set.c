@@ -4,11 +4,9 @@
  * Scanning the index of a key is about ten times faster per entry than looking up each
  * run, but the index also has the entries of other runs. So the scan gets a budget in
  * proportion to the set, and lookups take over if it runs out. */
-#include "store/track/search_set.h"
+#include "store/track/track.h"
 
 #include <math.h>
-
-#include "base/base.h"
 
 /* Steps of SQLite that an index scan may take for each run of the set. */
 #define INDEX_STEPS_PER_RUN 30

@@ -21,7 +21,6 @@
 #include "base/owned.h"
 #include "core/states.h"
 #include "core/tracking/tracking.h"
-#include "store/track/nesting.h"
 #include "store/track/track.h"
 
 #define WHEN(suffix, number, text) " WHEN " #number " THEN '" text "'"

@@ -2,12 +2,9 @@
 /* sweep_links.c – links a new sweep's run to its inputs, as MLflow datasets, and a step
  * to the run of its workflow. Both are committed together with the sweep. */
 
-#include "base/base.h"
 #include "base/json.h"
-#include "base/json_reader.h"
-#include "core/spec/input_spec.h"
+#include "core/spec/spec.h"
 #include "core/step_tags.h"
-#include "store/store_internal.h"
 #include "store/track/track.h"
 
 /* MLflow allows 36 characters. */

@@ -12,7 +12,6 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "core/tracking/metric_batch.h"
-#include "store/track/approvals.h"
 #include "store/track/audit/audit.h"
 
 /* One answer: a run may have many tags of 8,000 characters. */

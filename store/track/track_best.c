@@ -5,10 +5,8 @@
  * store/query/query_trials.c. */
 #include "store/track/track.h"
 
-#include "base/base.h"
 #include "core/spec/sweep_spec.h"
 #include "core/states.h"
-#include "store/track/trial_ranking.h"
 
 #define BEST "winnow.best."
 

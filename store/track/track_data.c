@@ -3,8 +3,6 @@
  * batches. A parameter can be written only once. */
 #include "store/track/track.h"
 
-#include <string.h>
-
 #include "core/value.h"
 
 /* ---- metrics ---- */

@@ -4,11 +4,7 @@
  * runs. */
 #include "store/track/track.h"
 
-#include "base/base.h"
-#include "core/access/access.h"
-#include "store/access/access.h"
 #include "store/track/monitoring.h"
-#include "store/track/require.h"
 
 /* ---- looking up ---- */
 

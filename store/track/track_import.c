@@ -9,10 +9,8 @@
 
 #include <math.h>
 
-#include "base/base.h"
 #include "core/point_text.h"
 #include "core/tracking/metric_batch.h"
-#include "store/track/nesting.h"
 
 /* ---- experiments ---- */
 

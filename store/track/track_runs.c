@@ -8,11 +8,8 @@
  * the trial. */
 #include "store/track/track.h"
 
-#include "base/base.h"
-#include "core/access/access.h"
 #include "core/tracking/run_name.h"
 #include "store/spared_runs.h"
-#include "store/track/nesting.h"
 #include "store/track/search.h"
 
 /* The tag that is a run's name. */

@@ -2,12 +2,11 @@
 /* trial_ranking.c – sorts trials by all of their results, and finds the Pareto front. A
  * pruned trial counts only if the objective is the best of its values, or if no trial
  * has finished. */
-#include "store/track/trial_ranking.h"
+#include "store/track/track.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/base.h"
 #include "core/states.h"
 
 /* Columns of SQL_RESULTS_OF_SWEEP. */

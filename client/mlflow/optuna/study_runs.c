@@ -11,7 +11,7 @@
 #include "client/points/points.h"
 #include "core/tracking/endpoint.h"
 #include "core/tracking/tracking.h"
-#include "store/track/nesting.h"
+#include "store/track/track.h"
 
 /* Points in one write, well below the size of a request. */
 #define POINTS_AT_ONCE 10000u

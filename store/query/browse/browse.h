@@ -5,7 +5,7 @@
 
 #include "base/map.h"
 #include "store/query/query.h"
-#include "store/track/search_set.h"
+#include "store/track/track.h"
 
 /* ---- selection.c: the runs that a browsing query is about.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* selection.c – finds the runs of a selection. Relies on runs forming a forest
- * (store/track/nesting.h): each run of the scope is then below exactly one run of the
+ * (store/track/nesting.c): each run of the scope is then below exactly one run of the
  * top level. */
 #include "store/query/browse/browse.h"
 

@@ -84,7 +84,7 @@ bool runs_are_search(struct db *db, const uint64_t *runs, size_t len)
 
 /* ---- the tree ---- */
 
-/* Indexes into the list of runs, which form a forest (store/track/nesting.h). */
+/* Indexes into the list of runs, which form a forest (store/track/nesting.c). */
 struct node {
     size_t parent, first_child, next_sibling;
     bool member, workflow;

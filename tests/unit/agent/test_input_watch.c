@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/prepare/input_watch.h"
+#include "agent/prepare/prepare.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "package/package.h"

@@ -5,7 +5,7 @@
  * store. */
 #include <string.h>
 
-#include "agent/report_truncate.h"
+#include "agent/internal.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "coordinator/peers/wire.h"

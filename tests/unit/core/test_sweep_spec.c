@@ -9,7 +9,7 @@
 #include "samplers/registry.h"
 #include "tests/unit/core/spec_rig.h"
 
-#include "core/spec/spec_facts.h"
+#include "core/spec/spec.h"
 #include <math.h>
 #include <string.h>
 

@@ -5,9 +5,9 @@
 #define TESTS_UNIT_PROTO_NET_H
 
 #include "proto/keys.h"
+#include "proto/proto.h"
 #include "proto/transport.h"
 #include "proto/transport_loop.h"
-#include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
 #include "tests/lib/test.h"
 

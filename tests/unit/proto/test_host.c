@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_host.c – names of hosts in endpoints. Only localhost is looked up, and a name
  * that is reserved for not being there. */
-#include "proto/host.h"
+#include "proto/proto.h"
 
 #include <string.h>
 

@@ -7,8 +7,8 @@
 #include "base/rng.h"
 #include "core/spec/sweep_spec.h"
 #include "samplers/cells.h"
-#include "samplers/count.h"
 #include "samplers/fresh.h"
+#include "samplers/internal.h"
 #include "samplers/walk.h"
 #include "tests/unit/core/spec_rig.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "proto/join_token.h"
+#include "proto/proto.h"
 #include "tests/lib/test.h"
 #include "tests/unit/serving/fake_worker.h"
 

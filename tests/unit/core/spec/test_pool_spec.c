@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_pool_spec.c – reading and printing pools, alone and in a sweep's file. */
-#include "core/spec/pool_spec.h"
+#include "core/spec/spec.h"
 
 #include <string.h>
 

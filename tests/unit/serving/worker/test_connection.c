@@ -7,7 +7,7 @@
 
 #include "base/mem.h"
 #include "proto/keys.h"
-#include "proto/transport_unix.h"
+#include "proto/proto.h"
 #include "serving/listener.h"
 #include "serving/worker/internal.h"
 

@@ -1,18 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* joint.h – a joint is a group of parameters that are connected by linear relations.
- *
- * A joint numbers its parameters from 0 to len - 1. A relation that names an inactive
- * parameter does not apply. */
-#ifndef SAMPLERS_JOINT_H
-#define SAMPLERS_JOINT_H
+/* internal.h – declarations that only the files of samplers/ use. */
+#ifndef SAMPLERS_INTERNAL_H
+#define SAMPLERS_INTERNAL_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "base/rng.h"
-#include "core/spec/linear.h"
 #include "core/spec/space.h"
+#include "core/spec/spec.h"
+
+/* ---- count.c: the size of a space with relations, without enumerating it. */
+
+/* The number of points of a space in which only relations forbid anything and every
+ * parameter is always active; UINT64_MAX: more than that. False: it is another space,
+ * or it takes more than about a second. */
+bool count_related(const struct space *space, uint64_t *points_out);
+
+/* ---- joint.c: a joint is a group of parameters that are connected by linear
+ * relations.
+ *
+ * A joint numbers its parameters from 0 to len - 1. A relation that names an inactive
+ * parameter does not apply. */
 
 /* One of the joint's parameters in one of its relations. */
 struct joint_use {

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* spec_bounds.h – the two bounds of a range: numbers, or names of other parameters. */
-#ifndef CORE_SPEC_SPEC_BOUNDS_H
-#define CORE_SPEC_SPEC_BOUNDS_H
+/* internal.h – declarations that only the files of core/spec/ use. */
+#ifndef CORE_SPEC_INTERNAL_H
+#define CORE_SPEC_INTERNAL_H
 
 #include "core/spec/space.h"
-#include "core/spec/spec_read.h"
+#include "core/spec/spec.h"
+
+/* ---- spec_bounds.c: the two bounds of a range: numbers, or names of other parameters.
+ */
 
 /* Reads `[low, high]` into param->low and high. A parameter that is named there must
  * have been read (spec_order_bounds); its own widest range stands for it. False: it was
@@ -24,5 +27,16 @@ bool spec_order_bounds(struct spec_item item,
 
 /* Adds to space->forbids what the named bounds exclude. */
 void spec_relate_bounds(struct spec_item item, struct space *space);
+
+/* ---- spec_relate.c: reading `order` and `sum` of a sweep file. */
+
+/* Adds the expression to space->forbids. A fault of it is one of the item. */
+void spec_forbid(struct spec_item item, struct space *space, const char *text);
+
+/* Adds to space->forbids what `order: [a, b, …]` and `sum: {of: [a, b, …], is: N}`, or
+ * lists of them, exclude. The parameters are complete. */
+void spec_read_relations(struct spec_item order,
+                         struct spec_item sum,
+                         struct space *space);
 
 #endif

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* internal.h – declarations that only the files of agent/ use. */
+#ifndef AGENT_INTERNAL_H
+#define AGENT_INTERNAL_H
+
+#include "agent/engine/agent_core.h"
+#include "agent/process/process.h"
+#include "agent/trial_env.h"
+#include "base/base.h"
+#include "base/json.h"
+#include "core/states.h"
+
+/* ---- declared_outputs.c: takes the files and directories that a sweep lists in
+ * `outputs` from an attempt's working copy (core/output_names.h). Blocking; any thread.
+ */
+
+struct capture;
+struct trial;
+
+/* Before the program starts: removes what the project has under the outputs' names, so
+ * that it is never taken for a result, and creates their parent directories. */
+enum err_code declared_outputs_clear(const struct trial *trial,
+                                     struct err *err) MUST_USE;
+
+/* After it has exited: adds each output to the capture, or moves it to its shared
+ * directory, and appends its pin to the array `pins`. The error names the output. */
+enum err_code declared_outputs_take(const struct trial *trial,
+                                    struct capture *capture,
+                                    json_t *pins,
+                                    struct err *err) MUST_USE;
+
+/* ---- logged_param.c: checks the values that a program logs for its searched
+ * parameters.
+ */
+
+/* Reports a value that differs from the given one as a tag (core/logged_param.h). Does
+ * nothing if the trial has no such parameter. `trial` may be NULL. */
+void logged_param_check(struct trial *trial, const char *name, const char *value);
+
+/* ---- publisher.c: copies what the coordinator has not acknowledged into the shared
+ * directory (proto/bundle.c), where the next coordinator collects it.
+ *
+ * This happens whenever the agent runs without a coordinator, not only at exit, so that
+ * finished trials survive SIGKILL and the loss of the node. The agent keeps its own
+ * copy and sends it if it reconnects. */
+
+struct agent;
+struct publisher;
+
+/* access_dir: of the agent's access file; copied. NULL: nothing is ever published. */
+struct publisher *publisher_create(struct agent *agent,
+                                   const char *access_dir) MUST_USE;
+/* Call when no job of it is left on the thread pool. NULL allowed. */
+void publisher_destroy(struct publisher *publisher);
+
+/* Call every second or so, and when an attempt ends: publishes if that is due. */
+void publisher_poll(struct publisher *publisher);
+/* The agent closes: publishes the rest. Each job is one of the agent's closing parts.
+ */
+void publisher_finish(struct publisher *publisher);
+
+/* Whether the agent has results that are neither acknowledged nor published. */
+bool publisher_is_behind(const struct publisher *publisher);
+/* Whether the agent has results that are not acknowledged. */
+bool publisher_has_results(const struct publisher *publisher);
+
+/* ---- recovery.c: delivers the files of attempts whose agent process was killed.
+ *
+ * An attempt with a checkpoint is continued, not repeated, so the files that it wrote
+ * are not written again. While it runs, a marker in attempts/ says where they are. The
+ * next agent process captures them and reports them under that attempt's number. */
+
+struct recovery;
+
+/* Writes the marker; the attempt's program is about to start. */
+void recovery_mark(struct trial *trial);
+/* Removes it, if there is one. */
+void recovery_unmark(struct trial *trial);
+
+/* At start-up. NULL: there are no markers, and nothing in attempts/ is needed. */
+struct recovery *recovery_open(struct agent *agent);
+/* Continues agent->recovery, if there is one, once the earlier process's programs have
+ * exited and the coordinator has given up their attempts. At its end it is set to NULL,
+ * and waiting trials start. */
+void recovery_poll(struct agent *agent);
+/* For agent_close. What was not delivered stays for the next process. */
+void recovery_close(struct agent *agent);
+
+/* ---- report_truncate.c: adapts reports for coordinators of an earlier release. */
+
+/* A coordinator that counts bytes instead of characters rejects a report with too long
+ * a string, and all later ones. This truncates such strings; a name gets a hash suffix,
+ * so that distinct names stay distinct. May replace *data. True: something was
+ * truncated. */
+bool report_truncate(uint8_t **data, size_t *len) MUST_USE;
+
+/* ---- secrets.c: an agent's part in `secrets`: it tells which variables it has, and
+ * masks their values in what its trials report. Their output is masked in output.c. */
+
+struct secret_mask;
+
+/* The names of the variables that have a value, as ",A,B," (mem_free). */
+char *secrets_available(const char *const *environment) MUST_USE;
+
+/* The strings of a masked event. Zeroed is ready. */
+struct masked_texts {
+    char *first, *second;
+};
+
+/* Points the event's free-form strings to masked copies in `texts`. */
+void secrets_mask_event(const struct agent *agent,
+                        struct agent_event *event,
+                        struct masked_texts *texts);
+void masked_texts_fini(struct masked_texts *texts);
+
+/* Replaces the arguments of an MLflow request by a masked copy. */
+enum err_code secrets_mask_request(const struct secret_mask *mask,
+                                   json_t **args,
+                                   struct err *err) MUST_USE;
+
+/* ---- trial_advice.c: decides whether a program that exits by itself was pruned:
+ * because it logged that state, or because it followed the advice of `winnow
+ * should-stop`. */
+
+struct agent_ev_points;
+
+/* Zeroed: nothing was logged or advised. */
+struct trial_advice {
+    enum attempt_end logged; /* by `winnow log state`; END_NONE: nothing */
+    int64_t step;            /* the latest of the pruner's metric */
+    bool advised;            /* the last response was advice to stop … */
+    int64_t advised_step;    /* … first given at this step, */
+    bool ignored;            /* … and the program has continued since */
+};
+
+/* The attempt reported these points; `metric` is the pruner's, or NULL. */
+void trial_advice_points(struct trial_advice *advice,
+                         const char *metric,
+                         const struct agent_ev_points *points);
+/* A should-stop request was answered, with or without advice to stop. */
+void trial_advice_answered(struct trial_advice *advice, bool stop);
+bool trial_advice_is_pruned(const struct trial_advice *advice);
+
+/* ---- trial_data.c: the sweep's `inputs` as one attempt sees them.
+ *
+ * Attempts share one copy, which is checked before each starts and after it exits. If
+ * it has changed, any of them may be the cause: those that ran are repeated, and the
+ * sweep's later attempts on this agent get private copies. An attempt that changes its
+ * private copy fails. */
+
+struct checkpoint;
+struct trial_data;
+
+/* Chooses the paths, and adds them to `words`. NULL if the sweep has no inputs. */
+struct trial_data *trial_data_create(const struct trial *trial,
+                                     struct trial_words *words) MUST_USE;
+/* As checkpoint_take. Also empties the directory if the attempt that wrote it ended
+ * without a check, as after kill -9, and the inputs have changed since it started. */
+enum err_code trial_data_take_checkpoint(struct trial *trial,
+                                         bool fresh,
+                                         struct checkpoint *out,
+                                         struct err *err) MUST_USE;
+/* Before the program starts: makes private copies, and fails if an input has changed
+ * since it was prepared. Any thread. */
+enum err_code trial_data_ready(const struct trial *trial, struct err *err) MUST_USE;
+/* After the program has exited: looks for changes on the thread pool. If there is one,
+ * it sets the trial's `input_change` and discards its checkpoint. Then calls `done`,
+ * unless the trial was abandoned; without inputs it does so immediately. */
+void trial_data_check(struct trial *trial, void (*done)(struct trial *trial));
+/* NULL allowed. */
+void trial_data_destroy(struct trial_data *data);
+
+/* ---- trial_inputs.c: what an attempt finds on disk when it starts: its working
+ * directory, its config file, and W&B's files. */
+
+struct trial_inputs;
+
+/* Where it works; it gets a copy of the project if the sweep needs that. */
+enum err_code trial_work_dir_take(struct trial *trial,
+                                  const char **dir_out,
+                                  struct err *err) MUST_USE;
+
+/* Decides the files, and adds their paths to `words`. NULL if it needs none. */
+struct trial_inputs *trial_inputs_create(struct trial_words *words) MUST_USE;
+/* Writes them, once the working directory exists. Any thread. */
+enum err_code trial_inputs_write(struct trial *trial, struct err *err) MUST_USE;
+/* The program has started: keeps its config file as an artifact. */
+void trial_inputs_keep(struct trial *trial);
+/* The program has exited: warns if it succeeded without reading its config file. */
+void trial_inputs_check(struct trial *trial);
+/* NULL allowed. */
+void trial_inputs_destroy(struct trial_inputs *inputs);
+
+/* ---- trial_wandb.c: the environment variables and reports of a trial that uses W&B.
+ */
+
+struct env_texts;
+
+/* Appends NAME=VALUE for the variables that keep W&B offline and its metrics readable,
+ * if the sweep uses W&B. The user's own values are kept. `changes` already holds those
+ * of the trial's environment. */
+void trial_wandb_variables(const struct trial_env *env,
+                           const struct trial_words *words,
+                           struct env_texts *changes);
+
+/* Checks the parameters in wandb.config, and at the program's end, reports warnings. */
+void trial_wandb_report(struct trial *trial);
+
+/* ---- work_files.c: captures the files that an attempt added or changed in its working
+ * copy, and that the sweep file does not name (core/work_files.h). Blocking; any
+ * thread. */
+
+struct work_files {
+    size_t written;  /* files found, whether or not they were captured */
+    char *discarded; /* a warning that names the others; owned; NULL: there are none */
+};
+
+/* Moves files out of the copy, so it comes after everything else that reads them. */
+struct work_files work_files_take(const struct trial *trial, struct capture *capture);
+
+/* After an attempt: whether to scan the directory that trials share. */
+bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out);
+/* Warns if the scan shows that trials overwrite each other's file. */
+void work_files_report_shared(struct trial *trial, struct write_scan *scan);
+
+#endif
