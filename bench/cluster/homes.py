@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Trials per second with the home on a local disk and on an sshfs mount, and with an earlier
-build; see bench/README.md. Needs root and sshfs.
+build; see README.md. Needs root and sshfs.
 
 usage: bench/cluster/homes.py [BUILD_DIR] [--released BUILD_DIR] [--trials N] [--rounds N]
 """

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Coordinator CPU per agent, for agents that connect with one key, as those of a large job array
-do, 100 at a time, and then run ten trials each; see bench/README.md.
+do, 100 at a time, and then run ten trials each; see README.md.
 
 usage: bench/cluster/many_agents.py [BUILD_DIR] [--agents N,…] [--processes N] [--rounds N]
                             [--perf FILE] [--folder DIR]

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Tests `winnow run FILE --pool slurm` while jobs are cancelled, requeued and preempted, and
-compares its overhead with a job array; see bench/README.md.
+compares its overhead with a job array; see README.md.
 
 usage: bench/cluster/pools.py [BUILD_DIR] [--trials N] [--jobs N] [--short-trials N]
                       [--partition NAME] [--urgent NAME] [--lose COMMAND] [--folder DIR]

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Measures how a packaged project gets to agents that have never seen it, and how long
-stops take meanwhile; see bench/README.md.
+stops take meanwhile; see README.md.
 
 usage: bench/cluster/projects.py [BUILD_DIR] [--only fleet,shared,stops] [--agents N] [--slots N]
                          [--megabytes N] [--files N] [--rate RATE] [--folder DIR]

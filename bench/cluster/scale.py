@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures CPU time and memory at 1, 10 and 100 times the size; see bench/README.md.
+"""Measures CPU time and memory at 1, 10 and 100 times the size; see README.md.
 
 usage: bench/cluster/scale.py [BUILD_DIR] [--only NAME,...] [--folder DIR]
 """

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Runs sweeps on a Slurm cluster that cancels, requeues and preempts the agents' jobs, and
-audits every trial; see bench/README.md.
+audits every trial; see README.md.
 
 usage: bench/cluster/slurm.py [BUILD_DIR] [--rounds N] [--trials N] [--agents N] [--slots N]
                       [--checkpoint shared|local] [--partition NAME] [--urgent NAME]

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Counts how often each node of a Slurm cluster fetches a sweep's inputs; see bench/README.md.
+"""Counts how often each node of a Slurm cluster fetches a sweep's inputs; see README.md.
 
 usage: bench/cluster/slurm_inputs.py [BUILD_DIR] [--trials N] [--nodes N] [--listen ADDRESS] [--folder DIR]
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the spine beside its peers, both in one run; see bench/README.md.
+"""Measures the spine beside its peers, both in one run; see README.md.
 
 usage: bench/cluster/spine.py [BUILD_DIR] [--only NAME,...] [--rounds N] [--folder DIR]
 """

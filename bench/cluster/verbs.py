@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Measures each read-only command on a large sweep, up to its first page of output; see
-bench/README.md.
+README.md.
 
 usage: bench/cluster/verbs.py [BUILD_DIR] [--trials N] [--home DIR] [--only WORDS] [--rounds N]
                       [--coordinator PROGRAM]

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Measures workflows alongside DVC: a call with nothing to do, two independent steps, and how
-time and memory grow with the number of input files and of steps; see bench/README.md.
+time and memory grow with the number of input files and of steps; see README.md.
 
 Every step appends to a log outside the project, which shows that it ran exactly once."""
 import argparse

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Uploads artifacts to a real S3 server while the server and the coordinator are repeatedly killed
-and restarted; see bench/README.md.
+and restarted; see README.md.
 
 usage: bench/faults/bucket.py [BUILD_DIR] [--trials N] [--file-kb N] [--large-mb N] [--every-ms MS]
                        [--rounds N] [--folder DIR]

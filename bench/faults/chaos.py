@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Runs `winnow chaos` over many seeds on a grid of 120 cells and a random sweep of 300
-trials, with 3 agents; see bench/README.md.
+trials, with 3 agents; see README.md.
 
 usage: bench/faults/chaos.py [BUILD_DIR] [--seeds A..B] [--only grid,random] [--kills N]
 

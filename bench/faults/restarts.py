@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Kills the coordinator over and over, audits the sweep, and compares its time with an
-undisturbed one; see bench/README.md.
+undisturbed one; see README.md.
 
 usage: bench/faults/restarts.py [BUILD_DIR] [--trials N] [--trial-ms MS] [--slots N] [--agents N]
                          [--every-ms MS] [--rounds N] [--ratio-max R] [--folder DIR]

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Simulates a long, unattended sweep on an HPC cluster in compressed time; see bench/README.md.
+"""Simulates a long, unattended sweep on an HPC cluster in compressed time; see README.md.
 
 usage: bench/faults/three_days.py [BUILD_DIR] [--trials N] [--long-steps N] [--kills N] [--keep]
 

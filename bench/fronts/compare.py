@@ -9,7 +9,7 @@ usage: compare.py BUILD [--samplers tpe,optuna-tpe,optuna-nsga2] [--problems A,B
 A sampler is one of winnow's, optionally with options (tpe:gamma=0.2), or optuna-tpe, optuna-nsga2
 or optuna-random, which need Optuna. The problem `trees` needs xgboost and scikit-learn. BUILD
 contains libwinnow.so. --save adds results to a file and reuses those already in it; --kept caches
-the evaluations of `trees`. See bench/README.md.
+the evaluations of `trees`. See README.md.
 """
 import argparse
 import ctypes

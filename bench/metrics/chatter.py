@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What trials that print without end cost their agent; see bench/README.md.
+"""What trials that print without end cost their agent; see README.md.
 
 usage: bench/metrics/chatter.py [BUILD_DIR] [--seconds S] [--core-max SHARE]
 

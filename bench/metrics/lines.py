@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the metric parser in lines per second, alternating between builds; see bench/README.md.
+"""Measures the metric parser in lines per second, alternating between builds; see README.md.
 
 usage: bench/metrics/lines.py BUILD_DIR... [--seconds S] [--rounds N]
 

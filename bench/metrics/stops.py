@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Measures from a metric line printed by a trial to SIGTERM received by it; see
-bench/README.md.
+README.md.
 
 usage: bench/metrics/stops.py [BUILD_DIR] [--only N,...] [--stops N] [--folder DIR]
 """

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Times winnow.minimize and Optuna's optimize on the same function; see bench/README.md.
+"""Times winnow.minimize and Optuna's optimize on the same function; see README.md.
 
 usage: bench/python/minimize.py [--trials N] [--rounds N]      with both modules installed
 """

@@ -3,7 +3,7 @@
 """Define-by-run on conditional problems: winnow's default sampler against Optuna's.
 
 Prints the probability that winnow.minimize, without a space, ends with a truly better trial than
-study.optimize does. Needs both modules. bench/README.md describes the method."""
+study.optimize does. Needs both modules. README.md describes the method."""
 import argparse
 import importlib
 import json

@@ -26,7 +26,7 @@ peers, one of them:
   --multivariate              tpe with multivariate and group
   --peer-seeds A..B           (1..20)
 
-bench/README.md describes the method.
+README.md describes the method.
 """
 import argparse
 import json

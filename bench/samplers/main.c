@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* main.c – measures samplers: how good, how fast; see bench/README.md.
+/* main.c – measures samplers: how good, how fast; see README.md.
  * Owns what the command line says. Knows its spelling. */
 #include <stdio.h>
 #include <stdlib.h>

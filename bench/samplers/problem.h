@@ -48,7 +48,7 @@ void problems_add_functions(struct problems *problems);
 /* Adds the functions that are drawn by the numbers from `first` to `last`. */
 void problems_add_made(struct problems *problems, uint64_t first, uint64_t last);
 
-/* Adds the tables that DIR/tables.json describes; see bench/README.md for the form.
+/* Adds the tables that DIR/tables.json describes; see README.md for the form.
  * Errors name the file. */
 enum err_code problems_add_tables(struct problems *problems,
                                   const char *dir,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* drift.c – how often the drift test finds a drifting column among 20.
- * Prints the table of bench/README.md. */
+ * README.md summarises the results. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures commit latency, alternating between builds; see bench/README.md.
+"""Measures commit latency, alternating between builds; see README.md.
 
 usage: bench/store/commits.py BUILD_DIR... [--seconds N] [--rounds N] [--points N...] [--folder DIR]
 """

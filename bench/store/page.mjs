@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // SPDX-License-Identifier: Apache-2.0
-// Measures the web page's latency, memory and CPU use on sweeps and logged runs; see bench/README.md.
+// Measures the web page's latency, memory and CPU use on sweeps and logged runs; see README.md.
 //
 // usage: bench/store/page.mjs [BUILD_DIR] [--trials N,...] [--runs N]
 //                       [--only size,logged,points,live,tasks] [--home DIR]

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Makes a home of many runs and measures how long searches in it take; see bench/README.md.
+"""Makes a home of many runs and measures how long searches in it take; see README.md.
 
 usage: bench/store/search.py [BUILD_DIR] [--runs N] [--rounds N] [--folder DIR] [--keep]
 """

@@ -3,7 +3,7 @@
 """Sweeps of 25 and 50 noisy trials: the default sampler and pruner against others.
 
 Prints the probability that a sweep ends with a truly better trial than the other side's
-does. bench/README.md describes the method."""
+does. README.md describes the method."""
 import argparse
 import functools
 import heapq
