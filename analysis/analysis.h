@@ -98,7 +98,7 @@ struct rule failures_rule(const struct trait *traits,
                           size_t len);
 
 /* ---- forecast.c: forecasts how much more trials would improve a sweep.
- * bench/README.md has its calibration. */
+ * bench/samplers/README.md has its calibration. */
 
 /* A forecast is for so many more trials, … */
 #define FORECAST_TRIALS 50

@@ -53,7 +53,6 @@ struct draft {
 void draft_init(struct draft *draft);
 /* A zeroed one is allowed. */
 void draft_fini(struct draft *draft);
-#define AUTO_DRAFT CLEANUP(draft_fini)
 
 /* A copy that lives as long as the draft. */
 const char *draft_keep(struct draft *draft, const char *fmt, ...) PRINTF_LIKE(2, 3);

@@ -15,7 +15,8 @@ json_t *plan_rungs(const struct sweep_spec *spec);
 /* The same as comment lines of a sweep file. */
 void plan_print_rungs(const json_t *rungs, struct strbuf *out);
 
-/* What `pruner: auto` is expected to save and to cost; bench/README.md has the figures.
+/* What `pruner: auto` is expected to save and to cost; bench/tuning/README.md has the
+ * figures.
  */
 void plan_print_savings(const struct sweep_spec *spec, struct strbuf *out);
 

@@ -8,7 +8,7 @@
  *
  * Most real objectives are too noisy for that process to predict well. Its trials then
  * go to an ensemble that is made for noise. See docs/reference/samplers.md, and
- * bench/README.md for measurements. */
+ * bench/tuning/README.md for measurements. */
 #include "samplers/auto/internal.h"
 #include "samplers/ensemble/ensemble.h"
 #include "samplers/open/inferred.h"
