@@ -25,10 +25,10 @@ static const char overview_tail[] =
     "See `winnow COMMAND --help` for options, and `winnow help --all` for more.\n";
 
 /* The overview describes these, and only names the others. */
-static const struct verb *const everyday[] = {
-    &cli_init, &cli_plan,   &cli_run,  &cli_resume,    &cli_stop,    &cli_ls,
-    &cli_best, &cli_trials, &cli_logs, &cli_artifacts, &cli_explain, &cli_report
-};
+static const struct verb *const everyday[] = { &cli_init,      &cli_plan,    &cli_run,
+                                               &cli_resume,    &cli_stop,    &cli_ls,
+                                               &cli_best,      &cli_trials,  &cli_logs,
+                                               &cli_artifacts, &cli_explain, &cli_ui };
 
 static const char *const group_titles[COMMANDS_HIDDEN] = {
     [COMMANDS_START] = "Starting",   [COMMANDS_RESULTS] = "Results",

@@ -67,3 +67,7 @@ target_link_libraries(mlflow PUBLIC core base base_sys store)
 # Imports into a home, and exports from one.
 add_module(mlflow_transfer mlflow/*)
 target_link_libraries(mlflow_transfer PUBLIC mlflow client points)
+
+# Serves the web page without a coordinator (`winnow ui`).
+add_module(ui ui)
+target_link_libraries(ui PUBLIC client mlflow_transfer)

@@ -10,6 +10,7 @@
 #include "base/base.h"
 
 struct coordinator;
+struct http_backend;
 struct http_tls_config;
 struct http_thread;
 
@@ -21,13 +22,14 @@ struct http_proxy {
 };
 
 struct http_thread_config {
-    struct coordinator *coordinator;   /* its loop must run until `stop` */
-    const char *home;                  /* copied */
-    const char *listen;                /* "HOST:PORT" */
-    const char *token;                 /* copied; NULL: none */
-    const char *prefix;                /* see http/server.h */
-    struct http_proxy proxy;           /* copied */
-    const struct http_tls_config *tls; /* see http/server.h */
+    struct coordinator *coordinator;    /* its loop must run until `stop` */
+    const struct http_backend *backend; /* instead of a coordinator; borrowed */
+    const char *home;                   /* copied */
+    const char *listen;                 /* "HOST:PORT" */
+    const char *token;                  /* copied; NULL: none */
+    const char *prefix;                 /* see http/server.h */
+    struct http_proxy proxy;            /* copied */
+    const struct http_tls_config *tls;  /* see http/server.h */
     uint64_t quota_bytes; /* all artifacts together; 0: as the disk allows */
 };
 

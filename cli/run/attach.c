@@ -27,6 +27,7 @@ void attach_print_help(const char *home, const char *name, bool is_command)
     strbuf_addc(&word, ' ');
     shell_word_add(name, " ", &word);
     where_add_options(&where, &options);
+    strbuf_addf(&out, "  browse: winnow ui%s\n", strbuf_cstr(&options));
     strbuf_addf(&out,
                 "  watch:  winnow top%s%s\n  stop:   winnow stop%s%s\n  output: %s\n",
                 is_command ? "" : strbuf_cstr(&word), strbuf_cstr(&options),

@@ -366,7 +366,7 @@ static bool needs_wider_range(const struct final_report *report)
     return needs;
 }
 
-#define PROPOSALS 3
+#define PROPOSALS 4
 
 static void propose(const struct final_report *report, struct proposal out[PROPOSALS])
 {
@@ -410,6 +410,7 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
         out[1] = (struct proposal){ "trials", -1, "the state of each trial" };
         out[2] = (struct proposal){ "logs", -1, "output of the trials" };
     }
+    out[3] = (struct proposal){ "ui", -1, "browse the results" };
 }
 
 /* Its name, or its id when a newer sweep has the name. */

@@ -320,6 +320,34 @@ static json_t *track_args(enum endpoint_id id, json_t *request)
     return args;
 }
 
+enum err_code look_text(struct look *look,
+                        const char *verb,
+                        json_t *args,
+                        struct strbuf *out,
+                        struct err *err)
+{
+    struct track_op *op = NULL;
+    enum err_code code = is_outdated(look) ? reopen_home(look, err) : ERR_OK;
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (look->client != NULL) {
+        return client_request_bytes(look->client, verb, args, out, err);
+    }
+    if (verb_get(verb_id_of(verb))->is_query) {
+        const struct store_text text = { .out = out };
+        store_reader_keep(look->reader);
+        return store_query_text(look->reader, verb, args, &text, err);
+    }
+    code = track_op_parse(args, &op, err);
+    if (code == ERR_OK) {
+        op->who = store_owner();
+        code = store_read(look->reader, op, out, err);
+    }
+    track_op_destroy(op);
+    return code;
+}
+
 enum err_code look_track(struct look *look,
                          enum endpoint_id id,
                          json_t *request,
@@ -328,20 +356,7 @@ enum err_code look_track(struct look *look,
 {
     AUTO_JSON json_t *args = track_args(id, request);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(ANSWER_BYTES_MAX);
-    struct track_op *op = NULL;
-    enum err_code code = is_outdated(look) ? reopen_home(look, err) : ERR_OK;
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (look->client != NULL) {
-        return client_request(look->client, "track", args, out, err);
-    }
-    code = track_op_parse(args, &op, err);
-    if (code == ERR_OK) {
-        op->who = store_owner();
-        code = store_read(look->reader, op, &text, err);
-    }
-    track_op_destroy(op);
+    enum err_code code = look_text(look, "track", args, &text, err);
     return code == ERR_OK ? answer_parse(strbuf_str(&text), out, err) : code;
 }
 

@@ -81,6 +81,12 @@ enum err_code look_track(struct look *look,
                          json_t *request,
                          json_t **out,
                          struct err *err) MUST_USE;
+/* Appends the unparsed response to a query, or to a `track` request that only reads. */
+enum err_code look_text(struct look *look,
+                        const char *verb,
+                        json_t *args,
+                        struct strbuf *out,
+                        struct err *err) MUST_USE;
 /* Writes an artifact's or a package's bytes to fd; ERR_CORRUPT when they are others. */
 enum err_code
 look_receive(struct look *look, const char *hash, int fd, struct err *err) MUST_USE;

@@ -116,6 +116,31 @@ op_of(struct principal who, enum endpoint_id endpoint, json_t *fields)
     return op;
 }
 
+void artifacts_send_fd(struct http_thread *http,
+                       uint64_t id,
+                       const char *name,
+                       const struct blob_hash *hash,
+                       int *fd)
+{
+    struct stat status;
+    if (*fd < 0 || fstat(*fd, &status) != 0) {
+        http_thread_answer_err(http, id, ERR_NOTFOUND,
+                               "the file's content has not been uploaded yet");
+        return;
+    }
+    AUTO_FREE char *attachment = http_attachment(name);
+    AUTO_FREE char *etag = mem_printf("\"%s\"", hash->hex);
+    const struct http_header header = { "Content-Disposition", attachment };
+    struct http_answer answer = { .type = http_file_type(name),
+                                  .is_file = true,
+                                  .file_len = (uint64_t)status.st_size,
+                                  .etag = etag,
+                                  .headers = &header,
+                                  .headers_len = 1 };
+    answer.fd = fsx_fd_take(fd);
+    http_answer(http->server, id, &answer);
+}
+
 /* A file's entry is known: its hash is the answer. */
 static void send_file(void *ctx,
                       struct http_thread *http,
@@ -134,28 +159,14 @@ static void send_file(void *ctx,
     AUTO_FREE char *dir = artifact_files_dir(http->home);
     AUTO_FREE char *path = blob_path(dir, &hash);
     AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-    struct stat status;
     struct offloaded offloaded;
-    if (fd < 0 && offloaded_find(http->home, hash.hex, &offloaded)) {
+    if (fd < 0 && http->backend != NULL) {
+        backend_download(http, id, name, &hash);
+    } else if (fd < 0 && offloaded_find(http->home, hash.hex, &offloaded)) {
         s3_download_answer(http, id, name, &hash, offloaded.size);
-        return;
+    } else {
+        artifacts_send_fd(http, id, name, &hash, &fd);
     }
-    if (fd < 0 || fstat(fd, &status) != 0) {
-        http_thread_answer_err(http, id, ERR_NOTFOUND,
-                               "the file's content has not been uploaded yet");
-        return;
-    }
-    AUTO_FREE char *attachment = http_attachment(name);
-    AUTO_FREE char *etag = mem_printf("\"%s\"", hash.hex);
-    const struct http_header header = { "Content-Disposition", attachment };
-    struct http_answer answer = { .type = http_file_type(name),
-                                  .is_file = true,
-                                  .file_len = (uint64_t)status.st_size,
-                                  .etag = etag,
-                                  .headers = &header,
-                                  .headers_len = 1 };
-    answer.fd = fsx_fd_take(&fd);
-    http_answer(http->server, id, &answer);
 }
 
 void artifacts_send(struct http_thread *http,
@@ -375,7 +386,11 @@ void artifacts_begin(struct http_thread *http,
     if (said != NULL) {
         IGNORE_ERR(num_parse_u64(str_from(said), &bytes), "the library has read it");
     }
-    enum err_code code = artifact_files_fit(http->home, bytes, &err);
+    enum err_code code =
+        http->backend != NULL
+            ? err_set(&err, ERR_DENIED,
+                      "winnow ui stores no artifacts: log to winnow coordinator")
+            : artifact_files_fit(http->home, bytes, &err);
     if (code != ERR_OK) {
         http_thread_answer_err(http, http_request_id(request), code, err.msg);
         return;

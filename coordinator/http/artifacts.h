@@ -15,6 +15,7 @@
 #include "core/tracking/endpoint.h"
 #include "http/server.h"
 
+struct blob_hash;
 struct http_thread;
 
 /* The folder where bodies arrive, made anew; mem_free. */
@@ -32,6 +33,12 @@ void artifacts_send(struct http_thread *http,
                     struct http_request *request,
                     enum endpoint_id finds,
                     json_t *fields);
+/* Responds with an open file, which it may take; -1: the content is missing. */
+void artifacts_send_fd(struct http_thread *http,
+                       uint64_t id,
+                       const char *name,
+                       const struct blob_hash *hash,
+                       int *fd);
 /* Keeps the request's body as the file {run_id, path}, then answers. */
 void artifacts_receive(struct http_thread *http,
                        struct http_request *request,

@@ -11,10 +11,10 @@
 
 #include "base/sys/clock.h"
 #include "base/sys/log.h"
-#include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/http/http_thread_internal.h"
 #include "http/http.h"
+#include "store/access/access.h"
 
 /* Between two log lines about refusals for the same reason. */
 #define LOG_AGAIN_MS     60000
@@ -50,7 +50,7 @@ static struct principal verify(const struct auth *auth,
                                bool takes_file,
                                struct refusal *refusal_out)
 {
-    const struct policy *policy = coordinator_http_policy(auth->http->coordinator);
+    const struct policy *policy = http_thread_policy(auth->http);
     return credentials_verify(&auth->config, policy, request, takes_file, refusal_out);
 }
 
@@ -149,7 +149,9 @@ static void
 refuse(struct auth *auth, struct http_request *request, struct refusal refusal)
 {
     uint64_t id = http_request_id(request);
-    log_refusal(auth, request, refusal.name);
+    if (auth->http->coordinator != NULL) {
+        log_refusal(auth, request, refusal.name);
+    }
     if (refusal.is_guess) {
         start_ticks(auth);
         if (++auth->guesses > GUESSES_PER_TICK && auth->postponed.len < POSTPONED_MAX) {
@@ -204,7 +206,8 @@ struct auth *auth_create(struct http_thread *http,
         .user_header = mem_strdup(config->proxy.user_header),
         .groups_header = mem_strdup(config->proxy.groups_header),
         .proxy_secret = mem_strdup(config->proxy.secret),
-        .owner = config->coordinator->owner,
+        .owner =
+            config->coordinator != NULL ? config->coordinator->owner : store_owner(),
     };
     map_str_init(&auth->logs);
     return auth;
@@ -212,8 +215,7 @@ struct auth *auth_create(struct http_thread *http,
 
 bool auth_has_credentials(const struct auth *auth)
 {
-    return credentials_exist(&auth->config,
-                             coordinator_http_policy(auth->http->coordinator));
+    return credentials_exist(&auth->config, http_thread_policy(auth->http));
 }
 
 void auth_start(struct auth *auth)

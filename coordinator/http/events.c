@@ -13,7 +13,6 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "base/sys/clock.h"
-#include "coordinator/access/current.h"
 #include "coordinator/http/http_thread_internal.h"
 #include "store/visibility.h"
 
@@ -64,7 +63,7 @@ static void listener_drop(struct events *events, size_t i)
 /* Ends the streams of removed users and of revoked or expired tokens. */
 static void drop_revoked(struct events *events)
 {
-    const struct policy *policy = coordinator_http_policy(events->http->coordinator);
+    const struct policy *policy = http_thread_policy(events->http);
     for (size_t i = events->listeners.len; i > 0; i--) {
         const struct listener *listener = &events->listeners.ptr[i - 1];
         if (!policy_is_valid(policy, &listener->who, clock_wall().ms)) {
@@ -84,10 +83,26 @@ open_reader(const struct events *events, bool restricted, struct store_reader **
                : store_reader_open_as(events->http->home, restricted, reader, NULL);
 }
 
+static enum err_code
+ask_backend(const struct http_backend *backend, json_t *args, json_t **out)
+{
+    struct err err = { 0 };
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(REQUESTS_ANSWER_BYTES_MAX);
+    enum err_code code = backend->call(backend->ctx, "events", args, &text, &err);
+    return code == ERR_OK ? json_parse(text.ptr, text.len, out, NULL) : code;
+}
+
 /* The coordinator's policy can be one commit behind the store, and a hidden event is
  * skipped for good. So new events are filtered by a policy that is read after them. */
 static enum err_code round_prepare(struct events *events)
 {
+    if (events->http->backend != NULL) {
+        AUTO_JSON json_t *args = json_object();
+        AUTO_JSON json_t *found = NULL;
+        enum err_code code = ask_backend(events->http->backend, args, &found);
+        events->newest = json_int(found, "last");
+        return code;
+    }
     enum err_code code = open_reader(events, false, &events->reader);
     code = code == ERR_OK ? store_newest_event(events->reader, &events->newest, NULL)
                           : code;
@@ -105,16 +120,19 @@ static enum err_code round_prepare(struct events *events)
 
 static enum err_code look_run(struct events *events, struct look *look)
 {
+    AUTO_JSON json_t *args = json_object();
+    json_put_i64(args, "after",
+                 look->after < events->newest ? look->after : events->newest);
+    json_put_optional(args, "name", look->sweep);
+    if (events->http->backend != NULL) {
+        return ask_backend(events->http->backend, args, &look->found);
+    }
     struct store_reader **reader =
         look->restricted ? &events->restricted_reader : &events->reader;
     enum err_code code = open_reader(events, look->restricted, reader);
     if (code != ERR_OK) {
         return code;
     }
-    AUTO_JSON json_t *args = json_object();
-    json_put_i64(args, "after",
-                 look->after < events->newest ? look->after : events->newest);
-    json_put_optional(args, "name", look->sweep);
     store_reader_set_caller(*reader, events->policy, &look->who);
     return store_query(*reader, "events", args, &look->found, NULL);
 }
@@ -213,7 +231,7 @@ static void round_start(struct events *events)
     if (events->looking || events->listeners.len == 0) {
         return;
     }
-    events->policy = policy_ref(coordinator_http_policy(events->http->coordinator));
+    events->policy = policy_ref(http_thread_policy(events->http));
     size_t shared = NO_LOOK;
     for (size_t i = 0; i < events->listeners.len; i++) {
         struct listener *listener = &events->listeners.ptr[i];

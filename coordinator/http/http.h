@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/json.h"
 #include "coordinator/http_ops.h"
 
 /* ---- http_thread.c: the coordinator's HTTP side: a thread with a loop, a server and
@@ -17,6 +18,19 @@
 #define HTTP_ANY_PORT_ADDRESS "127.0.0.1:0"
 
 extern const struct http_ops http_thread_ops;
+
+/* ---- backend.c: carries out requests in a process that has no coordinator. Such a
+ * server accepts only its own account, stores no uploads, and needs no `close`. */
+
+/* Both functions may block, and are called on several worker threads at once. */
+struct http_backend {
+    /* Appends the response to a request of core/requests.def. */
+    enum err_code (*call)(
+        void *ctx, const char *verb, json_t *args, struct strbuf *out, struct err *err);
+    /* Writes the content of an artifact that is not in the home's directory. */
+    enum err_code (*download)(void *ctx, const char *hash, int fd, struct err *err);
+    void *ctx;
+};
 
 /* ---- page.c: the files of the web page, which are embedded in the program. */
 

@@ -176,6 +176,15 @@ static void on_errands(uv_async_t *async)
 static void errand_send(struct http_thread *http, struct errand *errand)
 {
     uint64_t id = errand->id;
+    if (http->backend != NULL) {
+        if (errand->op != NULL) {
+            backend_track(http, id, errand->op);
+        } else {
+            backend_call(http, id, errand->verb, errand->args);
+        }
+        errand_destroy(errand);
+        return;
+    }
     if (mpsc_try_push(http->errands, errand) == ERR_OK) {
         uv_async_send(&http->asked);
         return;
@@ -232,18 +241,26 @@ static void answer_gauges(struct http_thread *http, uint64_t id, const char *tex
                             strbuf_cstr(&out));
 }
 
+void http_thread_finish(
+    struct http_thread *http, uint64_t id, enum err_code code, char *text, size_t len)
+{
+    if (http->stopping) { /* its connection is gone */
+        mem_free(text);
+    } else if (code == ERR_OK && (id & GAUGES_BIT) != 0) {
+        answer_gauges(http, id & ~GAUGES_BIT, text);
+        mem_free(text);
+    } else {
+        answer_outcome(http, id & ~GAUGES_BIT, code, text, len);
+    }
+}
+
 static void errand_answer(struct http_thread *http, struct errand *errand)
 {
     struct track_op *op = errand->op;
     enum err_code code = op != NULL ? op->code : errand->code;
     char *text = op != NULL ? mem_take(&op->text) : mem_take(&errand->text);
-    if (code == ERR_OK && (errand->id & GAUGES_BIT) != 0) {
-        answer_gauges(http, errand->id & ~GAUGES_BIT, text);
-        mem_free(text);
-        return;
-    }
-    answer_outcome(http, errand->id & ~GAUGES_BIT, code, text,
-                   op != NULL ? strlen(text) : errand->len);
+    http_thread_finish(http, errand->id, code, text,
+                       op != NULL ? strlen(text) : errand->len);
 }
 
 static void on_answered(uv_async_t *async)
@@ -264,19 +281,19 @@ static void on_answered(uv_async_t *async)
 static void on_read(
     void *ctx, uint64_t peer, uint64_t id, enum err_code code, char *text, size_t len)
 {
-    struct http_thread *http = ctx;
     UNUSED(peer);
-    if (http->stopping) { /* its connection is gone */
-        mem_free(text);
-    } else {
-        answer_outcome(http, id, code, text, len);
-    }
+    http_thread_finish(ctx, id, code, text, len);
+}
+
+struct policy *http_thread_policy(const struct http_thread *http)
+{
+    return http->backend != NULL ? http->owner_only
+                                 : coordinator_http_policy(http->coordinator);
 }
 
 static struct policy *current_policy(void *ctx)
 {
-    const struct http_thread *http = ctx;
-    return coordinator_http_policy(http->coordinator);
+    return http_thread_policy(ctx);
 }
 
 static void on_read_file(void *ctx, uint64_t id, int fd, uint64_t len)
@@ -292,7 +309,12 @@ static void on_read_file(void *ctx, uint64_t id, int fd, uint64_t len)
 
 void http_thread_read(struct http_thread *http, uint64_t id, struct track_op *op)
 {
-    queries_add_op(&http->reads, id, op);
+    if (http->backend != NULL) {
+        backend_track(http, id, op);
+        track_op_destroy(op);
+    } else {
+        queries_add_op(&http->reads, id, op);
+    }
 }
 
 void http_thread_list(struct http_thread *http,
@@ -353,6 +375,7 @@ static void http_thread_destroy(struct http_thread *http)
     queue_destroy(http->errands);
     mem_free(http->home);
     auth_destroy(http->auth);
+    policy_unref(http->owner_only);
     mem_free(http->prefix);
     mem_free(http->incoming);
     quota_fini(&http->room.quota);
@@ -373,9 +396,11 @@ static enum err_code open_server(struct http_thread *http,
     if (code == ERR_OK && !auth_has_credentials(http->auth)
         && !http_server_is_local(http->server)) {
         code = err_set(err, ERR_DENIED,
-                       "serving HTTP on '%s' requires a token for authentication: pass "
-                       "--http-token-file, or run winnow users add first",
-                       asked->listen);
+                       "serving HTTP on '%s' requires a token for authentication: %s",
+                       asked->listen,
+                       http->backend != NULL
+                           ? "use 127.0.0.1 with ssh -L, or winnow coordinator"
+                           : "pass --http-token-file, or run winnow users add first");
     }
     return code;
 }
@@ -389,7 +414,12 @@ static enum err_code http_thread_create(const struct http_thread_config *config,
     http->home = mem_strdup(config->home);
     http->auth = auth_create(http, config);
     http->prefix = mem_strdup(config->prefix);
-    http->incoming = artifacts_incoming(config->home);
+    http->backend = config->backend;
+    if (http->backend != NULL) {
+        http->owner_only = policy_create();
+    } else {
+        http->incoming = artifacts_incoming(config->home);
+    }
     http->room.quota_bytes = config->quota_bytes;
     http->answers = mpsc_create(HTTP_QUEUE_MAX);
     http->errands = mpsc_create(HTTP_QUEUE_MAX);
@@ -422,11 +452,13 @@ static void http_thread_run(struct http_thread *http)
     rc = uv_async_init(&http->loop, &http->stop, on_stop);
     ASSERT(rc == 0);
     http->stop.data = http;
-    rc = uv_async_init(http->coordinator->loop, &http->asked, on_errands);
-    ASSERT(rc == 0);
-    http->asked.data = http;
-    uv_unref((uv_handle_t *)&http->asked);
-    http->peer = sessions_add_inside(&http->coordinator->sessions, on_verb, http);
+    if (http->coordinator != NULL) {
+        rc = uv_async_init(http->coordinator->loop, &http->asked, on_errands);
+        ASSERT(rc == 0);
+        http->asked.data = http;
+        uv_unref((uv_handle_t *)&http->asked);
+        http->peer = sessions_add_inside(&http->coordinator->sessions, on_verb, http);
+    }
     rc = uv_thread_create(&http->thread, thread_main, http);
     ASSERT(rc == 0);
     http->runs = true;

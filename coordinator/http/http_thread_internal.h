@@ -25,7 +25,9 @@ struct auth;
 struct s3_reads;
 
 struct http_thread {
-    struct coordinator *coordinator;
+    struct coordinator *coordinator; /* NULL with a backend */
+    const struct http_backend *backend;
+    struct policy *owner_only; /* the policy with a backend */
     char *home;
     struct auth *auth;
     char *prefix;   /* of paths; NULL: none */
@@ -58,6 +60,11 @@ struct http_thread {
 
 /* ---- http_thread.c ---- */
 
+/* The current policy; borrowed. */
+struct policy *http_thread_policy(const struct http_thread *http);
+/* Delivers the outcome of a request, unless the server is stopping. Takes text. */
+void http_thread_finish(
+    struct http_thread *http, uint64_t id, enum err_code code, char *text, size_t len);
 /* Hands the request to the coordinator; its answer follows by itself. Takes op. */
 void http_thread_write(struct http_thread *http, uint64_t id, struct track_op *op);
 /* Asks the coordinator for a verb of requests.h; the answer follows by itself. */

@@ -38,6 +38,21 @@ struct principal auth_principal(struct http_thread *http, struct http_request *r
 /* Disconnects clients whose credentials were revoked. Any thread, until auth_stop. */
 void auth_policy_changed(struct auth *auth);
 
+/* ---- backend.c: each of these responds to the request `id` later. */
+
+struct track_op;
+
+/* `args` is JSON, and is copied. */
+void backend_call(struct http_thread *http,
+                  uint64_t id,
+                  const char *verb,
+                  const char *args);
+void backend_track(struct http_thread *http, uint64_t id, const struct track_op *op);
+void backend_download(struct http_thread *http,
+                      uint64_t id,
+                      const char *name,
+                      const struct blob_hash *hash);
+
 /* ---- credentials.c: identifies the sender of an HTTP request by a token, a trusted
  * proxy's headers, or the Unix account of a local connection, in that order. */
 

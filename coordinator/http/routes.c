@@ -11,8 +11,6 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/fsx.h"
-#include "coordinator/access/current.h"
-#include "coordinator/coordinator_internal.h"
 #include "coordinator/http/artifacts.h"
 #include "coordinator/http/file_links.h"
 #include "coordinator/http/history.h"
@@ -41,7 +39,7 @@ static bool authorize(struct http_thread *http,
     struct err err = { 0 };
     const struct principal who = auth_principal(http, request);
     enum err_code code =
-        policy_check(coordinator_http_policy(http->coordinator), &who, action,
+        policy_check(http_thread_policy(http), &who, action,
                      (struct policy_target){ .scope = SCOPE_HOME }, NULL, &err);
     if (code != ERR_OK) {
         http_thread_answer_err(http, http_request_id(request), code, err.msg);
@@ -65,12 +63,14 @@ static void settle_location(json_t *request)
 
 /* Metrics of a batch go to op->metrics when they can, the other fields to op->request.
  */
-static enum err_code
-read_request(struct http_request *request, struct track_op *op, struct err *err)
+static enum err_code read_request(const struct http_thread *http,
+                                  struct http_request *request,
+                                  struct track_op *op,
+                                  struct err *err)
 {
     AUTO_STRBUF struct strbuf rest = STRBUF_INIT(JSON_BYTES_MAX);
     struct str body = http_request_body(request);
-    if (op->endpoint == EP_RUN_LOG_BATCH) {
+    if (op->endpoint == EP_RUN_LOG_BATCH && http->backend == NULL) {
         op->metrics = metric_read(body, &rest);
         body = op->metrics != NULL ? strbuf_str(&rest) : body;
     }
@@ -101,7 +101,7 @@ answer_api(struct http_thread *http, struct http_request *request, enum endpoint
     op->endpoint = id;
     op->who = auth_principal(http, request);
     op->user = http_user(request);
-    enum err_code code = read_request(request, op, &err);
+    enum err_code code = read_request(http, request, op, &err);
     if (code != ERR_OK) {
         http_thread_answer_err(http, ticket, code, err.msg);
         track_op_destroy(op);
@@ -221,7 +221,7 @@ static void answer_v1(struct http_thread *http, struct http_request *request)
         v1_find(method, v1_path(http_request_path(request)), args);
     ASSERT(verb != NULL);
     http_request_pack(request);
-    if (!verb->is_streamed) {
+    if (!verb->is_streamed || http->backend != NULL) {
         http_thread_ask(http, request, verb->name, args); /* the main loop checks it */
     } else if (authorize(http, request, verb->action)) {
         http_thread_list(http, request, verb->name, args);

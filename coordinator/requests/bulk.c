@@ -7,6 +7,7 @@
 #include "coordinator/peers/replies.h"
 #include "coordinator/requests/internal.h"
 #include "core/tracking/endpoint.h"
+#include "store/store.h"
 
 /* Bounds the time for which other writes queue behind one request. */
 #define BULK_RUNS_MAX 10000
@@ -95,6 +96,27 @@ single_request(const struct bulk *bulk, const char *run_id, int64_t changed)
     return single;
 }
 
+static json_t *requests_of_ids(const struct bulk *bulk, json_t *ids)
+{
+    json_t *requests = json_array();
+    for (void *at = json_object_iter(ids); at != NULL;
+         at = json_object_iter_next(ids, at)) {
+        json_push(requests, single_request(bulk, json_object_iter_key(at), 1));
+    }
+    return requests;
+}
+
+static json_t *requests_of_steps(const struct bulk *bulk, const json_t *steps)
+{
+    json_t *requests = json_array();
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        const json_t *step = json_array_get(steps, i);
+        json_push(requests, single_request(bulk, json_text(step, "run_id"),
+                                           json_int(step, "changed")));
+    }
+    return requests;
+}
+
 static json_t *summarize_outcomes(const json_t *requests, const json_t *outcomes)
 {
     json_t *failed = json_array();
@@ -119,9 +141,9 @@ static json_t *summarize_outcomes(const json_t *requests, const json_t *outcomes
 
 /* ---- deleting and restoring ---- */
 
-static void reply_preview(const struct request *request, const json_t *steps)
+static json_t *preview_of(const json_t *steps)
 {
-    AUTO_JSON json_t *preview = json_object();
+    json_t *preview = json_object();
     json_t *parents = json_array();
     int64_t changed = 0;
     for (size_t i = 0; i < json_array_size(steps); i++) {
@@ -133,7 +155,7 @@ static void reply_preview(const struct request *request, const json_t *steps)
     }
     json_put_i64(preview, "changed", changed);
     json_put(preview, "parents", parents);
-    request_reply(request, preview);
+    return preview;
 }
 
 static enum err_code
@@ -142,19 +164,15 @@ run_plan(const struct request *request, const json_t *plan, struct err *err)
     const struct bulk bulk = { .action = find_action(json_text(plan, "action")) };
     const json_t *steps = json_object_get(plan, "steps");
     if (json_is_true(json_object_get(plan, "dry_run"))) {
-        reply_preview(request, steps);
+        AUTO_JSON json_t *preview = preview_of(steps);
+        request_reply(request, preview);
         return ERR_OK;
     }
     if (request->c->phase != PHASE_RUN || bulk.action == NULL) {
         return err_set(err, ERR_AGAIN,
                        "the coordinator is stopping; no run was changed");
     }
-    AUTO_JSON json_t *requests = json_array();
-    for (size_t i = 0; i < json_array_size(steps); i++) {
-        const json_t *step = json_array_get(steps, i);
-        json_push(requests, single_request(&bulk, json_text(step, "run_id"),
-                                           json_int(step, "changed")));
-    }
+    AUTO_JSON json_t *requests = requests_of_steps(&bulk, steps);
     return track_many_start(request, requests, summarize_outcomes, err);
 }
 
@@ -220,10 +238,39 @@ enum err_code on_bulk(const struct request *request, struct err *err)
     if (!bulk.action->has_key) {
         return request_plan(request, err);
     }
-    AUTO_JSON json_t *requests = json_array();
-    for (void *at = json_object_iter(ids); at != NULL;
-         at = json_object_iter_next(ids, at)) {
-        json_push(requests, single_request(&bulk, json_object_iter_key(at), 1));
-    }
+    AUTO_JSON json_t *requests = requests_of_ids(&bulk, ids);
     return track_many_start(request, requests, summarize_outcomes, err);
+}
+
+enum err_code
+bulk_run_offline(const char *home, const json_t *args, json_t **out, struct err *err)
+{
+    struct json_reader reader = json_reader(args, err);
+    struct bulk bulk = read_bulk(&reader);
+    AUTO_JSON json_t *ids = read_run_ids(&reader);
+    AUTO_JSON json_t *plan = NULL;
+    enum err_code code = json_reader_end(&reader);
+    if (code == ERR_OK && !bulk.action->has_key) {
+        struct store_reader *store = NULL;
+        code = store_reader_open(home, &store, err);
+        code =
+            code == ERR_OK ? store_query(store, "bulk_plan", args, &plan, err) : code;
+        store_reader_close(store);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    const json_t *steps = json_object_get(plan, "steps");
+    if (bulk.dry_run) {
+        *out = preview_of(steps);
+        return ERR_OK;
+    }
+    AUTO_JSON json_t *requests =
+        plan != NULL ? requests_of_steps(&bulk, steps) : requests_of_ids(&bulk, ids);
+    AUTO_JSON json_t *outcomes = json_array();
+    code = offline_track_all(home, requests, outcomes, err);
+    if (code == ERR_OK) {
+        *out = summarize_outcomes(requests, outcomes);
+    }
+    return code;
 }

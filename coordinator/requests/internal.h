@@ -97,4 +97,17 @@ enum err_code track_many_start(const struct request *request,
                                track_many_summary_fn summary,
                                struct err *err) MUST_USE;
 
+/* ---- bulk.c and offline.c: changing several runs in a home without a coordinator. */
+
+enum err_code bulk_run_offline(const char *home,
+                               const json_t *args,
+                               json_t **out,
+                               struct err *err) MUST_USE;
+/* One transaction. Appends [code, text] to `outcomes` for each {"endpoint", "request"}.
+ */
+enum err_code offline_track_all(const char *home,
+                                const json_t *requests,
+                                json_t *outcomes,
+                                struct err *err) MUST_USE;
+
 #endif

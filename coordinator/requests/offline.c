@@ -232,6 +232,44 @@ static enum err_code offline_track(const struct offline_request *request,
     return code;
 }
 
+enum err_code offline_track_all(const char *home,
+                                const json_t *requests,
+                                json_t *outcomes,
+                                struct err *err)
+{
+    struct store *store = NULL;
+    size_t len = json_array_size(requests);
+    AUTO_FREE struct track_op **ops = mem_alloc_array(len + 1, sizeof *ops);
+    struct store_batch batch = { .ops = ops, .ops_len = len };
+    const struct principal owner = store_owner();
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < len && code == ERR_OK; i++) {
+        code = track_op_parse(json_array_get(requests, i), &ops[i], err);
+        if (code == ERR_OK) {
+            ops[i]->who = owner;
+            ops[i]->time_ms = clock_wall().ms;
+        }
+    }
+    code = code == ERR_OK ? open_existing(home, false, &store, err) : code;
+    if (code == ERR_OK) {
+        code = store_write(store, &batch, err);
+        store_close(store);
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (code == ERR_OK) {
+            json_push(outcomes, json_pack("[is]", (int)ops[i]->code, ops[i]->text));
+        }
+        track_op_destroy(ops[i]);
+    }
+    return code;
+}
+
+static enum err_code offline_bulk(const struct offline_request *request,
+                                  struct err *err)
+{
+    return bulk_run_offline(request->home, request->args, request->out, err);
+}
+
 static enum err_code offline_remove(const struct offline_request *request,
                                     struct err *err)
 {

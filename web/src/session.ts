@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who the user is and what they may do. This only hides controls; the server decides.
+// Who the user is and what they may do. This only affects controls; the server decides.
 import { signal } from "@preact/signals";
 import { ApiError, get, getTracking, token } from "./api";
 import { useLoad } from "./load";
@@ -17,7 +17,11 @@ export interface Identity {
   can: { operate: boolean };
   /** `experiment:*`, `model:*`, and the objects for which other rights apply. */
   permissions: { object: string; actions: string[] }[];
+  /** Only from `winnow ui`: the requests that it cannot carry out now, with the reason. */
+  unavailable?: Record<string, string>;
 }
+
+const AVAILABILITY_POLL_MS = 3000;
 
 /** Undefined in a report, and until the server has accepted the user. */
 export const me = signal<Identity | undefined>(undefined);
@@ -44,6 +48,22 @@ export function watchIdentity(): void {
       }
     });
   }
+  setInterval(() => { // coordinators come and go
+    if (me.peek()?.unavailable !== undefined && !document.hidden) {
+      void refresh();
+    }
+  }, AVAILABILITY_POLL_MS);
+}
+
+/** `request` is a name in core/requests.def; "track" is any change through MLflow's API. */
+export function whyUnavailable(request: string): string | undefined {
+  return me.value?.unavailable?.[request];
+}
+
+/** Attributes that disable a control, with the reason, while its request is unavailable. */
+export function availability(request: string): { disabled?: true; title?: string } {
+  const title = whyUnavailable(request);
+  return title === undefined ? {} : { disabled: true, title };
 }
 
 export function may(action: Action, scope: "experiment" | "model", name: string): boolean {

@@ -139,6 +139,9 @@ enum err_code import_files(struct import *import,
                            size_t len,
                            struct err *err)
 {
+    if (import->config->no_artifacts) {
+        return ERR_OK;
+    }
     struct bringing bringing = { .import = import, .holders = holders };
     const struct mlflow_files_fns fns = {
         .want = want, .take = take, .away = away, .ctx = &bringing

@@ -17,6 +17,7 @@ struct mlflow_import_config {
     const char *const *experiments; /* names; none: all, and the registry too */
     size_t experiments_len;
     bool dry_run;
+    bool no_artifacts;
     bool quiet;    /* no progress lines */
     warn_fn *warn; /* gets progress lines and skipped items */
 };

@@ -7,6 +7,7 @@
 #include "client/mlflow/import/tracker.h"
 #include "client/mlflow/optuna/study_runs.h"
 #include "client/points/points.h"
+#include "store/stmt.h"
 #include "store/track/track.h"
 
 /* The last four digits of the run ids tell the copies apart. */
@@ -158,4 +159,27 @@ enum err_code copy_study(const struct mlflow_import_config *config,
         note_objectives(file.study, *summary_out);
     }
     return code;
+}
+
+json_t *list_studies(const char *path)
+{
+    static const char sql[] = "SELECT study_name FROM studies "
+                              "WHERE study_id IN (SELECT study_id FROM trials)";
+    struct db db = { .raw = NULL };
+    struct stmt row;
+    json_t *names = NULL;
+    if (db_open(&db, path, true, NULL) == ERR_OK
+        && db_exec(&db, "PRAGMA trusted_schema = OFF", NULL) == ERR_OK
+        && stmt_open(&row, &db, sql, NULL) == ERR_OK) {
+        names = json_array();
+        while (stmt_next(&row)) {
+            json_t *name = json_string(col_text(&row, 0));
+            if (name != NULL) {
+                json_push(names, name);
+            }
+        }
+        stmt_close(&row);
+    }
+    db_close(&db);
+    return names;
 }

@@ -15,4 +15,8 @@ enum err_code copy_study(const struct mlflow_import_config *config,
                          json_t **summary_out,
                          struct err *err);
 
+/* The names of the studies that have trials, as a new array. NULL: `path` is not an
+ * SQLite database of Optuna. */
+json_t *list_studies(const char *path) MUST_USE;
+
 #endif

@@ -29,7 +29,8 @@ export let url;
 export let browser;
 export let page;
 
-const options = { cwd: directory, env: { ...process.env, WINNOW_HOME: join(directory, "home") } };
+const options = { cwd: directory, env: { ...process.env, WINNOW_HOME: join(directory, "home"),
+  XDG_CACHE_HOME: join(directory, ".cache") } };
 const processes = [];
 const pendingRequests = new Set();
 let agentEndpoint;
@@ -39,10 +40,16 @@ export function winnow(...words) {
   return execFileSync(WINNOW, words, { ...options, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
 }
 
-/** Starts a command that keeps running, and returns the match of `pattern` in its output. */
-export function start(pattern, ...words) {
+/** Starts a command and returns its process. */
+export function background(...words) {
   const child = spawn(WINNOW, words, options);
   processes.push(child);
+  return child;
+}
+
+/** Starts a command that keeps running, and returns the match of `pattern` in its output. */
+export function start(pattern, ...words) {
+  const child = background(...words);
   return new Promise((resolve, reject) => {
     let text = "";
     child.stdout.on("data", (chunk) => {
@@ -61,7 +68,12 @@ export async function setUp() {
   const found = await start(/ready: (tcp:\S+),.*?(http:\S+)/, "coordinator", "--listen",
     "tcp://127.0.0.1:*", "--http", "127.0.0.1:0");
   agentEndpoint = found[1];
-  url = found[2].replace(/\/$/, "");
+  await startBrowser(found[2]);
+}
+
+/** Starts the browser for the server at `address`. */
+export async function startBrowser(address) {
+  url = address.replace(/\/$/, "");
   // The headless shell has the same engine, and draws no window around the page.
   const executablePath = process.env.CHROMIUM ?? execFileSync("sh",
     ["-c", "command -v chromium-headless-shell || command -v chromium"], { encoding: "utf8" }).trim();

@@ -7,7 +7,7 @@ import { post } from "../api";
 import { COMPARED_MAX } from "../compare/runs";
 import { count } from "../format";
 import { nameOf } from "./columns";
-import { useExperimentRights } from "../session";
+import { useExperimentRights, whyUnavailable } from "../session";
 import { Popover } from "./popover";
 import type { Selection } from "./selection";
 
@@ -145,12 +145,14 @@ export function BulkBar({ selection, deleted, experiments, onChange }: Props): J
   const allowed = useExperimentRights(experiments);
   const { apply, busy, outcome } = useBulk(selection, onChange);
   const { size } = selection.rows;
-  const disabled = size === 0 || busy;
+  const unavailable = whyUnavailable("bulk");
+  const disabled = size === 0 || busy || unavailable !== undefined;
   const parents = [...selection.rows.values()].some(({ children }) => children > 0);
   const remove = (): void => {
     apply("delete");
   };
-  const message = selection.note !== "" ? selection.note : busy ? "Working…" : outcome?.text;
+  const message = selection.note !== "" ? selection.note : busy ? "Working…"
+    : outcome?.text ?? unavailable;
   return (
     <div class="toolbar bulk" role="group" aria-label="selected runs">
       <span class={size === 0 ? "tally quiet" : "tally"} role="status">

@@ -8,6 +8,7 @@ import { Failure } from "../failure";
 import { cell, time } from "../format";
 import { useLoad } from "../load";
 import { Scroll } from "../scroll";
+import { availability } from "../session";
 import { Card } from "../ui";
 
 interface Remark {
@@ -71,7 +72,7 @@ function Row({ request, onDecide }: { request: Request; onDecide: (verb: Verb) =
 JSX.Element {
   const { name, version, approvals, approvers } = request;
   const button = (verb: Verb, allowed: boolean): JSX.Element | null => (allowed
-    ? <button class={verb === "Approve" ? "primary" : ""} onClick={() => {
+    ? <button class={verb === "Approve" ? "primary" : ""} {...availability("track")} onClick={() => {
         onDecide(verb);
       }}>{verb}</button> : null);
   return (

@@ -5,7 +5,7 @@ import { useAct } from "../act";
 import { linkTo } from "../address";
 import { change } from "../api";
 import { shortened, time } from "../format";
-import { may } from "../session";
+import { availability, may } from "../session";
 import { isReserved } from "./protection";
 import type { Model } from "./protection";
 
@@ -42,7 +42,8 @@ function Stage({ model, version, onChange }: Props): JSX.Element {
   };
   return !may("edit", "model", name) || isReserved(model, now) ? <>{now}</> : (
     <>
-      <select aria-label={`stage of version ${number}`} value={now} onChange={(event) => {
+      <select {...availability("track")}
+        aria-label={`stage of version ${number}`} value={now} onChange={(event) => {
         move(event.currentTarget);
       }}>{STAGES.filter((stage) => !isReserved(model, stage))
         .map((stage) => <option key={stage}>{stage}</option>)}</select>
@@ -71,6 +72,7 @@ function Aliases({ model, version, onChange }: Props): JSX.Element {
     <form class="aliases" onSubmit={add}>
       {(version.aliases ?? []).map((alias) => (
         <span key={alias} class="badge active">@{alias}{!removable(alias) ? null : <button
+          {...availability("track")}
           type="button" class="plain" aria-label={`remove alias ${alias}`} onClick={() => {
             void act(`Remove the alias ${alias}?`, async () => {
               await change("registered-models/alias", { name, alias }, "DELETE");
@@ -79,7 +81,8 @@ function Aliases({ model, version, onChange }: Props): JSX.Element {
             });
           }}>✕</button>}</span>
       ))}
-      {may("edit", "model", name) ? <input name="alias" required size={9} placeholder="Add alias"
+      {may("edit", "model", name) ? <input {...availability("track")}
+        name="alias" required size={9} placeholder="Add alias"
         aria-label={`new alias of version ${number}`} /> : null}
       {said}
     </form>
@@ -109,7 +112,8 @@ function NewRequest({ model, version, onChange }: Props): JSX.Element {
     ...protectedAliases.filter((alias) => !aliases.includes(alias)).map((alias) => "@" + alias)];
   return (
     <>
-      <select aria-label={`request a stage for version ${number}`} value="" onChange={(event) => {
+      <select {...availability("track")}
+        aria-label={`request a stage for version ${number}`} value="" onChange={(event) => {
         const target = event.currentTarget.value;
         event.currentTarget.value = "";
         const comment = target === "" ? null

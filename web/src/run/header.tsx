@@ -6,6 +6,7 @@ import { linkTo } from "../address";
 import { change, post } from "../api";
 import { span, time } from "../format";
 import { useLoad } from "../load";
+import { availability } from "../session";
 import type { Action } from "../session";
 import type { RunDetails } from "../types";
 import { Facts, PageHeader, StateBadge, Value } from "../ui";
@@ -61,7 +62,8 @@ function Actions({ run, trial, argv, hasChildren, allowed, act }:
         void act("", () => copy(argv.map(quoted).join(" ")));
       }}>Copy command</button>}
       {trial === undefined || !allowed("run") ? null
-        : <button onClick={() => void reproduce(trial)}>Reproduce</button>}
+        : <button {...availability("reproduce")}
+          onClick={() => void reproduce(trial)}>Reproduce</button>}
       <a class="button" href={linkTo(["compare"], { runs: run.run_id })}>Compare</a>
       {hasChildren ? <a class="button primary" href={linkTo(["sweeps", run.run_id])}>
         Analyze child runs</a> : null}
@@ -109,7 +111,8 @@ export function Header(props: Props): JSX.Element {
       </PageHeader>
       {deleted ? <p class="notice warn">This run is deleted: searches and analyses leave it out,
         and <code>winnow gc --deleted</code> can remove it permanently.{" "}
-        {props.allowed("delete") && <button onClick={() => void restore()}>Restore</button>}
+        {props.allowed("delete") && <button {...availability("track")}
+          onClick={() => void restore()}>Restore</button>}
       </p> : null}
     </>
   );

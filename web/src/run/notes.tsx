@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
 import { change } from "../api";
+import { availability } from "../session";
 import { Card } from "../ui";
 
 const NOTE = "mlflow.note.content";
@@ -32,7 +33,8 @@ export function Notes({ run, tags, fixed, onChange }: Props): JSX.Element | null
     return null;
   }
   return (
-    <Card title="Notes" actions={text !== undefined || fixed ? undefined : <button onClick={() => {
+    <Card title="Notes" actions={text !== undefined || fixed ? undefined : <button
+      {...availability("track")} onClick={() => {
       setText(note);
     }}>{note === "" ? "Add note" : "Edit note"}</button>}>
       {text === undefined ? (note === "" ? <p class="quiet">Add a note to record what this run
@@ -77,7 +79,8 @@ export function Tags({ run, tags, fixed, onChange }: Props): JSX.Element | null 
     <Card title="Tags">
       <dl class="chips">{own.map(([name, value]) => (
         <div key={name}><dt>{name}</dt><dd>{value}{" "}
-          {fixed ? null : <button class="plain" aria-label={`remove tag ${name}`} onClick={() => {
+          {fixed ? null : <button class="plain" {...availability("track")}
+            aria-label={`remove tag ${name}`} onClick={() => {
             void act(`Remove the tag ${name}?`, async () => {
               await change("runs/delete-tag", { run_id: run, key: name });
               onChange();
@@ -89,7 +92,7 @@ export function Tags({ run, tags, fixed, onChange }: Props): JSX.Element | null 
         <form class="toolbar" onSubmit={add}>
           <input name="key" required placeholder="Name" aria-label="tag name" />
           <input name="value" placeholder="Value" aria-label="tag value" />
-          <button>Add tag</button>
+          <button {...availability("track")}>Add tag</button>
         </form>
       )}
       {said}

@@ -8,7 +8,7 @@ import { post } from "../api";
 import { count, span } from "../format";
 import { useLoad } from "../load";
 import { crumbsOf, getRun } from "../run/tracked";
-import { useSweepRights } from "../session";
+import { availability, useSweepRights } from "../session";
 import type { Sweep, TrialState } from "../types";
 import { PageHeader, StateBadge, Swatch } from "../ui";
 import type { Crumb } from "../ui";
@@ -89,12 +89,13 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
   const controls = !rights.control ? null : (
     <>
       {actionsOf(subject, rights.run).map((action) => (
-        <button key={action.verb} onClick={() => void act(action.question, async () => {
+        <button key={action.verb} {...availability(action.verb)}
+          onClick={() => void act(action.question, async () => {
           await post(`sweeps/${subject.id}/${action.verb}`);
           return undefined;
         })}>{action.label}</button>
       ))}
-      {rights.run && <button aria-expanded={edits} onClick={() => {
+      {rights.run && <button aria-expanded={edits} {...availability("edit")} onClick={() => {
         setEdits(!edits);
       }}>Edit</button>}
     </>

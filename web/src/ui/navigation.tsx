@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { address, linkTo } from "../address";
 import { setToken, token, tokenWanted } from "../api";
-import { me } from "../session";
+import { me, whyUnavailable } from "../session";
 
 const SECTIONS = ["Sweeps", "Experiments", "Models", "Agents"];
 
@@ -45,6 +45,7 @@ function Account(): JSX.Element | null {
 
 export function Navigation(): JSX.Element {
   const current = currentSection();
+  const readOnly = whyUnavailable("track");
   return (
     <nav class="navigation" aria-label="main">
       <a class="brand" href={linkTo([])}><Mark /><span>winnow</span></a>
@@ -52,6 +53,7 @@ export function Navigation(): JSX.Element {
         <a key={name} href={linkTo([name.toLowerCase()])}
           aria-current={current === name.toLowerCase() ? "page" : undefined}>{name}</a>
       ))}
+      {readOnly === undefined ? null : <span class="badge" title={readOnly}>read-only</span>}
       {tokenWanted.value ? null : <Account />}
     </nav>
   );

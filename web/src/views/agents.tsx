@@ -7,7 +7,7 @@ import { post } from "../api";
 import { Failure } from "../failure";
 import { Scroll } from "../scroll";
 import type { Agent } from "../types";
-import { me } from "../session";
+import { me, whyUnavailable } from "../session";
 import { Card, Empty, Facts, Loading, PageHeader, StateBadge } from "../ui";
 
 const GIB = 2 ** 30;
@@ -53,7 +53,7 @@ JSX.Element {
   );
 }
 
-export function Agents(): JSX.Element {
+function ConnectedAgents(): JSX.Element {
   const { data, error } = useAnswer<Agent[]>("agents", {}, 1000);
   const { act, said } = useAct();
   const drain = (agent: Agent): void => {
@@ -84,6 +84,16 @@ export function Agents(): JSX.Element {
           </Empty>
         )}</Card>
       )}
+    </>
+  );
+}
+
+export function Agents(): JSX.Element {
+  const reason = whyUnavailable("agents");
+  return reason === undefined ? <ConnectedAgents /> : (
+    <>
+      <PageHeader title="Agents" />
+      <Card flush><Empty title="No agents">There are none, because {reason}.</Empty></Card>
     </>
   );
 }

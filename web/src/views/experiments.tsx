@@ -13,7 +13,7 @@ import type { Experiment } from "../experiments/types";
 import { Failure } from "../failure";
 import { time } from "../format";
 import { Scroll } from "../scroll";
-import { may } from "../session";
+import { availability, may } from "../session";
 import { Card, Empty, Loading, PageHeader, useListing } from "../ui";
 
 const POLL_MS = 5000;
@@ -45,7 +45,7 @@ function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Elem
             <td class="number">{runs.toLocaleString("en-US")}</td>
             <td>{time(experiment.last_time)}</td>
             <td>{experiment.lifecycle_stage === "deleted"
-              ? may("delete", "experiment", name) && <button onClick={() => {
+              ? may("delete", "experiment", name) && <button {...availability("track")} onClick={() => {
                 onRestore(id);
               }}>Restore</button>
               : runs === 0 ? null : <a href={analysisLink(experiment)}>Analyze</a>}</td>

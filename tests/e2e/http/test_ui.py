@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow ui` over HTTP: it responds as a coordinator does, and only to its own account."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import urllib.request
+
+from lab import equal, grid, main
+
+V1 = "/api/winnow/v1/"
+API = "/api/2.0/mlflow/"
+NOBODY = ("setpriv", "--reuid", "65534", "--regid", "65534", "--clear-groups")
+
+
+def serve(lab, *args, **env):
+    ui = lab.start("ui", "--http", "127.0.0.1:0", *args,
+                   env={"XDG_CACHE_HOME": lab.path("cache"), **env})
+    ui.wait_out("serving")
+    return ui, re.search(r"http://[\d.:]+", ui.out()).group()
+
+
+def curl(*words, status=200, within=()):
+    out = subprocess.run([*within, "curl", "-s", "-m", "60", "-w", "\n%{http_code}", *words],
+                         capture_output=True, text=True, check=True, cwd="/").stdout
+    body, code = out.rsplit("\n", 1)
+    equal(int(code), status, f"{words}: {body}")
+    return body
+
+
+def post(url, status=200, **body):
+    return json.loads(curl(url, "-H", "Content-Type: application/json", "-d", json.dumps(body),
+                           status=status))
+
+
+def run(lab, name):
+    lab.winnow("run", lab.write("s.yaml", grid(name, 1, 2)), "-q", "--http", "none")
+
+
+def new_run(url):
+    return post(url + API + "runs/create", experiment_id="0")["run"]["info"]["run_id"]
+
+
+def same_as_the_coordinator(lab):
+    run(lab, "a")
+    coordinator, direct = lab.tracking("--listen", "tcp://127.0.0.1:*")
+    endpoint = json.loads(curl(direct + V1 + "ping"))["listen"]
+    file = f"/api/2.0/mlflow-artifacts/artifacts/0/{new_run(direct)}/artifacts/x"
+    curl(direct + file, "-X", "PUT", "-d", "[1]")
+    for ui, url in serve(lab), serve(lab, "--connect", endpoint, WINNOW_HOME=lab.path("none")):
+        for path in (V1 + "sweeps/a/trials", V1 + "sweeps/a/columns", V1 + "tree", file,
+                     API + "experiments/get?experiment_id=0"):
+            equal(json.loads(curl(url + path)), json.loads(curl(direct + path)), path)
+        curl(direct + API + "runs/get?run_id=" + new_run(url))
+        curl(url + file, "-X", "PUT", "-d", "x", status=403)
+        for header in "Host: example.org", "Origin: http://example.org":
+            curl(url + V1 + "sweeps", "-H", header, status=403)
+        if os.getuid() == 0:
+            curl(url + V1 + "sweeps", within=NOBODY, status=403)
+        equal(ui.end(), 0)
+    equal(coordinator.end(), 0)
+
+
+def follows_a_new_home(lab):
+    ui, url = serve(lab, SSH_CONNECTION="x")
+    assert f":{url.removeprefix('http://')} " in ui.out().split("ssh -N -L")[1]
+    equal(curl(url + V1 + "sweeps"), "[]")
+    assert not os.path.exists(lab.home)
+    with urllib.request.urlopen(url + V1 + "events", timeout=60) as events:
+        events.readline()
+        run(lab, "a")
+        assert any(line.startswith(b"data:") for line in events)
+    shutil.rmtree(lab.home)
+    run(lab, "b")
+    equal([sweep["name"] for sweep in json.loads(curl(url + V1 + "sweeps"))], ["b"])
+    equal(ui.end(), 0)
+
+
+def changes_without_a_coordinator(lab):
+    run(lab, "a")
+    ui, url = serve(lab, "a")
+    assert "#/sweeps/" + lab.json("ls")[0]["id"] in ui.out()
+    ids = [new_run(url), new_run(url)]
+    bulk = url + V1 + "runs/bulk"
+    tagged = post(bulk, action="tag", key="k", value="v", run_ids=[*ids, "0" * 32])
+    equal((tagged["changed"], len(tagged["failed"])), (2, 1))
+    for dry_run, left in (True, 2), (False, 1):
+        equal(post(bulk, action="delete", run_ids=ids[:1], dry_run=dry_run)["changed"], 1)
+        equal(len(lab.json("runs", "--filter", "tags.k = 'v'")), left)
+    equal(ui.end(), 0)
+
+
+def shows_the_current_mlruns(lab):
+    mlruns = pathlib.Path(lab.path("mlruns"))
+    for name, count in ("a", 3), ("b", 6):
+        run(lab, name)
+        lab.winnow("export", "--mlflow", str(mlruns))
+        before = {path: path.stat().st_mtime_ns for path in mlruns.rglob("*")}
+        for ui, url in serve(lab, str(mlruns)), serve(lab, str(mlruns)):
+            found = post(url + API + "experiments/search", max_results=9)["experiments"]
+            ids = [experiment["experiment_id"] for experiment in found]
+            equal(len(post(url + API + "runs/search", experiment_ids=ids)["runs"]), count)
+            post(url + API + "runs/create", status=403, experiment_id="0")
+            equal(ui.end(), 0)
+        equal({path: path.stat().st_mtime_ns for path in mlruns.rglob("*")}, before)
+    equal(len(list(pathlib.Path(lab.path("cache")).glob("winnow/imports/*.done"))), 2)
+
+
+main(same_as_the_coordinator, follows_a_new_home, changes_without_a_coordinator,
+     shows_the_current_mlruns)
