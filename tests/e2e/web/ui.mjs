@@ -14,7 +14,8 @@ const row = (name, text) => page.getByRole("row").filter({ hasText: name }).filt
 /** Each trial waits for `release`. Returns the command's words. */
 function sweep(name, values) {
   writeFileSync(join(directory, `${name}.yaml`), JSON.stringify({ sweep: 1, name,
-    command: `until [ -e ${directory}/go-{x} ] || [ ! -d ${directory} ]; do sleep 0.1; done; echo loss={x}`,
+    command: ["sh", "-c",
+      `until [ -e ${directory}/go-{x} ] || [ ! -d ${directory} ]; do sleep 0.1; done; echo loss={x}`],
     objective: { metric: "loss" }, space: { x: values }, search: { sampler: "grid" } }));
   return ["run", `${name}.yaml`, "-q", "--http", "none", "--slots", "1"];
 }
