@@ -17,7 +17,7 @@ function sweep(name, values) {
     command: ["sh", "-c",
       `until [ -e ${directory}/go-{x} ] || [ ! -d ${directory} ]; do sleep 0.1; done; echo loss={x}`],
     objective: { metric: "loss" }, space: { x: values }, search: { sampler: "grid" } }));
-  return ["run", `${name}.yaml`, "-q", "--http", "none", "--slots", "1"];
+  return ["run", `${name}.yaml`, "-q", "--http", "none", "--slots", "2"];
 }
 
 before(async () => startBrowser(await serve()));
