@@ -164,6 +164,7 @@ def ending(lab):
     equal(lines[4], "x = 2 in both")
     commands = [line.split("#")[0].split()[1:] for line in result.err.splitlines()
                 if line.startswith("  winnow ")]
+    equal(commands.pop(), ["ui", "g"])
     equal(len(commands), 3)
     for command in commands:
         lab.winnow(*command)
