@@ -72,7 +72,8 @@ function Row({ request, onDecide }: { request: Request; onDecide: (verb: Verb) =
 JSX.Element {
   const { name, version, approvals, approvers } = request;
   const button = (verb: Verb, allowed: boolean): JSX.Element | null => (allowed
-    ? <button class={verb === "Approve" ? "primary" : ""} {...availability("track")} onClick={() => {
+    ? <button class={verb === "Approve" ? "primary" : ""}
+      {...availability("track")} onClick={() => {
         onDecide(verb);
       }}>{verb}</button> : null);
   return (

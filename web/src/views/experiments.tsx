@@ -45,7 +45,8 @@ function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Elem
             <td class="number">{runs.toLocaleString("en-US")}</td>
             <td>{time(experiment.last_time)}</td>
             <td>{experiment.lifecycle_stage === "deleted"
-              ? may("delete", "experiment", name) && <button {...availability("track")} onClick={() => {
+              ? may("delete", "experiment", name) && <button
+                {...availability("track")} onClick={() => {
                 onRestore(id);
               }}>Restore</button>
               : runs === 0 ? null : <a href={analysisLink(experiment)}>Analyze</a>}</td>
