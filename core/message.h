@@ -41,6 +41,7 @@ struct msg_hello {
     bool sets_experiment;  /* it passes a sweep's experiment on to the trials */
     uint32_t rules;        /* its SWEEP_RULES; 0: those of this program */
     const char *variables; /* names in its environment, ",A,B,"; NULL: not sent */
+    const char *own_sweep; /* run id of the only sweep that it takes; NULL: any */
     const char *home_id;   /* NULL when nothing is held */
     const struct held_attempt *held;
     size_t held_len;

@@ -65,6 +65,7 @@ static void agent_destroy(struct agent *agent)
     mem_free(agent->quarantine_cause);
     mem_free(agent->key_name);
     mem_free(agent->owner);
+    mem_free(agent->own_sweep);
     mem_free(agent->variables);
     map_u64_fini(&agent->sweeps_sent);
     vec_fini(&agent->failure_streak);
@@ -381,7 +382,7 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
 static void tell_drained(struct engine *engine, struct effects *effects)
 {
     if (engine->draining && !engine->drained_notified
-        && engine_attempts_live(engine) == 0) {
+        && engine_attempts_unreserved(engine) == 0) {
         engine->drained_notified = true;
         struct effect effect = { .kind = FX_DRAINED, .after_commit = true };
         vec_push(&effects->list, effect);

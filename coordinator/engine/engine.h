@@ -84,6 +84,8 @@ struct sweep_summary {
     bool infeasible;     /* there are results, but none meets the constraints */
     int64_t elapsed_ms;  /* time a coordinator ran it */
     bool registers;      /* it has ended, but its model is still on its way */
+    uint32_t live;       /* attempts */
+    bool is_reserved;    /* see engine_reserve */
     bool is_internal;    /* see core/internal_sweep.h */
 };
 
@@ -103,6 +105,14 @@ bool engine_find_run(const struct engine *engine,
 void engine_summary(const struct engine *engine,
                     uint32_t sweep,
                     struct sweep_summary *summary_out);
+
+/* Keeps a sweep for the agents whose hello names it as `own_sweep`, or releases it if
+ * it has ended. Not recorded. An unknown id is ignored. */
+void engine_reserve(struct engine *engine, const char *id);
+/* Live attempts, without those of reserved sweeps, which outlast this coordinator. */
+size_t engine_attempts_unreserved(const struct engine *engine);
+/* Whether reservations leave the sweep without a connected agent. */
+bool engine_needs_own_agent(const struct engine *engine, uint32_t key);
 
 /* The parsed spec of a sweep, for running its sampler; borrowed, immutable, valid for
  * the engine's life. */

@@ -332,6 +332,7 @@ struct sweep {
     unsigned file_warnings; /* bits of those that became its tags, see retention.c */
     bool spelling_warned;   /* an outdated agent has respelled a value */
     unsigned open_warned;   /* bits 1 << enum open_warning */
+    bool is_reserved;       /* for the agents whose own_sweep it is */
     bool rest_notified;     /* FX_SWEEP_ENDED was sent for this state */
     size_t at;              /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* active_sweeps.c: while it is active, in
@@ -388,6 +389,7 @@ struct agent {
     bool confined;                      /* see struct msg_hello */
     char *key_name, *owner, *variables; /* likewise: user, owner and variables */
     uint32_t rules;                     /* the newest SWEEP_RULES that it knows */
+    char *own_sweep;                    /* see struct msg_hello */
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */

@@ -676,6 +676,12 @@ void engine_on_submit(struct engine *engine,
     }
     if (code != ERR_OK) {
         engine_reply(effects, event->token, code, mem_strdup(err.msg));
+    } else if (event->as.submit.reserve) {
+        const struct sweep *sweep =
+            engine_sweep_by_name(engine, event->as.submit.scope, spec->name);
+        if (sweep != NULL) {
+            engine_reserve(engine, sweep->run_id.hex);
+        }
     }
 }
 

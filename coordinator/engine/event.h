@@ -86,6 +86,7 @@ struct ev_submit {
     const char *mlproject; /* the project's MLproject file, NULL: none */
     const char *directory; /* absolute folder of the sweep file */
     bool force_new;        /* --new */
+    bool reserve;          /* see engine_reserve */
     bool command_optional; /* ask-tell: no command, project or bound needed */
     struct origin origin;
     const char *user;                /* name of the key of who submits it; NULL: none */

@@ -543,6 +543,7 @@ static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
     agent->confined = hello->confined;
     set_text(&agent->key_name, hello->user);
     set_text(&agent->owner, hello->owner);
+    set_text(&agent->own_sweep, hello->own_sweep);
     set_text(&agent->variables, hello->variables);
     agent->slots = hello->slots;
     agent->cpus = hello->cpus;
@@ -615,6 +616,7 @@ void engine_on_hello(struct engine *engine,
     map_u64_fini(&agent->sweeps_sent);
     map_u64_init(&agent->sweeps_sent);
     agent_set_offer(agent, hello);
+    agent_update_reservation(engine, agent);
     note_job(engine, agent, hello->job);
     pool_job_set_node(pools_job(&engine->pools, agent->job, NULL),
                       hello->job_node != NULL ? hello->job_node : hello->host);
@@ -671,6 +673,7 @@ void engine_on_bye(struct engine *engine,
         engine_lose(engine, attempt, attempt->started, "its agent said goodbye",
                     effects);
     }
+    agent_update_reservation(engine, agent);
     agent_stop_expecting(engine, agent);
     agent_forget_peer(engine, agent);
 }

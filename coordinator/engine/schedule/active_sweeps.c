@@ -251,7 +251,7 @@ static bool is_odd(const struct engine *engine, const struct sweep *sweep)
 {
     return sweep->keeper != NULL || sweep->unprepared.len > 0
            || engine_has_on_demand(engine, sweep) || sweep->spec->secrets_len > 0
-           || engine_has_own_agent(engine, sweep->user);
+           || engine_has_own_agent(engine, sweep->user) || sweep->is_reserved;
 }
 
 static const struct user *counted_user(const struct engine *engine,

@@ -12,7 +12,7 @@
  * attempt needs, so the index keeps one ranking of these agents for each kind of needs,
  * built on first use and updated when an agent changes. The few special agents, whose
  * capacity also depends on the sweep or the time, are in a list and are evaluated on
- * every query. Only sweeps with secrets, which any agent may lack, visit all. */
+ * every query. Only reserved sweeps and those with secrets visit all. */
 #include "coordinator/engine/schedule/schedule.h"
 
 #include <math.h>
@@ -283,7 +283,8 @@ static bool agent_is_special(const struct agent *agent)
 {
     return agent->only_sweep == 0
            && (agent->quarantined || agent->keeps_for != NULL || agent->unprepared > 0
-               || agent->rules < SWEEP_RULES || agent->owner != NULL);
+               || agent->rules < SWEEP_RULES || agent->owner != NULL
+               || agent->own_sweep != NULL);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */
@@ -553,7 +554,7 @@ static void survey_ranking(struct survey *survey, struct rank_query query)
 static struct survey survey_all(const struct engine *engine, const struct sweep *sweep)
 {
     struct survey survey = { .engine = engine, .sweep = sweep };
-    if (sweep->spec->secrets_len > 0) {
+    if (sweep->spec->secrets_len > 0 || sweep->is_reserved) {
         size_t pos = 0;
         void *agent = NULL;
         while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
@@ -618,7 +619,7 @@ static struct agent *find_agent_to_reserve(const struct engine *engine,
                                            const struct sweep *sweep)
 {
     struct choice best = { .agent = NULL };
-    if (sweep->spec->secrets_len > 0) {
+    if (sweep->spec->secrets_len > 0 || sweep->is_reserved) {
         size_t pos = 0;
         void *agent = NULL;
         while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
