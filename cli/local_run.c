@@ -7,6 +7,9 @@
  *      └──────────────────────────────────────────────►   agent closed, coordinator
  * closed
  *
+ * If another process holds the home, this one is its guest: it has only an agent, polls
+ * the sweep, and creates its own coordinator when the other one is gone.
+ *
  * Owns the wiring of coordinator, agent, loop and signals, and the order of their end.
  * Knows both libraries. Does not know how either works. */
 #include "cli/local_run.h"
@@ -26,6 +29,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "cli/cli.h"
+#include "cli/internal.h"
 #include "cli/io/output.h"
 #include "cli/term/progress.h"
 #include "client/connection/where.h"
@@ -42,36 +46,14 @@
 #define TICK_MS      100
 #define HOST_TICK_MS 20
 
-enum local_phase {
-    LOCAL_STARTING,
-    LOCAL_SWEEPING,
-    LOCAL_DRAINING,
-    LOCAL_ENDING
-};
-
-struct local {
-    const struct local_run_config *config;
-    uv_loop_t loop;
-    struct end_signals signals;
-    uv_timer_t timer;
-    struct local_cluster cluster;
-    struct progress progress;
-    struct live_warnings warnings;
-    enum local_phase phase;
-    uint32_t sweep;           /* key in the engine, from LOCAL_SWEEPING on */
-    char *sweep_id;           /* owned; NULL until then */
-    struct keep_project keep; /* of a sweep that begins here */
-    bool keep_due; /* … from the next tick on: the first trial comes first */
-    bool agent_closed;
-    bool closing;    /* the coordinator */
-    bool has_pool;   /* there is no agent here */
-    bool keeps_jobs; /* they continue with the next coordinator */
-    bool submitted;  /* LOCAL_RUN_SUBMIT_ONLY has done its part */
-    bool did_run;    /* the sweep had work to do */
-    bool warned_of_changes;
-    struct local_pool pool;
-    int status; /* exit status when the loop has ended */
-};
+void local_summary(const struct local *local, struct sweep_summary *out)
+{
+    if (local->cluster.coordinator != NULL) {
+        coordinator_summary(local->cluster.coordinator, local->sweep, out);
+    } else {
+        guest_summary(&local->guest, out);
+    }
+}
 
 /* ---- the end --------------------------------------------------------------------- */
 
@@ -80,6 +62,7 @@ static void on_coordinator_closed(void *ctx)
     struct local *local = ctx;
     uv_close((uv_handle_t *)&local->timer, NULL);
     end_signals_close(&local->signals);
+    guest_close(&local->guest);
 }
 
 static void keep_if_due(struct local *local)
@@ -97,12 +80,16 @@ static void close_coordinator(struct local *local)
     keep_if_due(local); /* all was over before the first tick */
     /* Jobs that an earlier run had left are being cancelled; each tick looks again. */
     bool cancels =
-        !local->has_pool && !local->keeps_jobs && local->agent_closed
-        && coordinator_jobs(local->cluster.coordinator) > 0
+        !local->has_pool && !local->is_guest && !local->keeps_jobs
+        && local->agent_closed && coordinator_jobs(local->cluster.coordinator) > 0
         && !local_pool_end(&local->pool, local->cluster.coordinator, output_say);
     if (local->agent_closed && !local->keep.running && !cancels && !local->closing) {
         local->closing = true;
-        coordinator_close(local->cluster.coordinator, on_coordinator_closed, local);
+        if (local->cluster.coordinator != NULL) {
+            coordinator_close(local->cluster.coordinator, on_coordinator_closed, local);
+        } else {
+            on_coordinator_closed(local);
+        }
     }
 }
 
@@ -151,23 +138,37 @@ static void agent_close_once(struct local *local)
     }
 }
 
+static void release_work_dir(const struct local *local)
+{
+    struct sweep_summary summary;
+    local_summary(local, &summary);
+    if (sweep_state_is_final(summary.state)) {
+        agent_dir_keep_for(&local->setup.work_dir, NULL);
+    }
+}
+
 /* Ends everything in order; the loop runs out of handles afterwards. */
-static void local_end(struct local *local, int status)
+void local_end(struct local *local, int status)
 {
     if (local->phase == LOCAL_ENDING) {
         return;
     }
+    if (status == 0 && local->sweep_id != NULL) {
+        release_work_dir(local);
+    }
     local->phase = LOCAL_ENDING;
     local->status = status;
     progress_clear(&local->progress);
-    coordinator_refuse_work(local->cluster.coordinator);
+    if (local->cluster.coordinator != NULL) {
+        coordinator_refuse_work(local->cluster.coordinator);
+    }
     local_cluster_shutdown(&local->cluster);
     if (local->has_pool) {
         pool_end(local);
     }
 }
 
-static void local_fail(struct local *local, enum err_code code, const char *text)
+void local_fail(struct local *local, enum err_code code, const char *text)
 {
     progress_clear(&local->progress);
     output_say("%s", text);
@@ -184,11 +185,11 @@ static void report_to_driver(struct local *local, const struct sweep_summary *su
                            + counts[TRIAL_FAILED] + counts[TRIAL_CANCELLED]);
 }
 
-static void show(struct local *local)
+void local_show(struct local *local)
 {
     struct sweep_summary summary;
     struct progress_view view;
-    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
+    local_summary(local, &summary);
     report_to_driver(local, &summary);
     progress_from_summary(&summary, &view);
     progress_show(&local->progress, &view, clock_mono());
@@ -235,7 +236,7 @@ static void check_unattended(struct local *local)
 {
     const struct local_run_config *config = local->config;
     struct sweep_summary summary;
-    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
+    local_summary(local, &summary);
     uint64_t ended = (uint64_t)summary.counts[TRIAL_FINISHED]
                      + summary.counts[TRIAL_PRUNED] + summary.counts[TRIAL_FAILED];
     if (summary.state != SWEEP_RUNNING && !summary.registers && !serves_another(local)
@@ -274,6 +275,9 @@ static void on_tick(uv_timer_t *timer)
     if (local->closing) {
         return;
     }
+    if (local->is_guest && !local->cluster.agent_closing && !local->agent_closed) {
+        local_guest_tick(local);
+    }
     if (is_released(local)) {
         local_end(local, 0);
     }
@@ -281,13 +285,14 @@ static void on_tick(uv_timer_t *timer)
         pool_tick(local);
     } else if (local->agent_closed) {
         close_coordinator(local);
+        return;
     }
     if (is_running(local) && !local->config->once) {
         print_warnings(local, live_warnings_poll(&local->warnings, local->config->home,
                                                  local->sweep_id, clock_mono()));
     }
     if (is_running(local)) {
-        show(local);
+        local_show(local);
     }
     if (is_running(local)
         && (local->config->serves_later_sweeps || local->config->keeps_pool
@@ -303,7 +308,7 @@ static void on_sweep_ended(void *ctx, uint32_t sweep, enum sweep_state state)
     UNUSED(state);
     if (is_running(local) && sweep == local->sweep
         && !local->config->serves_later_sweeps) {
-        show(local);
+        local_show(local);
         local_end(local, 0);
     }
 }
@@ -330,6 +335,25 @@ static void on_agent_message(void *ctx, const char *text)
     struct local *local = ctx;
     progress_clear(&local->progress);
     output_say("%s", text);
+}
+
+static void drain(struct local *local)
+{
+    size_t running = 0;
+    local->phase = LOCAL_DRAINING;
+    if (local->is_guest) {
+        struct agent_status status;
+        agent_status(local->cluster.agent, &status);
+        running = status.running;
+        local->status = LOCAL_RUN_INTERRUPTED;
+        agent_shutdown(local->cluster.agent, AGENT_SHUTDOWN_DRAIN);
+    } else {
+        running = coordinator_attempts_live(local->cluster.coordinator);
+        coordinator_shutdown(local->cluster.coordinator, true);
+    }
+    output_say(
+        "waiting for %zu running trials to finish; press Ctrl-C again to stop them",
+        running);
 }
 
 static void on_signal(void *ctx, enum end_level level)
@@ -363,44 +387,45 @@ static void on_signal(void *ctx, enum end_level level)
                        ? "stopping the trial"
                        : "stopping the running trials; the sweep can be resumed");
         local_end(local, LOCAL_RUN_INTERRUPTED);
+    } else if (local->is_guest
+               && (local->phase == LOCAL_STARTING || local->cluster.agent_closing)) {
+        local_end(local, LOCAL_RUN_INTERRUPTED);
     } else if (local->phase != LOCAL_ENDING) {
-        output_say(
-            "waiting for %zu running trials to finish; press Ctrl-C again to stop them",
-            coordinator_attempts_live(local->cluster.coordinator));
-        local->phase = LOCAL_DRAINING;
-        coordinator_shutdown(local->cluster.coordinator, true);
+        drain(local);
     }
 }
 
 /* ---- the beginning --------------------------------------------------------------- */
 
-static void say_begin(struct local *local, const char *status)
+void local_say_begin(struct local *local, const char *status)
 {
     struct sweep_summary summary;
-    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
+    local_summary(local, &summary);
     uint32_t done = summary.counts[TRIAL_FINISHED] + summary.counts[TRIAL_PRUNED];
     if (local->config->quiet || strcmp(status, "finished") == 0) {
         return;
     }
     if (done > 0 && summary.trials_total == 0) {
         output_say("resuming sweep %s (%.8s) at %u trials, home %s", summary.name,
-                   summary.run_id.hex, (unsigned)done, local->config->home);
+                   local->sweep_id, (unsigned)done, local->config->home);
     } else if (done > 0) {
         output_say("resuming sweep %s (%.8s) at %u of %llu trials, home %s",
-                   summary.name, summary.run_id.hex, (unsigned)done,
+                   summary.name, local->sweep_id, (unsigned)done,
                    (unsigned long long)summary.trials_total, local->config->home);
     } else {
-        output_say("sweep %s (%.8s), home %s", summary.name, summary.run_id.hex,
+        output_say("sweep %s (%.8s), home %s", summary.name, local->sweep_id,
                    local->config->home);
     }
-    const char *http = coordinator_http_address(local->cluster.coordinator);
+    const char *http = local->cluster.coordinator != NULL
+                           ? coordinator_http_address(local->cluster.coordinator)
+                           : json_str(local->guest.response, "http");
     if (http != NULL) {
-        output_say("watch it at http://%s/#/sweeps/%.8s", http, summary.run_id.hex);
+        output_say("watch it at http://%s/#/sweeps/%.8s", http, local->sweep_id);
     }
 }
 
 /* Returns whether trials get the changed files. */
-static bool warn_changed_project(struct local *local, bool has_ended)
+bool local_warn_of_changes(struct local *local, bool has_ended)
 {
     if (local->config->once || local->config->runs_package
         || local->warned_of_changes) {
@@ -420,7 +445,7 @@ static bool warn_changed_project(struct local *local, bool has_ended)
 }
 
 /* A coordinator's job has the environment of the command that submitted it. */
-static void check_environment(const struct local *local)
+void local_check_environment(const struct local *local)
 {
     const struct local_run_config *config = local->config;
     if (config->once || config->mode == LOCAL_RUN_CONTINUE) {
@@ -435,7 +460,7 @@ static void check_environment(const struct local *local)
     }
 }
 
-static void sweep_started(struct local *local, const char *name)
+void local_sweep_started(struct local *local, const char *name)
 {
     const struct local_run_hooks *hooks = &local->config->hooks;
     struct err err = { 0 };
@@ -447,7 +472,7 @@ static void sweep_started(struct local *local, const char *name)
         local_end(local, 0);
     } else {
         local->progress.tty = local->progress.tty && isatty(STDERR_FILENO);
-        show(local);
+        local_show(local);
     }
 }
 
@@ -462,10 +487,11 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
         return;
     }
     struct sweep_summary summary;
-    coordinator_summary(local->cluster.coordinator, local->sweep, &summary);
+    local_summary(local, &summary);
     local->sweep_id = mem_strdup(summary.run_id.hex);
+    agent_dir_keep_for(&local->setup.work_dir, local->sweep_id);
     report_to_driver(local, &summary);
-    say_begin(local, status);
+    local_say_begin(local, status);
     spec_file_report_imports(local->config->file, status, output_say);
     if (strcmp(status, "created") == 0 && local->config->origin == NULL) {
         local->keep_due = true;
@@ -475,21 +501,21 @@ static void sweep_begin(struct local *local, const char *id, const char *status)
         && !serves_another(local)
         && coordinator_attempts_live(local->cluster.coordinator) == 0) {
         if (local->config->mode != LOCAL_RUN_CONTINUE) {
-            warn_changed_project(local, true);
+            local_warn_of_changes(local, true);
         }
         announce_end(local, NULL);
         local_end(local, 0);
         return;
     }
-    if (strcmp(status, "created") != 0 && warn_changed_project(local, false)) {
+    if (strcmp(status, "created") != 0 && local_warn_of_changes(local, false)) {
         resumed_sweep_tag_changed(local->cluster.coordinator, local->sweep_id);
     }
-    check_environment(local);
+    local_check_environment(local);
     print_warnings(local,
                    resumed_sweeps_check_others(local->cluster.coordinator, local->sweep,
                                                local->config->home, !local->has_pool));
     local->did_run = true;
-    sweep_started(local, summary.name);
+    local_sweep_started(local, summary.name);
 }
 
 /* Answer to the submission or to `resume`. */
@@ -516,7 +542,7 @@ static void on_reply(void *ctx, enum err_code code, const char *text)
     sweep_begin(local, id, status);
 }
 
-static void ask(struct local *local)
+void local_submit(struct local *local)
 {
     const struct local_run_config *config = local->config;
     if (config->mode == LOCAL_RUN_HOST) {
@@ -546,11 +572,17 @@ static void ask(struct local *local)
     coordinator_steer(local->cluster.coordinator, &steer, on_reply, local);
 }
 
-static enum err_code make_coordinator(struct local *local,
-                                      const struct local_cluster_config *cluster,
-                                      struct err *err)
+static bool may_be_guest(const struct local *local)
 {
-    struct coordinator_config config = local_cluster_defaults(&local->loop, cluster);
+    const struct local_run_config *config = local->config;
+    return config->mode == LOCAL_RUN_WHOLE && !local->has_pool
+           && !config->serves_later_sweeps && !config->keeps_pool;
+}
+
+enum err_code local_make_coordinator(struct local *local, struct err *err)
+{
+    struct coordinator_config config =
+        local_cluster_defaults(&local->loop, &local->setup);
     config.artifact_quota_bytes = local->config->artifact_quota_bytes;
     config.artifacts = local->config->artifacts;
     config.log_age_ms = local->config->log_age_ms;
@@ -568,6 +600,14 @@ static enum err_code make_coordinator(struct local *local,
     config.pools.job_lines = local->config->job_lines;
     local->pool.programs = pool_programs();
     config.pools.programs = local->pool.programs;
+    if (local->is_guest) {
+        config.pools.no_jobs = true; /* they belong to other commands */
+        config.http_optional = true;
+        return coordinator_create(&config, &local->cluster.coordinator, err);
+    }
+    if (may_be_guest(local)) {
+        return guest_join(&local->guest, &config, &local->cluster.coordinator, err);
+    }
     enum err_code code =
         local->has_pool && !config.pools.no_jobs
             ? local_pool_prepare(&local->pool, local->config->listen, &config, err)
@@ -585,12 +625,12 @@ static void forget_pools(struct local *local)
     coordinator_pool(local->cluster.coordinator, &all);
 }
 
-static enum err_code make_agent(struct local *local,
-                                const struct local_cluster_config *cluster,
-                                struct err *err)
+static enum err_code make_agent(struct local *local, struct err *err)
 {
+    const struct local_cluster_config *cluster = &local->setup;
     const struct sweep_spec *spec = local->config->spec;
     enum err_code code = offer_check_secrets(local->config->listen ? NULL : spec, err);
+    code = code == ERR_OK ? local_choose_work_dir(local, err) : code;
     if (code == ERR_OK) {
         code = local_cluster_start_agent(&local->cluster, &local->loop, cluster, err);
     }
@@ -627,7 +667,8 @@ static void make_handles(struct local *local)
 static int local_open(struct local *local, const char *home)
 {
     struct err err = { 0 };
-    const struct local_cluster_config cluster = {
+    local->guest.home = home;
+    local->setup = (struct local_cluster_config){
         .home = home,
         .http = local->config->http,
         .offer = local->config->offer,
@@ -639,7 +680,7 @@ static int local_open(struct local *local, const char *home)
     local->cluster = (struct local_cluster){ .message = on_agent_message,
                                              .agent_closed = on_agent_closed,
                                              .ctx = local };
-    enum err_code code = make_coordinator(local, &cluster, &err);
+    enum err_code code = local_make_coordinator(local, &err);
     if (code != ERR_OK) {
         on_coordinator_closed(local);
         if (code == ERR_LOCKED && local->config->host != NULL) {
@@ -653,12 +694,15 @@ static int local_open(struct local *local, const char *home)
         }
         return status;
     }
+    local->is_guest = local->cluster.coordinator == NULL;
     if (local->has_pool) {
         code = local_pool_begin(&local->pool, local->cluster.coordinator,
                                 local->config->pool, &err);
     } else {
-        forget_pools(local);
-        code = make_agent(local, &cluster, &err);
+        if (!local->is_guest) {
+            forget_pools(local);
+        }
+        code = make_agent(local, &err);
     }
     if (code != ERR_OK) {
         on_agent_closed(local);
@@ -675,7 +719,7 @@ static int local_result(struct local *local)
         return local->status;
     }
     if (local->did_run) {
-        warn_changed_project(local, false);
+        local_warn_of_changes(local, false);
     }
     if (local->config->driver != NULL && local->config->driver->fd >= 0) {
         /* A script discards the summary, which has the latest warnings. */
@@ -716,18 +760,21 @@ int local_run(const struct local_run_config *config)
     }
     make_handles(&local);
     int status = local_open(&local, home);
-    if (status == 0) {
-        ask(&local);
+    if (status == 0 && !local.is_guest) {
+        local_submit(&local);
     }
     int open = uv_run(&local.loop, UV_RUN_DEFAULT);
     ASSERT(open == 0);
     int closed = uv_loop_close(&local.loop);
     ASSERT(closed == 0);
     status = status != 0 ? status : local_result(&local);
-    if (!local.keeps_jobs) { /* else the next coordinator must not be kept waiting */
+    /* Not while another coordinator has the home, or waits for it. */
+    if (!local.keeps_jobs && !(local.is_guest && local.cluster.coordinator == NULL)) {
         offload_rest(home, config->quiet, output_say);
     }
     mem_free(local.sweep_id);
+    mem_free(local.reply_status);
+    mem_free(local.setup.work_dir.path);
     live_warnings_fini(&local.warnings);
     local_pool_fini(&local.pool);
     return status;

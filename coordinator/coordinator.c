@@ -778,7 +778,12 @@ size_t coordinator_agents_connected(const struct coordinator *c)
     return engine_agents_connected(c->engine);
 }
 
+void coordinator_reserve(struct coordinator *c, const char *sweep_id)
+{
+    engine_reserve(c->engine, sweep_id);
+}
+
 size_t coordinator_attempts_live(const struct coordinator *c)
 {
-    return engine_attempts_live(c->engine);
+    return engine_attempts_unreserved(c->engine);
 }

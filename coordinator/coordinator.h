@@ -159,7 +159,10 @@ void coordinator_summary(const struct coordinator *c,
                          struct sweep_summary *summary_out);
 /* As engine_next_running_sweep. */
 uint32_t coordinator_next_running_sweep(const struct coordinator *c, uint32_t sweep);
+/* As engine_reserve. */
+void coordinator_reserve(struct coordinator *c, const char *sweep_id);
 size_t coordinator_agents_connected(const struct coordinator *c);
+/* As engine_attempts_unreserved. */
 size_t coordinator_attempts_live(const struct coordinator *c);
 
 /* Nothing new starts. drain: running attempts go on, and on_drained comes when the last

@@ -362,6 +362,7 @@ static int cmd_confirm(const struct opts *opts)
     }
     if (code == ERR_OK) {
         code = where_steer(&where, &steer, &held, &response, &err);
+        held = held && !guest_is_needed(&where, steer.sweep);
     }
     if (code == ERR_OK && held) {
         offer_warn_unused(opts, OPT_HTTP);

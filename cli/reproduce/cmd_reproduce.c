@@ -88,7 +88,7 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
         || look_ask(look, "show", "ref", ref, &repro->trial, err) != ERR_OK) {
         return err->code;
     }
-    repro->held = look_is_held(look);
+    repro->held = look_is_held(look) && !guest_is_needed(&repro->where, NULL);
     const char *sweep = json_text(repro->trial, "sweep_id");
     if (json_object_get(repro->trial, "attempts_list") == NULL) {
         return err_set(err, ERR_INVALID,

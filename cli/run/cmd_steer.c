@@ -175,7 +175,9 @@ static int cmd_resume(const struct opts *opts)
     }
     json_put_str(args, "sweep", opts->args[0]);
     json_put_str(args, "cause", "resumed from the command line");
-    enum err_code code = where_request(&where, "resume", args, &answer, &err);
+    enum err_code code = guest_is_needed(&where, opts->args[0])
+                             ? ERR_CLOSED
+                             : where_request(&where, "resume", args, &answer, &err);
     if (code == ERR_CLOSED && where.connect == NULL) {
         attach_await_exit(where.home);
         opt_warn_unused(

@@ -573,6 +573,9 @@ enum err_code where_submit(const struct where *where,
     json_put_optional(args, "imports", submit->imports);
     json_put_optional(args, "imports_error", submit->imports_error);
     json_put_bool(args, "new", submit->force_new);
+    if (submit->reserve) {
+        json_put_bool(args, "reserve", true);
+    }
     origin_write(&submit->origin, args);
     return where_request(where, "submit", args, out, err);
 }

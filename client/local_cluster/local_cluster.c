@@ -38,10 +38,10 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
     switch (notice) {
     case AGENT_NOTICE_READY:
     case AGENT_NOTICE_DISCONNECTED:
+    case AGENT_NOTICE_TROUBLE: /* a guest replaces a coordinator that is gone */
     case AGENT_NOTICE_NR:
         break;
     case AGENT_NOTICE_REFUSED:
-    case AGENT_NOTICE_TROUBLE:
         line = mem_printf("agent: %s", text);
         cluster->message(cluster->ctx, line);
         break;
@@ -64,7 +64,8 @@ enum err_code local_cluster_start_agent(struct local_cluster *cluster,
         .loop = loop,
         .samplers = &sampler_registry_all,
         .pruners = &pruner_registry_all,
-        .work_dir = work_dir,
+        .work_dir = text_or(config->work_dir.path, work_dir),
+        .lock_fd = config->work_dir.lock_fd,
         .in_place = true,
         .packaged_sweep = config->packaged_sweep,
         .is_preempted = job_preemption_check(),
@@ -80,13 +81,21 @@ enum err_code local_cluster_start_agent(struct local_cluster *cluster,
         .observer = config->observer,
     };
     enum err_code code = agent_create(&agent, &cluster->agent, err);
-    if (code == ERR_OK) {
-        struct transport *server = coordinator_loop_transport(cluster->coordinator);
-        agent_start(cluster->agent,
-                    transport_loop_connect(server, agent_transport_callbacks(),
-                                           cluster->agent));
+    if (code == ERR_OK && cluster->coordinator != NULL) {
+        local_cluster_connect(cluster, NULL);
     }
     return code;
+}
+
+void local_cluster_connect(struct local_cluster *cluster, struct transport *transport)
+{
+    if (transport == NULL) {
+        transport =
+            transport_loop_connect(coordinator_loop_transport(cluster->coordinator),
+                                   agent_transport_callbacks(), cluster->agent);
+    }
+    (cluster->is_connected ? agent_reconnect : agent_start)(cluster->agent, transport);
+    cluster->is_connected = true;
 }
 
 enum err_code local_cluster_find_sweep(const struct local_cluster *cluster,
@@ -115,9 +124,13 @@ void local_cluster_shutdown(struct local_cluster *cluster)
 {
     /* First, so that the trials which the agent releases are not assigned to it again.
      */
-    coordinator_shutdown(cluster->coordinator, true);
-    if (cluster->agent != NULL) {
+    if (cluster->coordinator != NULL) {
+        coordinator_shutdown(cluster->coordinator, true);
+    }
+    if (cluster->is_connected && !cluster->agent_closing) {
         agent_shutdown(cluster->agent, AGENT_SHUTDOWN_NOW);
+    } else if (cluster->agent != NULL) {
+        local_cluster_close_agent(cluster);
     }
 }
 

@@ -26,11 +26,17 @@ struct offer {
     int64_t usage_ms; /* usage sampling interval; 0: the default; negative: off */
 };
 
+struct agent_dir {
+    char *path;  /* owned; NULL: none was chosen */
+    int lock_fd; /* passes to the agent */
+};
+
 /* Borrowed for the call. */
 struct local_cluster_config {
     const char *home; /* absolute */
     const char *http; /* address of the web page, or "none"; NULL: the default port, or
                          a free one if that is taken */
+    struct agent_dir work_dir; /* zeroed: HOME/agent */
     struct offer offer;
     const char *cache_dir;                 /* NULL: the default */
     const char *packaged_sweep;            /* see struct agent_config */
@@ -46,6 +52,7 @@ struct local_cluster {
     void *ctx;
     struct agent *agent; /* NULL: not started */
     bool agent_closing;
+    bool is_connected; /* the agent has a transport */
 };
 
 /* The settings common to all local coordinators. Borrows the strings of `config`. */
@@ -53,12 +60,15 @@ struct coordinator_config
 local_cluster_defaults(struct uv_loop_s *loop,
                        const struct local_cluster_config *config);
 
-/* Creates the agent and connects it to the coordinator. After an error there is no
- * agent to close. */
+/* Creates the agent and connects it to the coordinator, if there is one. After an
+ * error there is no agent to close. */
 enum err_code local_cluster_start_agent(struct local_cluster *cluster,
                                         struct uv_loop_s *loop,
                                         const struct local_cluster_config *config,
                                         struct err *err) MUST_USE;
+
+/* Gives the agent its first or next transport. NULL: one to cluster->coordinator. */
+void local_cluster_connect(struct local_cluster *cluster, struct transport *transport);
 
 /* Stops scheduling and terminates the running trials. The agent, if there is one,
  * reports them to the coordinator and then closes. */
@@ -72,6 +82,61 @@ enum err_code local_cluster_find_sweep(const struct local_cluster *cluster,
                                        const char *id,
                                        uint32_t *sweep_out,
                                        struct err *err) MUST_USE;
+
+/* ---- agent_dirs.c: gives each command in a home its own agent work directory. */
+
+/* Locks the one that is kept for the sweep (NULL: a new sweep), or else a free one.
+ * ERR_STATE: another process is running that sweep. */
+enum err_code agent_dir_choose(const char *home,
+                               const char *sweep_id,
+                               bool holds_home,
+                               struct agent_dir *out,
+                               struct err *err) MUST_USE;
+/* NULL frees it for other sweeps. */
+void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id);
+/* Reserves the sweeps that directories are kept for, before their agents reconnect. */
+void agent_dirs_reserve(const char *home,
+                        const char *except,
+                        struct coordinator *coordinator);
+
+/* ---- guest.c: a guest is a command that runs one sweep on its own agent, through the
+ * coordinator of another process. All calls block. */
+
+/* Zeroed at first, except for `home`. */
+struct guest {
+    const char *home; /* absolute; borrowed */
+    json_t *response; /* to the last `guest` request that succeeded */
+    struct client *client;
+    struct zmq_hub *hub;
+    char *endpoint; /* that the agent connects to */
+};
+
+/* As takeover_reclaim, but succeeds without setting *out if the home's running
+ * coordinator accepts guests. */
+enum err_code guest_join(struct guest *guest,
+                         const struct coordinator_config *config,
+                         struct coordinator **out,
+                         struct err *err) MUST_USE;
+/* Updates `response`. `reserve`: see engine_reserve. */
+enum err_code guest_poll(struct guest *guest,
+                         const char *sweep,
+                         bool reserve,
+                         struct err *err) MUST_USE;
+/* The progress in `response`, from which it borrows the name. */
+void guest_summary(const struct guest *guest, struct sweep_summary *out);
+/* Connects the agent, or reconnects it if the coordinator has moved. */
+enum err_code guest_connect_agent(struct guest *guest,
+                                  struct uv_loop_s *loop,
+                                  struct local_cluster *cluster,
+                                  struct err *err) MUST_USE;
+void guest_close(struct guest *guest);
+/* Whether the error means that the coordinator is starting, busy or gone. */
+bool guest_should_retry(enum err_code code);
+/* Sets ERR_STATE. */
+enum err_code guest_already_running(const char *sweep_id, struct err *err);
+/* Whether the home's coordinator would run the sweep (NULL: a new one) only if the
+ * caller brought an agent. */
+bool guest_is_needed(const struct where *where, const char *sweep);
 
 /* ---- cluster_thread.c: runs a local cluster on a background thread. The caller talks
  * to it through client/connection, as to any other coordinator. */

@@ -38,7 +38,7 @@ json_t *resumed_sweeps_check_others(struct coordinator *coordinator,
     while ((key = coordinator_next_running_sweep(coordinator, key)) != 0) {
         struct sweep_summary sweep;
         coordinator_summary(coordinator, key, &sweep);
-        if (key == own || sweep.is_internal) {
+        if (key == own || sweep.is_internal || sweep.is_reserved) {
             continue;
         }
         const char *id = sweep.run_id.hex;

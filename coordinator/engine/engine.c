@@ -478,6 +478,8 @@ void engine_summary(const struct engine *engine,
         .has_best = sweep->best != NULL && trial_missed(sweep->best) == 0.0,
         .elapsed_ms = sweep_elapsed_ms(engine, sweep),
         .registers = sweep_registers(sweep),
+        .live = sweep->live,
+        .is_reserved = sweep->is_reserved,
         .is_internal = internal_sweep_matches(sweep->spec->name, sweep->spec->text),
     };
     if (engine->disk_full && sweep->state == SWEEP_RUNNING) {

@@ -111,7 +111,7 @@ void engine_summary(const struct engine *engine,
 void engine_reserve(struct engine *engine, const char *id);
 /* Live attempts, without those of reserved sweeps, which outlast this coordinator. */
 size_t engine_attempts_unreserved(const struct engine *engine);
-/* Whether reservations leave the sweep without a connected agent. */
+/* Whether reservations leave the sweep (0: a new one) without a connected agent. */
 bool engine_needs_own_agent(const struct engine *engine, uint32_t key);
 
 /* The parsed spec of a sweep, for running its sampler; borrowed, immutable, valid for

@@ -98,6 +98,9 @@ enum err_code on_submit(const struct request *request, struct err *err)
     json_read_opt_str(&r, "source", &submit.source);
     json_read_opt_str(&r, "mlproject", &submit.mlproject);
     json_read_opt_bool(&r, "new", &submit.force_new);
+    if (!policy_has_users(coordinator_policy(request->c))) {
+        json_read_opt_bool(&r, "reserve", &submit.reserve);
+    }
     json_read_opt_str(&r, "imports", &submit.imports);
     json_read_opt_str(&r, "imports_error", &submit.imports_error);
     const struct home_caller caller = request_caller(request);
@@ -294,4 +297,58 @@ enum err_code on_remove(const struct request *request, struct err *err)
         removals_add(request->c, removal, request->session->peer, request->id, err);
     request->session->requests_open += code == ERR_OK ? 1 : 0;
     return code;
+}
+
+static void put_summary(const struct coordinator *c, uint32_t sweep, json_t *out)
+{
+    struct sweep_summary summary;
+    engine_summary(c->engine, sweep, &summary);
+    json_put_str(out, "id", summary.run_id.hex);
+    json_put_str(out, "name", summary.name);
+    json_put_str(out, "state", sweep_state_name(summary.state));
+    json_put_i64(out, "total", (int64_t)summary.trials_total);
+    json_put_i64(out, "live", summary.live);
+    json_put_bool(out, "registers", summary.registers);
+    bool is_served = coordinator_jobs(c) > 0
+                     || (summary.live > 0 && engine_agents_connected(c->engine) > 0
+                         && !engine_needs_own_agent(c->engine, sweep));
+    json_put_bool(out, "has_agents",
+                  summary.state == SWEEP_RUNNING && !summary.is_reserved && is_served);
+    for (enum trial_state state = 0; state < TRIAL_STATE_NR; state++) {
+        json_put_i64(out, trial_state_name(state), summary.counts[state]);
+    }
+    if (summary.has_best) {
+        json_put_f64(out, "best", summary.best_value);
+        json_put_i64(out, "best_trial", summary.best_trial);
+    }
+}
+
+/* What a `winnow run` in another process needs to know; see local_cluster/guest.c. */
+enum err_code on_guest(const struct request *request, struct err *err)
+{
+    struct coordinator *c = request->c;
+    const char *ref = NULL;
+    bool reserve = false;
+    uint32_t sweep = 0;
+    struct json_reader r = json_reader(request->args, err);
+    json_read_opt_str(&r, "sweep", &ref);
+    json_read_opt_bool(&r, "reserve", &reserve);
+    if (json_reader_end(&r) != ERR_OK) {
+        return r.code;
+    }
+    AUTO_JSON json_t *value = json_object();
+    json_put_bool(value, "users", policy_has_users(coordinator_policy(c)));
+    json_put_optional(value, "http", coordinator_http_address(c));
+    if (ref != NULL) {
+        if (engine_find_sweep(c->engine, ref, &sweep, err) != ERR_OK) {
+            return err->code;
+        }
+        if (reserve) {
+            engine_reserve(c->engine, ref);
+        }
+        put_summary(c, sweep, value);
+    }
+    json_put_bool(value, "needs_agent", engine_needs_own_agent(c->engine, sweep));
+    reply_when_written(request, value);
+    return ERR_OK;
 }

@@ -78,15 +78,18 @@ size_t engine_attempts_unreserved(const struct engine *engine)
 
 bool engine_needs_own_agent(const struct engine *engine, uint32_t key)
 {
-    const struct sweep *sweep = engine_sweep(engine, key);
+    const struct sweep *sweep = key != 0 ? engine_sweep(engine, key) : NULL;
+    bool is_reserved = sweep != NULL && sweep->is_reserved;
     size_t pos = 0;
-    void *agent = NULL;
-    while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
-        if (matches_reservation(agent, sweep)) {
+    void *item = NULL;
+    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
+        const struct agent *agent = item;
+        if (is_reserved ? matches_reservation(agent, sweep)
+                        : agent->own_sweep == NULL) {
             return false;
         }
     }
-    return sweep->is_reserved || map_u64_len(&engine->peers) > 0;
+    return is_reserved || map_u64_len(&engine->peers) > 0;
 }
 
 /* ---- what it was given ---- */
