@@ -89,7 +89,8 @@ bool engine_needs_own_agent(const struct engine *engine, uint32_t key)
             return false;
         }
     }
-    return is_reserved || map_u64_len(&engine->peers) > 0;
+    bool awaits_jobs = !engine->no_jobs && engine->pools.list.len > 0;
+    return is_reserved || (!awaits_jobs && map_u64_len(&engine->peers) > 0);
 }
 
 /* ---- what it was given ---- */

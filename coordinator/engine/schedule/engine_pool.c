@@ -51,7 +51,7 @@ static void find_needs(const struct engine *engine, pool_needs *out)
 {
     for (size_t i = 0; i < engine->active.len; i++) {
         const struct sweep *sweep = engine->active.ptr[i];
-        uint64_t trials = waiting_trials(engine, sweep);
+        uint64_t trials = sweep->is_reserved ? 0 : waiting_trials(engine, sweep);
         const struct resources *need = sweep_next_needs(sweep);
         struct pool_need found = { .sweep = sweep->key,
                                    .cpus = need->cpus,

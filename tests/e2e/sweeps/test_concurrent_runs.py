@@ -3,6 +3,7 @@
 
 from lab import all_cells, cells, equal, grid, main, wait_for
 
+import glob
 import signal
 
 # Trials with x > 1 wait for the file NAME.go.
@@ -47,6 +48,7 @@ def five_runs_of_which_two_are_killed(lab):
     for name, run in runs.items():
         finish(lab, name, run)
         equal(len(lab.lines(f"{name}.begun")), 4 if name in killed else 3, name)
+    equal(len(glob.glob(f"{lab.home}/agent*/identity")), 5, "repeated commands reuse their spools")
     lab.check_replay()
 
 
