@@ -31,6 +31,9 @@ enum err_code local_choose_work_dir(struct local *local, struct err *err)
         && json_flag(local->guest.response, "has_agents")) {
         return guest_already_running(id, err);
     }
+    if (!local->is_guest) {
+        agent_dirs_release_ended(home, local->cluster.coordinator);
+    }
     enum err_code code =
         agent_dir_choose(home, id, !local->is_guest, &local->setup.work_dir, err);
     if (code == ERR_OK && !local->is_guest) {

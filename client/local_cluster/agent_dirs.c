@@ -84,6 +84,28 @@ void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id)
                "a repeated command then uses another directory");
 }
 
+static bool is_unfinished(const struct coordinator *coordinator, const char *id)
+{
+    uint32_t key = 0;
+    struct sweep_summary summary;
+    if (coordinator_find_sweep(coordinator, id, &key, NULL) != ERR_OK) {
+        return false;
+    }
+    coordinator_summary(coordinator, key, &summary);
+    return !sweep_state_is_final(summary.state);
+}
+
+void agent_dirs_release_ended(const char *home, const struct coordinator *coordinator)
+{
+    for (unsigned n = 1; !is_past_last(home, n); n++) {
+        AUTO_FREE char *id = sweep_of(home, n);
+        AUTO_FREE char *path = dir_path(home, n);
+        if (id != NULL && !is_unfinished(coordinator, id)) {
+            agent_dir_keep_for(&(struct agent_dir){ .path = path }, NULL);
+        }
+    }
+}
+
 void agent_dirs_reserve(const char *home,
                         const char *except,
                         struct coordinator *coordinator)

@@ -94,6 +94,8 @@ enum err_code agent_dir_choose(const char *home,
                                struct err *err) MUST_USE;
 /* NULL frees it for other sweeps. */
 void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id);
+/* Frees those whose sweeps were stopped or deleted after their commands exited. */
+void agent_dirs_release_ended(const char *home, const struct coordinator *coordinator);
 /* Reserves the sweeps that directories are kept for, before their agents reconnect. */
 void agent_dirs_reserve(const char *home,
                         const char *except,
