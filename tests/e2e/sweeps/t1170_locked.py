@@ -9,7 +9,7 @@ def second_run(lab):
     run = lab.start("run", path)
     wait_for("it runs", lambda: lab.executing())
     result = lab.winnow("run", path, status=1)
-    assert str(run.pid) in result.err and "winnow submit" in result.err, result
+    assert "is already running" in result.err and "winnow top" in result.err, result
     result = lab.winnow("coordinator", "--listen", "tcp://127.0.0.1:*", status=1)
     assert str(run.pid) in result.err, result
     holder = [c for c in lab.json("doctor") if c["check"] == "holder"][0]
