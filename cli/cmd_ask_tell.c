@@ -5,6 +5,7 @@
 #include "cli/io/io.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -48,7 +49,7 @@ static void take_line(struct ask_tell *study, struct lines *lines, struct str li
     if (lines->skipping) {
         lines->skipping = false; /* its end: it was answered */
     } else if (str_trim(line).len > 0) {
-        ask_tell_request(study, line.ptr, line.len, &lines->answers);
+        ask_tell_request(study, &line, &lines->answers);
     }
 }
 
@@ -77,6 +78,10 @@ static void take_lines(struct ask_tell *study, struct lines *lines)
 static enum err_code serve(struct ask_tell *study, struct lines *lines, struct err *err)
 {
     for (;;) {
+        struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
+        while (poll(&input, 1, ASK_TELL_IDLE_MS) == 0) {
+            ask_tell_idle(study);
+        }
         ssize_t n =
             read(STDIN_FILENO, lines->buf + lines->len, READ_BYTES - lines->len);
         if (n < 0 && errno == EINTR) {
@@ -92,7 +97,7 @@ static enum err_code serve(struct ask_tell *study, struct lines *lines, struct e
         if (n > 0) {
             take_lines(study, lines);
         } else {
-            ask_tell_release_all(study);
+            ask_tell_request(study, NULL, &lines->answers);
         }
         enum err_code code = ask_tell_commit(study, err);
         if (code == ERR_OK) {
@@ -105,11 +110,13 @@ static enum err_code serve(struct ask_tell *study, struct lines *lines, struct e
 }
 
 /* Errors in the file itself are reported when it is submitted. */
-static enum err_code
-prepare_start(const struct opts *opts, struct spec_file *file, struct err *err)
+static enum err_code prepare_start(const struct opts *opts,
+                                   const struct where *where,
+                                   struct spec_file *file,
+                                   bool *has_command,
+                                   struct err *err)
 {
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    struct where where;
     const struct sweep_spec_input input = { .text = file->text,
                                             .text_len = file->text_len,
                                             .source = file->source,
@@ -123,8 +130,8 @@ prepare_start(const struct opts *opts, struct spec_file *file, struct err *err)
         return ERR_OK;
     }
     spec_file_warn_guess_off_grid(file, spec, output_say);
-    where_resolve_home(opts, &where);
-    return spec_file_read_imports(file, spec, &where, opt_given(opts, OPT_NEW), err);
+    *has_command = spec->command != NULL;
+    return spec_file_read_imports(file, spec, where, opt_given(opts, OPT_NEW), err);
 }
 
 static enum err_code
@@ -132,15 +139,28 @@ open_study(const struct opts *opts, struct ask_tell **out, struct err *err)
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     uint8_t random[16];
+    bool has_command = false;
+    struct where where;
+    /* The environment alone does not make a study persistent. */
+    if (opt_given(opts, OPT_CONNECT)) {
+        where_resolve(opts, &where);
+    } else {
+        where_resolve_home(opts, &where);
+    }
     enum err_code code = spec_file_read(opts->args[0], &file, err);
-    code = code == ERR_OK ? prepare_start(opts, &file, err) : code;
+    code =
+        code == ERR_OK ? prepare_start(opts, &where, &file, &has_command, err) : code;
     if (code != ERR_OK) {
         return code;
     }
     struct ev_submit submit = spec_file_submit(&file, opt_given(opts, OPT_NEW));
     clock_entropy(random, sizeof random);
     submit.run_id = run_id_from_bytes(random);
-    code = ask_tell_open(opts->values[OPT_HOME], output_say, &submit, out, err);
+    submit.command_optional = true;
+    if (where.connect == NULL) {
+        where.home = opts->values[OPT_HOME];
+    }
+    code = ask_tell_open(&where, has_command, &submit, out, err);
     if (code == ERR_OK) {
         spec_file_report_imports(&file, ask_tell_status(*out), output_say);
     }
@@ -166,8 +186,9 @@ static int cmd_ask_tell(const struct opts *opts)
 /* clang-format off */
 const struct verb cli_ask_tell = {
     .name = "ask-tell", .fn = cmd_ask_tell, .args = "FILE", .args_min = 1,
-    .args_max = 1, .options = OPTS(OPT_HOME, OPT_NEW),
-    .says = { { OPT_HOME, "store the study in this directory (default: in memory)" } },
+    .args_max = 1, .options = OPTS(OPT_HOME, OPT_CONNECT, OPT_KEY, OPT_NEW),
+    .says = { { OPT_HOME, "store the study in this directory (default: in memory)" },
+              { OPT_CONNECT, "store the study in the coordinator at this address" } },
     .summary = "Drive a sweep from your own program with JSON lines",
     .text = "Your program evaluates the trials; no agents are used. Write one JSON request\n"
             "per line to stdin, and read one response per line from stdout, in the same\n"
@@ -182,6 +203,7 @@ const struct verb cli_ask_tell = {
             "  {\"suggest\":0,\"name\":\"x\",           {\"value\":0.5}, see `winnow suggest`\n"
             "   \"spec\":{\"float\":[0,1]}}\n"
             "  {\"release\":0}                       {\"ok\":true}; ask returns it again\n"
+            "  {\"claim\":0}                         as ask, for an open or interrupted trial\n"
             "  {\"enqueue\":[{\"lr\":0.1}]}            {\"ok\":true}; runs these points next\n"
             "  {\"best\":true}                       {\"trial\":0,\"value\":0.93}\n"
             "  {\"info\":true}                       the sweep's id, objectives and space\n\n"
@@ -190,9 +212,10 @@ const struct verb cli_ask_tell = {
             "After \"stop\":true, end the trial with {\"tell\":0,\"state\":\"pruned\"}. An invalid\n"
             "request returns {\"error\":…}. At the end of its input, the command releases all\n"
             "open trials and exits.\n\n"
-            "Without --home, the study is kept in memory. With --home, every change is on\n"
-            "disk before its response is printed, and restarting resumes the study. Trials\n"
-            "without a result are then returned first, as new attempts.\n",
+            "With --home or --connect, every change is on disk before its response is\n"
+            "printed, and restarting resumes the study. Trials without a result can then be\n"
+            "reported and told, or ask returns them, as new attempts. Several clients can\n"
+            "share a study through a running coordinator.\n",
     .example = "  winnow ask-tell sweep.yaml --home lab\n",
 };
 /* clang-format on */

@@ -5,7 +5,7 @@ target_link_libraries(client PUBLIC coordinator)
 
 # Runs a sweep whose trials the caller evaluates (`winnow ask-tell`).
 add_module(ask_tell ask_tell)
-target_link_libraries(ask_tell PUBLIC coordinator metrics PRIVATE samplers pruners)
+target_link_libraries(ask_tell PUBLIC client PRIVATE samplers pruners)
 
 # Starts a coordinator with pools, here or as a batch job.
 add_module(launch launch)

@@ -95,6 +95,7 @@ static void peer_down(struct coordinator *c, uint64_t peer)
     if (session == NULL) {
         return;
     }
+    study_disconnect(c, session);
     if (session->agent_id != NULL) {
         char quoted[NAME_BYTES_MAX * 2];
         peer_lost(c, peer);

@@ -2,9 +2,7 @@
 /* ask_tell.h – a sweep whose trials somebody else evaluates: one JSON object in, one
  * out (docs/commands.md).
  *
- * To the engine the one who asks is an agent that works on demand: an ask is an
- * attempt wanted, a report its points, a tell its end. So budgets, samplers, early
- * stopping, retries and resuming are those of any other sweep.
+ * The protocol (coordinator/study/) runs in the coordinator, or else in this process.
  */
 #ifndef CLIENT_ASK_TELL_ASK_TELL_H
 #define CLIENT_ASK_TELL_ASK_TELL_H
@@ -15,15 +13,16 @@
 #include "base/err.h"
 #include "base/strbuf.h"
 #include "base/warn.h"
+#include "client/connection/where.h"
 #include "coordinator/engine/event.h"
 
 struct ask_tell;
 
-/* Opens the study: submits the file to the store of `home`, or to memory when home is
- * NULL; a study of that name goes on. Errors of the file, of the identity rule
- * (ERR_EXISTS) and of store_open. `submit` is not needed afterwards. */
-enum err_code ask_tell_open(const char *home,
-                            warn_fn *warn,
+/* Submits the file, or resumes the study of that name. Without `home` and `connect` in
+ * `where`, it is kept in memory. `has_command`: agents could run the file, so no
+ * coordinator may get it. `submit` is not needed afterwards. */
+enum err_code ask_tell_open(const struct where *where,
+                            bool has_command,
                             const struct ev_submit *submit,
                             struct ask_tell **out,
                             struct err *err) MUST_USE;
@@ -32,14 +31,16 @@ enum err_code ask_tell_open(const char *home,
 const char *ask_tell_status(const struct ask_tell *study);
 
 /* Takes one request and appends its answer as one line. What the answer rests on may
- * not be on disk before ask_tell_commit. */
+ * not be on disk before ask_tell_commit, which also reports failures. NULL is the end
+ * of the input: open trials are requeued without counting a retry. */
 void ask_tell_request(struct ask_tell *study,
-                      const char *line,
-                      size_t len,
+                      const struct str *line,
                       struct strbuf *answers);
 
-/* The client has disconnected: requeues its open trials without counting a retry. */
-void ask_tell_release_all(struct ask_tell *study);
+/* Call after each ASK_TELL_IDLE_MS without a request, so that a restarted coordinator
+ * hears from this client before its lease ends. */
+#define ASK_TELL_IDLE_MS 250
+void ask_tell_idle(struct ask_tell *study);
 
 /* Brings everything answered so far to disk; waits while the disk is full. Nothing to
  * do without a home. Other errors are fatal: answers not yet given must not be given.

@@ -3,123 +3,39 @@
 #ifndef CLIENT_ASK_TELL_INTERNAL_H
 #define CLIENT_ASK_TELL_INTERNAL_H
 
-#include "base/base.h"
-#include "base/json.h"
-#include "base/map.h"
 #include "client/ask_tell/ask_tell.h"
-#include "coordinator/engine/engine.h"
-#include "core/report.h"
-#include "core/spec/results.h"
-#include "core/suggest/suggest.h"
+#include "coordinator/study/study.h"
 
-/* ---- shared: what the files of `winnow ask-tell` share. */
+/* ---- local_study.c: a study on an engine of this process. */
 
-/* A trial that was handed out and not told. */
-struct open_trial {
-    struct attempt_key key;
-    const struct sweep_spec *spec; /* the revision that `x` belongs to; borrowed */
-    double *x;                     /* its assigned point; owned */
-    struct taken_params taken;
-    int64_t start_ms;
-    uint64_t seq;               /* last entry reported */
-    struct metric_names *names; /* of its metrics, with their numbers of points */
-    bool reported;              /* the objective, at least once */
-    uint64_t told; /* bits of the results that were, see reported_values.c */
-    int64_t step;  /* of the latest of these */
-    double value;
-    bool stop;   /* the engine wants it to end … */
-    char *cause; /* … for this reason; owned */
-};
-
-struct ask_tell {
+struct local_study {
     warn_fn *warn;
-    struct store *store; /* NULL: in memory */
-    struct engine *engine;
-    struct effects effects;       /* asked for by the request under way */
-    VEC(struct record *) records; /* not on disk yet, owned */
-    uint32_t sweep;
-    const struct sweep_spec
-        *spec;           /* when it was opened; an open space may have grown */
-    struct map_u64 open; /* trial → struct open_trial */
-    char *status;        /* of the response to the submission */
-    char *sweep_id;
-    bool suggest_warned;
-    /* what the last steps led to: */
-    struct open_trial *assigned;
-    enum err_code reply_code;
-    char *reply;
+    struct store *store;    /* NULL: in memory */
+    struct engine *engine;  /* NULL: closed */
+    struct effects effects; /* since the last commit */
+    struct mono now;
+    struct wall wall;
+    struct study_session *session;
 };
 
-/* ---- ask_tell.c ---- */
-
-/* Gives the engine one event and carries out all that follows from it. */
-void ask_tell_drive(struct ask_tell *study, struct event event);
-void open_trial_destroy(struct open_trial *trial);
-
-/* ---- request_parse.c ---- */
-
-/* Parses JSON, and also accepts bare NaN and Infinity. */
+/* `home` NULL: in memory. Close it after an error too. */
 enum err_code
-ask_tell_parse(const char *line, size_t len, json_t **out, struct err *err) MUST_USE;
-
-/* ---- trial_requests.c ---- */
-
-/* Handles a request about an open trial. Appends a response only on success. */
-typedef enum err_code trial_request_fn(struct ask_tell *study,
-                                       struct open_trial *trial,
-                                       const json_t *request,
-                                       struct strbuf *answers,
-                                       struct err *err);
-trial_request_fn ask_tell_on_report, ask_tell_on_tell, ask_tell_on_suggest,
-    ask_tell_on_release;
-
-/* ---- reported_values.c: the results that a client of `winnow ask-tell` sends:
- *
- *   {"tell": 3, "value": 0.1} or {"tell": 3, "values": {"error": 0.1, "latency": 12}}
- */
-
-struct reported_values {
-    bool has_first;
-    double first;                           /* of the objective */
-    struct agent_point points[RESULTS_MAX]; /* of the others; names are the spec's */
-    size_t len;
-    uint64_t told; /* bits of the results that these are */
-};
-
-/* The request's `value` as clients write it. null is what some make of a loss that is
- * not a number, and others of one that they do not have: NaN either way, never 0. */
-enum err_code
-reported_value(const json_t *request, double *value_out, struct err *err) MUST_USE;
-/* The request's `values`, if it has any: each of a result that the sweep file names. */
-enum err_code reported_values_read(const struct sweep_spec *spec,
-                                   const json_t *request,
-                                   struct reported_values *out,
-                                   struct err *err) MUST_USE;
-
-/* What a `report` request brings: `value` of `metric`, or `values`, or both. */
-struct reported_metrics {
-    /* The pruner's metric is last, so that its verdict knows the others. */
-    struct agent_point points[RESULTS_MAX + 2];
-    size_t len;
-    bool has_step;
-    int64_t step;
-};
-
-enum err_code reported_metrics_read(const struct sweep_spec *spec,
-                                    const json_t *request,
-                                    struct reported_metrics *out,
-                                    struct err *err) MUST_USE;
-
-/* Bits of the results, but the first, that a metric of that name is. */
-uint64_t reported_bits(const struct sweep_spec *spec, const char *metric);
-/* A finished trial needs all of them. */
-enum err_code reported_check_complete(const struct sweep_spec *spec,
-                                      uint64_t told,
-                                      struct err *err) MUST_USE;
-
-/* Appends `,"front":[3,1]` when the sweep has several objectives. */
-void reported_print_pareto(const struct engine *engine,
-                           uint32_t sweep,
-                           struct strbuf *out);
+local_study_open(struct local_study *study, const char *home, struct err *err) MUST_USE;
+enum err_code local_study_submit(struct local_study *study,
+                                 const struct ev_submit *submit,
+                                 json_t **out,
+                                 struct err *err) MUST_USE;
+/* Creates the session. */
+enum err_code local_study_join(struct local_study *study,
+                               const char *sweep,
+                               uint64_t client,
+                               const json_t *open,
+                               struct err *err) MUST_USE;
+/* As ask_tell_request. */
+void local_study_request(struct local_study *study,
+                         const struct str *line,
+                         struct strbuf *answers);
+enum err_code local_study_commit(struct local_study *study, struct err *err) MUST_USE;
+void local_study_close(struct local_study *study);
 
 #endif

@@ -576,6 +576,9 @@ enum err_code where_submit(const struct where *where,
     if (submit->reserve) {
         json_put_bool(args, "reserve", true);
     }
+    if (submit->command_optional) {
+        json_put_bool(args, "study", true);
+    }
     origin_write(&submit->origin, args);
     return where_request(where, "submit", args, out, err);
 }

@@ -342,6 +342,9 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
     case EV_KEPT:
         engine_on_kept(engine, event, effects);
         return;
+    case EV_CLAIM:
+        engine_on_claim(engine, event, effects);
+        return;
     case EV_WANT:
         engine_on_want(engine, event, effects);
         return;
@@ -522,7 +525,9 @@ size_t engine_attempts_live(const struct engine *engine)
 {
     size_t live = 0;
     for (size_t i = 0; i < engine->active.len; i++) {
-        live += engine->active.ptr[i]->live;
+        const struct sweep *sweep = engine->active.ptr[i];
+        /* A study's trials outlive the coordinator, so nothing waits for them. */
+        live += sweep->spec->command != NULL ? sweep->live : 0;
     }
     return live;
 }

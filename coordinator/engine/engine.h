@@ -230,6 +230,30 @@ bool engine_stand_alone(struct engine *engine,
                         size_t len,
                         const struct engine_others *others) MUST_USE;
 
+/* The agent id of an ask-and-tell client that has the home to itself, and the prefix of
+ * the others' ids. */
+#define ASK_TELL_AGENT "ask-tell"
+
+struct attempt_status {
+    bool reported_end; /* it was the trial's last attempt, and its agent ended it */
+    /* Zero unless it is live: */
+    uint64_t peer;
+    uint64_t seq;
+    bool stop;
+    struct msg_assign assign; /* key, revision and point */
+};
+struct attempt_status engine_attempt_status(const struct engine *engine,
+                                            struct attempt_key key);
+
+/* The i-th parameter that any attempt of this existing trial has taken from an open
+ * space, and its value. Borrowed; NULL after the last. */
+const struct space *engine_taken_param(const struct engine *engine,
+                                       struct attempt_key key,
+                                       size_t i,
+                                       double *value_out);
+/* Whether the sweep waits for EV_SUGGESTED. */
+bool engine_is_suggesting(const struct engine *engine, uint32_t sweep);
+
 /* Whether the run is a trial whose program runs: its metrics go by EV_POSTED. */
 bool engine_runs_trial(const struct engine *engine, const struct run_id *run);
 

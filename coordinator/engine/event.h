@@ -32,6 +32,7 @@ enum event_kind {
     EV_POSTED,    /* a client logs points for a trial */
     EV_KEPT,      /* checkpoints that an agent has on its disk */
     EV_WANT,      /* an agent that works on demand wants more attempts */
+    EV_CLAIM,     /* it wants one interrupted trial */
     EV_SUGGESTED, /* a sampler's answer to FX_SUGGEST */
     EV_SUBMIT,
     EV_STEER,
@@ -211,8 +212,9 @@ struct event {
         struct pool_answer pool_said;
         bool disk_full;
         bool collecting;
-        bool leaving;  /* EV_HEARTBEAT: the agent is shutting down */
-        uint32_t want; /* EV_WANT: attempts it takes now, in place of what it wanted */
+        bool leaving;   /* EV_HEARTBEAT: the agent is shutting down */
+        uint32_t want;  /* EV_WANT: attempts it takes now, in place of what it wanted */
+        uint32_t claim; /* the number of the trial */
         const char *bye_cause;
     } as;
 };

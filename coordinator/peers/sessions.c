@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "coordinator/peers/replies.h"
+#include "coordinator/study/study.h"
 #include "proto/transport.h"
 
 /* Transports number their peers from 1 and never come near 2^56 connections. */
@@ -57,6 +58,7 @@ void sessions_remove(struct sessions *sessions, struct session *session)
 {
     map_u64_del(&sessions->by_peer, session->peer);
     replies_drop(session);
+    study_session_destroy(session->study);
     mem_free(session->user);
     mem_free(session->key_user);
     mem_free(session->agent_id);

@@ -49,6 +49,8 @@ struct session {
     struct list replies;      /* answers that are not sent whole, see replies.h */
     session_answer_fn answer; /* inside the process; NULL: over the transport */
     void *answer_ctx;
+    struct study_session *study; /* of an ask-and-tell client, or NULL; owned */
+    uint32_t study_sweep;
 };
 
 struct sessions {

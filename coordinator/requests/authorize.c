@@ -208,6 +208,7 @@ enum err_code request_authorize_submit(const struct request *request,
         .mlproject_source = "MLproject",
         .samplers = wiring_samplers(),
         .pruners = wiring_pruners(),
+        .command_optional = submit->command_optional,
     };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     code = sweep_spec_parse(&input, &spec, err);

@@ -101,6 +101,7 @@ enum err_code on_submit(const struct request *request, struct err *err)
     if (!policy_has_users(coordinator_policy(request->c))) {
         json_read_opt_bool(&r, "reserve", &submit.reserve);
     }
+    json_read_opt_bool(&r, "study", &submit.command_optional);
     json_read_opt_str(&r, "imports", &submit.imports);
     json_read_opt_str(&r, "imports_error", &submit.imports_error);
     const struct home_caller caller = request_caller(request);

@@ -142,6 +142,18 @@ void steer_args_read(struct json_reader *r,
 const char *steer_request_name(enum steer_verb verb);
 json_t *steer_args_write(const struct ev_steer *steer) MUST_USE;
 
+/* ---- study.c: one request of `winnow ask-tell`, for a sweep that was submitted with
+ * "study": true. The request's data is the line; without one, it only keeps the
+ * session.
+ *
+ *   study  {"sweep", "client", "open", "leave"?: release all trials}
+ *          {"response", "open", "warning"?}, after the commit
+ *
+ * See study_session_create for "client" and "open". */
+
+/* The connection has closed. Its trials wait for one lease. */
+void study_disconnect(struct coordinator *c, struct session *session);
+
 /* ---- sweep_scope.c: applies the policy to the engine's sweeps. On the main loop. */
 
 /* Borrows from `who`. */

@@ -3,7 +3,7 @@
 
 The process that starts a study owns the subprocess. Processes that are forked, unpickle the
 study or open the same home connect to the owner through a socket that is private to the user.
-A home has one subprocess at a time, so the studies of one process in that home take turns.
+A home without a coordinator has one subprocess at a time, so the studies of a process take turns.
 """
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ import weakref
 from winnow._definition import ANOTHER_STUDY, Definition
 from winnow._interrupts import uninterrupted
 from winnow._ledger import Client, Ledger, Message
-from winnow._program import WinnowError, error_from, home_options, program
+from winnow._program import WinnowError, error_from, program
 
 # How long to wait for the socket of a process that opened the home concurrently.
 CONNECT_TIMEOUT_S = 5.0
@@ -46,10 +46,17 @@ def _socket_directory() -> str:
     return folder
 
 
-def socket_path(home: str | None) -> str:
-    """The socket of a home's study, or a new one for a study in memory."""
-    name = os.path.realpath(home) if home is not None else f"{os.getpid()} {time.time_ns()}"
+def socket_path(place: str | None) -> str:
+    """The socket of a stored study, or a new one for a study in memory."""
+    name = place if place is not None else f"{os.getpid()} {time.time_ns()}"
     return os.path.join(_socket_directory(), hashlib.sha256(name.encode()).hexdigest()[:32])
+
+
+def has_coordinator(home: str) -> bool:
+    with socket.socket(socket.AF_UNIX) as probe, contextlib.suppress(OSError):
+        probe.connect(os.path.join(home, "winnow.sock"))
+        return True
+    return False
 
 
 class _Lines:
@@ -149,17 +156,17 @@ class Local(Client):
 class Owner:
     """Runs `winnow ask-tell` and serves other processes on a socket."""
 
-    def __init__(self, definition: Definition, home: str | None, new: bool, path: str) -> None:
+    def __init__(self, definition: Definition, where: list[str], new: bool, path: str) -> None:
         self.definition = definition
         self._locals: weakref.WeakSet[Local] = weakref.WeakSet()
         self._path = path
+        self._stored = bool(where)
         self._lock = threading.RLock()
         self._ended = False
         self._clients: set[threading.Thread] = set()
         with contextlib.ExitStack() as on_error:
             with definition.file() as file:
-                self._start([program(), "ask-tell", file, *home_options(home),
-                             *(["--new"] if new else [])])
+                self._start([program(), "ask-tell", file, *where, *(["--new"] if new else [])])
                 on_error.callback(self._end_program)
                 self._ledger = Ledger(self._forward({"info": True}))
             self._listen()
@@ -230,6 +237,14 @@ class Owner:
                              "it there, or use another home"}
             if "ask" in request:
                 return self._ask(client, request.get("thread", 0))
+            if (number := self._ledger.to_claim(request)) is not None:
+                response = self._forward({"claim": number})
+                if "error" not in response:
+                    self._ledger.start(response, client, request.get("thread", 0))
+                    if self._stored:
+                        self._ledger.inherited.add(number)
+                if "error" in response or "claim" in request:
+                    return response
             response = self._forward(request)
             if "error" not in response:
                 self._ledger.record(request, response)
@@ -331,7 +346,8 @@ def opening() -> threading.RLock:
     return _opening
 
 
-def open_channel(definition: Definition, home: str | None, new: bool, path: str) -> Local | Remote:
+def open_channel(definition: Definition, where: list[str], new: bool,
+                 path: str) -> Local | Remote:
     """Connects to the process that owns the home's study, or becomes its owner."""
     for unused in list(_owners.values()):
         unused.end_if_unused()
@@ -345,7 +361,7 @@ def open_channel(definition: Definition, home: str | None, new: bool, path: str)
         with contextlib.suppress(OSError):
             return Remote(path, definition, new)
         try:
-            _owners[path] = owner = Owner(definition, home, new, path)
+            _owners[path] = owner = Owner(definition, where, new, path)
             if (local := owner.share()) is not None:
                 return local
         except WinnowError as error:

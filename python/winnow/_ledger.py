@@ -37,6 +37,7 @@ class Ledger:
         self._open: bool = info["open"]
         self._running: dict[int, _Running] = {}
         self.ended: dict[int, Message] = {}
+        self.inherited: set[int] = set()  # only the store has all their parameters
 
     def orphans(self) -> list[int]:
         return [number for number, trial in self._running.items() if trial.orphaned]
@@ -48,9 +49,18 @@ class Ledger:
         return bool(self._running) and all(trial.client() is client and trial.thread == thread
                                            for trial in self._running.values())
 
+    def to_claim(self, request: Message) -> int | None:
+        """The trial that a request claims, or uses although it is not running here."""
+        for verb in ("report", "tell", "suggest", "release"):
+            if verb in request and request[verb] not in self._running:
+                return int(request[verb])
+        return request.get("claim")
+
     def start(self, response: Message, client: Client, thread: int) -> None:
         params = {} if self._open else response["params"]
-        self._running[response["trial"]] = _Running(weakref.ref(client), thread, params)
+        holder = weakref.ref(client)
+        trial = self._running.setdefault(response["trial"], _Running(holder, thread, params))
+        trial.client, trial.thread = holder, thread
 
     def record(self, request: Message, response: Message) -> None:
         """Follows a successful request, and adds the trial's row to `tell` and `best`."""
@@ -64,7 +74,8 @@ class Ledger:
         elif "tell" in request:
             response["row"] = self._end(request)
         elif "best" in request:
-            response["row"] = self.ended.get(response["trial"])
+            number = response["trial"]
+            response["row"] = None if number in self.inherited else self.ended.get(number)
 
     def _end(self, request: Message) -> Message:
         number = request["tell"]

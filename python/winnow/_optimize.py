@@ -213,7 +213,7 @@ def _search(function: Objective, space: Space | None, trials: int | None, option
         try:
             optimize(study, function, options)
         except BaseException as error:
-            if arguments.get("home") is None:
+            if arguments.get("home") is None and arguments.get("connect") is None:
                 with contextlib.suppress(Exception):  # do not hide the first error
                     _attach_trials(error, study)
             raise

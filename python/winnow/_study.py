@@ -14,7 +14,8 @@ import weakref
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from winnow._channel import Local, Remote, Suspended, open_channel, opening, socket_path
+from winnow._channel import (Local, Remote, Suspended, has_coordinator, open_channel, opening,
+                             socket_path)
 from winnow._choices import resolve
 from winnow._definition import (ANOTHER_STUDY, Goal, changed_keys, from_file, from_space,
                                 json_value)
@@ -54,11 +55,20 @@ class Study:
     their parameters by calling suggest_float() and the like. With `home`, every change is on disk
     before the call returns, and opening the study again resumes it. Several processes may open
     the same home. A study is thread-safe, survives a fork, and can be pickled.
+
+    With `connect` and the key file `key`, the coordinator at that address stores the study.
     """
 
     def __init__(self, study: str | os.PathLike[str] | Space | None = None, *,
                  home: str | os.PathLike[str] | None = None, name: str = "study",
-                 goal: Goal = "min", new: bool = False, **sections: Any) -> None:
+                 goal: Goal = "min", new: bool = False, connect: str | None = None,
+                 key: str | os.PathLike[str] | None = None, **sections: Any) -> None:
+        if home is not None and connect is not None:
+            raise TypeError("pass either home or connect")
+        if key is not None and connect is None:
+            raise TypeError("key requires connect")
+        # Where the study is stored: a directory, or the address of a coordinator.
+        self._home = connect if home is None else os.path.abspath(home)
         if isinstance(study, (str, os.PathLike)):
             if sections:
                 raise TypeError(f"{', '.join(sections)}: set this in the sweep file")
@@ -72,12 +82,19 @@ class Study:
                 raise ValueError("the space has no parameter; omit it if the function calls "
                                  "trial.suggest_float() and the like")
             self._space = SearchSpace(study or {}, sections.get("forbid", ()))
-            self._definition = from_space(self._space, name, goal, sections, home is not None)
-        self._home = None if home is None else os.path.abspath(home)
-        if home is None and self._definition.derives_values:  # only a store lists those values
+            self._definition = from_space(self._space, name, goal, sections, self._home is not None)
+        if self._home is None and self._definition.derives_values:  # only a store lists those
             self._home = tempfile.mkdtemp(prefix="winnow-study-")
             weakref.finalize(self, _remove_home, self._home, os.getpid())
-        self._path = socket_path(self._home)
+        if connect is None:
+            self._where = home_options(self._home)
+            place = self._home and os.path.realpath(self._home)
+        else:
+            self._where = ["--connect", connect, *(["--key", os.path.abspath(key)] if key else [])]
+            place = " ".join(self._where)
+        if place and (connect is not None or has_coordinator(place)):  # it serves many studies
+            place += f" {self._definition.name or self._definition.digest}"
+        self._path = socket_path(place)
         self._stopped = False
         self._closed: str | None = None  # the reason
         self._warned: set[str] = set()
@@ -115,7 +132,7 @@ class Study:
 
     def _connect(self, new: bool) -> Message:
         with uninterrupted():
-            self._channel: Local | Remote = open_channel(self._definition, self._home, new,
+            self._channel: Local | Remote = open_channel(self._definition, self._where, new,
                                                          self._path)
             self._pid = os.getpid()
             return self._channel.request({"info": True})
@@ -140,7 +157,7 @@ class Study:
             raise WinnowError(f"'{self._home}' has a different study named '{name}', with "
                               f"{difference}: {ANOTHER_STUDY}")
         with self._definition.file() as file:
-            run(["edit", name, file, *home_options(self._home)])
+            run(["edit", name, file, *self._where])
 
     def _warn_of_trials_outside(self) -> None:
         def inside(params: Mapping[str, Any]) -> bool:
@@ -231,6 +248,15 @@ class Study:
             waiting = StudyWaiting("all remaining trials are running: call tell() for one first")
             waiting.own = response["own"]
             raise waiting
+        return self._assigned_trial(response)
+
+    def claim(self, number: int) -> Trial:
+        """Returns a trial that ask() returned earlier and that has no result yet, for example
+        before this program was restarted."""
+        return self._assigned_trial(self._request({"claim": operator.index(number),
+                                                   "thread": threading.get_ident()}))
+
+    def _assigned_trial(self, response: Message) -> Trial:
         number, stored = response["trial"], response["params"]
         if self._info["open"]:  # the point also has parameters that this trial may never use
             stored = {key: self._request({"suggest": number, "name": key,
@@ -338,12 +364,12 @@ class Study:
 
     def _stored_runs(self, *options: str) -> list[Message]:
         runs: list[Message] = ask("runs", f"--parent={self._info['id']}", *options,
-                                  *home_options(self._home))
+                                  *self._where)
         return runs
 
     def _all_rows(self) -> list[Message]:
         rows: list[Message] = self._request({"trials": True})["trials"] if self._home is None else (
-            ask("trials", self._info["id"], *home_options(self._home)))
+            ask("trials", self._info["id"], *self._where))
         return sorted(rows, key=lambda row: int(row["number"]))
 
     def _choice(self, row: Message, key: str) -> Any:
@@ -418,7 +444,7 @@ class Study:
         row = None if derived else best["row"] or self._rows.get(number)
         if row is None:
             row = self._rows[number] = ask("show", f"{self._info['id']}/{number}",
-                                           *home_options(self._home))
+                                           *self._where)
         return {**row, "value": best["value"]}
 
     @property

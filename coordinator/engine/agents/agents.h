@@ -201,4 +201,14 @@ bool agent_is_suspected(const struct engine *engine,
 uint32_t failures_on_suspected_agents(const struct engine *engine,
                                       const struct sweep *sweep);
 
+/* ---- on_demand.c: moves trials between the clients of an ask-and-tell study. */
+
+/* Requeues the trials that disconnected clients have open. */
+void engine_requeue_abandoned(struct engine *engine,
+                              uint32_t sweep,
+                              struct effects *effects);
+void engine_on_claim(struct engine *engine,
+                     const struct event *event,
+                     struct effects *effects);
+
 #endif

@@ -281,6 +281,9 @@ void engine_expire_leases(struct engine *engine, struct effects *effects)
         struct mono deadline = mono_add_ms(agent->seen, engine->lease_ms);
         if (deadline.ns > engine->now.ns) {
             heap_update(&engine->leases, node, deadline.ns);
+        } else if (agent->only_sweep != 0 && agent->peer != 0) {
+            engine_expect(engine,
+                          agent); /* a study's client is silent while it works */
         } else if (may_be_suspended(engine, agent)) {
             agent_forget_peer(engine, agent);
             heap_update(&engine->leases, node,
@@ -639,6 +642,9 @@ void engine_on_hello(struct engine *engine,
     };
     engine_send(effects, agent->peer, welcome);
     mend_missing(engine, agent, hello, effects);
+    if (agent->only_sweep != 0 && strcmp(agent->id, ASK_TELL_AGENT) == 0) {
+        engine_requeue_abandoned(engine, agent->only_sweep, effects);
+    }
     send_pending_stops(agent, effects);
     LIST_FOREACH (node, &agent->attempts) {
         engine_send_limits(container_of(node, struct attempt, agent_node), effects);

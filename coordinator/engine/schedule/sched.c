@@ -257,6 +257,17 @@ static void assign(struct engine *engine,
     engine_warn_idle_gpus(trial->live, effects);
 }
 
+void engine_assign_claimed(struct engine *engine,
+                           struct trial *trial,
+                           struct agent *agent,
+                           struct effects *effects)
+{
+    agent->wanted++;
+    assign(engine, trial, agent, false, effects);
+    agent->wanted = 0;
+    agent_reindex(agent);
+}
+
 bool trial_is_in_budget(const struct trial *trial)
 {
     const struct sweep *sweep = trial->sweep;

@@ -200,6 +200,11 @@ bool engine_has_own_agent(const struct engine *engine, const struct user *user);
 /* Gives queued trials to agents with room, fairly between sweeps, and asks samplers for
  * more where there is room for more. */
 void engine_dispatch(struct engine *engine, struct effects *effects);
+/* Gives a queued trial to an agent that works on demand, out of turn. */
+void engine_assign_claimed(struct engine *engine,
+                           struct trial *trial,
+                           struct agent *agent,
+                           struct effects *effects);
 /* Calls back what waits at agents and has not begun. */
 void engine_recall_prefetched(struct engine *engine,
                               const char *cause,

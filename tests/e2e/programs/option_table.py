@@ -49,8 +49,8 @@ CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 
            "pool", "agents", "invite", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
            "lineage g", "score m/1 rows.csv", "rm g", "gc", "init --from g", "users",
            "groups", "tokens", "grant everybody RUN", "revoke everybody RUN", "grants", "whoami",
-           "audit", "webhooks"]
-HOME_ONLY = ["run g.yaml", "replay", "coordinator", "keygen k", "ask-tell g.yaml",
+           "audit", "webhooks", "ask-tell g.yaml"]
+HOME_ONLY = ["run g.yaml", "replay", "coordinator", "keygen k",
              "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
 # The parent of this home is a file, so it can be neither opened nor created.
 TARGETS = [Error(f"{line} [--home token/home]", "token") for line in CLIENTS + HOME_ONLY]

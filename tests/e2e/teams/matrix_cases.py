@@ -258,6 +258,7 @@ VERBS = {
     "submit": [
         case(SUBMIT, text=sweep_file("s{n}"), directory="/"),
         case(ADMIN, text=sweep_file("s{n}", more="notify: {command: 'true'}"), directory="/")],
+    "study": case(STEER_AND_RUN, new("study"), sweep="{it}", client=1, open=[]),
     "pause": case(STEER, first_verb("resume", **OPEN), **OPEN),
     "resume": case(STEER_AND_RUN, first_verb("pause", **OPEN), **OPEN),
     "stop": case(STEER, new("sweep"), sweep="{it}"),

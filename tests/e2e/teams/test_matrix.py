@@ -201,6 +201,11 @@ class World(Team):
             "submit", text=text or cases.sweep_file(self.new_name()),
             directory=self.lab.folder)["id"]
 
+    def study(self):
+        text = re.sub("command: .*\n", "", cases.sweep_file(self.new_name()))
+        return self.connection("author", "key").ask(
+            "submit", text=text, directory=self.lab.folder, study=True)["id"]
+
     def stopped_sweep(self):
         return self.owner.ask("stop", sweep=self.sweep())["id"]
 

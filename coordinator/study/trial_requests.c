@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial_requests.c – turns the requests about an open trial (report, tell, suggest and
  * release) into the reports that an agent would send. */
-#include "client/ask_tell/internal.h"
+#include "coordinator/study/internal.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -16,7 +16,7 @@
 
 /* Sends the report's points, notes and end, and fills in the rest. */
 static void
-send_report(struct ask_tell *study, struct open_trial *trial, struct report report)
+send_report(struct study_session *study, struct open_trial *trial, struct report report)
 {
     report.key = trial->key;
     report.first_seq = trial->seq + 1;
@@ -26,11 +26,11 @@ send_report(struct ask_tell *study, struct open_trial *trial, struct report repo
     report.ended.start_ms = trial->start_ms;
     report.ended.end_ms = clock_wall().ms;
     trial->seq += report_entries(&report);
-    ask_tell_drive(study, (struct event){ .kind = EV_REPORT, .as.report = report });
+    study_drive(study, (struct event){ .kind = EV_REPORT, .as.report = report });
 }
 
 /* The same with one more point. */
-static void send_point(struct ask_tell *study,
+static void send_point(struct study_session *study,
                        struct open_trial *trial,
                        const struct agent_point *point,
                        struct report report)
@@ -47,7 +47,7 @@ static void send_point(struct ask_tell *study,
     send_report(study, trial, report);
 }
 
-static void close_trial(struct ask_tell *study, struct open_trial *trial)
+static void close_trial(struct study_session *study, struct open_trial *trial)
 {
     map_u64_del(&study->open, trial->key.trial);
     open_trial_destroy(trial);
@@ -62,7 +62,7 @@ static bool is_given(const json_t *request, const char *key)
 }
 
 /* Sends one value of a report. `step` NULL: the next of that metric. */
-static enum err_code report_value(struct ask_tell *study,
+static enum err_code report_value(struct study_session *study,
                                   struct open_trial *trial,
                                   struct agent_point given,
                                   const int64_t *step,
@@ -85,11 +85,11 @@ static enum err_code report_value(struct ask_tell *study,
     return ERR_OK;
 }
 
-enum err_code ask_tell_on_report(struct ask_tell *study,
-                                 struct open_trial *trial,
-                                 const json_t *request,
-                                 struct strbuf *answers,
-                                 struct err *err)
+enum err_code study_on_report(struct study_session *study,
+                              struct open_trial *trial,
+                              const json_t *request,
+                              struct strbuf *answers,
+                              struct err *err)
 {
     struct reported_metrics report;
     enum err_code code = reported_metrics_read(study->spec, request, &report, err);
@@ -220,11 +220,11 @@ end_cause(const struct open_trial *trial, enum attempt_end end, const char *told
 }
 
 /* The told value is the trial's last word: a step behind none that was reported. */
-enum err_code ask_tell_on_tell(struct ask_tell *study,
-                               struct open_trial *trial,
-                               const json_t *request,
-                               struct strbuf *answers,
-                               struct err *err)
+enum err_code study_on_tell(struct study_session *study,
+                            struct open_trial *trial,
+                            const json_t *request,
+                            struct strbuf *answers,
+                            struct err *err)
 {
     struct agent_point point = { .name = study->spec->objective.metric,
                                  .step = trial->reported ? trial->step : 0 };
@@ -272,11 +272,11 @@ enum err_code ask_tell_on_tell(struct ask_tell *study,
 
 /* ---- suggest ---- */
 
-enum err_code ask_tell_on_suggest(struct ask_tell *study,
-                                  struct open_trial *trial,
-                                  const json_t *request,
-                                  struct strbuf *answers,
-                                  struct err *err)
+enum err_code study_on_suggest(struct study_session *study,
+                               struct open_trial *trial,
+                               const json_t *request,
+                               struct strbuf *answers,
+                               struct err *err)
 {
     const char *name = NULL;
     if (json_get_str(request, "name", "", &name, err) != ERR_OK) {
@@ -307,17 +307,33 @@ enum err_code ask_tell_on_suggest(struct ask_tell *study,
     }
     if (value.warning != NULL && !study->suggest_warned) {
         study->suggest_warned = true;
-        study->warn("%s", value.warning);
+        study->warning = mem_strdup(value.warning);
     }
     strbuf_addf(answers, "{\"value\":%s}\n", value.json);
     suggested_value_fini(&value);
     return ERR_OK;
 }
 
+void open_trial_keep_params(struct study_session *study, struct open_trial *trial)
+{
+    const struct space *param = NULL;
+    double value = 0;
+    for (size_t i = 0;
+         (param = engine_taken_param(study->host.engine, trial->key, i, &value))
+         != NULL;
+         i++) {
+        AUTO_FREE char *text = taken_print(param, 0, value);
+        const struct rec_note note = { .kind = NOTE_TAKEN,
+                                       .name = param->params[0].name,
+                                       .value = text };
+        send_report(study, trial, (struct report){ .notes = { &note, 1 } });
+    }
+}
+
 /* ---- release ---- */
 
 /* The engine requeues a cancelled attempt that it did not stop, and counts no retry. */
-static void release_trial(struct ask_tell *study, struct open_trial *trial)
+static void release_trial(struct study_session *study, struct open_trial *trial)
 {
     send_report(study, trial,
                 (struct report){ .ended = { .end = END_CANCELLED, .exit_status = -1 },
@@ -325,11 +341,11 @@ static void release_trial(struct ask_tell *study, struct open_trial *trial)
     close_trial(study, trial);
 }
 
-enum err_code ask_tell_on_release(struct ask_tell *study,
-                                  struct open_trial *trial,
-                                  const json_t *request,
-                                  struct strbuf *answers,
-                                  struct err *err)
+enum err_code study_on_release(struct study_session *study,
+                               struct open_trial *trial,
+                               const json_t *request,
+                               struct strbuf *answers,
+                               struct err *err)
 {
     UNUSED(request);
     UNUSED(err);
@@ -345,7 +361,7 @@ static int compare_numbers(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-void ask_tell_release_all(struct ask_tell *study)
+void study_session_release_all(struct study_session *study)
 {
     size_t len = map_u64_len(&study->open);
     size_t pos = 0;

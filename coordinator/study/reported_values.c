@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* reported_values.c – parses and validates the values in `tell` and `report` requests.
  */
-#include "client/ask_tell/internal.h"
+#include "coordinator/study/internal.h"
 
 #include <math.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* request_parse.c – parses one request line of `winnow ask-tell`. */
-#include "client/ask_tell/internal.h"
+#include "coordinator/study/internal.h"
 
 #include <ctype.h>
 #include <math.h>
@@ -42,8 +42,7 @@ static void quote_odd_numbers(struct str line, struct strbuf *out)
     }
 }
 
-enum err_code
-ask_tell_parse(const char *line, size_t len, json_t **out, struct err *err)
+enum err_code study_parse(const char *line, size_t len, json_t **out, struct err *err)
 {
     enum err_code code = json_parse(line, len, out, err);
     if (code != ERR_OK) {
