@@ -283,7 +283,10 @@ static enum err_code find_open(struct study_session *study,
     }
     struct sweep_summary summary;
     engine_summary(study->host.engine, study->sweep, &summary);
-    *out = number >= 0 && number <= UINT32_MAX ? claim(study, (uint32_t)number) : NULL;
+    bool may_claim =
+        number >= 0 && number <= UINT32_MAX && strcmp(verb, "release") != 0;
+    *out = may_claim ? claim(study, (uint32_t)number)
+                     : map_u64_get(&study->open, (uint64_t)number);
     if (*out == NULL && (number < 0 || number >= trials_made(&summary))) {
         return err_set(err, ERR_NOTFOUND, "no trial %" PRId64, number);
     }

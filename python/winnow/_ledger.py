@@ -51,7 +51,7 @@ class Ledger:
 
     def to_claim(self, request: Message) -> int | None:
         """The trial that a request claims, or uses although it is not running here."""
-        for verb in ("report", "tell", "suggest", "release"):
+        for verb in ("report", "tell", "suggest"):
             if verb in request and request[verb] not in self._running:
                 return int(request[verb])
         return request.get("claim")

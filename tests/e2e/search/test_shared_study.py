@@ -64,7 +64,7 @@ def only_a_dead_client_loses_its_trials(lab):
     equal([client(ask=True)["trial"] for client in clients], [0, 1, 2])
     assert "another client" in other(tell=0, value=1)["error"]
     slow(report=0, value=5)
-    coordinator.kill()
+    equal(coordinator.end(), 0)
     dead.kill()
     lab.coordinator(endpoint, "--lease", "2s")
     equal(wait_for("the lease", lambda: other(ask=True).get("trial")), 1)
@@ -164,6 +164,7 @@ with winnow.Study(**where) as study:
 def python_with_a_key(lab):
     lab.winnow("users", "add", "ada")
     lab.winnow("grant", "ada", "RUN")
+    lab.winnow("grant", "ada", "EDIT", "--experiment", "Default")
     key = lab.winnow("keygen", "ada").out.strip()
     _, endpoint = lab.coordinator()
     path = os.path.dirname(WINNOW) + os.pathsep + os.environ["PATH"]
