@@ -164,7 +164,7 @@ with winnow.Study(**where) as study:
 def python_with_a_key(lab):
     lab.winnow("users", "add", "ada")
     lab.winnow("grant", "ada", "RUN")
-    lab.winnow("grant", "ada", "EDIT", "--experiment", "Default")
+    lab.winnow("grant", "ada", "EDIT", "experiment:Default")
     key = lab.winnow("keygen", "ada").out.strip()
     _, endpoint = lab.coordinator()
     path = os.path.dirname(WINNOW) + os.pathsep + os.environ["PATH"]
