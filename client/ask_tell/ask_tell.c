@@ -14,9 +14,9 @@
 #include "store/sweep_experiments.h"
 
 #define RETRY_MS        50
-#define RECONNECT_MS    (10 * 60 * MS_PER_S)
+#define RECONNECT_MS    ((int64_t)10 * 60 * MS_PER_S)
 #define SAMPLER_POLL_MS 2
-#define TURN_MS         2000
+#define TURN_MS         INT64_C(2000)
 
 struct ask_tell {
     struct where where;
