@@ -71,7 +71,7 @@ size_t engine_attempts_unreserved(const struct engine *engine)
     size_t live = 0;
     for (size_t i = 0; i < engine->active.len; i++) {
         const struct sweep *sweep = engine->active.ptr[i];
-        live += sweep->is_reserved ? 0 : sweep->live;
+        live += sweep->is_reserved || sweep->spec->command == NULL ? 0 : sweep->live;
     }
     return live;
 }
@@ -80,17 +80,22 @@ bool engine_needs_own_agent(const struct engine *engine, uint32_t key)
 {
     const struct sweep *sweep = key != 0 ? engine_sweep(engine, key) : NULL;
     bool is_reserved = sweep != NULL && sweep->is_reserved;
+    bool has_agents = false;
     size_t pos = 0;
     void *item = NULL;
     while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
         const struct agent *agent = item;
+        if (agent->only_sweep != 0) { /* a study's client runs no commands */
+            continue;
+        }
+        has_agents = true;
         if (is_reserved ? matches_reservation(agent, sweep)
                         : agent->own_sweep == NULL) {
             return false;
         }
     }
     bool awaits_jobs = !engine->no_jobs && engine->pools.list.len > 0;
-    return is_reserved || (!awaits_jobs && map_u64_len(&engine->peers) > 0);
+    return is_reserved || (!awaits_jobs && has_agents);
 }
 
 /* ---- what it was given ---- */
