@@ -40,9 +40,9 @@ def main():
         found += 1
     assert found >= 5, f"{found} commands"
     # The way there begins with the overview.
-    overview = lab.winnow("help", "--all").out
+    overview = lab.winnow("--help").out
     for verb in ("best", "explain", "logs"):
-        assert f"    winnow {verb} " in overview, overview
+        assert f"\n  {verb} " in overview, overview
 
 
 main()

@@ -39,12 +39,12 @@ def reason(lab, name):
 
 
 def registers(lab):
-    lab.winnow("run", sweep(lab, "net"), "--quiet")
+    lab.winnow("run", sweep(lab, "net", ("model:", "keep_files: {best: 1}\nmodel:")), "--quiet")
     version = lab.json("models", "show", "net/1")
     equal((version["run"], version["path"]), ("net/4", "out/m"))
     tags = version["tags"]
     equal((tags["params.n"], tags["metrics.acc"], tags["winnow.trial"]), ("5", "5", "net/4"))
-    equal([f["trial"] for f in lab.json("artifacts", "net")], [4])  # as keep: best 1
+    equal([f["trial"] for f in lab.json("artifacts", "net")], [4])
     equal(reason(lab, "net"), "the model of its best trial 4 is net/1")
     lab.winnow("run", lab.path("net/sweep.yaml"), "--quiet")
     equal(len(lab.json("models", "versions")), 1)

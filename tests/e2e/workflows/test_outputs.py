@@ -176,7 +176,7 @@ def registered_version_stays_whole(lab):
     lab.write("p/m/MLmodel", "flavors: {}")
     for trials in (1, 3):
         sweep(lab, "echo {x} >m/w; echo v=-$WINNOW_TRIAL",
-              f"model: m\nbudget: {{trials: {trials}}}")
+              f"model: m\nkeep_files: {{best: 1}}\nbudget: {{trials: {trials}}}")
     whole = ["m/MLmodel", "m/w"]
     equal([files(lab, f"s/{i}") for i in range(3)], [whole, [], whole])
 

@@ -22,6 +22,13 @@ static const char *const cases[][2] = {
     { "p1:0.5 p2:0.5 p3:0.5", "1:0.5 2:0.5 3:0.5 " },
 };
 
+static struct agent_point parse_point(struct str word)
+{
+    struct agent_point point = { .name = "loss", .step = word.ptr[1] - '0' };
+    assert_code(num_parse_f64(str_sub(word, 3, word.len), &point.value), ERR_OK);
+    return point;
+}
+
 static void test_cases(void **state)
 {
     UNUSED(state);
@@ -31,9 +38,7 @@ static void test_cases(void **state)
         struct metric_points out = { 0 };
         struct str rest = str_from(cases[i][0]);
         for (struct str word; str_split_next(&rest, ' ', &word);) {
-            struct agent_point point = { .name = "loss", .step = word.ptr[1] - '0' };
-            assert_code(num_parse_f64(str_sub(word, 3, word.len), &point.value),
-                        ERR_OK);
+            struct agent_point point = parse_point(word);
             duplicates_add(&duplicates,
                            word.ptr[0] == 'l' ? POINT_LOGGED : POINT_PRINTED, &point,
                            &out);
