@@ -6,8 +6,8 @@ compares its overhead with a job array; see README.md.
 usage: bench/cluster/pools.py [BUILD_DIR] [--trials N] [--jobs N] [--short-trials N]
                       [--partition NAME] [--urgent NAME] [--lose COMMAND] [--folder DIR]
 
-bench/cluster/slurm.py lists the cluster requirements. --lose is an optional shell command that makes a
-node fail, such as `pkill -9 -f 'slurmd -N n2'`.
+bench/cluster/slurm.py lists the cluster requirements. --lose is an optional shell command that
+makes a node fail, such as `pkill -9 -f 'slurmd -N n2'`.
 
 Exits with status 1 unless every trial finishes exactly once with the value of an uninterrupted
 run, and no job remains a minute after the sweep.

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Counts how often each node of a Slurm cluster fetches a sweep's inputs; see README.md.
 
-usage: bench/cluster/slurm_inputs.py [BUILD_DIR] [--trials N] [--nodes N] [--listen ADDRESS] [--folder DIR]
+usage: bench/cluster/slurm_inputs.py [BUILD_DIR] [--trials N] [--nodes N] [--listen ADDRESS]
+       [--folder DIR]
 
 It needs sbatch, squeue and scancel, free nodes with two CPUs each, a directory shared with them
 (--folder), BUILD_DIR on them, and an address of this machine that they can reach (--listen).

@@ -2,7 +2,6 @@
 """What a trial logs at a limit, beyond it, or under a name in another script is stored, or
 the program is told that it is refused; and nothing of it keeps the rest from arriving."""
 
-import os
 import sys
 
 from lab import equal, main, repo

@@ -185,4 +185,5 @@ def many_names_first(lab):
 
 
 main(line_by_line, flushing_is_the_users, held_back, one_line_for_hours, unclear_numbers,
-     objective_in_a_sentence, many_names_first, flood, long_lines_and_garbage, whole_lines, many_that_never_stop)
+     objective_in_a_sentence, many_names_first, flood, long_lines_and_garbage, whole_lines,
+     many_that_never_stop)

@@ -69,7 +69,8 @@ def only_a_dead_client_loses_its_trials(lab):
     lab.coordinator(endpoint, "--lease", "2s")
     equal(wait_for("the lease", lambda: other(ask=True).get("trial")), 1)
     equal(other(ask=True), {"wait": "outstanding"})
-    equal([slow(tell=0, state="finished"), other(tell=1, value=6), other(tell=2, value=7)], [OK] * 3)
+    equal([slow(tell=0, state="finished"), other(tell=1, value=6), other(tell=2, value=7)],
+          [OK] * 3)
     slow.end()
     other.end()
     equal(results(lab), [("finished", 5, 1), ("finished", 6, 2), ("finished", 7, 1)])

@@ -23,7 +23,8 @@ if not all(map(importlib.util.find_spec, ("xgboost", "sklearn", "pandas"))):
 os.environ["OMP_NUM_THREADS"] = os.environ["OPENBLAS_NUM_THREADS"] = "1"
 sys.dont_write_bytecode = True
 sys.modules["mlflow"] = None  # not installed, even if it is
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../serving/worker"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
+                                "../../../serving/worker"))
 
 import numpy  # noqa: E402
 import pandas  # noqa: E402
