@@ -8,6 +8,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/option_rules.h"
+#include "cli/try/try_draft.h"
 #include "client/follow_up/follow_up.h"
 #include "client/init/init.h"
 
@@ -27,7 +28,8 @@ static bool init_has_from(char *const *words)
         if (strcmp(*words, "--from") == 0 || strncmp(*words, "--from=", 7) == 0) {
             return true;
         }
-        bool has_value = strcmp(*words, "--force") != 0 && strchr(*words, '=') == NULL;
+        bool has_value = strcmp(*words, "--force") != 0 && strcmp(*words, "--try") != 0
+                         && strchr(*words, '=') == NULL;
         words += has_value && words[1] != NULL;
     }
     return false;
@@ -95,10 +97,12 @@ static int init_from(const struct opts *raw)
 struct init {
     const char *file; /* "-": standard output */
     bool force;
+    bool tries;
+    const char *limit; /* of the trial; NULL: none */
     char **command;
 };
 
-/* Reads -o FILE and --force; the first other argument begins the command. */
+/* Reads the options; the first other argument begins the command. */
 static enum err_code read_words(struct init *init, char **words, struct err *err)
 {
     bool has_output = false;
@@ -109,6 +113,10 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
         }
         if (strcmp(*words, "--force") == 0) {
             init->force = true;
+        } else if (strcmp(*words, "--try") == 0) {
+            init->tries = true;
+        } else if (strcmp(*words, "--timeout") == 0 && words[1] != NULL) {
+            init->limit = *++words;
         } else if ((strcmp(*words, "-o") == 0 || strcmp(*words, "--output") == 0)
                    && words[1] != NULL) {
             if (has_output) {
@@ -128,6 +136,9 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
             "init: expected the command that starts your program, as: winnow init "
             "python train.py");
     }
+    if (init->limit != NULL && !init->tries) {
+        return err_set(err, ERR_USAGE, "init: --timeout needs --try");
+    }
     size_t last = 0;
     while (words[last + 1] != NULL) {
         last++;
@@ -145,14 +156,42 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
     return ERR_OK;
 }
 
+/* The first draft has printed the warnings. */
+static void skip_warning(const char *format, ...)
+{
+    (void)format;
+}
+
+static enum err_code redraft(const struct init *init,
+                             struct strbuf *text,
+                             struct strbuf *names,
+                             struct err *err)
+{
+    AUTO_JSON json_t *report = NULL;
+    if (try_draft(strbuf_cstr(text), init->limit, &report, err) != ERR_OK) {
+        return err->code;
+    }
+    if (report == NULL) {
+        output_say("undecided: the trial was cut short, so the file is written as "
+                   "without --try");
+        return ERR_OK;
+    }
+    strbuf_truncate(text, 0);
+    strbuf_truncate(names, 0);
+    return infer_sweep_file(init->command, init->file, report, skip_warning, text,
+                            names, err);
+}
+
 static enum err_code init_command(char **words, struct err *err)
 {
     struct init init = { .file = "sweep.yaml" };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
     if (read_words(&init, words, err) != ERR_OK
-        || infer_sweep_file(init.command, init.file, output_say, &text, &names, err)
-               != ERR_OK) {
+        || infer_sweep_file(init.command, init.file, NULL, output_say, &text, &names,
+                            err)
+               != ERR_OK
+        || (init.tries && redraft(&init, &text, &names, err) != ERR_OK)) {
         return err->code;
     }
     if (strcmp(init.file, "-") == 0) {
@@ -191,6 +230,8 @@ const struct verb cli_init = {
             "guess. If sweep.yaml exists, the file is named after the new sweep.\n\n"
             "  -o, --output FILE      write FILE instead of sweep.yaml; - is stdout\n"
             "  --force                overwrite an existing file\n"
+            "  --try                  run the program once in a copy, and use what it shows\n"
+            "  --timeout TIME         with --try: time limit of that run\n"
             "  --from SWEEP           follow up on SWEEP; accepts --home, --connect and --key\n"
             "  --name NAME            with --from: name of the new sweep (default SWEEP-2)\n",
     .example = "  winnow init python train.py --data digits\n"

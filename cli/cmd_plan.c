@@ -311,14 +311,15 @@ static int cmd_plan(const struct opts *opts)
 const struct verb cli_plan = {
     .name = "plan", .fn = cmd_plan, .args = "FILE", .args_min = 1, .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_SIMULATE, OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS,
-                    OPT_FROM, OPT_TRY, OPT_HTTP, OPT_SET, OPT_AGAIN, OPT_REUSE),
+                    OPT_FROM, OPT_TRY, OPT_HTTP, OPT_TIMEOUT, OPT_SET, OPT_AGAIN, OPT_REUSE),
     .says = { { OPT_FROM, "simulate on the learning curves of this sweep" },
+              { OPT_TIMEOUT, "with --try: time limit (default 60s without a terminal)" },
               { OPT_HTTP, "with --try: web page address (default 127.0.0.1:5000), or none" } },
     .summary = "Validate a sweep file and preview its first trials",
     .text = "Prints the sweep file with all defaults filled in, the size of the search space,\n"
             "and the commands of the first trials. For a workflow, prints which steps would\n"
             "run, and why.\n\n"
-            "--try runs one trial for at most a minute and stores nothing. It prints the\n"
+            "--try runs one trial and stores nothing. It prints the\n"
             "command, the last lines of output, each metric with the line it was read from,\n"
             "and whether the program printed, saved or logged each parameter's value. The\n"
             "exit status is 1 if the trial fails, the objective is missing, or the program\n"

@@ -752,7 +752,8 @@ int local_run(const struct local_run_config *config)
     }
     log_set_level(LOG_LEVEL_WARN); /* the agent's own lines too */
     local.keep.ctx = &local;
-    progress_init(&local.progress, config->quiet);
+    progress_init(&local.progress,
+                  config->quiet && !(config->once && isatty(STDERR_FILENO)));
     local.progress.is_shared = config->host != NULL;
     if (!local.has_pool) { /* the agent in this process prints these itself */
         live_warnings_skip(&local.warnings, "series");

@@ -66,7 +66,7 @@ static bool lists_pools(const struct opts *opts)
 static const struct option_rule rules[] = {
     { "run", OPTS(POOL_KEY_OPTIONS), .without = OPTS(OPT_POOL),
       .why = "without --pool" },
-    { "plan", OPTS(OPT_HTTP), .without = OPTS(OPT_TRY),
+    { "plan", OPTS(OPT_HTTP, OPT_TIMEOUT), .without = OPTS(OPT_TRY),
       .why = "without --try" },
     { "plan", OPTS(OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS), .with = OPTS(OPT_TRY),
       .without = OPTS(OPT_SIMULATE, OPT_FROM), .why = "with --try, which simulates nothing" },

@@ -4,14 +4,18 @@
 #include "cli/io/io.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
+#include "base/times.h"
 #include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/local_run.h"
+#include "cli/try/try_draft.h"
 #include "cli/try/try_text.h"
 #include "client/plan/plan.h"
 #include "client/project/project.h"
@@ -23,6 +27,7 @@ struct try_sweep {
     const char *http;        /* --http; NULL: the default */
     struct spec_file file;   /* as the user wrote it */
     struct sweep_spec *spec; /* of that */
+    struct try_options options;
     json_t *defaults;
     double *x; /* the point to try */
 };
@@ -77,7 +82,7 @@ static enum err_code make_file(struct try_run *run, const double *x, struct err 
     AUTO_FREE char *text = NULL;
     run->files = saved_files_create(run->sweep->spec);
     if (try_sweep_text(str_from_n(file->text, file->text_len), run->sweep->spec, x,
-                       &text, err)
+                       &run->sweep->options, &text, err)
             != ERR_OK
         || spec_file_from_text(text, file->source, file->directory, &run->single, err)
                != ERR_OK) {
@@ -96,7 +101,7 @@ static enum err_code make_home(struct try_run *run, struct err *err)
         return err_set_errno(err, errno, "cannot create the directory '%s'", home);
     }
     run->home = mem_take(&home);
-    return ERR_OK;
+    return option_reads_watch(run->home, err);
 }
 
 /* An earlier version of an input exists only in the user's home. */
@@ -143,7 +148,9 @@ static int run_trial(struct try_run *run, struct err *err)
                    != ERR_OK)) {
         return output_fail(err);
     }
-    output_say("running one trial for at most " TRY_LIMIT "; press Ctrl-C to stop it");
+    const char *limit = run->sweep->options.limit;
+    output_say("running one trial%s%s; press Ctrl-C to stop it",
+               limit != NULL ? " for at most " : "", limit != NULL ? limit : "");
     return local_run(&config);
 }
 
@@ -235,6 +242,49 @@ static int print_report(json_t *report, enum output_format format, int status)
     return status > 1 ? status : good ? written : 1;
 }
 
+enum err_code
+try_draft(const char *text, const char *limit, json_t **report_out, struct err *err)
+{
+    CLEANUP(try_sweep_fini)
+    struct try_sweep sweep = { .options = { .limit = limit, .copy = true } };
+    AUTO_FREE char *here = NULL;
+    AUTO_JSON json_t *report = NULL;
+    where_resolve(&(struct opts){ .args_len = 0 }, &sweep.where);
+    if (fsx_real_path(".", &here, err) != ERR_OK
+        || spec_file_from_text(text, "sweep.yaml", here, &sweep.file, err) != ERR_OK
+        || spec_file_parse(&sweep.file, output_say, &sweep.spec, err) != ERR_OK) {
+        return err->code;
+    }
+    sweep.x = mem_alloc_array(sweep.spec->space->len, sizeof *sweep.x);
+    if (try_point(sweep.spec, NULL, sweep.x, err) != ERR_OK) {
+        return err->code;
+    }
+    (void)run_point(&sweep, sweep.x, &report);
+    if (report == NULL || strcmp(json_text(report, "end"), "failed") == 0) {
+        if (report != NULL) {
+            AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+            try_print(report, &out);
+            (void)fputs(strbuf_cstr(&out), stderr);
+        }
+        return err_set(err, ERR_STATE,
+                       "the trial failed: correct the command, or omit --try");
+    }
+    if (strcmp(json_text(report, "end"), "ended") == 0) {
+        *report_out = mem_take(&report);
+    }
+    return ERR_OK;
+}
+
+/* Without a terminal, nobody is there to stop a long trial. */
+static const char *choose_limit(const struct opts *opts, const struct sweep_spec *spec)
+{
+    if (opt_given(opts, OPT_TIMEOUT)) {
+        return opts->values[OPT_TIMEOUT];
+    }
+    int64_t own = spec->run.time_limit_ms;
+    return isatty(STDERR_FILENO) || (own > 0 && own < 60 * MS_PER_S) ? NULL : "60s";
+}
+
 int cmd_try(const struct opts *opts)
 {
     CLEANUP(try_sweep_fini) struct try_sweep sweep = { .http = opts->values[OPT_HTTP] };
@@ -245,6 +295,7 @@ int cmd_try(const struct opts *opts)
         || read_file(&sweep, opts, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    sweep.options.limit = choose_limit(opts, sweep.spec);
     int status = run_point(&sweep, sweep.x, &report);
     if (report == NULL) {
         return status;

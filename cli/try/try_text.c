@@ -3,8 +3,6 @@
  * of a tried trial. */
 #include "cli/try/try_text.h"
 
-#include <math.h>
-
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "base/printable.h"
@@ -130,14 +128,9 @@ static void add_parameters(const json_t *delivery, struct strbuf *out)
     output_rows(rows, columns, ARRAY_LEN(columns), OUTPUT_TABLE, output_width(), out);
 }
 
-/* A program's default is likely to be one of few values. */
 static const char *verdict_of(const json_t *row)
 {
-    const char *status = json_text(row, "status");
-    double given = json_num(row, "given");
-    bool may_be_default =
-        json_object_get(row, "default") == NULL && given == floor(given);
-    return strcmp(status, "confirmed") == 0 && may_be_default ? "likely" : status;
+    return json_flag(row, "unread") ? "unread" : json_text(row, "status");
 }
 
 /* One line for all parameters with that verdict, if there are any. */
@@ -182,7 +175,9 @@ static void add_objective(const json_t *objective, struct strbuf *out)
         strbuf_adds(out, "': found\n");
         return;
     }
-    strbuf_adds(out, "': not found");
+    strbuf_adds(out, json_flag(objective, "undecided")
+                         ? "': undecided, because the trial was cut short"
+                         : "': not found");
     if (advice[0] != '\0') {
         strbuf_adds(out, "; ");
         output_clean(advice, out);
@@ -197,15 +192,8 @@ void try_print(const json_t *report, struct strbuf *out)
     add_lines(json_text(report, "last_lines"), out);
     const json_t *delivery = json_object_get(report, "delivery");
     add_parameters(delivery, out);
-    add_verdict(delivery, "likely",
-                "confirmed, unless that value is the program's default; set `guess` to "
-                "the default, and --try uses another value",
-                out);
-    add_verdict(
-        delivery, "unverified",
-        "no evidence that the value arrived; make the program print or save the "
-        "value that it uses",
-        out);
+    add_verdict(delivery, "unread",
+                "the program never read this option; remove it from `space`", out);
     strbuf_addc(out, '\n');
     add_metrics(json_object_get(report, "metrics"), out);
     add_objective(json_object_get(report, "objective"), out);

@@ -161,6 +161,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
                  "train only once.");
     }
     source_find_uses(source, &init->settings);
+    observed_settings(init);
     frameworks_prepare(init);
     outputs_separate(init);
     config_draft_write(init);
@@ -251,14 +252,7 @@ static void draft_parallel(struct draft *draft)
 static void draft_rest(struct inference *init)
 {
     struct draft *draft = &init->draft;
-    const struct draft_row rest[] = {
-        { .name = "stop",
-          .value = "{pruner: auto}",
-          .note = "stops poor trials early, which saves about a sixth of the compute" },
-        { .name = "budget",
-          .value = "{trials: 60}",
-          .note = "costs about as much as 50 full training runs" },
-    };
+    bool single_value = observed_objective(init);
     const char *file = strcmp(init->file, "-") == 0 ? "FILE" : init->file;
     vec_push(&draft->title,
              draft_keep(draft, "Made by `winnow init %s`.", inference_command(init)));
@@ -267,9 +261,11 @@ static void draft_rest(struct inference *init)
                                        "start the sweep with `winnow run %s`.",
                                        file, file));
     objective_draft(init);
-    for (size_t i = 0; i < ARRAY_LEN(rest); i++) {
-        vec_push(&draft->after_space, rest[i]);
+    observed_files(init);
+    if (!single_value) {
+        draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
+    draft_add_key(draft, "budget", "{trials: 60}", "");
     draft_parallel(draft);
 }
 
@@ -314,6 +310,7 @@ draft_file(struct inference *init, struct strbuf *text, struct err *err)
 
 enum err_code infer_sweep_file(char *const *command,
                                const char *file,
+                               const json_t *observed,
                                warn_fn *warn,
                                struct strbuf *text,
                                struct strbuf *names,
@@ -321,6 +318,7 @@ enum err_code infer_sweep_file(char *const *command,
 {
     struct inference init = { .file = file,
                               .warn = warn,
+                              .observed = observed,
                               .program = { .words = command,
                                            .len = program_len(command) },
                               .help = STRBUF_INIT(2 * HELP_BYTES_MAX),

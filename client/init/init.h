@@ -4,6 +4,7 @@
 #define CLIENT_INIT_INIT_H
 
 #include "base/base.h"
+#include "base/json.h"
 #include "base/pattern.h"
 #include "base/warn.h"
 #include "base/yaml.h"
@@ -258,9 +259,11 @@ struct usage help_usage(struct str text, struct settings *settings);
 
 /* Runs `command` (NULL-terminated, not empty) with --help, appends a valid sweep file
  * to `text` and the names of its parameters, separated by commas, to `names`. `file` is
- * where the caller will write it ("-": standard output). `err` must not be NULL. */
+ * where the caller will write it ("-": standard output). `observed` is the report of a
+ * complete trial, or NULL. `err` must not be NULL. */
 enum err_code infer_sweep_file(char *const *command,
                                const char *file,
+                               const json_t *observed,
                                warn_fn *warn,
                                struct strbuf *text,
                                struct strbuf *names,

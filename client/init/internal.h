@@ -47,6 +47,7 @@ const char *given_first_word(const struct program *program);
 struct inference {
     const char *file; /* "-": standard output */
     warn_fn *warn;
+    const json_t *observed; /* of try_report; NULL: no trial ran */
     struct program program;
     struct settings settings;
     struct usage usage; /* points into `help` or `source` */
@@ -66,6 +67,14 @@ struct inference {
     bool copy_project;         /* write `copy: true` */
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };
+
+/* observed.c: excludes the options that the trial never read. */
+void observed_settings(struct inference *init);
+/* Gives trials their own copies if the program wrote into the project. */
+void observed_files(struct inference *init);
+/* Chooses among the reported metrics. Returns whether the objective had only one value.
+ */
+bool observed_objective(struct inference *init);
 
 /* inspect.c: the command as it was typed, for comments and messages. */
 const char *inference_command(struct inference *init);

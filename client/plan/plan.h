@@ -66,6 +66,14 @@ struct str metric_source_excerpt(const char *name, struct str line);
 /* The key of `names` that most resembles `metric`; NULL if none is similar. */
 const char *metric_similar_name(const char *metric, json_t *names);
 
+/* ---- option_reads.c: finds the argparse options that a tried program never reads. */
+
+/* Makes Python programs that start from now on record their reads in `home`. */
+enum err_code option_reads_watch(const char *home, struct err *err) MUST_USE;
+/* Sets `unread` in rows of the report's `delivery`. The trial must have run to its end.
+ */
+void option_reads_mark(const char *home, json_t *delivery);
+
 /* ---- parallel_warning.c: warns when most trials would start before the first result.
  */
 
@@ -123,6 +131,9 @@ void saved_files_destroy(struct saved_files *files);
 /* For the agent that runs the trial. Borrowed. */
 const struct trial_observer *saved_files_observer(const struct saved_files *files);
 
+/* Whether the trial created or changed a file in its working directory. */
+bool saved_files_wrote(const struct saved_files *files);
+
 /* Passes each collected file to delivery_read_file. */
 void saved_files_deliver(const struct saved_files *files, struct delivery *delivery);
 
@@ -161,14 +172,17 @@ json_t *try_value_json(const struct space *space, size_t i, double x) MUST_USE;
 /* ---- try_report.c: the one-trial sweep of `winnow plan --try`, and the report on its
  * output. */
 
-/* Time limit of the trial: enough for one epoch of most programs. */
-#define TRY_LIMIT "60s"
+struct try_options {
+    const char *limit; /* replaces `run.time_limit`; may be NULL */
+    bool copy;         /* run in a copy of the project */
+};
 
 /* Rewrites a sweep file to run the point x with a time limit, without pruning, retries,
  * repeats or shared checkpoints. *out is owned. */
 enum err_code try_sweep_text(struct str original,
                              const struct sweep_spec *spec,
                              const double *x,
+                             const struct try_options *options,
                              char **out,
                              struct err *err) MUST_USE;
 

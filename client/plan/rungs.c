@@ -124,9 +124,7 @@ print_estimate(const struct sweep_spec *spec, uint64_t trials, struct strbuf *ou
                          "values of all of them");
     } else if (learns) {
         strbuf_addf(out,
-                    "by forecast, once %u trials have finished. With 50 trials it "
-                    "typically saves a sixth of the compute and may prune a good "
-                    "trial; 20 %% more trials make up for that",
+                    "by forecast, once %u trials have finished; may prune a good trial",
                     whole);
     } else {
         strbuf_adds(

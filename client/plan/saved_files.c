@@ -30,6 +30,8 @@ struct saved_file {
 };
 
 struct saved_files {
+    size_t changed; /* files, in all directories */
+    bool wrote;     /* in the working directory */
     struct trial_observer observer;
     const struct sweep_spec *spec;
     json_t *stamps;       /* absolute path → its state before the program started */
@@ -147,15 +149,15 @@ visit_file(struct search *search, const char *path, const struct stat *status)
     if (search->pass == PASS_INPUTS) {
         add_input(search->files, search->root, path);
     }
-    if (!delivery_wants_file(path)) {
-        return;
-    }
     AUTO_FREE char *full = fsx_path_join(search->root, path);
     AUTO_FREE char *stamp = stamp_of(status);
     if (search->pass != PASS_COLLECT) {
         json_put_str(search->files->stamps, full, stamp);
     } else if (strcmp(json_text(search->files->stamps, full), stamp) != 0) {
-        collect_file(search, path);
+        search->files->changed++;
+        if (delivery_wants_file(path)) {
+            collect_file(search, path);
+        }
     }
 }
 
@@ -206,7 +208,9 @@ static void on_starting(void *ctx, const struct trial_directories *directories)
 
 static void on_exited(void *ctx, const struct trial_directories *directories)
 {
+    struct saved_files *files = ctx;
     search_tree(ctx, directories->work, PASS_COLLECT);
+    files->wrote = files->changed > 0;
     search_tree(ctx, directories->scratch, PASS_COLLECT);
     search_tree(ctx, directories->checkpoint, PASS_COLLECT);
 }
@@ -239,6 +243,11 @@ void saved_files_destroy(struct saved_files *files)
 const struct trial_observer *saved_files_observer(const struct saved_files *files)
 {
     return &files->observer;
+}
+
+bool saved_files_wrote(const struct saved_files *files)
+{
+    return files->wrote;
 }
 
 static void add_lines(struct str text, struct strbuf *out)

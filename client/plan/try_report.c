@@ -15,7 +15,6 @@
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 
-#define TRY_MS (60 * MS_PER_S) /* TRY_LIMIT */
 /* Only the start and the end of a longer log are read. */
 #define OUTPUT_READ_MAX ((int64_t)8 * 1024 * 1024)
 #define LINES_SHOWN     12
@@ -49,12 +48,11 @@ static char *enqueue_text(const struct sweep_spec *spec, const double *x)
 enum err_code try_sweep_text(struct str original,
                              const struct sweep_spec *spec,
                              const double *x,
+                             const struct try_options *options,
                              char **out,
                              struct err *err)
 {
     AUTO_FREE char *points = enqueue_text(spec, x);
-    bool limits_itself =
-        spec->run.time_limit_ms > 0 && spec->run.time_limit_ms < TRY_MS;
     const struct {
         const char *key, *value;
         bool needed;
@@ -67,7 +65,8 @@ enum err_code try_sweep_text(struct str original,
         { "repeats", "1", spec->repeats.most > 1 },
         { "import", "[]", spec->imports_len > 0 },
         { "run.retry", "{failed: 0}", true },
-        { "run.time_limit", TRY_LIMIT, !limits_itself },
+        { "run.time_limit", options->limit, options->limit != NULL },
+        { "project.copy", "true", options->copy },
         { "run.grace", "2s", spec->run.grace_ms > 2 * MS_PER_S },
         { "run.checkpoint", "local", spec->run.checkpoint != CHECKPOINT_NONE },
     };
@@ -232,13 +231,8 @@ static json_t *put_metrics(const struct sweep_spec *spec,
     return names;
 }
 
-static char *
-make_general_advice(const struct sweep_spec *spec, const json_t *names, bool stopped)
+static char *make_general_advice(const struct sweep_spec *spec, const json_t *names)
 {
-    if (stopped && json_object_size(names) == 0) {
-        return mem_strdup(
-            "the trial may have been stopped before it reported the metric");
-    }
     return mem_printf(
         "%sprint it as `%s=0.5`%s",
         reads_wandb(spec) ? "pass it to wandb.log under exactly this name, or " : "",
@@ -253,7 +247,6 @@ make_general_advice(const struct sweep_spec *spec, const json_t *names, bool sto
 static void put_advice(const struct sweep_spec *spec,
                        struct str log,
                        json_t *names,
-                       bool stopped,
                        json_t *objective)
 {
     const char *metric = spec->objective.metric;
@@ -269,12 +262,12 @@ static void put_advice(const struct sweep_spec *spec,
     } else if (advice != NULL) {
         IGNORE_ERR(json_object_update(objective, advice), "both are objects");
     } else if (text == NULL) {
-        text = make_general_advice(spec, names, stopped);
+        text = make_general_advice(spec, names);
     }
     json_put_optional(objective, "advice", text);
 }
 
-/* A program that failed gets no advice about its objective. */
+/* A program that failed or was cut short gets no advice about its objective. */
 static void put_objective(const struct sweep_spec *spec,
                           struct str log,
                           json_t *names,
@@ -290,8 +283,10 @@ static void put_objective(const struct sweep_spec *spec,
     json_put_str(objective, "metric", spec->objective.metric);
     json_put_bool(objective, "found", found);
     const char *end = json_text(report, "end");
-    if (!found && strcmp(end, "failed") != 0) {
-        put_advice(spec, log, names, strcmp(end, "stopped") == 0, objective);
+    if (!found && strcmp(end, "stopped") == 0) {
+        json_put_bool(objective, "undecided", true);
+    } else if (!found && strcmp(end, "ended") == 0) {
+        put_advice(spec, log, names, objective);
     }
 }
 
@@ -363,6 +358,9 @@ static void put_delivery(const struct try_source *run,
         json_t *row = json_array_get(rows, i);
         json_put_bool(row, "passed", is_passed(run->spec, json_text(row, "parameter")));
     }
+    if (strcmp(json_text(report, "end"), "ended") == 0) {
+        option_reads_mark(run->home, rows);
+    }
     json_put(report, "delivery", rows);
 }
 
@@ -412,6 +410,7 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
         return err->code;
     }
     put_end(trial, report);
+    json_put_bool(report, "wrote_files", saved_files_wrote(run->files));
     json_put(report, "params", json_incref(json_object_get(trial, "params")));
     put_last_lines(&log, report);
     AUTO_JSON json_t *names = put_metrics(run->spec, found, lines, report);

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* option_reads.c – loads observe.py into a tried program, and reads its events. */
+#include "client/plan/plan.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/json_reader.h"
+#include "base/sys/fsx.h"
+#include "client/project/project.h"
+
+enum err_code option_reads_watch(const char *home, struct err *err)
+{
+    AUTO_FREE char *code = NULL;
+    if (python_code_unpack(&code, err) != ERR_OK) {
+        return err->code;
+    }
+    AUTO_FREE char *module = fsx_path_join(code, "winnow/_probe/observe.py");
+    AUTO_FREE char *hook = fsx_path_join(home, "sitecustomize.py");
+    /* One thread. NOLINTBEGIN(concurrency-mt-unsafe) */
+    const char *rest = getenv("PYTHONPATH");
+    AUTO_FREE char *path = rest != NULL && rest[0] != '\0'
+                               ? mem_printf("%s:%s", home, rest)
+                               : mem_strdup(home);
+    if (symlink(module, hook) != 0 || setenv("PYTHONPATH", path, 1) != 0) {
+        return err_set_errno(err, errno, "cannot create '%s'", hook);
+    }
+    /* NOLINTEND(concurrency-mt-unsafe) */
+    return ERR_OK;
+}
+
+static bool has_event(const struct strbuf *events, const char *kind, const char *name)
+{
+    AUTO_FREE char *line = mem_printf("\n%s %s\n", kind, name);
+    return str_contains(strbuf_str(events), line);
+}
+
+/* Another optimizer or model may read the options that this one ignores. */
+static bool searches_alternatives(const json_t *delivery)
+{
+    for (size_t i = 0; i < json_array_size(delivery); i++) {
+        if (!json_is_number(json_object_get(json_array_get(delivery, i), "given"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void option_reads_mark(const char *home, json_t *delivery)
+{
+    AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);
+    if (searches_alternatives(delivery) || !input_file_read(home, "events", &events)
+        || str_contains(strbuf_str(&events), "\nescaped\n")) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(delivery); i++) {
+        json_t *row = json_array_get(delivery, i);
+        const char *name = json_text(row, "parameter");
+        if (has_event(&events, "option", name) && !has_event(&events, "read", name)) {
+            json_put_bool(row, "unread", true);
+        }
+    }
+}
