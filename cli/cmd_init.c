@@ -8,7 +8,6 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/option_rules.h"
-#include "cli/try/try_draft.h"
 #include "client/follow_up/follow_up.h"
 #include "client/init/init.h"
 

@@ -15,7 +15,6 @@
 #include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/local_run.h"
-#include "cli/try/try_draft.h"
 #include "cli/try/try_text.h"
 #include "client/plan/plan.h"
 #include "client/project/project.h"
@@ -246,7 +245,8 @@ enum err_code
 try_draft(const char *text, const char *limit, json_t **report_out, struct err *err)
 {
     CLEANUP(try_sweep_fini)
-    struct try_sweep sweep = { .options = { .limit = limit, .copy = true } };
+    struct try_sweep sweep = { .http = "127.0.0.1:0",
+                               .options = { .limit = limit, .copy = true } };
     AUTO_FREE char *here = NULL;
     AUTO_JSON json_t *report = NULL;
     where_resolve(&(struct opts){ .args_len = 0 }, &sweep.where);

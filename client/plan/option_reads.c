@@ -13,7 +13,7 @@
 enum err_code option_reads_watch(const char *home, struct err *err)
 {
     AUTO_FREE char *code = NULL;
-    if (python_code_unpack(&code, err) != ERR_OK) {
+    if (python_code_unpack_below(home, &code, err) != ERR_OK) {
         return err->code;
     }
     AUTO_FREE char *module = fsx_path_join(code, "winnow/_probe/observe.py");

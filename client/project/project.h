@@ -163,6 +163,9 @@ enum err_code project_copy(const struct where *where,
  * version has its own directory, and only missing or changed files are written. Safe
  * with concurrent callers, also on other hosts. */
 enum err_code python_code_unpack(char **dir_out, struct err *err) MUST_USE;
+/* The same below `root` instead of the cache. */
+enum err_code
+python_code_unpack_below(const char *root, char **dir_out, struct err *err) MUST_USE;
 
 /* Replaces this process with argv (NULL-terminated; argv[0] is searched in PATH), with
  * the packages first in PYTHONPATH and WINNOW_PROGRAM naming this executable. Returns

@@ -38,7 +38,8 @@ static enum err_code ensure_file(const char *path, const char *text, struct err 
     return code == ERR_OK ? fsx_write_atomic(path, text, len, 0644, err) : code;
 }
 
-static enum err_code unpack_below(const char *root, char **dir_out, struct err *err)
+enum err_code
+python_code_unpack_below(const char *root, char **dir_out, struct err *err)
 {
     struct stat status;
     if (strchr(root, ':') != NULL) {
@@ -85,7 +86,7 @@ static enum err_code unpack_temporary(char **dir_out, struct err *err)
         || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
         return err_set(err, ERR_DENIED, "'%s' is not a private directory", root);
     }
-    return unpack_below(root, dir_out, err);
+    return python_code_unpack_below(root, dir_out, err);
 }
 
 enum err_code python_code_unpack(char **dir_out, struct err *err)
@@ -93,7 +94,7 @@ enum err_code python_code_unpack(char **dir_out, struct err *err)
     AUTO_FREE char *cache = cache_root_default(".");
     bool has_home = cache[0] == '/';
     struct err why = { 0 };
-    if (has_home && unpack_below(cache, dir_out, &why) == ERR_OK) {
+    if (has_home && python_code_unpack_below(cache, dir_out, &why) == ERR_OK) {
         return ERR_OK;
     }
     if (unpack_temporary(dir_out, has_home ? NULL : &why) == ERR_OK) {
