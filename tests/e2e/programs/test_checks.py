@@ -66,7 +66,7 @@ def the_command_line_is_no_evidence(lab):
     lab.write("t.sh", 'echo "$0 $@"; echo loss=1')
     result = lab.winnow("plan", sweep(lab, "sh t.sh lr={lr} --opt={opt}"), "--try",
                         "--http", "none")
-    assert "parameter 'lr', 'opt': no evidence" in result.out, result
+    assert result.out.count("unverified") == 2 and "parameter '" not in result.out, result
 
 
 def the_point_respects_the_space(lab):
