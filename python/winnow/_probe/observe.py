@@ -38,7 +38,8 @@ def parse(self: argparse.ArgumentParser, *args: Any, **kwargs: Any) -> Any:
 def read(self: argparse.Namespace, name: str) -> Any:
     # Parsing and printing are not uses.
     if sys._getframe(1).f_globals is not vars(argparse):
-        record("escaped" if name in ("__dict__", "__reduce_ex__", "_get_kwargs") else f"read {name}")
+        escapes = name in ("__dict__", "__reduce_ex__", "_get_kwargs")
+        record("escaped" if escapes else f"read {name}")
     return object.__getattribute__(self, name)
 
 

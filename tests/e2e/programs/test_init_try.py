@@ -44,9 +44,9 @@ def the_users_sitecustomize_runs(lab):
 def cut_short_is_undecided(lab):
     text = draft(lab, "time.sleep(600)", "--timeout", "1s")
     equal(text, lab.winnow("init", "-o", "-", "python3", "train.py").out)
-    found = lab.json("plan", lab.write("s.yaml", text), "--try", "--timeout", "1s",
-                     "--http", "none", status=1)
-    assert found["objective"]["undecided"] and "advice" not in found["objective"], found
+    out = lab.winnow("plan", lab.write("s.yaml", text), "--try", "--timeout", "1s",
+                     "--http", "none", status=1).out
+    assert "undecided, because the trial was cut short\n" in out, out
 
 
 main(observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
