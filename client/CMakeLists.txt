@@ -48,11 +48,11 @@ file(GLOB_RECURSE python_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/python/*
 embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c" PREFIX python_tree
   ROOT "${PROJECT_SOURCE_DIR}/python" FILES ${python_files})
 add_library(python_tree STATIC "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c")
+target_link_libraries(infer PRIVATE python_tree)
 
 # Loads a sweep file and its project, checks them, and submits them.
 add_module(project project follow_up)
-target_link_libraries(project PUBLIC findings infer points packages client agent
-  PRIVATE python_tree)
+target_link_libraries(project PUBLIC findings infer points packages client agent)
 
 # Previews, simulates and tries a sweep for `winnow plan`.
 add_module(plan plan)

@@ -13,6 +13,7 @@
 #include "cli/pool/pool_options.h"
 #include "cli/run/internal.h"
 #include "client/connection/connection.h"
+#include "client/init/init.h"
 #include "client/project/project.h"
 
 /* The order of a set of strings must be the same in the script and in its trials. */

@@ -4,6 +4,7 @@
 #define CLIENT_INIT_INTERNAL_H
 
 #include "base/base.h"
+#include "base/json.h"
 #include "base/warn.h"
 #include "client/init/init.h"
 
@@ -194,6 +195,20 @@ bool meaning_is_builtin(const struct setting *setting);
 bool meaning_has_name(const struct setting *setting, const char *names);
 /* Whether the last parts of both names are the same but for their spelling. */
 bool meaning_is_same(const struct setting *a, const struct setting *b);
+
+/* ---- probe.c: runs a module of python/winnow/_probe. Blocking. */
+
+#define PROBE_TIMEOUT_MS 120000
+
+/* Whether the command begins with a Python interpreter. */
+bool probe_has_interpreter(const struct program *program);
+/* Uses the command's interpreter, or else python3. `arguments` begins with the module's
+ * name and ends in NULL; `input` is its standard input. Errors are command_run's. */
+enum err_code probe_run(const struct program *program,
+                        const char *const *arguments,
+                        struct str input,
+                        json_t **out,
+                        struct err *err) MUST_USE;
 
 /* ---- python.c: the little Python syntax that `winnow init` needs: statements, blocks,
  * arguments and literals. Results are views into the text; empty means "not found". */

@@ -9,6 +9,7 @@
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "client/project/project.h"
+#include "client/init/init.h"
 
 enum err_code option_reads_watch(const char *home, struct err *err)
 {
