@@ -188,8 +188,8 @@ static void find_metric(struct conversion *c, const struct yaml_node *root)
                                             ? c->request->command
                                             : words };
     program.len = program_len(program.words);
-    program_source(&program, &source);
-    struct inferred_objective found = source_objective(strbuf_str(&source));
+    AUTO_JSON json_t *facts = program_source(&program, "", &source);
+    struct inferred_objective found = source_objective(strbuf_str(&source), facts);
     if (found.metric[0] != '\0') {
         vec_reset(&c->objectives);
         conversion_add_objective(c, found.metric, found.max ? "max" : "min");

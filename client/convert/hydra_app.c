@@ -122,7 +122,8 @@ void hydra_app_read(struct conversion *c, char *const *command, struct hydra_app
         program.len = 1; /* in `train -m lr=1,2`, -m is not followed by a module */
     }
     *out = (struct hydra_app){ .source = STRBUF_INIT(SOURCE_BYTES_MAX) };
-    program_source(&program, &out->source);
+    AUTO_JSON json_t *facts = program_source(&program, "", &out->source);
+    out->objective = source_objective(strbuf_str(&out->source), facts);
     const char *config_path = read_decorator(c, out);
     for (size_t i = 0; command[i] != NULL; i++) {
         const char *word = draft_keep(&c->draft, "%s", command[i]);

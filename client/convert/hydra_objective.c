@@ -205,7 +205,7 @@ void hydra_add_objectives(struct hydra *h)
     if (c->refused || !conversion_lacks_metric(c)) {
         return;
     }
-    struct inferred_objective found = source_objective(strbuf_str(&h->app.source));
+    struct inferred_objective found = h->app.objective;
     struct converted_objective *first = &c->objectives.ptr[0];
     bool optimised = first->goal != NULL;
     const char *returned = find_returned_metric(h, &found);

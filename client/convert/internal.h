@@ -102,6 +102,7 @@ void convert_hydra(struct conversion *c, const struct yaml_node *root);
 
 /* The draft owns the strings. */
 struct hydra_app {
+    struct inferred_objective objective;
     VEC(const char *) words;     /* the command without overrides and --multirun */
     VEC(const char *) overrides; /* of the command */
     struct strbuf source;        /* empty if it was not found */

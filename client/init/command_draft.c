@@ -27,6 +27,7 @@ struct writer {
     struct settings *settings;
     struct draft *draft;
     struct decision *decisions; /* parallel to the settings */
+    size_t commands_left;       /* subcommands that are not written yet */
 };
 
 /* ---- deciding ---- */
@@ -393,8 +394,12 @@ static void write_added(struct writer *w, enum place place)
         enum place own = setting->form == FORM_POSITIONAL ? PLACE_POSITIONALS
                          : setting->form == FORM_PLAIN || setting->many ? PLACE_END
                                                                         : PLACE_OPTIONS;
-        if (own == place && !setting->given && !write_changed(w, i, NULL)
-            && setting->required && w->decisions[i].choice.kind != RANGE_HIDE) {
+        size_t after = setting->commands_after < w->init->given.commands
+                           ? setting->commands_after
+                           : w->init->given.commands;
+        if (own == place && after == w->commands_left && !setting->given
+            && !write_changed(w, i, NULL) && setting->required
+            && w->decisions[i].choice.kind != RANGE_HIDE) {
             write_required(w, setting);
             w->decisions[i].choice.kind = RANGE_HIDE;
         }
@@ -511,15 +516,23 @@ static void write_command(struct writer *w)
         draft_add_word(w->draft, str_from(w->init->program.words[i]));
     }
     for (size_t i = 0; i < leading; i++) {
+        if (given->list.ptr[i].is_command) {
+            write_added(w, PLACE_OPTIONS);
+            w->commands_left--;
+        }
         if (must_move(w, i, leading)) {
             vec_push(&moved, i);
         } else {
             write_given(w, &given->list.ptr[i]);
         }
+        if (i + 1 == leading || given->list.ptr[i + 1].is_command) {
+            for (size_t k = 0; k < moved.len; k++) {
+                write_given(w, &given->list.ptr[moved.ptr[k]]);
+            }
+            vec_reset(&moved);
+        }
     }
-    for (size_t i = 0; i < moved.len; i++) {
-        write_given(w, &given->list.ptr[moved.ptr[i]]);
-    }
+    w->commands_left = 0;
     write_added(w, PLACE_OPTIONS);
     for (size_t i = leading; i < given->list.len; i++) {
         write_given(w, &given->list.ptr[i]);
@@ -535,6 +548,7 @@ static void write_draft(struct inference *init, bool has_command)
     struct writer writer = { .init = init,
                              .settings = &init->settings,
                              .draft = &init->draft,
+                             .commands_left = init->given.commands,
                              .decisions = decisions };
     decide_all(&writer);
     if (has_command) {

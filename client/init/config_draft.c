@@ -125,16 +125,11 @@ static void find_named(struct inference *init, struct candidates *found)
 }
 
 /* A path that a statement builds from settings: join(args.model_dir, "params.json"). */
-static char *built_path(struct inference *init, struct str line)
+static const char *built_path(struct inference *init, struct str line)
 {
-    struct str joined = python_call(line, "join(");
-    struct str expression = python_argument(python_call(line, "open("), "file", 0);
-    if (joined.len > 0) {
-        expression = str_sub(line, (size_t)(joined.ptr - line.ptr) - 1, joined.len + 2);
-    } else if (expression.len == 0) {
-        expression = str_trim(str_sub(line, python_find(line, '=') + 1, SIZE_MAX));
-    }
-    return source_path(strbuf_str(&init->source), &init->settings, expression);
+    char *AUTO_FREE key = mem_strndup(line.ptr, line.len);
+    return facts_path(
+        init, text_or(facts_text(json_object_get(init->facts, "configs"), key), ""));
 }
 
 /* A file that a string names, in the current directory or next to the script. */
@@ -169,7 +164,7 @@ static void find_fixed(struct inference *init, struct candidates *found)
             || contains_any(line, "add_argument(|\"w\"|'w'|dump(|save|write")) {
             continue;
         }
-        char *AUTO_FREE built = built_path(init, line);
+        const char *built = built_path(init, line);
         if (!str_contains(line, "__file__") && config_is_path(built)
             && fsx_exists(built)) {
             add_candidate(init, found, built, GIVEN_NO_SETTING);

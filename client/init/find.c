@@ -111,3 +111,13 @@ size_t find_closing(struct str text, size_t at)
     }
     return text.len;
 }
+
+struct str find_line_at(struct str source, size_t at)
+{
+    size_t start = at;
+    while (start > 0 && source.ptr[start - 1] != '\n') {
+        start--;
+    }
+    struct str rest = str_sub(source, start, SIZE_MAX);
+    return str_sub(rest, 0, str_chr(rest, '\n'));
+}

@@ -176,16 +176,21 @@ bool frameworks_read_jsonargparse(struct inference *init)
 
 void frameworks_read_classes(struct inference *init)
 {
+    struct strbuf AUTO_STRBUF modules = STRBUF_INIT(YAML_BYTES_MAX);
     for (size_t i = 0; i < init->settings.list.len; i++) {
         const struct setting *setting = &init->settings.list.ptr[i];
         const char *point = strrchr(text_or(setting->default_value, ""), '.');
         if (point != NULL
             && meaning_has_name(setting, "target class_path model data")) {
-            program_add_module(&init->program,
-                               str_from_n(setting->default_value,
-                                          (size_t)(point - setting->default_value)),
-                               &init->source);
+            strbuf_addf(&modules, "%.*s ", (int)(point - setting->default_value),
+                        setting->default_value);
         }
+    }
+    if (modules.len > 0) {
+        json_decref(init->facts);
+        strbuf_reset(&init->source);
+        init->facts =
+            program_source(&init->program, strbuf_cstr(&modules), &init->source);
     }
 }
 

@@ -101,9 +101,8 @@ static void add_positional(struct reader *r, const char *word)
 static bool is_command(const struct reader *r, const char *word)
 {
     struct str program = r->usage->program;
-    return r->plain_words == 0
-           && (find_word(program, str_from(word), 0) < program.len
-               || (r->usage->command && !r->out->has_command));
+    return find_word(program, str_from(word), 0) < program.len
+           || (r->plain_words == 0 && r->usage->command && r->out->commands == 0);
 }
 
 /* A usage line that was written by hand may repeat the command: "python train.py <lr>".
@@ -138,7 +137,8 @@ void given_read(const struct program *program,
         } else if (!options_ended && (is_flag(*words) || is_assignment(*words))) {
             argument = read_named(&reader, words);
         } else if (is_command(&reader, *words)) {
-            out->has_command = true;
+            argument.is_command = true;
+            out->commands++;
         } else {
             argument.setting = settings->list.len;
             argument.value = *words;

@@ -14,6 +14,7 @@ static void init_fini(struct inference *init)
     draft_fini(&init->draft);
     strbuf_fini(&init->help);
     strbuf_fini(&init->source);
+    json_decref(init->facts);
     strbuf_fini(&init->mlproject);
     vec_fini(&init->given.list);
     vec_fini(&init->metrics);
@@ -30,7 +31,7 @@ static bool is_xgboost(const struct program *program)
 static enum err_code read_program(struct inference *init, struct err *err)
 {
     if (!is_xgboost(&init->program)) {
-        program_source(&init->program, &init->source);
+        init->facts = program_source(&init->program, "", &init->source);
         return inspect_program(init, err);
     }
     struct strbuf AUTO_STRBUF config = STRBUF_INIT(YAML_BYTES_MAX);
@@ -48,14 +49,14 @@ static void read_indirect_settings(struct inference *init)
         return;
     }
     config_draft_read(init);
-    struct str source = strbuf_str(&init->source);
-    if (source_reads_wandb(source)) {
+    const json_t *keys = json_object_get(init->facts, "wandb");
+    if (json_is_array(keys)) {
         struct draft_row row = { .name = "wandb",
                                  .value = "true",
                                  .note = "parameters arrive in wandb.config" };
         vec_push(&init->draft.before_command, row);
         if (init->config == NULL) {
-            source_read_wandb(source, &init->settings);
+            facts_read_wandb(keys, &init->settings);
         }
     }
 }
@@ -141,7 +142,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
         return code;
     }
     given_read(&init->program, &init->usage, &init->settings, &init->given);
-    if (init->usage.command && !init->given.has_command) {
+    if (init->usage.command && init->given.commands == 0) {
         return err_set(
             err, ERR_USAGE,
             "'%s' has subcommands: add one to the command (its --help lists them)",
@@ -153,14 +154,14 @@ static enum err_code draft_program(struct inference *init, struct err *err)
         exclude_given(init);
     }
     if (!is_xgboost(&init->program)) {
-        init->objective = source_objective(source);
+        init->objective = source_objective(source, init->facts);
     }
     if (contains_any(source, "wandb.agent(|create_study(|tune.Tuner(")) {
         vec_push(&init->draft.command_notes, DRAFT_CHECK
                  "the program may run a search of its own. Each trial should "
                  "train only once.");
     }
-    source_find_uses(source, &init->settings);
+    facts_find_uses(init);
     observed_settings(init);
     frameworks_prepare(init);
     outputs_separate(init);
@@ -194,10 +195,11 @@ read_entry_source(struct inference *init, const char *directory, struct str comm
             char *AUTO_FREE path = fsx_path_join(directory, name);
             char *words[] = { path, NULL };
             const struct program program = { .words = words, .len = 1 };
-            program_source(&program, &init->source);
+            json_decref(init->facts);
+            init->facts = program_source(&program, "", &init->source);
         }
     }
-    init->objective = source_objective(strbuf_str(&init->source));
+    init->objective = source_objective(strbuf_str(&init->source), init->facts);
 }
 
 static enum err_code
@@ -216,8 +218,8 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
         return err->code;
     }
     read_entry_source(init, directory, strbuf_str(&command));
-    source_describe(strbuf_str(&init->source), &init->settings);
-    source_find_uses(strbuf_str(&init->source), &init->settings);
+    facts_describe(init);
+    facts_find_uses(init);
     entry_draft(init);
     char *AUTO_FREE real = NULL;
     if (fsx_real_path(directory, &real, err) != ERR_OK) {

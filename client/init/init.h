@@ -114,6 +114,9 @@ bool contains_any(struct str text, const char *parts);
 /* The first occurrence of a whole identifier from byte `from` on, or text.len. */
 size_t find_word(struct str text, struct str word, size_t from);
 
+/* The line that contains byte `at`. */
+struct str find_line_at(struct str source, size_t at);
+
 /* Replaces each `from` with `to`. */
 void replace_char(char *text, char from, char to);
 
@@ -165,6 +168,7 @@ struct setting {
     const char *assigned; /* a value, with placeholders, that trials get; NULL: none */
     const char *choices[SETTING_CHOICES_MAX];
     size_t choices_len;
+    size_t commands_after; /* subcommands that must follow it */
     enum setting_type type;
     enum setting_form form;
     double low, high;   /* bounds; NAN: unknown */
@@ -304,13 +308,16 @@ bool program_is_python(const struct program *program);
 /* Whether it is a local script whose source cannot be read. */
 bool program_is_unreadable(const struct program *program);
 
-/* Appends the program's source, if it is found. For Python, appends the statements
- * (python.c) of the script and of all local modules that it imports. */
-void program_source(const struct program *program, struct strbuf *out);
-/* Appends another local module, such as "src.models.net", and its imports. */
-void program_add_module(const struct program *program,
-                        struct str name,
-                        struct strbuf *out);
+/* Appends the program's source, if it is found. For Python, that is one statement a
+ * line of the script, of `modules` (separated by spaces) and of their local imports,
+ * and the result is a new reference to its facts (_probe/describe.py). Otherwise it is
+ * NULL. */
+json_t *program_source(const struct program *program,
+                       const char *modules,
+                       struct strbuf *out) MUST_USE;
+/* Runs a Python script as far as its parser, and describes that (_probe/parsers.py). */
+enum err_code
+program_parser(const struct program *program, json_t **out, struct err *err) MUST_USE;
 
 /* ---- python_code.c: the packages of python/, which are embedded in the program so
  * that commands and trials can use them with a Python that does not have them
@@ -331,33 +338,21 @@ python_code_unpack_below(const char *root, char **dir_out, struct err *err) MUST
  * running. */
 enum err_code python_code_exec(char *const argv[], struct err *err) MUST_USE;
 
-/* ---- source.c: finds defaults and metric names in a program's source. It uses
- * patterns rather than a parser, as option declarations look alike in Python and R. */
+/* ---- source.c: finds options in languages other than Python, and metric names in all.
+ */
 
 /* Total size of the source that is read. */
 #define SOURCE_BYTES_MAX ((size_t)4 * 1024 * 1024)
 
 /* Adds the options that the source declares, for a program that is not started or
- * fails. `word` is the user's first argument that may be a subcommand, or NULL. */
-struct usage source_read(struct str source, const char *word, struct settings *out);
-/* The same for the function that Fire calls. */
-struct usage
-source_read_fire(struct str source, const char *word, struct settings *out);
-/* Adds the options that dataclasses and absl's DEFINE_ calls declare. */
-void source_read_fields(struct str source, struct settings *out);
+ * fails. */
+struct usage source_read(struct str source, struct settings *out);
 /* Sets the choices from a list of literals. */
 void source_read_choices(struct settings *owner,
                          struct setting *setting,
                          struct str list);
 /* Fills in defaults, types and choices that are not known yet. */
 void source_describe(struct str source, struct settings *settings);
-/* Fills in `uses`, and excludes settings that the program overwrites or never reads. */
-void source_find_uses(struct str source, struct settings *settings);
-
-/* Whether the program reads values from wandb.config. */
-bool source_reads_wandb(struct str source);
-/* Adds the keys of wandb.config that are not settings yet. */
-void source_read_wandb(struct str source, struct settings *out);
 
 /* Where a program reports a metric. Of two equally good metrics, the later one wins. */
 enum metric_origin {
@@ -379,7 +374,7 @@ struct inferred_objective {
     char pattern[320]; /* that reads it from the output; "": none is needed */
     char others[256];  /* other metrics, separated by ", " */
 };
-struct inferred_objective source_objective(struct str source);
+struct inferred_objective source_objective(struct str source, const json_t *facts);
 
 /* ---- sweep_check.c: validates a drafted sweep file as `winnow plan` does. */
 

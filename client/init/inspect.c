@@ -96,16 +96,22 @@ static void warn_no_help(struct inference *init,
 
 /* ---- programs that are not started ---- */
 
+static void read_declarations(struct inference *init)
+{
+    init->usage =
+        init->facts != NULL
+            ? facts_read_parser(json_object_get(init->facts, "parser"), &init->settings)
+            : source_read(strbuf_str(&init->source), &init->settings);
+}
+
 static enum err_code
 read_source_only(struct inference *init, struct start start, struct err *err)
 {
-    struct str source = strbuf_str(&init->source);
     struct str line = str_head(str_trim(start.line), 60);
-    const char *word = given_first_word(&init->program);
     const char *command = inference_command(init);
     switch (start.kind) {
     case START_FIRE:
-        init->usage = source_read_fire(source, word, &init->settings);
+        read_declarations(init);
         break;
     case START_FIXED:
         return err_set(err, ERR_INVALID,
@@ -113,15 +119,19 @@ read_source_only(struct inference *init, struct start start, struct err *err)
                        "parse_args() without a list",
                        STR_ARG(line));
     case START_WORKS_FIRST:
-        init->usage = source_read(source, word, &init->settings);
+        read_declarations(init);
         init->warn("'%s' was not started, because it runs `%.*s` before it parses its "
                    "arguments%s",
                    command, STR_ARG(line), fallback_of(init));
         break;
     case START_NO_HELP:
-        init->usage = source_read(source, word, &init->settings);
+        read_declarations(init);
         init->warn("'%s' was not started, because its source shows no --help option%s",
                    command, fallback_of(init));
+        break;
+    case START_UNREADABLE:
+        init->warn("'%s' was not started, because its source cannot be read: %.*s%s",
+                   command, STR_ARG(start.line), fallback_of(init));
         break;
     case START_NO_ARGUMENTS:
         init->ignores_arguments = true;
@@ -175,6 +185,24 @@ static bool names_config(const struct inference *init)
     return *word != NULL;
 }
 
+/* Returns false if the help must do; running that also shows the program's error. */
+static bool read_live_parser(struct inference *init)
+{
+    AUTO_JSON json_t *parser = NULL;
+    struct err ignored = { 0 };
+    if (!facts_flag(init->facts, "has_live_parser")
+        || !probe_has_interpreter(&init->program)) {
+        return false;
+    }
+    if (program_parser(&init->program, &parser, &ignored) == ERR_TIMEOUT) {
+        read_declarations(init);
+        warn_no_help(init, ERR_TIMEOUT, STR_LIT(""), fallback_of(init));
+        return true;
+    }
+    init->usage = facts_read_parser(parser, &init->settings);
+    return init->settings.list.len > 0;
+}
+
 static enum err_code read_by_starting(struct inference *init, struct err *err)
 {
     struct strbuf AUTO_STRBUF error = STRBUF_INIT(YAML_BYTES_MAX);
@@ -193,7 +221,7 @@ static enum err_code read_by_starting(struct inference *init, struct err *err)
         read_help(init, run(init, true, "--help", &init->help, err));
     }
     if (init->settings.list.len > 0) {
-        source_describe(source, &init->settings);
+        facts_describe(init);
         return ERR_OK;
     }
     if (is_composed && code != ERR_OK) {
@@ -208,8 +236,7 @@ static enum err_code read_by_starting(struct inference *init, struct err *err)
         return err_set(err, ERR_INVALID,
                        "cannot read the program's configuration: fix the error above");
     }
-    init->usage =
-        source_read(source, given_first_word(&init->program), &init->settings);
+    read_declarations(init);
     warn_no_help(init, code, strbuf_str(&error), fallback_of(init));
     return ERR_OK;
 }
@@ -217,19 +244,23 @@ static enum err_code read_by_starting(struct inference *init, struct err *err)
 static struct start judge_start(const struct inference *init)
 {
     struct str source = strbuf_str(&init->source);
+    if (init->facts != NULL) {
+        return facts_start(init->facts);
+    }
     if (source.len == 0 || !program_is_script(&init->program)) {
         /* Nothing is known of an installed or compiled program. */
         return (struct start){ .kind = program_is_unreadable(&init->program)
                                            ? START_NO_HELP
                                            : START_HELP };
     }
-    return program_is_python(&init->program) ? source_start_python(source)
-                                             : source_start_other(source);
+    return source_start_other(source);
 }
 
 enum err_code inspect_program(struct inference *init, struct err *err)
 {
     struct start start = judge_start(init);
-    return start.kind == START_HELP ? read_by_starting(init, err)
-                                    : read_source_only(init, start, err);
+    if (start.kind != START_HELP) {
+        return read_source_only(init, start, err);
+    }
+    return read_live_parser(init) ? ERR_OK : read_by_starting(init, err);
 }

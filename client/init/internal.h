@@ -19,12 +19,13 @@ struct given_argument {
     size_t len;
     size_t setting;    /* index; GIVEN_NO_SETTING for a subcommand, `--` and `~key` */
     const char *value; /* owned by the settings; NULL: it has none */
-    bool overridden;   /* by a later occurrence */
+    bool is_command;
+    bool overridden; /* by a later occurrence */
 };
 
 struct given {
     VEC(struct given_argument) list;
-    bool has_command; /* a subcommand is among them */
+    size_t commands; /* subcommands among them */
 };
 
 /* Marks the settings that the user gave, and makes their values the defaults. Adds
@@ -55,6 +56,7 @@ struct inference {
     struct given given;
     struct strbuf help;
     struct strbuf source;
+    json_t *facts; /* of a Python program; NULL for others */
     struct strbuf mlproject;
     struct inferred_objective objective;
     struct draft draft;
@@ -210,55 +212,27 @@ enum err_code probe_run(const struct program *program,
                         json_t **out,
                         struct err *err) MUST_USE;
 
-/* ---- python.c: the little Python syntax that `winnow init` needs: statements, blocks,
- * arguments and literals. Results are views into the text; empty means "not found". */
+/* ---- facts.c: reads the probe's description of a Python program. What is missing is
+ * NULL or false. */
 
-/* The line that follows each file in a program's source. */
-#define PYTHON_FILE_END "#"
+const char *facts_text(const json_t *facts, const char *key);
+bool facts_flag(const json_t *facts, const char *key);
+/* For lists of strings. */
+const char *facts_item(const json_t *facts, const char *key, size_t index);
+bool facts_has(const json_t *facts, const char *key, struct str wanted);
 
-/* Appends a file with one statement a line, without comments and docstrings. An
- * `imported` file also loses its `if __name__ == "__main__":` block. The functions
- * below expect this form. */
-void python_statements(struct str text, bool imported, struct strbuf *out);
-
-size_t python_indent(struct str line);
-/* The line that contains byte `at`. */
-struct str python_line_at(struct str source, size_t at);
-/* Whether `line`, a view into `source`, is in an `if` whose condition contains one of
- * `parts` (see contains_any) and none of `unless`, which may be NULL. */
-bool python_is_guarded(struct str source,
-                       struct str line,
-                       const char *parts,
-                       const char *unless);
-/* The indented lines below `line`, a view into `source`. */
-struct str python_block(struct str source, struct str line);
-/* The name that a `def` or `class` statement defines. */
-struct str python_defined_name(struct str line);
-/* The line `def NAME(…` or `class NAME…`. */
-struct str python_definition(struct str source, struct str name);
-/* The right side of the first assignment to `name`. */
-struct str python_assigned(struct str source, struct str name);
-
-/* The index of the first `wanted` outside strings and brackets, or text.len. */
-size_t python_find(struct str text, char wanted);
-/* Whether byte `at` is inside a string literal. */
-bool python_is_in_string(struct str text, size_t at);
-/* The text between the bracket at `at` and the one that closes it. */
-struct str python_inside(struct str text, size_t at);
-/* The arguments of the first call that begins with `opening`, such as "open(". The
- * pointer is NULL if there is no such call. */
-struct str python_call(struct str text, const char *opening);
-/* Takes the next of the items that `separator` divides, trimmed. */
-bool python_next_item(struct str *rest, char separator, struct str *item_out);
-/* The argument `name=…`, or else the positional one with that index (-1: none). */
-struct str python_argument(struct str arguments, const char *name, int index);
-
-/* The content of a string literal, or of an f-string; the pointer is NULL if the
- * expression is something else. */
-struct str python_string(struct str expression);
-/* The expression if it is a number, string, boolean or list, or the value of the
- * constant that it names. */
-struct str python_literal(struct str source, struct str expression);
+/* Adds a parser's options. */
+struct usage facts_read_parser(const json_t *parser, struct settings *out);
+/* Adds the keys of wandb.config that are not settings yet. */
+void facts_read_wandb(const json_t *keys, struct settings *out);
+/* Completes the settings from their declarations. */
+void facts_describe(struct inference *init);
+/* Fills in `uses`, and excludes settings that the program overwrites or never reads. */
+void facts_find_uses(struct inference *init);
+/* A path with the values that trials get for settings, and `*` for unknown parts. */
+const char *facts_path(struct inference *init, const char *pattern);
+/* The same for an item of "read" or "written". */
+const char *facts_file(struct inference *init, const char *key, size_t index);
 
 /* ---- search_range.c: decides whether a setting is searched, and in which range. */
 
@@ -302,16 +276,7 @@ enum err_code settings_tree_parse(struct str text,
 enum err_code
 settings_tree_load(const char *path, struct settings *out, struct err *err) MUST_USE;
 
-/* ---- source_path.c: evaluates a Python expression for a path, as far as the source
- * allows. */
-
-/* Returns the path, with the values that trials get for settings, and `*` for each part
- * that is not known. Owned. */
-char *source_path(struct str source,
-                  const struct settings *settings,
-                  struct str expression) MUST_USE;
-
-/* ---- source_start.c: decides from a script's source whether `--help` would print its
+/* ---- source.c: decides from a script's source whether `--help` would print its
  * help or start its work. */
 
 enum start_kind {
@@ -320,6 +285,7 @@ enum start_kind {
     START_NO_HELP,      /* it reads its command line, but has no --help */
     START_FIXED,        /* it parses a fixed list instead of its command line */
     START_WORKS_FIRST,  /* it trains or writes files before it parses */
+    START_UNREADABLE,   /* Python cannot read it; `line` has the error */
     START_FIRE          /* Fire calls the function first, and prints help afterwards */
 };
 
@@ -328,9 +294,8 @@ struct start {
     struct str line; /* START_FIXED, START_WORKS_FIRST: the statement that shows it */
 };
 
-/* For statements (python.c): the script, followed by the modules that it imports. */
-struct start source_start_python(struct str source);
-/* For scripts in other languages. */
+struct start facts_start(const json_t *facts);
+/* For languages other than Python. */
 struct start source_start_other(struct str source);
 
 #endif

@@ -17,19 +17,13 @@ void objective_add_source(struct inference *init,
              draft_keep(draft, "{%s: %s}", kind, draft_text(draft, path)));
 }
 
-/* Adds a source for the path that a Python expression gives; `otherwise` if it is
- * empty. Returns false if winnow cannot read that path. */
-static bool add_expression(struct inference *init,
-                           const char *kind,
-                           struct str expression,
-                           const char *otherwise,
-                           const char *below)
+/* Returns false if the path is NULL, or winnow cannot read it. */
+static bool
+add_path(struct inference *init, const char *kind, const char *path, const char *below)
 {
-    char *AUTO_FREE path = expression.len > 0 ? source_path(strbuf_str(&init->source),
-                                                            &init->settings, expression)
-                                              : mem_strdup(otherwise);
-    if (path[0] == '*' || path[0] == '/' || path[0] == '~' || strstr(path, "..") != NULL
-        || strchr(path, '$') != NULL || (path[0] == '\0' && below[0] == '\0')) {
+    if (path == NULL || path[0] == '*' || path[0] == '/' || path[0] == '~'
+        || strstr(path, "..") != NULL || strchr(path, '$') != NULL
+        || (path[0] == '\0' && below[0] == '\0')) {
         return false;
     }
     const char *inside =
@@ -42,36 +36,17 @@ static bool add_expression(struct inference *init,
     return true;
 }
 
-static bool add_tensorboard(struct inference *init)
+static const char *directory_of(struct inference *init, const char *logger)
 {
-    struct str source = strbuf_str(&init->source);
-    struct str arguments = python_call(source, "SummaryWriter(");
-    if (arguments.ptr == NULL) {
-        arguments = python_call(source, "create_file_writer(");
-    }
-    struct str directory = python_argument(arguments, "log_dir", 0);
-    if (directory.len == 0) {
-        directory = python_argument(arguments, "logdir", -1);
-    }
-    return arguments.ptr != NULL
-           && add_expression(init, "tensorboard", directory, "runs", "");
+    return facts_path(init, facts_text(init->facts, logger));
 }
 
 static bool add_csv(struct inference *init)
 {
-    struct str source = strbuf_str(&init->source);
-    struct str line = { 0 };
-    while (str_split_next(&source, '\n', &line)) {
-        struct str arguments = python_call(line, "open(");
-        struct str file = python_argument(arguments, "file", 0);
-        if (!contains_any(python_string(python_argument(arguments, "mode", 1)),
-                          "w|a")) {
-            continue;
-        }
-        char *AUTO_FREE path =
-            source_path(strbuf_str(&init->source), &init->settings, file);
+    const char *path = NULL;
+    for (size_t i = 0; (path = facts_file(init, "written", i)) != NULL; i++) {
         if (str_ends(str_from(path), STR_LIT(".csv"))) {
-            return add_expression(init, "csv", file, "", "");
+            return add_path(init, "csv", path, "");
         }
     }
     return false;
@@ -80,26 +55,18 @@ static bool add_csv(struct inference *init)
 /* For a Trainer that the script builds itself. */
 static bool add_lightning(struct inference *init)
 {
-    struct str source = strbuf_str(&init->source);
-    struct str csv = python_call(source, "CSVLogger(");
-    struct str events = python_call(source, "TensorBoardLogger(");
-    struct str trainer = python_call(source, "Trainer(");
-    if (csv.ptr != NULL) {
-        return add_expression(init, "csv", python_argument(csv, "save_dir", 0), "",
-                              "*/*/metrics.csv");
+    if (add_path(init, "csv", directory_of(init, "lightning_csv"), "*/*/metrics.csv")
+        || add_path(init, "tensorboard", directory_of(init, "lightning_tensorboard"),
+                    "*")) {
+        return true;
     }
-    if (events.ptr != NULL) {
-        return add_expression(init, "tensorboard",
-                              python_argument(events, "save_dir", 0), "", "*");
-    }
-    if (str_contains(source, "WandbLogger(")) {
+    if (str_contains(strbuf_str(&init->source), "WandbLogger(")) {
         vec_push(&init->metrics, "wandb");
         return true;
     }
-    struct str root = python_argument(trainer, "default_root_dir", -1);
-    return python_argument(trainer, "logger", -1).len == 0
-           && add_expression(init, "tensorboard", root, "", "lightning_logs")
-           && add_expression(init, "csv", root, "", "lightning_logs/*/metrics.csv");
+    const char *root = directory_of(init, "lightning");
+    return add_path(init, "tensorboard", root, "lightning_logs")
+           && add_path(init, "csv", root, "lightning_logs/*/metrics.csv");
 }
 
 /* Returns a comment if the user must name the source. */
@@ -107,7 +74,7 @@ static const char *add_sources(struct inference *init)
 {
     switch (init->objective.origin) {
     case ORIGIN_TENSORBOARD:
-        return add_tensorboard(init)
+        return add_path(init, "tensorboard", directory_of(init, "tensorboard"), "")
                    ? NULL
                    : "the metric goes to TensorBoard, but the directory is unknown or "
                      "outside "

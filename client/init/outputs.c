@@ -15,7 +15,6 @@
 /* A larger project takes too long to copy for each trial. */
 #define COPY_BYTES_MAX  ((int64_t)256 * 1024 * 1024)
 #define ENTRY_BYTES_MIN ((int64_t)32 * 1024) /* the cost of creating a file */
-#define ACCESSES_MAX    256
 
 static const char writes[] =
     "save|makedirs(|mkdir(|Writer(|Logger(|dump(|to_csv(|\"w|'w|"
@@ -44,6 +43,12 @@ static bool is_output(const struct inference *init, const struct setting *settin
         || contains_any(str_from(value), "{|}|%|$|/dev/")
         || num_parse_f64(str_from(value), &number) == ERR_OK) {
         return false;
+    }
+    /* Without a value, the program chooses a directory, which trials may share. */
+    if (value[0] == '\0' && meaning_has_name(setting, "out output out*dir")
+        && finds("(?m)^(?! *(?:el)?if ).*(?: else | or )[\"']", str_from(setting->uses))
+        && contains_any(source, "makedirs(|mkdir(")) {
+        return true;
     }
     if (meaning_has_name(setting,
                          "out*dir out*directory out*folder outf save*dir save*folder "
@@ -78,7 +83,7 @@ static bool is_created_with_parents(const struct inference *init,
     struct str uses = str_from(setting->uses);
     struct str line = { 0 };
     while (str_split_next(&uses, '\n', &line)) {
-        struct str name = str_trim(str_sub(line, 0, python_find(line, '=')));
+        struct str name = str_trim(str_sub(line, 0, str_chr(line, '=')));
         char *AUTO_FREE calls =
             mem_printf("makedirs(%.*s,|makedirs(%.*s)|%.*s.mkdir(parents=True",
                        STR_ARG(name), STR_ARG(name), STR_ARG(name));
@@ -162,72 +167,6 @@ static void separate_checkpoint(struct inference *init, struct setting *setting)
 
 /* ---- files that are read back ---- */
 
-struct access {
-    char *path;
-    bool is_write;
-};
-
-/* The expression for the file that a statement reads or writes; empty if there is none.
- */
-static struct str accessed_file(struct str line, bool *is_write)
-{
-    static const struct {
-        const char *call;
-        int index;
-        bool is_write;
-    } calls[] = {
-        { "torch.save(", 1, true },  { "joblib.dump(", 1, true },
-        { "Checkpoint(", 0, true },  { ".save_weights(", 0, true },
-        { ".save_model(", 0, true }, { ".save(", 0, true },
-        { ".load(", 0, false },      { "load_weights(", 0, false },
-        { "load_model(", 0, false }, { ".load_from_checkpoint(", 0, false },
-    };
-    struct str arguments = python_call(line, "open(");
-    if (arguments.len > 0) {
-        *is_write =
-            contains_any(python_string(python_argument(arguments, "mode", 1)), "w|a");
-        return python_argument(arguments, "file", 0);
-    }
-    for (size_t i = 0; i < ARRAY_LEN(calls); i++) {
-        arguments = python_call(line, calls[i].call);
-        if (arguments.len > 0) {
-            *is_write = calls[i].is_write;
-            return python_argument(arguments, "filepath", calls[i].index);
-        }
-    }
-    struct pattern_match match;
-    if (contains_any(line, ".read_text(|.read_bytes(|.write_text(|.write_bytes(")
-        && find(
-            "(?<file>[\\w.]*\\([^()]*\\)|[\\w.]+)\\.(?:read|write)_(?:text|bytes)\\(",
-            line, &match)) {
-        *is_write = str_contains(match.whole, ".write_");
-        return match.groups[0];
-    }
-    return (struct str){ 0 };
-}
-
-static size_t find_accesses(const struct inference *init, struct access *out)
-{
-    struct str source = strbuf_str(&init->source);
-    struct str rest = source;
-    struct str line = { 0 };
-    size_t len = 0;
-    while (len < ACCESSES_MAX && str_split_next(&rest, '\n', &line)) {
-        bool is_write = false;
-        struct str file = accessed_file(line, &is_write);
-        /* Loading that an option requests is off by default; a test for the file is
-         * not. */
-        if (file.len > 0 && !contains_any(file, "cache|vocab|token|data")
-            && (is_write
-                || !python_is_guarded(source, line, "resume|pretrain|.eval|.test|.load",
-                                      "not |exist|isfile"))) {
-            out[len++] =
-                (struct access){ source_path(source, &init->settings, file), is_write };
-        }
-    }
-    return len;
-}
-
 /* Whether the name of a model file occurs twice, as it does if a helper saves it. */
 static bool is_named_twice(struct str source, const char *path)
 {
@@ -240,34 +179,22 @@ static bool is_named_twice(struct str source, const char *path)
 /* The file that every trial writes and then reads; NULL if there is none. */
 static const char *find_shared_file(struct inference *init)
 {
-    struct access accesses[ACCESSES_MAX];
-    struct str source = strbuf_str(&init->source);
-    size_t len = find_accesses(init, accesses);
-    const char *shared = NULL;
-    for (size_t i = 0; i < len && shared == NULL; i++) {
-        const char *path = accesses[i].path;
-        if (accesses[i].is_write || strchr(path, '{') != NULL
-            || strcmp(path, text_or(init->config, "")) == 0
+    const char *path = NULL;
+    const char *written = NULL;
+    for (size_t i = 0; (path = facts_file(init, "read", i)) != NULL; i++) {
+        if (strchr(path, '{') != NULL || strcmp(path, text_or(init->config, "")) == 0
             || path[strspn(path, "*/")] == '\0') {
             continue;
         }
-        bool is_written = is_named_twice(source, path);
-        for (size_t k = 0; k < len; k++) {
-            is_written |= accesses[k].is_write && strcmp(accesses[k].path, path) == 0;
+        bool is_written = is_named_twice(strbuf_str(&init->source), path);
+        for (size_t k = 0; (written = facts_file(init, "written", k)) != NULL; k++) {
+            is_written |= strcmp(written, path) == 0;
         }
-        shared = is_written ? draft_keep(&init->draft, "%s", path) : NULL;
+        if (is_written) {
+            return path;
+        }
     }
-    for (size_t i = 0; i < len; i++) {
-        mem_free(accesses[i].path);
-    }
-    if (shared == NULL && str_contains(source, "load_best_model_at_end=True")) {
-        struct str arguments = python_call(source, "TrainingArguments(");
-        char *AUTO_FREE path = source_path(source, &init->settings,
-                                           python_argument(arguments, "output_dir", 0));
-        shared =
-            strchr(path, '{') == NULL ? draft_keep(&init->draft, "%s", path) : NULL;
-    }
-    return shared;
+    return NULL;
 }
 
 static bool is_small_project(void)
@@ -312,18 +239,15 @@ static bool leaves_project(struct inference *init)
 /* Each trial would overwrite a model that the program saves under a fixed name. */
 static void keep_saved_model(struct inference *init)
 {
-    struct access accesses[ACCESSES_MAX];
-    size_t len = find_accesses(init, accesses);
+    const char *path = NULL;
     const char *note = NULL;
-    for (size_t i = 0; i < len; i++) {
-        char *path = accesses[i].path;
-        if (accesses[i].is_write && strpbrk(path, "{*") == NULL && is_inside(path)
+    for (size_t i = 0; (path = facts_file(init, "written", i)) != NULL; i++) {
+        if (strpbrk(path, "{*") == NULL && is_inside(path)
             && entry_is_saved_model(path)) {
             note =
                 draft_keep(&init->draft,
                            "trials run in copies; the best five keep their %s", path);
         }
-        mem_free(path);
     }
     if (note != NULL && !leaves_project(init)) {
         draft_add_key(&init->draft, "keep_files", "true", note);

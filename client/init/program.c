@@ -5,7 +5,6 @@
 
 #include <sys/stat.h>
 
-#include "base/map.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
 #include "client/init/internal.h"
@@ -52,6 +51,7 @@ enum err_code program_help(const struct program *program,
                                         "NO_COLOR=1",
                                         "FORCE_COLOR",
                                         "PYTHONUNBUFFERED=1",
+                                        "PYTHONDONTWRITEBYTECODE=1",
                                         NULL };
     struct strbuf AUTO_STRBUF raw = STRBUF_INIT(HELP_BYTES_MAX);
     VEC(const char *) argv = { 0 };
@@ -78,8 +78,6 @@ enum err_code program_help(const struct program *program,
 
 /* ---- source ---- */
 
-#define MODULES_MAX 300
-
 /* Returns false if the file is missing or binary. */
 static bool add_file(const char *path, struct strbuf *out)
 {
@@ -103,101 +101,6 @@ static bool add_file(const char *path, struct strbuf *out)
     help_clean(strbuf_str(&text), out);
     strbuf_addc(out, '\n');
     return true;
-}
-
-/* The Python files of one program, in the order in which they were found. */
-struct modules {
-    const char *root; /* the script's directory; imports are also tried in "." */
-    VEC(char *) paths;
-    struct map_str seen;
-};
-
-static char *directory_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash == NULL ? mem_strdup(".") : mem_strndup(path, (size_t)(slash - path));
-}
-
-static void queue_file(struct modules *modules, const char *path)
-{
-    char *AUTO_FREE real = NULL;
-    if (modules->paths.len < MODULES_MAX && fsx_real_path(path, &real, NULL) == ERR_OK
-        && !map_str_has(&modules->seen, str_from(real))) {
-        map_str_set(&modules->seen, str_from(real), NULL);
-        vec_push(&modules->paths, mem_strdup(path));
-    }
-}
-
-/* Queues a module such as "pkg.train", or ".train" relative to the importing file. */
-static void queue_module(struct modules *modules, const char *importer, struct str name)
-{
-    char *AUTO_FREE package = directory_of(importer);
-    bool is_relative = str_at(name, 0) == '.';
-    const char *roots[] = { is_relative ? package : modules->root, "." };
-    for (size_t i = 0; i < (is_relative ? 1U : ARRAY_LEN(roots)); i++) {
-        const char *up = str_starts(name, STR_LIT("..")) ? "/.." : "";
-        char *AUTO_FREE base = mem_printf("%s%s/%.*s", roots[i], up, STR_ARG(name));
-        replace_char(base + strlen(roots[i]) + strlen(up), '.', '/');
-        char *AUTO_FREE file = mem_printf("%s.py", base);
-        char *AUTO_FREE init = mem_printf("%s/__init__.py", base);
-        queue_file(modules, file);
-        queue_file(modules, init);
-    }
-}
-
-/* `import a, b.c as d`, or `from a import b`, where b may be a module too. */
-static void
-queue_imports(struct modules *modules, const char *importer, struct str line)
-{
-    struct str from = { 0 };
-    struct str item = { 0 };
-    size_t at = str_find(line, STR_LIT("import "));
-    if (str_starts(line, STR_LIT("from "))) {
-        from = str_trim(str_sub(str_sub(line, 0, at), strlen("from "), SIZE_MAX));
-        queue_module(modules, importer, from);
-    } else if (at != 0) {
-        return;
-    }
-    struct str names = str_trim(str_sub(line, at + strlen("import "), SIZE_MAX));
-    names = str_at(names, 0) == '(' ? python_inside(names, 0) : names;
-    while (python_next_item(&names, ',', &item)) {
-        char *AUTO_FREE name =
-            mem_printf("%.*s%s%.*s", STR_ARG(from), from.len > 1 ? "." : "",
-                       STR_ARG(str_sub(item, 0, str_chr(item, ' '))));
-        queue_module(modules, importer, str_from(name));
-    }
-}
-
-/* Reads the queued files and those that they import. `has_script`: the first is run. */
-static void add_modules(struct modules *modules, bool has_script, struct strbuf *out)
-{
-    for (size_t i = 0; i < modules->paths.len; i++) {
-        struct strbuf AUTO_STRBUF text = STRBUF_INIT(SOURCE_BYTES_MAX);
-        struct strbuf AUTO_STRBUF statements = STRBUF_INIT(SOURCE_BYTES_MAX);
-        if (!add_file(modules->paths.ptr[i], &text)) {
-            continue;
-        }
-        python_statements(strbuf_str(&text), i > 0 || !has_script, &statements);
-        if (str_find(strbuf_str(out), strbuf_str(&statements)) == out->len) {
-            strbuf_add_str(out, strbuf_str(&statements));
-        }
-        struct str rest = strbuf_str(&statements);
-        struct str line = { 0 };
-        while (str_split_next(&rest, '\n', &line)) {
-            struct str file =
-                python_argument(python_call(line, "exec(open("), "file", 0);
-            char *AUTO_FREE executed = mem_printf("%.*s", STR_ARG(python_string(file)));
-            if (executed[0] != '\0') {
-                queue_file(modules, executed);
-            }
-            queue_imports(modules, modules->paths.ptr[i], str_trim(line));
-        }
-    }
-    for (size_t i = 0; i < modules->paths.len; i++) {
-        mem_free(modules->paths.ptr[i]);
-    }
-    vec_fini(&modules->paths);
-    map_str_fini(&modules->seen);
 }
 
 /* Adds the likely source file of a compiled program. */
@@ -284,28 +187,54 @@ bool program_is_unreadable(const struct program *program)
            && fsx_exists(last) && !add_file(last, &text);
 }
 
-void program_source(const struct program *program, struct strbuf *out)
+/* Passes the script, `detail` and the user's arguments to a module of the probe. */
+static enum err_code probe_script(const struct program *program,
+                                  const char *module,
+                                  const char *detail,
+                                  json_t **out,
+                                  struct err *err)
+{
+    char *AUTO_FREE script = python_script(program);
+    if (!fsx_exists(script)) {
+        return err_set(err, ERR_NOTFOUND, "'%s' does not exist", script);
+    }
+    AUTO_VEC VEC(const char *) arguments = { 0 };
+    vec_push(&arguments, module);
+    vec_push(&arguments, script);
+    vec_push(&arguments, detail);
+    for (size_t i = program->len; program->words[i] != NULL; i++) {
+        vec_push(&arguments, program->words[i]);
+    }
+    vec_push(&arguments, NULL);
+    return probe_run(program, arguments.ptr, STR_LIT(""), out, err);
+}
+
+json_t *
+program_source(const struct program *program, const char *modules, struct strbuf *out)
 {
     const char *last = program->words[program->len - 1];
-    char *AUTO_FREE script = python_script(program);
-    if (script != NULL) {
-        char *AUTO_FREE root = directory_of(script);
-        struct modules modules = { .root = root };
-        queue_file(&modules, script);
-        add_modules(&modules, true, out);
+    json_t *facts = NULL;
+    if (program_is_python(program)) {
+        struct err why = { 0 };
+        enum err_code code = probe_script(program, "describe", modules, &facts, &why);
+        if (code != ERR_OK && code != ERR_NOTFOUND && code != ERR_DENIED) {
+            facts = json_object();
+            json_put_str(facts, "start", "unreadable");
+            json_put(facts, "start_line", json_utf8(why.msg));
+        }
+        strbuf_add_str(
+            out, str_head(str_from(facts_text(facts, "source")), SOURCE_BYTES_MAX - 1));
     } else if (program_is_script(program)) {
         add_file(last, out);
     } else {
         add_compiled(last, out);
     }
+    return facts;
 }
 
-void program_add_module(const struct program *program,
-                        struct str name,
-                        struct strbuf *out)
+enum err_code
+program_parser(const struct program *program, json_t **out, struct err *err)
 {
-    char *AUTO_FREE root = directory_of(program->words[program->len - 1]);
-    struct modules modules = { .root = root };
-    queue_module(&modules, "", name);
-    add_modules(&modules, false, out);
+    const char *module = is_module(program) ? program->words[program->len - 1] : "";
+    return probe_script(program, "parsers", module, out, err);
 }

@@ -37,6 +37,7 @@ struct candidate {
 };
 
 struct scan {
+    const json_t *facts;
     struct str source;
     struct pattern *labels; /* "Val Loss: {x:.4f}", "loss=%f", print("loss:", x) */
     struct pattern *keys;   /* {"val_loss": x}, log("val_loss", x), dict(val_loss=x) */
@@ -98,7 +99,7 @@ static struct str meaning_of(struct str line, struct str name)
         || !(str_eq_nocase_c(name, "val") || str_eq_nocase_c(name, "valid"))) {
         return name;
     }
-    struct str field = python_inside(after, 2);
+    struct str field = str_sub(after, 3, str_chr(after, '}') - 3);
     return str_sub(field, 0, str_chr(field, ':'));
 }
 
@@ -193,7 +194,6 @@ static void find_logged_variables(struct scan *scan)
 
 static enum metric_origin origin_of(const struct scan *scan, struct str line)
 {
-    struct str source = scan->source;
     struct str arguments = { 0 };
     enum metric_origin origin = origin_of_call(line, &arguments);
     for (int i = ORIGIN_NR - 1; i > ORIGIN_UNKNOWN && origin == ORIGIN_UNKNOWN; i--) {
@@ -203,11 +203,7 @@ static enum metric_origin origin_of(const struct scan *scan, struct str line)
     }
     /* Logging that an option enables is usually off. */
     bool optional =
-        origin != ORIGIN_OUTPUT
-        && python_is_guarded(source, line,
-                             ".track|.wandb|_wandb|.tensorboard|_tensorboard|"
-                             "wandb_log|.save_model",
-                             NULL);
+        origin != ORIGIN_OUTPUT && facts_has(scan->facts, "optional_logging", line);
     return optional ? ORIGIN_UNKNOWN : origin;
 }
 
@@ -235,6 +231,22 @@ static bool has_metric(struct pattern *pattern, struct str line)
     return false;
 }
 
+static bool is_in_string(struct str line, size_t at)
+{
+    char quote = 0;
+    for (size_t i = 0; i < at; i++) {
+        char c = line.ptr[i];
+        if (c == '\\') {
+            i++;
+        } else if (c == quote) {
+            quote = 0;
+        } else if (quote == 0 && (c == '"' || c == '\'')) {
+            quote = c;
+        }
+    }
+    return quote != 0;
+}
+
 static void scan_line(struct scan *scan, struct str line)
 {
     if (str_at(str_trim(line), 0) == '#'
@@ -250,7 +262,7 @@ static void scan_line(struct scan *scan, struct str line)
         /* A format string is usually printed, if not by this statement. */
         bool formats = !contains_any(match.whole, "\"|'") && !is_path;
         if ((origin == ORIGIN_OUTPUT || (origin == ORIGIN_UNKNOWN && formats))
-            && python_is_in_string(line, (size_t)(match.whole.ptr - line.ptr))) {
+            && is_in_string(line, (size_t)(match.whole.ptr - line.ptr))) {
             add_candidate(scan, line, name_in(&match), ORIGIN_OUTPUT);
         }
     }
@@ -414,7 +426,7 @@ static bool find_prefixed(const struct scan *scan, struct inferred_objective *ou
         return false;
     }
     struct str line =
-        python_line_at(scan->source, (size_t)(match.whole.ptr - scan->source.ptr));
+        find_line_at(scan->source, (size_t)(match.whole.ptr - scan->source.ptr));
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         char *AUTO_FREE quoted = mem_printf("\"%s\"|'%s'", keys[i], keys[i]);
         if (contains_any(scan->source, quoted)) {
@@ -470,10 +482,10 @@ find_indirect(const struct scan *scan, enum rank best, struct inferred_objective
                && (find_prefixed(scan, out) || find_unlabeled(scan->source, out)));
 }
 
-struct inferred_objective source_objective(struct str source)
+struct inferred_objective source_objective(struct str source, const json_t *facts)
 {
     struct inferred_objective guess = { .origin = ORIGIN_OUTPUT };
-    struct scan scan = { .source = source };
+    struct scan scan = { .source = source, .facts = facts };
     if (find_framework(source, &guess) || find_xgboost(source, &guess)) {
         return guess;
     }

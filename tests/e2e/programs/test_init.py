@@ -216,6 +216,37 @@ def options(*declarations):
 LR = "'--lr', type=float, default=0.1"
 
 
+def real_parsers(lab):
+    head = f"import argparse\np = argparse.ArgumentParser()\np.add_argument({LR})\n"
+    dropout = "add_argument('--drop' + 'out', type=float, default=1 / 4)\n"
+    train = ("import pathlib, record\npathlib.Path('started').touch()\n"
+             "record.record(**vars(a))\nprint(f'val_loss={a.lr + a.dropout}')\n")
+    first = "a, rest = p.parse_known_args()\n"
+    for text, words, arguments in (
+            (first + "p." + dropout + "a = p.parse_args()\n", (), "--lr={lr} --dropout={dropout}"),
+            (first + "q = argparse.ArgumentParser()\nq." + dropout + "q.parse_args(rest, a)\n", (),
+             "--lr={lr} --dropout={dropout}"),
+            (first, (), "--lr={lr}"),
+            (first + "if a.lr > 1:\n    p.parse_args()\n", (), "--lr={lr}"),
+            (first + "def f():\n    if a:\n        return\n    p.parse_args()\nf()\n", (),
+             "--lr={lr}"),
+            ("try:\n    a = p.parse_args()\nexcept BaseException:\n    pass\n", (), "--lr={lr}"),
+            ("p.add_subparsers().add_parser('mlp')." + dropout + "a = p.parse_args()\n", ("mlp",),
+             "--lr={lr} mlp --dropout={dropout}")):
+        script(lab, "import record\n" + head + text + train)
+        draft = Draft(lab, *words)
+        equal(draft.arguments, arguments, text)
+        assert not {"started", "__pycache__"} & set(os.listdir(lab.path("."))), text
+    draft.has("guess: 0.25")
+    run_and_compare(lab)
+
+
+def output_without_a_default(lab):
+    script(lab, options(LR, "'--output', default=''")
+           + "os.makedirs(os.path.join(a.output or 'runs', now()))\nfit(a.lr)\n")
+    Draft(lab).has(f"--output=outputs/{ATTEMPT}")
+
+
 def unused_sections(lab):
     for config, section, searched in (
             ("defaults: &d {lr: 0.1}\nrun: {<<: *d}\n", "'run'", ["run.lr"]),
@@ -477,4 +508,4 @@ main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_sh
      declarations_without_help, config_files, config_with_anchors, files_that_are_read_back,
      unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
      objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
-     mlproject_names)
+     mlproject_names, real_parsers, output_without_a_default)

@@ -7,13 +7,53 @@
 #include "client/init/init.h"
 #include "client/init/internal.h"
 
+/* Reads a Python script through the probe. It may import the module `imported`. */
+static json_t *facts_of(const char *script, const char *imported, struct strbuf *source)
+{
+    AUTO_TMPDIR struct tmpdir dir;
+    tmpdir_init(&dir);
+    tmpdir_write(&dir, "imported.py", imported);
+    char *AUTO_FREE path = mem_strdup(tmpdir_write(&dir, "train.py", script));
+    char *words[] = { path, NULL };
+    const struct program program = { .words = words, .len = 1 };
+    json_t *facts = program_source(&program, "", source);
+    assert_non_null(facts);
+    return facts;
+}
+
+static bool is_python(const char *script)
+{
+    return !contains_any(str_from(script), "make_option(|cat(|std::");
+}
+
+static void read_options(const char *script, struct settings *out)
+{
+    struct strbuf AUTO_STRBUF source = STRBUF_INIT(SOURCE_BYTES_MAX);
+    if (is_python(script)) {
+        AUTO_JSON json_t *facts = facts_of(script, "", &source);
+        facts_read_parser(json_object_get(facts, "parser"), out);
+    } else {
+        source_read(str_from(script), out);
+    }
+}
+
+static struct inferred_objective objective_of(const char *script)
+{
+    struct strbuf AUTO_STRBUF source = STRBUF_INIT(SOURCE_BYTES_MAX);
+    if (!is_python(script)) {
+        return source_objective(str_from(script), NULL);
+    }
+    AUTO_JSON json_t *facts = facts_of(script, "", &source);
+    return source_objective(strbuf_str(&source), facts);
+}
+
 /* The only option of a source, as "flag default type". */
 static void
 expect_option(const char *source, const char *flag, const char *default_value, int type)
 {
     struct settings AUTO_SETTINGS settings;
     settings_init(&settings);
-    source_read(str_from(source), NULL, &settings);
+    read_options(source, &settings);
     assert_int_equal(settings.list.len, 1);
     const struct setting *found = &settings.list.ptr[0];
     assert_string_equal(found->flag, flag);
@@ -33,8 +73,9 @@ static void options_are_declared_alike(void **state)
         "--n", "3", SETTING_INT);
     expect_option("make_option(c(\"-t\", \"--trees\"), type=\"integer\", default=100)",
                   "--trees", "100", SETTING_INT);
-    expect_option("@click.option('--depth', type=click.IntRange(1, 8), default=2)",
-                  "--depth", "2", SETTING_ANY);
+    expect_option(
+        "@click.option('--depth', type=click.IntRange(1, 8), default=2)\ndef f(): pass",
+        "--depth", "2", SETTING_ANY);
     expect_option("p.add_argument('--size', default=4 * 16)", "--size", "",
                   SETTING_ANY);
     expect_option("p.add_argument('--lr', default=None, type=float)", "--lr", "",
@@ -46,14 +87,13 @@ static void a_bool_that_is_always_true_is_known(void **state)
     UNUSED(state);
     struct settings AUTO_SETTINGS settings;
     settings_init(&settings);
-    source_read(STR_LIT("p.add_argument('--bias', type=bool, default=True)"), NULL,
-                &settings);
+    read_options("p.add_argument('--bias', type=bool, default=True)", &settings);
     assert_true(settings.list.ptr[0].always_true);
 }
 
 static void expect_metric(const char *source, const char *metric, bool max, bool sure)
 {
-    struct inferred_objective guess = source_objective(str_from(source));
+    struct inferred_objective guess = objective_of(source);
     assert_string_equal(guess.metric, metric);
     assert_int_equal(guess.max, max);
     assert_int_equal(guess.sure, sure);
@@ -75,7 +115,7 @@ static void validation_comes_first(void **state)
                   false, true);
     expect_metric("cat(\"Mean RMSE =\", mean(rmse), \"\\n\")", "Mean RMSE", false,
                   true);
-    expect_metric("model.fit(x)  # keras", "loss", false, false);
+    expect_metric("import keras\nmodel.fit(x)", "loss", false, false);
     expect_metric("import keras\nmodel.fit(x, validation_split=0.1)", "val_loss", false,
                   true);
     expect_metric("import xgboost\np = {'eval_metric': ['logloss', 'auc']}\n"
@@ -92,7 +132,7 @@ static void validation_comes_first(void **state)
 static void
 expect_origin(const char *source, const char *metric, enum metric_origin origin)
 {
-    struct inferred_objective guess = source_objective(str_from(source));
+    struct inferred_objective guess = objective_of(source);
     assert_string_equal(guess.metric, metric);
     assert_int_equal(guess.origin, origin);
 }
@@ -119,9 +159,9 @@ static void metrics_have_an_origin(void **state)
 static enum start_kind start_of(const char *script, const char *imported)
 {
     struct strbuf AUTO_STRBUF source = STRBUF_INIT(SOURCE_BYTES_MAX);
-    python_statements(str_from(script), false, &source);
-    python_statements(str_from(imported), true, &source);
-    return source_start_python(strbuf_str(&source)).kind;
+    char *AUTO_FREE text = mem_printf("from imported import *\n%s", script);
+    AUTO_JSON json_t *facts = facts_of(text, imported, &source);
+    return facts_start(facts).kind;
 }
 
 static void only_scripts_with_help_are_started(void **state)
@@ -137,6 +177,7 @@ static void only_scripts_with_help_are_started(void **state)
         { "p = ArgumentParser(add_help=False)\np.parse_known_args()\n", START_NO_HELP },
         { "def unused():\n    return p.parse_args()\nprint(1)\n", START_NO_HELP },
         { "a = p.parse_args(args=[])\n", START_FIXED },
+        { "p.parse_args()\ny = '", START_UNREADABLE },
         { "fire.Fire(main)\n", START_FIRE },
         { "a = "
           "ArgumentParser(add_help=False)\nArgumentParser(parents=[a]).parse_args()\n",
@@ -176,12 +217,10 @@ static void statements_are_one_a_line(void **state)
 {
     UNUSED(state);
     struct strbuf AUTO_STRBUF out = STRBUF_INIT(SOURCE_BYTES_MAX);
-    python_statements(
-        STR_LIT(
-            "def f():\n  r'''a\nb'''\n  g('#(',  # it's\n    2)\n\nx = \\\n  1\ny = '"),
-        false, &out);
-    assert_string_equal(strbuf_cstr(&out),
-                        "def f():\n  g('#(',   2)\nx =  1\ny = '\n#\n");
+    AUTO_JSON json_t *facts =
+        facts_of("def f():\n  r'''a\nb'''\n  g('#(',  # it's\n    2)\n\nx = \\\n  1\n",
+                 "", &out);
+    assert_string_equal(strbuf_cstr(&out), "def f():\n  g('#(', 2)\nx = 1\n");
 }
 
 static void paths_are_evaluated(void **state)
@@ -194,14 +233,20 @@ static void paths_are_evaluated(void **state)
         { "'runs/%03d/{}'.format(n)", "runs/*/*" },
         { "loop", "*" },
     };
-    struct str source = STR_LIT("p.add_argument('--log-dir', default='logs')\n"
-                                "base = Path(args.log_dir) / 'x'\nloop = loop\n");
-    struct settings AUTO_SETTINGS settings;
-    settings_init(&settings);
-    source_read(source, NULL, &settings);
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        char *AUTO_FREE path = source_path(source, &settings, str_from(table[i][0]));
-        assert_string_equal(path, table[i][1]);
+        struct strbuf AUTO_STRBUF source = STRBUF_INIT(SOURCE_BYTES_MAX);
+        char *AUTO_FREE script =
+            mem_printf("p.add_argument('--log-dir', default='logs')\n"
+                       "base = Path(args.log_dir) / 'x'\nloop = loop\nopen(%s)\n",
+                       table[i][0]);
+        AUTO_JSON json_t *facts = facts_of(script, "", &source);
+        struct inference init = { .facts = facts };
+        settings_init(&init.settings);
+        draft_init(&init.draft);
+        facts_read_parser(json_object_get(facts, "parser"), &init.settings);
+        assert_string_equal(facts_file(&init, "read", 0), table[i][1]);
+        settings_fini(&init.settings);
+        draft_fini(&init.draft);
     }
 }
 
