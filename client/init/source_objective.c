@@ -334,41 +334,6 @@ static bool find_framework(struct str source, struct inferred_objective *out)
     return false;
 }
 
-/* Python's xgboost prints "[7]  train-auc:0.9  eval-auc:0.8": the last data set with
- * the last metric is what its own early stopping looks at. */
-static bool find_xgboost(struct str source, struct inferred_objective *out)
-{
-    struct str line = { 0 };
-    struct str data = { 0 };
-    struct str metric = { 0 };
-    struct pattern_match match;
-    bool uses = str_contains(source, "xgboost");
-    while (uses && str_split_next(&source, '\n', &line)) {
-        line = str_sub(line, 0, SOURCE_LINE_MAX);
-        if (!str_contains(line, "eval")) {
-            continue;
-        }
-        if (find("\\bevals *= *\\[.*[\"'](?<name>[\\w-]+)[\"'] *\\) *\\]", line,
-                 &match)) {
-            data = match.groups[0];
-        } else if (data.len == 0 && str_contains(line, "eval_set")) {
-            data = STR_LIT("validation_0");
-        }
-        if (find("eval_metric[\"']? *[:=] *(?:\\[[^\\]]*)?[\"'](?<name>[\\w@-]+)[\"']",
-                 line, &match)) {
-            metric = match.groups[0];
-        }
-    }
-    if (data.len > 0 && metric.len > 0) {
-        bool known = false;
-        (void)snprintf(out->metric, sizeof out->metric, "%.*s-%.*s", STR_ARG(data),
-                       STR_ARG(metric));
-        out->max = metric_is_max(metric, &known);
-        out->sure = !str_eq_c(data, "train");
-    }
-    return data.len > 0 && metric.len > 0;
-}
-
 static const struct candidate *best_of(const struct scan *scan)
 {
     const struct candidate *best = NULL;
@@ -395,79 +360,28 @@ static void list_others(const struct scan *scan,
     }
 }
 
-/* A LightningModule often logs f"{stage}_loss" in a step that all stages share. */
-static bool find_staged(struct str source, struct inferred_objective *out)
+/* Takes the first metric of a list of _probe/metrics.py that is known to be one. */
+static bool
+find_listed(const json_t *facts, const char *list, struct inferred_objective *out)
 {
-    struct pattern_match match;
-    struct str call = str_sub(source, str_find(source, STR_LIT("self.log(f")), 200);
-    if (!find("^self\\.log\\(f[\"']\\{\\w+\\}(?<rest>[/_]\\w+)[\"']", call, &match)
-        || !is_metric(match.groups[0])) {
-        return false;
-    }
-    bool known = false;
-    (void)snprintf(out->metric, sizeof out->metric, "%s%.*s",
-                   contains_any(source, "\"valid\"|'valid'") ? "valid" : "val",
-                   STR_ARG(match.groups[0]));
-    out->origin = ORIGIN_LIGHTNING;
-    out->max = metric_is_max(match.groups[0], &known);
-    return true;
-}
-
-/* Validation metrics are often named in a loop: f"val_{key}" or "val_" + key. The key
- * is taken to be the first usual one that the source has. */
-static bool find_prefixed(const struct scan *scan, struct inferred_objective *out)
-{
-    static const char *const keys[] = { "loss", "accuracy", "acc", "return", "reward" };
-    struct pattern *AUTO_COMPILED prefixed =
-        find_compile("[\"'](?<before>e?val[\\w/]*[/_])(?:\\{(?:k|key|name|metric)\\}"
-                     "(?<after>\\w*)[\"']|[\"'] *\\+ *(?:k|key|name|metric)\\b)");
-    struct pattern_match match = { .end = 0 };
-    if (!find_next(prefixed, scan->source, &match)) {
-        return false;
-    }
-    struct str line =
-        find_line_at(scan->source, (size_t)(match.whole.ptr - scan->source.ptr));
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        char *AUTO_FREE quoted = mem_printf("\"%s\"|'%s'", keys[i], keys[i]);
-        if (contains_any(scan->source, quoted)) {
-            struct str arguments = { 0 };
-            enum metric_origin origin = origin_of_call(line, &arguments);
-            (void)snprintf(out->metric, sizeof out->metric, "%.*s%s%.*s",
-                           STR_ARG(match.groups[0]), keys[i], STR_ARG(match.groups[1]));
-            out->origin = origin != ORIGIN_UNKNOWN ? origin : ORIGIN_OUTPUT;
-            out->max = i > 0;
-            return true;
-        }
-    }
-    return false;
-}
-
-/* In print(f"Evaluation over {n} episodes: {reward:.3f}") only the variable names the
- * metric, so it needs a pattern. */
-static bool find_unlabeled(struct str source, struct inferred_objective *out)
-{
-    struct pattern *AUTO_COMPILED printed = find_compile(
-        "(?:print|\\.info)\\(f[\"'](?<text>(?i:eval|valid|test)(?:[\\w "
-        ":=,]|\\{[\\w.]+\\}){0,80}?"
-        "[:=] *)\\{(?<name>[A-Za-z]\\w{0,30})(?::\\.\\d[fge])?\\}[\"']\\)");
-    struct pattern_match match = { .end = 0 };
-    while (find_next(printed, source, &match)) {
-        struct strbuf AUTO_STRBUF pattern = STRBUF_INIT(SOURCE_LINE_MAX);
-        struct str text = match.groups[0];
+    const json_t *metrics = json_object_get(facts, list);
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *metric = json_array_get(metrics, i);
         bool known = false;
-        bool max = metric_is_max(match.groups[1], &known);
-        if (!known) {
+        bool max = metric_is_max(str_from(facts_text(metric, "meaning")), &known);
+        if (!known && !facts_flag(metric, "sure")) {
             continue;
         }
-        for (size_t at = 0; (at = str_chr(text, '{')) < text.len;) {
-            strbuf_addf(&pattern, "%.*s\\S+", (int)at, text.ptr);
-            text = str_sub(text, str_chr(text, '}') + 1, SIZE_MAX);
-        }
-        (void)snprintf(out->pattern, sizeof out->pattern, "%s%.*s(?<%.*s>-?[0-9.]+)",
-                       strbuf_cstr(&pattern), STR_ARG(text), STR_ARG(match.groups[1]));
-        (void)snprintf(out->metric, sizeof out->metric, "%.*s",
-                       STR_ARG(match.groups[1]));
+        struct str arguments = { 0 };
+        enum metric_origin origin =
+            origin_of_call(str_from(facts_text(metric, "line")), &arguments);
+        (void)snprintf(out->metric, sizeof out->metric, "%s",
+                       text_or(facts_text(metric, "name"), ""));
+        (void)snprintf(out->pattern, sizeof out->pattern, "%s",
+                       text_or(facts_text(metric, "pattern"), ""));
+        out->origin = origin != ORIGIN_UNKNOWN ? origin : ORIGIN_OUTPUT;
         out->max = max;
+        out->sure = facts_flag(metric, "sure");
         return true;
     }
     return false;
@@ -477,16 +391,17 @@ static bool find_unlabeled(struct str source, struct inferred_objective *out)
 static bool
 find_indirect(const struct scan *scan, enum rank best, struct inferred_objective *out)
 {
-    return (best < RANK_VALID_MAX && find_staged(scan->source, out))
+    return (best < RANK_VALID_MAX && find_listed(scan->facts, "staged_metrics", out))
            || (best < RANK_HELD_OUT
-               && (find_prefixed(scan, out) || find_unlabeled(scan->source, out)));
+               && find_listed(scan->facts, "implied_metrics", out));
 }
 
 struct inferred_objective source_objective(struct str source, const json_t *facts)
 {
     struct inferred_objective guess = { .origin = ORIGIN_OUTPUT };
     struct scan scan = { .source = source, .facts = facts };
-    if (find_framework(source, &guess) || find_xgboost(source, &guess)) {
+    if (find_framework(source, &guess)
+        || find_listed(facts, "library_metrics", &guess)) {
         return guess;
     }
     scan_source(&scan);

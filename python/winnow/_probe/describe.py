@@ -7,6 +7,7 @@ import re
 from typing import Any
 
 from .declarations import Declarations
+from .metrics import describe_metrics
 from .paths import describe_paths
 from .source import Source
 from .start import judge
@@ -33,4 +34,5 @@ def main(arguments: list[str]) -> dict[str, Any]:
         "parser": Declarations(source, words).parser(start == "fire"),
         "optional_logging": [source.line[call] for call in source.calls(r"\w+")
                              if re.search(LOGGING_OPTION, source.conditions(call))],
-        "wandb": wandb_keys(source), **describe_uses(source), **describe_paths(source)}
+        "wandb": wandb_keys(source), **describe_uses(source), **describe_paths(source),
+        **describe_metrics(source)}

@@ -90,7 +90,7 @@ class Source:
         self.queue = [script]
         for module in modules:
             self._import(module, self.roots)
-        for path in map(os.path.realpath, self.queue):
+        for path in (os.path.realpath(name) for name in self.queue):  # it grows meanwhile
             if path not in self.trees and os.path.isfile(path) and len(self.trees) < MODULES_MAX:
                 try:
                     self._read(path)
