@@ -5,10 +5,8 @@
 
 #include "core/error_line.h"
 
-enum {
-    HELP_MS = 30000,        /* for a program that may be training instead */
-    KNOWN_HELP_MS = 120000, /* for a script whose source shows that it is not */
-};
+/* For a program that may be training instead. */
+#define HELP_MS 30000
 
 const char *inference_command(struct inference *init)
 {
@@ -21,7 +19,7 @@ const char *inference_command(struct inference *init)
 
 static int64_t timeout_ms(const struct inference *init)
 {
-    return program_is_python(&init->program) && init->source.len > 0 ? KNOWN_HELP_MS
+    return program_is_python(&init->program) && init->source.len > 0 ? PROBE_TIMEOUT_MS
                                                                      : HELP_MS;
 }
 
@@ -109,9 +107,14 @@ read_source_only(struct inference *init, struct start start, struct err *err)
 {
     struct str line = str_head(str_trim(start.line), 60);
     const char *command = inference_command(init);
+    if (start.kind != START_FIXED && start.kind != START_NO_ARGUMENTS) {
+        read_declarations(init);
+    }
+    if (init->settings.list.len > 0) {
+        return ERR_OK; /* the user has nothing to do */
+    }
     switch (start.kind) {
     case START_FIRE:
-        read_declarations(init);
         break;
     case START_FIXED:
         return err_set(err, ERR_INVALID,
@@ -119,13 +122,11 @@ read_source_only(struct inference *init, struct start start, struct err *err)
                        "parse_args() without a list",
                        STR_ARG(line));
     case START_WORKS_FIRST:
-        read_declarations(init);
         init->warn("'%s' was not started, because it runs `%.*s` before it parses its "
                    "arguments%s",
                    command, STR_ARG(line), fallback_of(init));
         break;
     case START_NO_HELP:
-        read_declarations(init);
         init->warn("'%s' was not started, because its source shows no --help option%s",
                    command, fallback_of(init));
         break;

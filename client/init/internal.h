@@ -201,6 +201,8 @@ bool meaning_is_same(const struct setting *a, const struct setting *b);
 /* ---- probe.c: runs a module of python/winnow/_probe. Blocking. */
 
 #define PROBE_TIMEOUT_MS 120000
+/* A program that trains instead of printing its help must not fill the disk. */
+#define HELP_FILE_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
 
 /* Whether the command begins with a Python interpreter. */
 bool probe_has_interpreter(const struct program *program);

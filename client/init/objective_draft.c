@@ -157,11 +157,15 @@ void objective_draft(struct inference *init)
     draft->metric = draft_keep(draft, "%s", objective->metric);
     draft->goal = objective->max ? "max" : "min";
     draft->read = choose_read(init);
-    const char *note = draft_keep(
-        draft, "%s%s%s%s",
-        objective->sure ? "" : DRAFT_CHECK "is this the metric to optimise? ",
-        objective->others[0] != '\0' ? "The program also reports " : "",
-        objective->others, objective->others[0] != '\0' ? "." : "");
+    /* A metric of unknown origin has its own comment. */
+    bool is_settled =
+        objective->sure
+        || (objective->origin == ORIGIN_UNKNOWN && init->metrics.len == 0);
+    const char *note =
+        draft_keep(draft, "%s%s%s%s",
+                   is_settled ? "" : DRAFT_CHECK "is this the metric to optimise? ",
+                   objective->others[0] != '\0' ? "The program also reports " : "",
+                   objective->others, objective->others[0] != '\0' ? "." : "");
     if (note[0] != '\0') {
         vec_push(&draft->objective_notes, note);
     }

@@ -44,9 +44,11 @@ enum err_code probe_run(const struct program *program,
         vec_push(&argv, arguments[i]);
     }
     vec_push(&argv, NULL);
-    const struct command command = {
-        .argv = argv.ptr, .input = input, .timeout_ms = PROBE_TIMEOUT_MS, .alone = true
-    };
+    const struct command command = { .argv = argv.ptr,
+                                     .input = input,
+                                     .timeout_ms = PROBE_TIMEOUT_MS,
+                                     .file_bytes_max = HELP_FILE_BYTES_MAX,
+                                     .alone = true };
     code = command_run(&command, &output, err);
     if (code == ERR_NOTFOUND && strcmp(argv.ptr[0], "python") == 0) {
         argv.ptr[0] = "python3"; /* trials find it under both names too */

@@ -9,9 +9,6 @@
 #include "base/sys/fsx.h"
 #include "client/init/internal.h"
 
-/* A program that trains instead of printing its help must not fill the disk. */
-#define HELP_FILE_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
-
 static bool is_script(const char *word)
 {
     return finds("\\.(?:py|R|r|sh|jl|pl|rb|js|jar|lua|m)$", str_from(word));

@@ -54,12 +54,21 @@ class Argparse:
             parser.error = lambda _message: self.report()  # a required option is missing
             values, rest = self.real(parser, [w for w in words if w != "--help"], namespace)
             rest.append("--help")
+            sys.addaudithook(self.stop_before_changes)
         else:
             values, rest = self.real(parser, words, namespace)
         if "--help" not in rest:  # taken for a value, so nothing else would stop the script
             self.report()
         self.earlier.append(self.active.pop())
         return values, rest
+
+    def stop_before_changes(self, event: str, details: tuple[Any, ...]) -> None:
+        """Between two stages, the script runs further than `--help` would take it."""
+        changes = (details[2] & (os.O_WRONLY | os.O_RDWR) if event == "open"
+                   else event in ("os.mkdir", "os.remove", "os.rename", "shutil.rmtree"))
+        if event == "os.system" or (changes and details[0] != os.devnull):
+            self.active = self.active or [self.earlier.pop()]
+            self.report()
 
     def option(self, parser: Any, action: Any) -> Option:
         kind = action.type and getattr(action.type, "__name__", type(action.type).__name__)

@@ -94,14 +94,16 @@ def nothing_is_trained(lab):
     option = "p.add_argument('--lr', type=float, default=0.1)\n"
     parser = "import argparse\np = argparse.ArgumentParser(%s)\n" + option
     lab.write("eager.py", start)
-    for text, says in ((parser % "add_help=False" + "p.parse_known_args()\n" + start, "no --help"),
-                       (parser % "" + start + "p.parse_args()\n", "before it parses"),
-                       ("import eager\n" + parser % "" + "p.parse_args()\n", "before it parses"),
+    for text, says in ((parser % "add_help=False" + "p.parse_known_args()\n" + start, ""),
+                       (parser % "" + start + "p.parse_args()\n", ""),
+                       ("import eager\n" + parser % "" + "p.parse_args()\n", ""),
                        ("import sys\nlr = sys.argv[-1]\n" + start, "no --help"),
-                       ("def main(lr=0.1):\n    " + start + "fire.Fire(main)\n", "searches lr")):
+                       ("def main(lr=0.1):\n    " + start + "fire.Fire(main)\n", ""),
+                       (start + "library.parse_args()\n", "before it parses")):
         script(lab, text)
         draft = Draft(lab, "--lr", "0.3")
         equal(draft.arguments, "--lr {lr}")
+        equal("not started" in draft.err, bool(says), draft.err)
         assert says in draft.err and not os.path.exists(lab.path("started")), draft.err
     script(lab, parser % "" + "p.parse_args([])\n" + start)
     lab.fails("init", "--force", sys.executable, "train.py", says="ignores its command line")
@@ -227,6 +229,7 @@ def real_parsers(lab):
             (first + "q = argparse.ArgumentParser()\nq." + dropout + "q.parse_args(rest, a)\n", (),
              "--lr={lr} --dropout={dropout}"),
             (first, (), "--lr={lr}"),
+            (first + "import os\nos.mkdir('started')\np.parse_args()\n", (), "--lr={lr}"),
             (first + "if a.lr > 1:\n    p.parse_args()\n", (), "--lr={lr}"),
             (first + "def f():\n    if a:\n        return\n    p.parse_args()\nf()\n", (),
              "--lr={lr}"),
