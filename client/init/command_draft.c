@@ -120,6 +120,7 @@ static bool drop_one(struct writer *w)
 static void decide_all(struct writer *w)
 {
     double number = 0;
+    meaning_apply_libraries(strbuf_str(&w->init->source), w->settings);
     constrain_widths(w);
     doubt_momentum(w);
     for (size_t i = 0; i < w->settings->list.len; i++) {
@@ -382,6 +383,7 @@ static void write_given(struct writer *w, const struct given_argument *argument)
 
 /* Where the settings that the user did not give are written. */
 enum place {
+    PLACE_CONSTANTS,   /* before the program */
     PLACE_OPTIONS,     /* after the user's options */
     PLACE_POSITIONALS, /* after all of the user's arguments */
     PLACE_END          /* `key=value`, and options that would consume later arguments */
@@ -391,7 +393,8 @@ static void write_added(struct writer *w, enum place place)
 {
     for (size_t i = 0; i < w->settings->list.len; i++) {
         const struct setting *setting = &w->settings->list.ptr[i];
-        enum place own = setting->form == FORM_POSITIONAL ? PLACE_POSITIONALS
+        enum place own = setting->constant                  ? PLACE_CONSTANTS
+                         : setting->form == FORM_POSITIONAL ? PLACE_POSITIONALS
                          : setting->form == FORM_PLAIN || setting->many ? PLACE_END
                                                                         : PLACE_OPTIONS;
         size_t after = setting->commands_after < w->init->given.commands
@@ -419,6 +422,9 @@ add_offered(struct writer *w, const struct setting *setting, struct decision dec
     if (setting->form == FORM_SWITCH || setting->form == FORM_POSITIONAL) {
         bool by_flag = setting->form == FORM_SWITCH && setting->off == NULL;
         argument = draft_keep(draft, "{%s}; ", by_flag ? setting->flag : name);
+    } else if (setting->constant) {
+        argument =
+            draft_keep(draft, "%s={%s} after `winnow script`; ", setting->flag, name);
     } else if (setting->form != FORM_ENTRY) {
         argument = draft_keep(draft, "%s%s{%s}; ", setting->flag,
                               setting->form == FORM_APART ? " " : "=", name);
@@ -512,6 +518,11 @@ static void write_command(struct writer *w)
     const struct given *given = &w->init->given;
     size_t leading = count_leading(w);
     AUTO_VEC VEC(size_t) moved = { 0 };
+    if (w->init->uses_script_runner) {
+        draft_add_word(w->draft, STR_LIT("winnow"));
+        draft_add_word(w->draft, STR_LIT("script"));
+        write_added(w, PLACE_CONSTANTS);
+    }
     for (size_t i = 0; i < w->init->program.len; i++) {
         draft_add_word(w->draft, str_from(w->init->program.words[i]));
     }

@@ -209,7 +209,7 @@ void facts_find_uses(struct inference *init)
         char *AUTO_FREE identifier = setting_identifier(setting);
         struct str name = str_from(identifier);
         setting->uses = lines_with(init, name);
-        if (facts_has(facts, "overwritten", name)) {
+        if (!setting->constant && facts_has(facts, "overwritten", name)) {
             setting->excluded = "the program overwrites it";
         }
         if (setting_is_option(setting) && facts_has(facts, "preset", name)) {

@@ -30,6 +30,9 @@ static bool is_xgboost(const struct program *program)
 
 static enum err_code read_program(struct inference *init, struct err *err)
 {
+    if (script_is_notebook(init->program.words[init->program.len - 1])) {
+        return constants_read_notebook(init, err);
+    }
     if (!is_xgboost(&init->program)) {
         init->facts = program_source(&init->program, "", &init->source);
         return inspect_program(init, err);
@@ -99,6 +102,13 @@ static enum err_code report_nothing_found(struct inference *init, struct err *er
             "if the program reads its hyperparameters from a YAML or JSON file, "
             "write a sweep file with `config: FILE` and the file's keys in `space`");
     }
+    if (init->ignores_arguments && init->uses_script_runner) {
+        return err_set(
+            err, ERR_INVALID,
+            "found no known hyperparameter among the constants of '%s': write a sweep "
+            "file with the command `winnow script NAME={NAME} %s`",
+            command, command);
+    }
     if (init->ignores_arguments) {
         return err_set(
             err, ERR_INVALID,
@@ -153,6 +163,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     if (init->ignores_arguments) {
         exclude_given(init);
     }
+    constants_read(init);
     if (!is_xgboost(&init->program)) {
         init->objective = source_objective(source, init->facts);
     }

@@ -124,6 +124,20 @@ void replace_char(char *text, char from, char to);
  * quotes do not count. */
 size_t find_closing(struct str text, size_t at);
 
+/* ---- script.c: `winnow script`, which sets the constants of a script or notebook. */
+
+struct command_template;
+
+bool script_is_notebook(const char *word);
+/* Whether it names a Python script or a notebook. */
+bool script_is_file(const char *word);
+/* Replaces this process; `words` follow `winnow script`. Returns only errors. */
+enum err_code script_exec(char *const *words, struct err *err) MUST_USE;
+/* Fails if the command sets a name that matches no constant, or several. Blocking. */
+enum err_code script_check(const struct command_template *command,
+                           const char *folder,
+                           struct err *err) MUST_USE;
+
 /* ---- settings.c: a program's command-line settings, as found in its --help output,
  * its source or a configuration file. */
 
@@ -180,6 +194,7 @@ struct setting {
     bool appends;       /* every occurrence counts, not only the last */
     bool abbreviates;   /* a unique prefix of its flag is accepted */
     bool no_effect;     /* a switch that sets what is the default anyway */
+    bool constant;      /* a literal in the source, which `winnow script` sets */
     bool required;
     bool given; /* is in the user's command; `default_value` is the value */
 };

@@ -64,6 +64,7 @@ struct inference {
     bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
                                   */
     bool is_hydra;
+    bool uses_script_runner;      /* the command starts with `winnow script` */
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
     const char *config;        /* the file that each trial gets a copy of; NULL: none */
     bool config_in_place;      /* the copy replaces it in the trial's working copy */
@@ -88,6 +89,11 @@ enum err_code inspect_with(struct inference *init,
                            const char *word,
                            struct strbuf *out,
                            struct err *err) MUST_USE;
+
+/* constants.c: adds a script's constants, unless it has other hyperparameters. */
+void constants_read(struct inference *init);
+/* Takes a notebook's code as the program's source. */
+enum err_code constants_read_notebook(struct inference *init, struct err *err) MUST_USE;
 
 /* config_draft.c: adds the keys of the config file that the program reads. */
 void config_draft_read(struct inference *init);
@@ -179,6 +185,7 @@ struct meaning {
     const char *names; /* patterns, separated by spaces */
     enum shape shape;
     double typical;      /* stands in for an unknown default; 0: none */
+    double reach;        /* a penalty is searched at least up to this; 0: no minimum */
     double default_max;  /* a greater default contradicts the meaning; 0: no limit */
     const char *context; /* for an ambiguous name: see contains_any; NULL: not needed */
     const char *why;     /* why it is only offered; NULL: it is searched */
@@ -188,6 +195,10 @@ struct meaning {
 /* The hyperparameter that the name, or a description of a few words, stands for. NULL
  * if there is none, or if the name also refers to evaluation or logging. */
 const struct meaning *meaning_find(const struct setting *setting);
+/* Whether the name is a hyperparameter's in some context. */
+bool meaning_is_known_name(const struct setting *setting);
+/* Records what the libraries that the source uses imply for the settings. */
+void meaning_apply_libraries(struct str source, struct settings *settings);
 /* Why a setting of this name is not a hyperparameter; NULL if the name does not show.
  */
 const char *meaning_excluded(const struct setting *setting);

@@ -31,12 +31,15 @@ static const struct meaning meanings[] = {
     { "*_lr *_learning_rate learning_rate_init lr_[gd] lr_actor lr_critic lr_backbone "
       "lr_encoder lr_decoder lr_head lr_policy lr_gen lr_dis* blr",
       SHAPE_RATE, .default_max = 1, .priority = 7 },
+    { "eta", SHAPE_RATE, .default_max = 1, .context = "xgb", .priority = 9 },
     { "eta alpha rate step_size stepsize", SHAPE_RATE, .default_max = 1,
       .context = learning_rate, .priority = 9 },
     { "batch_size batchsize batch bs bsz train_batch_size train_batch train_bs "
       "batch_size_train training_batch_size per_device_train_batch_size "
       "per_gpu_train_batch_size batch_size_per_gpu minibatch_size mini_batch_size",
       SHAPE_BATCH, .typical = 64, .priority = 8 },
+    { "weight_decay *_weight_decay weightdecay wd", SHAPE_DECAY, .reach = 1,
+      .default_max = 0.5, .context = "adamw", .priority = 8 },
     { "weight_decay *_weight_decay weightdecay wd wdecay l2 l2_reg l2_penalty l2_lambda "
       "l2_reg_lambda l2_emb l1 l1_reg l1_penalty l1_lambda",
       SHAPE_DECAY, .default_max = 0.5, .priority = 8 },
@@ -76,9 +79,13 @@ static const struct meaning meanings[] = {
     { "min_samples_split num_leaves max_leaf_nodes", SHAPE_SPLIT, .priority = 5 },
     { "subsample colsample* bagging_fraction feature_fraction", SHAPE_SAMPLE,
       .typical = 1, .default_max = 1, .priority = 5 },
-    { "c cost min_child_weight reg_alpha reg_lambda lambda_l[12] l2_leaf_reg "
-      "regularization",
-      SHAPE_PENALTY, .priority = 7 },
+    { "min_child_weight reg_alpha reg_lambda lambda_l[12] l2_leaf_reg l2_regularization",
+      SHAPE_PENALTY, .reach = 10, .priority = 7 },
+    { "min_split_loss min_split_gain min_gain_to_split", SHAPE_PENALTY, .reach = 10,
+      .priority = 4 },
+    { "gamma", SHAPE_PENALTY, .reach = 10, .context = "xgb", .priority = 4 },
+    { "alpha lambda", SHAPE_PENALTY, .reach = 10, .context = "xgb", .priority = 7 },
+    { "c cost regularization", SHAPE_PENALTY, .priority = 7 },
     { "alpha lambda", SHAPE_PENALTY, .context = penalty, .priority = 7 },
     { "l1_ratio", SHAPE_SHARE, .typical = 0.5, .default_max = 1, .priority = 6 },
     { "gamma", SHAPE_PENALTY, .context = "rbf|svc(|svr(|svm|kernel coef", .priority = 7 },
@@ -118,6 +125,18 @@ static const struct meaning meanings[] = {
     { "model arch architecture backbone net model_type variant", SHAPE_CHOICE,
       .why = "each model may need settings of its own" },
     { "alpha beta gamma tau depth", SHAPE_NR, .why = "this name has several meanings" },
+};
+
+/* Applies to settings with these `names` if the source has `signs` and not `unless`. */
+static const struct {
+    const char *names, *signs, *unless;
+    const char *context; /* selects a row of `meanings` */
+    const char *doubt;
+} libraries[] = {
+    { "eta gamma alpha lambda", "xgboost", "torch|keras", .context = "xgb" },
+    { "*decay wd", "AdamW|adamw|TrainingArguments", "SGD(", .context = "adamw" },
+    { "bagging_fraction subsample", "lightgbm", "bagging_freq|subsample_freq|xgboost",
+      .doubt = "LightGBM ignores it unless bagging_freq is set" },
 };
 
 /* `names` are patterns for the last part of the name; `words` may be anywhere in it. */
@@ -226,8 +245,11 @@ bool meaning_is_same(const struct setting *a, const struct setting *b)
 
 static bool has_context(const struct setting *setting, const char *context)
 {
-    char *AUTO_FREE text =
-        mem_printf("%s %s %s", setting->flag, setting->description, setting->uses);
+    /* Only its own call explains a keyword argument: plot(alpha=0.5) is no penalty. */
+    bool is_argument = setting->constant && setting->description[0] != '\0'
+                       && strcmp(setting->description, "dict()") != 0;
+    char *AUTO_FREE text = mem_printf("%s %s %s", setting->flag, setting->description,
+                                      is_argument ? "" : setting->uses);
     for (char *at = text; *at != '\0'; at++) {
         *at = ascii_lower(*at);
     }
@@ -276,6 +298,33 @@ const struct meaning *meaning_find(const struct setting *setting)
         meaning = find_named(setting, str_from(setting->description));
     }
     return meaning;
+}
+
+bool meaning_is_known_name(const struct setting *setting)
+{
+    for (size_t i = 0; i < ARRAY_LEN(meanings); i++) {
+        if (meaning_has_name(setting, meanings[i].names)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void meaning_apply_libraries(struct str source, struct settings *settings)
+{
+    for (size_t i = 0; i < ARRAY_LEN(libraries); i++) {
+        bool applies = contains_any(source, libraries[i].signs)
+                       && !contains_any(source, libraries[i].unless);
+        for (size_t k = 0; applies && k < settings->list.len; k++) {
+            struct setting *setting = &settings->list.ptr[k];
+            if (meaning_has_name(setting, libraries[i].names)) {
+                char *AUTO_FREE uses = mem_printf("%s %s", setting->uses,
+                                                  text_or(libraries[i].context, ""));
+                setting->uses = settings_keep(settings, str_from(uses));
+                setting->doubt = text_or(setting->doubt, libraries[i].doubt);
+            }
+        }
+    }
 }
 
 const char *meaning_excluded(const struct setting *setting)

@@ -37,7 +37,7 @@ static bool is_output(const struct inference *init, const struct setting *settin
     const char *value = text_or(setting->default_value, "");
     struct str source = strbuf_str(&init->source);
     double number = 0;
-    if (setting->assigned != NULL || setting->excluded != NULL
+    if (setting->constant || setting->assigned != NULL || setting->excluded != NULL
         || setting->form == FORM_SWITCH || setting->type == SETTING_BOOL
         || setting->choices_len > 0 || setting->many
         || contains_any(str_from(value), "{|}|%|$|/dev/")

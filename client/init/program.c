@@ -30,7 +30,8 @@ size_t program_len(char *const *words)
                              "torch.distributed.|accelerate.commands.")) {
             return i + 2;
         }
-        if (is_script(words[i]) || (i > 0 && is_class(words[i]))) {
+        if (is_script(words[i]) || script_is_notebook(words[i])
+            || (i > 0 && is_class(words[i]))) {
             return i + 1;
         }
     }
@@ -158,7 +159,7 @@ static char *python_script(const struct program *program)
         return mem_printf("%s%s", base, fsx_is_dir(base) ? "/__main__.py" : ".py");
     }
     char *AUTO_FREE shebang = shebang_of(last);
-    return str_ends(str_from(last), STR_LIT(".py")) || strstr(shebang, "python") != NULL
+    return script_is_file(last) || strstr(shebang, "python") != NULL
                ? mem_strdup(last)
                : wrapped_script(last);
 }

@@ -80,6 +80,24 @@ static void put_penalty(const struct setting *setting,
     }
 }
 
+/* For a penalty that matters up to `reach`, however small its default is. */
+static void put_reaching(const struct setting *setting,
+                         double default_value,
+                         double reach,
+                         struct strbuf *out)
+{
+    if (default_value > 0) {
+        put_range(setting, "float", fmin(default_value, reach / 1e4), reach, true, out);
+        return;
+    }
+    strbuf_adds(out, "[0");
+    for (int power = 3; power >= 0; power--) {
+        strbuf_adds(out, ", ");
+        number_print(reach / pow(10, power), out);
+    }
+    strbuf_addc(out, ']');
+}
+
 static void put_count(const struct setting *setting,
                       double default_value,
                       double low,
@@ -207,7 +225,11 @@ static bool put_meant_number(const struct meaning *meaning,
     if (!number_fits(meaning, setting, value)) {
         return false;
     }
-    put_shape(meaning->shape, setting, value, out);
+    if (value * 100 < meaning->reach && !(setting->high < meaning->reach)) {
+        put_reaching(setting, value, meaning->reach, out);
+    } else {
+        put_shape(meaning->shape, setting, value, out);
+    }
     return true;
 }
 

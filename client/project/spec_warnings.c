@@ -7,6 +7,7 @@
 
 #include "analysis/checks/checks.h"
 #include "base/sys/fsx.h"
+#include "client/init/init.h"
 #include "core/metric_name.h"
 #include "core/spec/command.h"
 #include "core/spec/spec.h"
@@ -246,6 +247,9 @@ enum err_code spec_file_warn(const struct spec_file *file,
                              warn_fn *warn,
                              struct err *err)
 {
+    if (script_check(spec->command, file->project.folder, err) != ERR_OK) {
+        return err->code;
+    }
     struct spec_warnings warnings;
     spec_find_warnings(file->text, file->text_len, file->source, &warnings);
     warn_of_archive_subdir(file, spec, warn);

@@ -10,6 +10,8 @@ import re
 import tokenize
 from typing import Any, Iterator
 
+from . import notebook
+
 MODULES_MAX = 300
 DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 
@@ -108,6 +110,8 @@ class Source:
     def _read(self, path: str) -> None:
         with open(path, encoding="utf-8-sig", errors="replace") as file:
             text = file.read()
+        if path.endswith(notebook.SUFFIX):
+            text = notebook.plain_code(notebook.read_cells(path))
         tree = ast.parse(text, path)
         skipped: set[int] = set()
         for guard in tree.body if self.trees else []:

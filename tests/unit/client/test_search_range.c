@@ -43,6 +43,9 @@ static void rates_go_by_magnitudes(void **state)
     expect("optim.learningRate", SETTING_ANY, NULL, "{float: [0.0001, 1], scale: log}");
     expect("--lr", SETTING_FLOAT, "1.0", "{float: [0.01, 10], scale: log}");
     expect("--weight-decay", SETTING_FLOAT, "0", "[0, 1e-5, 1e-4, 1e-3, 1e-2]");
+    expect("--reg_alpha", SETTING_FLOAT, "0", "[0, 0.01, 0.1, 1, 10]");
+    expect("--lambda_l1", SETTING_FLOAT, "0.01", "{float: [0.001, 10], scale: log}");
+    expect("adamw.weight_decay", SETTING_FLOAT, "0", "[0, 0.001, 0.01, 0.1, 1]");
     expect("-C", SETTING_FLOAT, "1", "{float: [0.01, 100], scale: log}");
     expect("--wd", SETTING_FLOAT, "0.05", "{float: [0.0005, 1], scale: log}");
 }

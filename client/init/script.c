@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* script.c – runs and checks `winnow script NAME=VALUE… [PYTHON…] FILE ARGS…`. */
+#include "client/init/internal.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "base/json_reader.h"
+#include "base/sys/fsx.h"
+#include "core/spec/command.h"
+
+bool script_is_notebook(const char *word)
+{
+    return str_ends(str_from(word), STR_LIT(".ipynb"));
+}
+
+bool script_is_file(const char *word)
+{
+    return script_is_notebook(word) || str_ends(str_from(word), STR_LIT(".py"));
+}
+
+enum err_code script_exec(char *const *words, struct err *err)
+{
+    char *AUTO_FREE directory = NULL;
+    size_t assignments = 0;
+    while (words[assignments] != NULL && strchr(words[assignments], '=') != NULL) {
+        assignments++;
+    }
+    AUTO_VEC VEC(char *) argv = { 0 };
+    char *const *word = words + assignments;
+    for (; *word != NULL && !script_is_file(*word); word++) {
+        vec_push(&argv, *word);
+    }
+    if (*word == NULL) {
+        return err_set(err, ERR_USAGE, "expected a .py or .ipynb file");
+    }
+    if (python_code_unpack(&directory, err) != ERR_OK) {
+        return err->code;
+    }
+    char *AUTO_FREE entry = mem_printf("%s/winnow/_probe/__main__.py", directory);
+    char python[] = "python3";
+    char module[] = "script";
+    char separator[] = "--";
+    if (argv.len == 0) {
+        vec_push(&argv, python);
+    }
+    vec_push(&argv, entry);
+    vec_push(&argv, module);
+    for (size_t i = 0; i < assignments; i++) {
+        vec_push(&argv, words[i]);
+    }
+    vec_push(&argv, separator);
+    for (; *word != NULL; word++) {
+        vec_push(&argv, *word);
+    }
+    vec_push(&argv, NULL);
+    execvp(argv.ptr[0], argv.ptr);
+    if (errno == ENOENT && strcmp(argv.ptr[0], "python") == 0) {
+        argv.ptr[0] = python;
+        execvp(python, argv.ptr);
+    }
+    return err_set_errno(err, errno, "cannot run '%s'", argv.ptr[0]);
+}
+
+enum err_code script_check(const struct command_template *command,
+                           const char *folder,
+                           struct err *err)
+{
+    size_t len = command != NULL && folder != NULL ? command_words_len(command) : 0;
+    if (len < 3 || strcmp(text_base_name(command_word(command, 0)), "winnow") != 0
+        || strcmp(command_word(command, 1), "script") != 0) {
+        return ERR_OK;
+    }
+    AUTO_VEC VEC(const char *) arguments = { 0 };
+    vec_push(&arguments, "constants");
+    vec_push(&arguments, NULL); /* the path */
+    size_t at = 2;
+    for (; at + 1 < len && finds("=|^[][]$", str_from(command_word(command, at)));
+         at++) {
+        if (finds("^[^{=]+=", str_from(command_word(command, at)))) {
+            vec_push(&arguments, command_word(command, at));
+        }
+    }
+    vec_push(&arguments, NULL);
+    char *AUTO_FREE python = mem_strdup(command_word(command, at));
+    while (at + 1 < len && !script_is_file(command_word(command, at))) {
+        at++;
+    }
+    const char *file = command_word(command, at);
+    char *AUTO_FREE path =
+        file[0] == '/' ? mem_strdup(file) : fsx_path_join(folder, file);
+    arguments.ptr[1] = path;
+    char *words[] = { python, NULL };
+    const struct program program = { .words = words, .len = 1 };
+    AUTO_JSON json_t *result = NULL;
+    struct err ignored = { 0 };
+    /* The interpreter or the file may exist only on agents, where trials check again.
+     */
+    if (probe_run(&program, arguments.ptr, STR_LIT(""), &result, &ignored) != ERR_OK
+        || json_str(result, "bad_name") == NULL) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_INVALID, "%s: %s", file, json_str(result, "bad_name"));
+}

@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Finds and replaces the literals that a sweep can set in a script or notebook."""
+
+from __future__ import annotations
+
+import ast
+import collections
+import json
+import tokenize
+from typing import Any, Callable, Iterator, NamedTuple
+
+from . import notebook
+
+FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+
+
+class Place(NamedTuple):
+    name: str  # dotted: enclosing definitions, variable or call, key
+    node: ast.expr
+    owner: ast.AST  # the assignment, dict or call
+    scope: ast.AST
+
+
+class BadName(Exception):
+    """A name does not match exactly one place."""
+
+
+def read_code(path: str) -> str:
+    if path.endswith(notebook.SUFFIX):
+        return notebook.plain_code(notebook.read_cells(path))
+    with tokenize.open(path) as file:
+        return file.read()
+
+
+def is_literal(node: ast.expr) -> bool:
+    try:
+        return not isinstance(ast.literal_eval(node), dict)
+    except (ValueError, TypeError):
+        return False
+
+
+def path_of(node: Any) -> list[str]:
+    """The parts of `a.b["c"]`."""
+    if isinstance(node, ast.Name):
+        return [] if node.id == "self" else [node.id]
+    if isinstance(node, ast.Attribute):
+        return path_of(node.value) + [node.attr]
+    if isinstance(node, ast.Subscript):
+        keys = [key for key in ast.walk(node.slice) if isinstance(key, ast.Constant)]
+        return path_of(node.value) + [str(key.value) for key in keys]
+    return []
+
+
+def named_children(node: ast.AST, is_named: bool) -> dict[Any, list[str]]:
+    """The child nodes that `node` gives a name to."""
+    if isinstance(node, ast.Assign):
+        target, value = node.targets[0], node.value
+        if isinstance(target, ast.Tuple) and isinstance(value, ast.Tuple):
+            return dict(zip(value.elts, map(path_of, target.elts)))
+        return {value: path_of(target)}
+    if isinstance(node, ast.AnnAssign):
+        return {node.value: path_of(node.target)}
+    if isinstance(node, ast.Dict):
+        return {value: [str(key.value)] for key, value in zip(node.keys, node.values)
+                if isinstance(key, ast.Constant)}
+    if isinstance(node, ast.Call):
+        callee = [] if is_named else path_of(node.func)[-1:]
+        return {word.value: callee + [word.arg] for word in node.keywords if word.arg}
+    return {}
+
+
+def find_places(tree: ast.AST) -> list[Place]:
+    """Returns the places in source order, with unique names."""
+    names: dict[ast.AST, tuple[list[str], ast.AST]] = {}
+
+    def visit(node: ast.AST, path: list[str], scope: ast.AST) -> Iterator[Place]:
+        if isinstance(node, (ast.ClassDef, *FUNCTIONS)):
+            path, scope = path + [node.name], node
+        elif isinstance(node, ast.expr) and node in names:
+            path = path + names[node][0]
+            if is_literal(node):
+                yield Place(".".join(path), node, names[node][1], scope)
+                return
+        children = named_children(node, node in names)
+        names.update({child: (parts, node) for child, parts in children.items() if parts})
+        if not isinstance(node, ast.JoinedStr):  # unreliable positions before Python 3.12
+            for child in ast.iter_child_nodes(node):
+                yield from visit(child, path, scope)
+
+    places = sorted(visit(tree, [], tree), key=lambda p: (p.node.lineno, p.node.col_offset))
+    total = collections.Counter(place.name for place in places)
+    seen: dict[str, int] = collections.Counter()
+    for i, place in enumerate(places):
+        if total[place.name] > 1:
+            seen[place.name] += 1
+            places[i] = place._replace(name=f"no{seen[place.name]}.{place.name}")
+    return places
+
+
+def resolve(places: list[Place], name: str) -> Place:
+    found = ([place for place in places if place.name == name]
+             or [place for place in places if place.name.endswith("." + name)])
+    if len(found) == 1:
+        return found[0]
+    if found:
+        names = ", ".join(f"{place.name} (line {place.node.lineno})" for place in found)
+        raise BadName(f"'{name}' matches several places; use one of {names}")
+    from difflib import SequenceMatcher
+
+    nearest = sorted(places,
+                     key=lambda p: -SequenceMatcher(None, name.lower(), p.name.lower()).ratio())
+    names = ", ".join(place.name for place in nearest[:5]) or "none"
+    raise BadName(f"'{name}' matches no constant; the closest names: {names}")
+
+
+def literal_for(text: str, place: Place) -> str:
+    """Converts a command-line value to Python source."""
+    old = ast.literal_eval(place.node)
+    if isinstance(old, str) and isinstance(place.owner, ast.stmt):
+        return repr(text)
+    parsers: list[Callable[[str], Any]] = [json.loads, ast.literal_eval]
+    for parse in parsers:
+        try:
+            value = parse(text)
+        except (ValueError, SyntaxError, TypeError):
+            continue
+        # scikit-learn reads 1 as a count and 1.0 as a fraction.
+        if (type(old), type(value)) in ((float, int), (tuple, list)):
+            value = type(old)(value)
+        return repr(value)
+    return repr(text)
+
+
+def replace(text: str, tree: ast.AST, values: dict[str, str]) -> str:
+    """Returns the text with new literals. Every line keeps its number."""
+    places = find_places(tree)
+    chosen = {resolve(places, name): value for name, value in values.items()}
+    if len(chosen) < len(values):
+        raise BadName("two names match the same constant")
+    lines = text.encode().split(b"\n")  # columns count bytes
+    for place in filter(chosen.__contains__, reversed(places)):
+        node = place.node
+        first, last = node.lineno - 1, (node.end_lineno or node.lineno) - 1
+        literal = "(" + literal_for(chosen[place], place) + "\n" * (last - first) + ")"
+        new = lines[first][:node.col_offset] + literal.encode() + lines[last][node.end_col_offset:]
+        lines[first:last + 1] = new.split(b"\n")
+    return b"\n".join(lines).decode()
+
+
+def walk_scope(node: ast.AST) -> Iterator[ast.AST]:
+    for child in ast.iter_child_nodes(node):
+        yield child
+        if not isinstance(child, (ast.ClassDef, *FUNCTIONS)):
+            yield from walk_scope(child)
+
+
+def why_no_effect(place: Place, reads: set[object]) -> str | None:
+    # An assignment in a branch may not run, so earlier ones count too.
+    is_nested = place.owner not in ast.iter_child_nodes(place.scope)
+    branch_line = place.owner.lineno if is_nested and isinstance(place.owner, ast.stmt) else 0
+    updates: set[ast.AST] = set()  # `lr *= 0.5` and `lr = lr / 2` still depend on the first value
+    for node in walk_scope(place.scope):
+        if isinstance(node, ast.AugAssign):
+            updates.add(node.target)
+        elif isinstance(node, ast.Assign):
+            if path_of(node.targets[0]) in map(path_of, ast.walk(node.value)):
+                updates.add(node.targets[0])
+        elif (isinstance(node, (ast.Name, ast.Attribute, ast.Subscript))
+              and isinstance(node.ctx, ast.Store) and node not in updates
+              and (node.lineno > place.node.lineno or node.lineno < branch_line)):
+            path = path_of(node)
+            is_same_kind = len(path) > 1 or isinstance(place.owner, ast.stmt)
+            if is_same_kind and place.name.split(".")[-len(path):] == path:
+                return "the program also assigns it elsewhere"
+    is_variable = isinstance(place.owner, ast.stmt) and not isinstance(place.scope, ast.ClassDef)
+    is_attribute = any(isinstance(node, ast.Attribute) for node in ast.walk(place.owner))
+    if is_variable and not is_attribute and place.name.split(".")[-1] not in reads:
+        return "the source never reads it"
+    return None
+
+
+def describe(tree: ast.AST) -> Iterator[dict[str, object]]:
+    """The settings for `winnow init`."""
+    reads: set[object] = {node.value for node in ast.walk(tree) if isinstance(node, ast.Constant)}
+    reads.update(node.id for node in ast.walk(tree)
+                 if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load))
+    for place in find_places(tree):
+        value = ast.literal_eval(place.node)
+        callee = ".".join(path_of(place.owner.func)) if isinstance(place.owner, ast.Call) else ""
+        incidental = callee not in ("", "dict") or isinstance(place.scope, FUNCTIONS)
+        kinds = (int, float) if incidental else (int, float, bool, str)
+        if type(value) in kinds and place.name.replace(".", "_").isidentifier():
+            yield {"name": place.name, "default": str(value), "type": type(value).__name__,
+                   "call": callee and callee + "()", "incidental": incidental,
+                   "excluded": why_no_effect(place, reads)}
+
+
+def main(arguments: list[str]) -> dict[str, object]:
+    """`FILE` lists the constants, and `FILE NAME=VALUE…` checks the names."""
+    path, *assignments = arguments
+    try:
+        code = read_code(path)
+        tree = ast.parse(code, path)
+        if not assignments:
+            return {"constants": list(describe(tree))}
+        replace(code, tree, {word.partition("=")[0]: "0" for word in assignments})
+    except BadName as error:
+        return {"bad_name": str(error)}
+    except (OSError, SyntaxError, ValueError) as error:
+        return {"unreadable": str(error)}
+    return {}

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs a script or notebook with new values for its constants (`winnow script`)."""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import json
+import os
+import sys
+import types
+from multiprocessing import spawn
+from typing import Any
+
+from . import constants, notebook
+
+VARIABLE = "WINNOW_SCRIPT"  # the path and the values, for child processes
+
+
+def redirect_children() -> None:
+    """Children that are not forked would import the script with its original values."""
+    original = spawn.get_preparation_data
+    child = os.path.join(os.path.dirname(__file__), "script_child.py")
+    setattr(spawn, "get_preparation_data",
+            lambda name: {**original(name), "init_main_from_path": child})
+
+
+def execute(namespace: dict[str, Any]) -> None:
+    sys.argv[0], path, values = json.loads(os.environ[VARIABLE])
+    text = constants.read_code(path)
+    text = constants.replace(text, ast.parse(text, path), values)
+    namespace.update(__file__=path, __cached__=None, __builtins__=builtins)
+    redirect_children()
+    exec(compile(text, path, "exec", dont_inherit=True), namespace)
+
+
+def run(path: str, values: dict[str, str]) -> None:
+    sys.path.insert(0, os.path.dirname(os.path.realpath(path)))
+    if path.endswith(notebook.SUFFIX):
+        cells = notebook.read_cells(path)
+        text = constants.replace("\n".join(cells), ast.parse(notebook.plain_code(cells)), values)
+        os.chdir(os.path.dirname(os.path.abspath(path)))  # as Jupyter does
+        notebook.run(cells, text)
+        return
+    os.environ[VARIABLE] = json.dumps([path, os.path.abspath(path), values])
+    module = sys.modules["__main__"] = sys.modules["__mp_main__"] = types.ModuleType("__main__")
+    execute(vars(module))
+
+
+def main(arguments: list[str]) -> None:
+    """`NAME=VALUE… -- FILE ARGS…`"""
+    end = arguments.index("--")
+    sys.argv[:] = arguments[end + 1:]
+    try:
+        run(sys.argv[0], dict(word.split("=", 1) for word in arguments[:end]))
+    except constants.BadName as error:
+        sys.exit(f"winnow: {sys.argv[0]}: {error}")

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sweeps over the constants of unedited scripts and notebooks."""
+
+import json
+import re
+
+from lab import equal, main
+
+PYTHON = "/usr/bin/python3"  # has the packages of scripts/packages
+CHILDREN = """\
+import multiprocessing, sys
+SIZES = (1,
+         2)
+class Config:
+    name, lr = "é", -1.0
+def state():
+    return Config(), SIZES, Config.lr, __file__, sys.path[0], sys.argv
+if __name__ == "__main__":
+    for method in ("fork", "spawn", "forkserver"):
+        with multiprocessing.get_context(method).Pool(1) as pool:
+            print(pool.apply(state)[1:])
+    raise ValueError
+"""
+
+
+def searched(lab):
+    space = lab.read("sweep.yaml").split("\nspace:")[1].split("\n\n")[0]
+    return re.findall(r"^  ([\w.]+):", space, re.M)
+
+
+def same_as_an_edited_script(lab):
+    lab.write("src/train.py", CHILDREN.replace("-1.0", "3.0").replace("(1,", "(5,"))
+    edited = lab.winnow("with-python", PYTHON, "src/train.py", "a=b", status=1)
+    lab.write("src/train.py", CHILDREN)
+    result = lab.winnow("script", "lr=3", "SIZES=[5,2]", PYTHON, "src/train.py", "a=b", status=1)
+    equal(result.out, edited.out)
+    assert 'train.py", line 12' in result.err, str(result)
+
+
+def choice_and_wrong_names(lab):
+    lab.write("train.py", """\
+import xgboost
+LR = 0.1
+DROPOUT = 0.1
+batch_size = 8
+batch_size = len(data)
+params = {"gamma": 0, "max_depth": 3}
+model = xgboost.XGBRegressor(max_depth=4, learning_rate=LR)
+plot(params, batch_size, alpha=0.5)
+""")
+    lab.winnow("init", PYTHON, "train.py")
+    equal(searched(lab), ["LR", "params.gamma", "params.max_depth", "model.max_depth"])
+    text = lab.read("sweep.yaml")
+    for name, says in (("max_depth", "model.max_depth (line 7)"), ("lr", "closest names: LR")):
+        lab.write("sweep.yaml", text.replace("LR=", name + "="))
+        for command in ("plan", "run"):
+            lab.fails(command, "sweep.yaml", says=[says])
+
+
+def notebook(lab):
+    sources = ["%matplotlib inline\n!true\nlr = 0.01\n", "%%time\np = dict(max_depth=2)",
+               "print(f'val_loss={1 / lr}')\np"]
+    cells = [{"cell_type": "code", "source": source} for source in sources]
+    lab.write("fit.ipynb", json.dumps({"nbformat": 4, "cells": cells}))
+    lab.winnow("init", PYTHON, "fit.ipynb")
+    equal(searched(lab), ["lr", "p.max_depth"])
+    lab.winnow("run", "sweep.yaml", "--http", "none", "--set", "budget.trials=1")
+    assert "val_loss=100.0" in lab.winnow("logs", "last/0").out
+    out = lab.winnow("script", "lr=0.5", "max_depth=7", PYTHON, "fit.ipynb").out
+    assert out.endswith("val_loss=2.0\n{'max_depth': 7}\n"), out
+    assert "ZeroDivisionError" in lab.winnow("script", "lr=0", PYTHON, "fit.ipynb", status=1).err
+    lab.fails("script", PYTHON, "-S", "fit.ipynb", status=1, says=["pip install ipython"])
+
+
+main(same_as_an_edited_script, choice_and_wrong_names, notebook)
