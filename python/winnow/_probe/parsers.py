@@ -16,7 +16,7 @@ import sys
 from typing import Any, NoReturn
 
 from .__main__ import MARKER
-from .declarations import Option, from_keywords, option
+from .declarations import Declarations, Option, from_keywords, option
 from .source import Source
 from .start import early_stages
 
@@ -51,7 +51,7 @@ class Argparse:
                     and os.path.realpath(caller.f_code.co_filename) in self.source.trees)
         self.active.append(parser)
         if is_early:
-            parser.error = lambda _message: self.report()  # a required option is missing
+            parser.error = lambda _message: self.stop_early()  # a required option is missing
             values, rest = self.real(parser, [w for w in words if w != "--help"], namespace)
             rest.append("--help")
             sys.addaudithook(self.stop_before_changes)
@@ -67,8 +67,12 @@ class Argparse:
         changes = (details[2] & (os.O_WRONLY | os.O_RDWR) if event == "open"
                    else event in ("os.mkdir", "os.remove", "os.rename", "shutil.rmtree"))
         if event == "os.system" or (changes and details[0] != os.devnull):
-            self.active = self.active or [self.earlier.pop()]
-            self.report()
+            self.stop_early()
+
+    def stop_early(self) -> NoReturn:
+        """The source has to show the options of the later stages."""
+        self.active = self.active or [self.earlier.pop()]
+        self.report(*Declarations(self.source, sys.argv[1:]).calls())
 
     def option(self, parser: Any, action: Any) -> Option:
         kind = action.type and getattr(action.type, "__name__", type(action.type).__name__)
@@ -84,12 +88,13 @@ class Argparse:
         return dict(found, abbreviates=parser.allow_abbrev, metavar=action.metavar,
                     commands_after=len(self.active) - 1 - depth)
 
-    def report(self) -> NoReturn:
+    def report(self, *declared: Option) -> NoReturn:
         options = [self.option(parser, action) for parser in self.earlier + self.active
                    for action in parser._actions if action.option_strings and action.dest != "help"]
         plain = [a for parser in self.active for a in parser._actions if not a.option_strings]
         groups = [action for action in plain if action.nargs == argparse.PARSER]
-        finish(options, [a.dest for a in plain if a.nargs not in ("?", "*", "...", "A...")],
+        finish([*declared, *options],
+               [a.dest for a in plain if a.nargs not in ("?", "*", "...", "A...")],
                [name for g in groups for name, sub in g.choices.items() if sub in self.active],
                len(groups) == len(self.active))
 

@@ -229,7 +229,8 @@ def real_parsers(lab):
             (first + "q = argparse.ArgumentParser()\nq." + dropout + "q.parse_args(rest, a)\n", (),
              "--lr={lr} --dropout={dropout}"),
             (first, (), "--lr={lr}"),
-            (first + "import os\nos.mkdir('started')\np.parse_args()\n", (), "--lr={lr}"),
+            (first + "import os\nos.mkdir('started')\np.add_argument('--dropout', type=float)\n"
+             "p.parse_args()\n", (), "--lr={lr} --dropout={dropout}"),
             (first + "if a.lr > 1:\n    p.parse_args()\n", (), "--lr={lr}"),
             (first + "def f():\n    if a:\n        return\n    p.parse_args()\nf()\n", (),
              "--lr={lr}"),
