@@ -13,6 +13,7 @@ static const struct abbreviation {
     { "agent", "--no-bind", "--n" },
     { "best", "--connect", "--c" },
     { "compare", "--connect", "--c" },
+    { "confirm", "--gpus", "--g" },
     { "coordinator", "--artifact-quota", "--a" },
     { "coordinator", "--http-prefix", "--http-p" },
     { "coordinator", "--http-token-file", "--http-" },
