@@ -129,7 +129,7 @@ static const char *built_path(struct inference *init, struct str line)
 {
     char *AUTO_FREE key = mem_strndup(line.ptr, line.len);
     return facts_path(
-        init, text_or(facts_text(json_object_get(init->facts, "configs"), key), ""));
+        init, text_or(json_str(json_object_get(init->facts, "configs"), key), ""));
 }
 
 /* A file that a string names, in the current directory or next to the script. */

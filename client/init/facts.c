@@ -4,16 +4,6 @@
 
 #define USES_BYTES_MAX ((size_t)4096)
 
-const char *facts_text(const json_t *facts, const char *key)
-{
-    return json_string_value(json_object_get(facts, key));
-}
-
-bool facts_flag(const json_t *facts, const char *key)
-{
-    return json_is_true(json_object_get(facts, key));
-}
-
 const char *facts_item(const json_t *facts, const char *key, size_t index)
 {
     return json_string_value(json_array_get(json_object_get(facts, key), index));
@@ -42,9 +32,9 @@ struct start facts_start(const json_t *facts)
         [START_FIRE] = "fire",
     };
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        if (str_eq_c(str_from(facts_text(facts, "start")), kinds[i])) {
+        if (str_eq_c(str_from(json_str(facts, "start")), kinds[i])) {
             return (struct start){ .kind = (enum start_kind)i,
-                                   .line = str_from(facts_text(facts, "start_line")) };
+                                   .line = str_from(json_str(facts, "start_line")) };
         }
     }
     return (struct start){ .kind = START_NO_HELP };
@@ -54,7 +44,7 @@ struct start facts_start(const json_t *facts)
 
 static const char *keep(struct settings *owner, const json_t *object, const char *key)
 {
-    const char *text = facts_text(object, key);
+    const char *text = json_str(object, key);
     return text != NULL ? settings_keep(owner, str_from(text)) : NULL;
 }
 
@@ -73,7 +63,7 @@ describe(struct settings *owner, struct setting *setting, const json_t *option)
     };
     for (int i = SETTING_INT; i < SETTING_TYPE_NR && setting->type == SETTING_ANY;
          i++) {
-        if (str_eq_c(str_from(facts_text(option, "type")), types[i])) {
+        if (str_eq_c(str_from(json_str(option, "type")), types[i])) {
             setting->type = (enum setting_type)i;
         }
     }
@@ -86,32 +76,32 @@ describe(struct settings *owner, struct setting *setting, const json_t *option)
     }
     /* An MLproject file passes its own default. */
     if (setting->form != FORM_ENTRY || setting->default_value == NULL) {
-        setting_set_default(owner, setting, str_from(facts_text(option, "default")));
+        setting_set_default(owner, setting, str_from(json_str(option, "default")));
     }
     setting->aliases = keep(owner, option, "aliases");
     setting->dest = keep(owner, option, "dest");
     setting->excluded = text_or(keep(owner, option, "excluded"), setting->excluded);
-    setting->appends = facts_flag(option, "appends");
-    setting->no_effect = facts_flag(option, "no_effect");
-    setting->takes_rest = facts_flag(option, "takes_rest");
-    setting->always_true = facts_flag(option, "always_true");
-    setting->abbreviates = facts_flag(option, "abbreviates");
+    setting->appends = json_flag(option, "appends");
+    setting->no_effect = json_flag(option, "no_effect");
+    setting->takes_rest = json_flag(option, "takes_rest");
+    setting->always_true = json_flag(option, "always_true");
+    setting->abbreviates = json_flag(option, "abbreviates");
 }
 
 static struct setting read_option(struct settings *owner, const json_t *option)
 {
-    struct setting setting = setting_named(owner, str_from(facts_text(option, "flag")));
+    struct setting setting = setting_named(owner, str_from(json_str(option, "flag")));
     setting.description = text_or(keep(owner, option, "description"), "");
     setting.metavar = text_or(keep(owner, option, "metavar"), "");
     help_describe(owner, &setting, true); /* choices are often only in the help */
-    if (facts_text(option, "type") != NULL && setting.type != SETTING_PATH) {
+    if (json_str(option, "type") != NULL && setting.type != SETTING_PATH) {
         setting.type = SETTING_ANY;
     }
     describe(owner, &setting, option);
-    setting.form = facts_flag(option, "switch") ? FORM_SWITCH : setting.form;
+    setting.form = json_flag(option, "switch") ? FORM_SWITCH : setting.form;
     setting.off = keep(owner, option, "off");
-    setting.many = facts_flag(option, "many");
-    setting.required = facts_flag(option, "required");
+    setting.many = json_flag(option, "many");
+    setting.required = json_flag(option, "required");
     setting.low = number_or(option, "low", setting.low);
     setting.high = number_or(option, "high", setting.high);
     setting.commands_after = (size_t)number_or(option, "commands_after", 0);
@@ -123,7 +113,7 @@ static struct setting read_option(struct settings *owner, const json_t *option)
 
 struct usage facts_read_parser(const json_t *parser, struct settings *out)
 {
-    struct usage usage = { .command = facts_flag(parser, "needs_command"),
+    struct usage usage = { .command = json_flag(parser, "needs_command"),
                            .program = str_from(keep(out, parser, "commands")) };
     const json_t *options = json_object_get(parser, "options");
     for (size_t i = 0; i < json_array_size(options); i++) {
@@ -148,7 +138,7 @@ void facts_describe(struct inference *init)
     for (size_t i = json_array_size(options); i-- > 0;) { /* the first one counts */
         const json_t *option = json_array_get(options, i);
         struct setting *setting =
-            settings_find(&init->settings, str_from(facts_text(option, "flag")));
+            settings_find(&init->settings, str_from(json_str(option, "flag")));
         if (setting != NULL) {
             describe(&init->settings, setting, option);
         }
@@ -224,7 +214,7 @@ void facts_find_uses(struct inference *init)
         }
     }
     /* If most seem unused, they are read in a way that is not visible here. */
-    bool is_sure = facts_flag(facts, "all_named") && 2 * unused.len <= checked;
+    bool is_sure = json_flag(facts, "all_named") && 2 * unused.len <= checked;
     for (size_t i = 0; is_sure && i < unused.len; i++) {
         init->settings.list.ptr[unused.ptr[i]].excluded = "the source never reads it";
     }

@@ -191,7 +191,7 @@ static bool read_live_parser(struct inference *init)
 {
     AUTO_JSON json_t *parser = NULL;
     struct err ignored = { 0 };
-    if (!facts_flag(init->facts, "has_live_parser")
+    if (!json_flag(init->facts, "has_live_parser")
         || !probe_has_interpreter(&init->program)) {
         return false;
     }

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/json.h"
+#include "base/json_reader.h"
 #include "base/warn.h"
 #include "client/init/init.h"
 
@@ -228,8 +229,6 @@ enum err_code probe_run(const struct program *program,
 /* ---- facts.c: reads the probe's description of a Python program. What is missing is
  * NULL or false. */
 
-const char *facts_text(const json_t *facts, const char *key);
-bool facts_flag(const json_t *facts, const char *key);
 /* For lists of strings. */
 const char *facts_item(const json_t *facts, const char *key, size_t index);
 bool facts_has(const json_t *facts, const char *key, struct str wanted);

@@ -38,7 +38,7 @@ add_path(struct inference *init, const char *kind, const char *path, const char 
 
 static const char *directory_of(struct inference *init, const char *logger)
 {
-    return facts_path(init, facts_text(init->facts, logger));
+    return facts_path(init, json_str(init->facts, logger));
 }
 
 static bool add_csv(struct inference *init)

@@ -221,7 +221,7 @@ program_source(const struct program *program, const char *modules, struct strbuf
             json_put(facts, "start_line", json_utf8(why.msg));
         }
         strbuf_add_str(
-            out, str_head(str_from(facts_text(facts, "source")), SOURCE_BYTES_MAX - 1));
+            out, str_head(str_from(json_str(facts, "source")), SOURCE_BYTES_MAX - 1));
     } else if (program_is_script(program)) {
         add_file(last, out);
     } else {

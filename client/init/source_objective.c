@@ -368,20 +368,20 @@ find_listed(const json_t *facts, const char *list, struct inferred_objective *ou
     for (size_t i = 0; i < json_array_size(metrics); i++) {
         const json_t *metric = json_array_get(metrics, i);
         bool known = false;
-        bool max = metric_is_max(str_from(facts_text(metric, "meaning")), &known);
-        if (!known && !facts_flag(metric, "sure")) {
+        bool max = metric_is_max(str_from(json_str(metric, "meaning")), &known);
+        if (!known && !json_flag(metric, "sure")) {
             continue;
         }
         struct str arguments = { 0 };
         enum metric_origin origin =
-            origin_of_call(str_from(facts_text(metric, "line")), &arguments);
+            origin_of_call(str_from(json_str(metric, "line")), &arguments);
         (void)snprintf(out->metric, sizeof out->metric, "%s",
-                       text_or(facts_text(metric, "name"), ""));
+                       text_or(json_str(metric, "name"), ""));
         (void)snprintf(out->pattern, sizeof out->pattern, "%s",
-                       text_or(facts_text(metric, "pattern"), ""));
+                       text_or(json_str(metric, "pattern"), ""));
         out->origin = origin != ORIGIN_UNKNOWN ? origin : ORIGIN_OUTPUT;
         out->max = max;
-        out->sure = facts_flag(metric, "sure");
+        out->sure = json_flag(metric, "sure");
         return true;
     }
     return false;

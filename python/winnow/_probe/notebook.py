@@ -17,7 +17,7 @@ MAGIC_LINE = re.compile(r"^([ \t]*)(?:(?:\w+ *= *)?(?:%%?[a-z]|!(?!=)).*|[\w.]+\
 
 
 def read_cells(path: str) -> list[str]:
-    with open(path, encoding="utf-8") as file:
+    with open(path, encoding="utf-8-sig") as file:
         document = json.load(file)
     try:
         return ["".join(cell["source"]) for cell in document["cells"]

@@ -49,7 +49,7 @@ CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 
            "pool", "agents", "invite", "drain a", "models", "serve m/1 --http 127.0.0.1:0",
            "lineage g", "score m/1 rows.csv", "rm g", "gc", "init --from g", "users",
            "groups", "tokens", "grant everybody RUN", "revoke everybody RUN", "grants", "whoami",
-           "audit", "webhooks", "ask-tell g.yaml"]
+           "audit", "webhooks", "ask-tell g.yaml", "ui g"]
 HOME_ONLY = ["run g.yaml", "replay", "coordinator", "keygen k",
              "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
 # The parent of this home is a file, so it can be neither opened nor created.
@@ -182,6 +182,7 @@ CONTROLLING = [
 # ---- results ----
 
 RESULTS = [
+    TestedIn("ui [--http]", "e2e/http/test_ui.py:follows_a_new_home"),
     Effect("ls [--internal]", "serve-model"),
     Effect("ls [--columns name,goal]", "^name +goal$"),
     Effect("best g [--top 3]", "gap"),
