@@ -12,8 +12,18 @@ static const char *file_of(const struct inference *init)
 static enum err_code
 list_constants(struct inference *init, json_t **out, struct err *err)
 {
-    const char *const arguments[] = { "constants", file_of(init), NULL };
-    enum err_code code = probe_run(&init->program, arguments, STR_LIT(""), out, err);
+    AUTO_VEC VEC(const char *) arguments = { 0 };
+    vec_push(&arguments, "constants");
+    vec_push(&arguments, file_of(init));
+    for (char *const *word = init->program.words + init->program.len; *word != NULL;
+         word++) {
+        if (script_is_file(*word) && strchr(*word, '=') == NULL) {
+            vec_push(&arguments, *word);
+        }
+    }
+    vec_push(&arguments, NULL);
+    enum err_code code =
+        probe_run(&init->program, arguments.ptr, STR_LIT(""), out, err);
     if (code == ERR_OK && json_str(*out, "unreadable") != NULL) {
         return err_set(err, ERR_INVALID, "cannot read '%s': %s", file_of(init),
                        json_str(*out, "unreadable"));
@@ -70,11 +80,18 @@ static struct setting setting_from(struct settings *owner, const json_t *constan
     return setting;
 }
 
+bool constants_are_options(const struct inference *init)
+{
+    return facts_start(init->facts).kind == START_NO_HELP
+           && str_contains(strbuf_str(&init->source), "\nexec(");
+}
+
 void constants_read(struct inference *init)
 {
     AUTO_JSON json_t *result = NULL;
     struct err err = { 0 };
-    if (!script_is_file(file_of(init)) || has_hyperparameters(init)) {
+    if (!script_is_file(file_of(init))
+        || (has_hyperparameters(init) && !constants_are_options(init))) {
         return;
     }
     if (list_constants(init, &result, &err) != ERR_OK) {
@@ -85,6 +102,10 @@ void constants_read(struct inference *init)
     for (size_t i = 0; i < json_array_size(constants); i++) {
         const json_t *constant = json_array_get(constants, i);
         struct setting setting = setting_from(&init->settings, constant);
+        AUTO_FREE char *flag = mem_printf("--%s", setting.flag);
+        if (settings_find(&init->settings, str_from(flag)) != NULL) {
+            continue;
+        }
         /* Most keyword arguments and local variables are not settings. */
         if (!json_is_true(json_object_get(constant, "incidental"))
             || meaning_is_known_name(&setting)) {

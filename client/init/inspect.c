@@ -110,7 +110,7 @@ read_source_only(struct inference *init, struct start start, struct err *err)
     if (start.kind != START_FIXED && start.kind != START_NO_ARGUMENTS) {
         read_declarations(init);
     }
-    if (init->settings.list.len > 0) {
+    if (init->settings.list.len > 0 || constants_are_options(init)) {
         return ERR_OK; /* the user has nothing to do */
     }
     switch (start.kind) {

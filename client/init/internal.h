@@ -93,6 +93,8 @@ enum err_code inspect_with(struct inference *init,
 
 /* constants.c: adds a script's constants, unless it has other hyperparameters. */
 void constants_read(struct inference *init);
+/* Whether the script has no parser, and lets another file overwrite its constants. */
+bool constants_are_options(const struct inference *init);
 /* Takes a notebook's code as the program's source. */
 enum err_code constants_read_notebook(struct inference *init, struct err *err) MUST_USE;
 

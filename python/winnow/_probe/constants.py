@@ -131,6 +131,12 @@ def literal_for(text: str, place: Place) -> str:
     return repr(text)
 
 
+def config_loaders(tree: ast.AST) -> list[ast.Expr]:
+    """The top-level exec() calls, through which other files can overwrite the constants."""
+    return [node for node in ast.iter_child_nodes(tree) if isinstance(node, ast.Expr)
+            and isinstance(node.value, ast.Call) and path_of(node.value.func) == ["exec"]]
+
+
 def replace(text: str, tree: ast.AST, values: dict[str, str]) -> str:
     """Returns the text with new literals. Every line keeps its number."""
     places = find_places(tree)
@@ -138,6 +144,12 @@ def replace(text: str, tree: ast.AST, values: dict[str, str]) -> str:
     if len(chosen) < len(values):
         raise BadName("two names match the same constant")
     lines = text.encode().split(b"\n")  # columns count bytes
+    for loader in config_loaders(tree):
+        again = "".join(f"; {place.name} = {literal_for(value, place)}"
+                        for place, value in chosen.items()
+                        if place.name.isidentifier() and place.node.lineno < loader.lineno)
+        row, end = (loader.end_lineno or loader.lineno) - 1, loader.end_col_offset
+        lines[row] = lines[row][:end] + again.encode() + lines[row][end:]
     for place in filter(chosen.__contains__, reversed(places)):
         node = place.node
         first, last = node.lineno - 1, (node.end_lineno or node.lineno) - 1
@@ -179,13 +191,15 @@ def why_no_effect(place: Place, reads: set[object]) -> str | None:
     return None
 
 
-def describe(tree: ast.AST) -> Iterator[dict[str, object]]:
+def describe(tree: ast.AST, configs: list[str]) -> Iterator[dict[str, object]]:
     """The settings for `winnow init`."""
     reads: set[object] = {node.value for node in ast.walk(tree) if isinstance(node, ast.Constant)}
     reads.update(node.id for node in ast.walk(tree)
                  if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load))
+    loaded = {place.name: place for path in configs if config_loaders(tree)
+              for place in find_places(ast.parse(read_code(path)))}
     for place in find_places(tree):
-        value = ast.literal_eval(place.node)
+        value = ast.literal_eval(loaded.get(place.name, place).node)
         callee = ".".join(path_of(place.owner.func)) if isinstance(place.owner, ast.Call) else ""
         incidental = callee not in ("", "dict") or isinstance(place.scope, FUNCTIONS)
         kinds = (int, float) if incidental else (int, float, bool, str)
@@ -196,13 +210,14 @@ def describe(tree: ast.AST) -> Iterator[dict[str, object]]:
 
 
 def main(arguments: list[str]) -> dict[str, object]:
-    """`FILE` lists the constants, and `FILE NAME=VALUE…` checks the names."""
-    path, *assignments = arguments
+    """`FILE CONFIG.py…` lists the constants, and `FILE NAME=VALUE…` checks the names."""
+    path, *words = arguments
+    assignments = [word for word in words if "=" in word]
     try:
         code = read_code(path)
         tree = ast.parse(code, path)
         if not assignments:
-            return {"constants": list(describe(tree))}
+            return {"constants": list(describe(tree, words))}
         replace(code, tree, {word.partition("=")[0]: "0" for word in assignments})
     except BadName as error:
         return {"bad_name": str(error)}

@@ -72,4 +72,20 @@ def notebook(lab):
     lab.fails("script", PYTHON, "-S", "fit.ipynb", status=1, says=["pip install ipython"])
 
 
-main(same_as_an_edited_script, choice_and_wrong_names, notebook)
+def executed_config(lab):
+    lab.write("small.py", "lr = 0.5\n")
+    lab.write("train.py", """\
+import sys
+lr = 0.1
+batch_size = 8
+exec(open(sys.argv[1]).read())  # overrides
+print(f"val_loss={lr} size={batch_size}")
+""")
+    command = (PYTHON, "train.py", "small.py", "--batch_size=4")
+    assert "not started" not in lab.winnow("init", *command).err
+    equal(searched(lab), ["lr", "batch_size"])
+    assert "guess: 0.5" in lab.read("sweep.yaml")
+    equal(lab.winnow("script", "lr=2", *command).out, "val_loss=2.0 size=8\n")
+
+
+main(executed_config, same_as_an_edited_script, choice_and_wrong_names, notebook)
