@@ -3,10 +3,17 @@
  *
  * A client that finds the home free keeps it. One whose coordinator has ended only
  * takes turns at the home, because other clients and the next coordinator need it too.
- */
+ * Such clients hold a read lock on their study's byte of the directory, so that later
+ * ones see them and take turns too.
+ *
+ * _GNU_SOURCE for open file description locks (F_OFD_SETLK). */
+#define _GNU_SOURCE
 #include "client/ask_tell/internal.h"
 
+#include <fcntl.h>
+#include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
@@ -26,6 +33,7 @@ struct ask_tell {
     struct client *client; /* NULL: not connected */
     struct local_study local;
     struct mono turn_end;
+    int home_fd; /* for the read lock; -1: none */
     struct err failure;
 };
 
@@ -162,18 +170,65 @@ enum err_code ask_tell_commit(struct ask_tell *study, struct err *err)
     return code;
 }
 
+/* Before the study is submitted, this covers all studies. */
+static struct flock lock_of(const struct ask_tell *study, short type)
+{
+    struct str id = str_head(str_from(json_text(study->submitted, "id")), 15);
+    AUTO_FREE char *digits = mem_printf("0%.*s", STR_ARG(id));
+    return (struct flock){ .l_type = type,
+                           .l_whence = SEEK_SET,
+                           .l_start = strtoll(digits, NULL, 16),
+                           .l_len = id.len > 0 };
+}
+
+static void share_home(struct ask_tell *study)
+{
+    struct flock lock = lock_of(study, F_RDLCK);
+    (void)fcntl(study->home_fd, F_OFD_SETLK, &lock);
+    clock_entropy(&study->id, sizeof study->id);
+    study->id = study->id >> 16 | 1; /* positive, and exact in JSON */
+}
+
+static bool has_other_clients(const struct ask_tell *study)
+{
+    struct flock lock = lock_of(study, F_WRLCK);
+    return fcntl(study->home_fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+static enum err_code open_home(struct ask_tell *study, int64_t wait_ms, struct err *err)
+{
+    struct mono end = mono_add_ms(clock_mono(), wait_ms);
+    enum err_code code = ERR_OK;
+    while ((code = local_study_open(&study->local, study->where.home, err))
+               == ERR_LOCKED
+           && mono_before(clock_mono(), end)) {
+        pause_ms(RETRY_MS);
+    }
+    return code;
+}
+
 static enum err_code
 open_locally(struct ask_tell *study, const struct ev_submit *submit, struct err *err)
 {
     const char *home = study->where.home;
-    if (local_study_open(&study->local, home, err) != ERR_OK
+    bool takes_turns = has_other_clients(study);
+    if (open_home(study, takes_turns ? 10 * TURN_MS : 0, err) != ERR_OK
         || (home != NULL && sweep_experiments_check(home, submit->text, err) != ERR_OK)
         || local_study_submit(&study->local, submit, &study->submitted, err)
                != ERR_OK) {
         return err->code;
     }
-    return local_study_join(&study->local, json_text(study->submitted, "id"), 0, NULL,
-                            err);
+    if (takes_turns) {
+        share_home(study);
+    }
+    /* Joining without an id requeues the trials of the study's earlier clients. */
+    enum err_code code =
+        local_study_join(&study->local, json_text(study->submitted, "id"),
+                         has_other_clients(study) ? study->id : 0, NULL, err);
+    if (code == ERR_OK && takes_turns) {
+        end_turn(study);
+    }
+    return code;
 }
 
 static enum err_code open_study(struct ask_tell *study,
@@ -193,9 +248,11 @@ static enum err_code open_study(struct ask_tell *study,
                        "trials: remove the command, or use winnow submit",
                        submit->source);
     }
-    clock_entropy(&study->id, sizeof study->id);
-    study->id = study->id >> 16 | 1; /* positive, and exact in JSON */
-    return where_submit(&study->where, submit, &study->submitted, err);
+    code = where_submit(&study->where, submit, &study->submitted, err);
+    if (code == ERR_OK) {
+        share_home(study);
+    }
+    return code;
 }
 
 enum err_code ask_tell_open(const struct where *where,
@@ -208,6 +265,9 @@ enum err_code ask_tell_open(const struct where *where,
     study->where = *where;
     study->local.warn = where->warn;
     study->open = json_array();
+    study->home_fd = where->home != NULL && where->connect == NULL
+                         ? open(where->home, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                         : -1;
     enum err_code code = open_study(study, has_command, submit, err);
     if (code != ERR_OK) {
         ask_tell_close(study);
@@ -229,6 +289,9 @@ void ask_tell_close(struct ask_tell *study)
     }
     client_close(study->client);
     local_study_close(&study->local);
+    if (study->home_fd >= 0) {
+        (void)close(study->home_fd);
+    }
     json_decref(study->submitted);
     json_decref(study->open);
     mem_free(study);
