@@ -79,7 +79,7 @@ static enum err_code make_file(struct try_run *run, const double *x, struct err 
 {
     const struct spec_file *file = &run->sweep->file;
     AUTO_FREE char *text = NULL;
-    run->files = saved_files_create(run->sweep->spec);
+    run->files = saved_files_create(run->sweep->spec, run->sweep->options.copy);
     if (try_sweep_text(str_from_n(file->text, file->text_len), run->sweep->spec, x,
                        &run->sweep->options, &text, err)
             != ERR_OK
@@ -267,7 +267,8 @@ try_draft(const char *text, const char *limit, json_t **report_out, struct err *
             (void)fputs(strbuf_cstr(&out), stderr);
         }
         return err_set(err, ERR_STATE,
-                       "the trial failed: correct the command, or omit --try");
+                       "the trial failed in a copy of this directory; if the command "
+                       "works here, omit --try");
     }
     if (strcmp(json_text(report, "end"), "ended") == 0) {
         *report_out = mem_take(&report);

@@ -112,7 +112,7 @@ static enum err_code report_nothing_found(struct inference *init, struct err *er
     if (init->ignores_arguments) {
         return err_set(
             err, ERR_INVALID,
-            "'%s' does not read its command line, so it was not started: change "
+            "'%.50s' does not read its command line, so it was not started: change "
             "it to read its hyperparameters from options, a config file or the "
             "WINNOW_PARAM_… environment variables",
             command);
@@ -287,18 +287,21 @@ static enum err_code draft_project(struct inference *init, struct err *err)
 {
     struct draft *draft = &init->draft;
     char *AUTO_FREE here = NULL;
+    char *AUTO_FREE mlproject = find_mlproject(".");
     const char *path = "";
-    const char *copy = init->copy_project ? "copy: true" : "";
     if (strchr(init->file, '/') != NULL) {
         if (fsx_real_path(".", &here, err) != ERR_OK) {
             return err->code;
         }
-        path = draft_keep(draft, "path: %s%s", draft_text(draft, here),
-                          copy[0] != '\0' ? ", " : "");
+        path = draft_keep(draft, ", path: %s", draft_text(draft, here));
     }
-    if (path[0] != '\0' || copy[0] != '\0') {
+    /* The user typed a command for the present environment, not for an MLproject's. */
+    const char *keys =
+        draft_keep(draft, "%s%s%s", path, init->copy_project ? ", copy: true" : "",
+                   mlproject != NULL ? ", env: system" : "");
+    if (keys[0] != '\0') {
         struct draft_row project = { .name = "project", .note = "" };
-        project.value = draft_keep(draft, "{%s%s}", path, copy);
+        project.value = draft_keep(draft, "{%s}", keys + strlen(", "));
         vec_push(&draft->before_command, project);
     }
     return ERR_OK;

@@ -115,6 +115,8 @@ void frameworks_prepare(struct inference *init);
 
 /* outputs.c: gives each attempt its own output files. */
 void outputs_separate(struct inference *init);
+/* Whether the program uses paths above the project, which a copy would lack. */
+bool outputs_leave_project(struct inference *init);
 
 /* objective_draft.c: writes the objective and the metric source that reports it. */
 void objective_draft(struct inference *init);

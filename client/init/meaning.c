@@ -41,7 +41,7 @@ static const struct meaning meanings[] = {
     { "weight_decay *_weight_decay weightdecay wd", SHAPE_DECAY, .reach = 1,
       .default_max = 0.5, .context = "adamw", .priority = 8 },
     { "weight_decay *_weight_decay weightdecay wd wdecay l2 l2_reg l2_penalty l2_lambda "
-      "l2_reg_lambda l2_emb l1 l1_reg l1_penalty l1_lambda",
+      "weight_decay_lambda l2_reg_lambda l2_emb l1 l1_reg l1_penalty l1_lambda",
       SHAPE_DECAY, .default_max = 0.5, .priority = 8 },
     { "decay reg", SHAPE_DECAY, .default_max = 0.5,
       .context = "weight decay|weight_decay|regulari|l2", .priority = 8 },
@@ -134,6 +134,7 @@ static const struct {
     const char *doubt;
 } libraries[] = {
     { "eta gamma alpha lambda", "xgboost", "torch|keras", .context = "xgb" },
+    { "alpha", "MLPClassifier|MLPRegressor|SGDClassifier", "torch|keras", .context = "penalty" },
     { "*decay wd", "AdamW|adamw|TrainingArguments", "SGD(", .context = "adamw" },
     { "bagging_fraction subsample", "lightgbm", "bagging_freq|subsample_freq|xgboost",
       .doubt = "LightGBM ignores it unless bagging_freq is set" },
@@ -149,7 +150,7 @@ static const struct {
     { "epoch *epochs* nepoch n_epoch num_epoch max_epoch *iterations *iters *iter *rounds "
       "*timesteps updates *episodes steps max_steps total_steps num_steps n_steps "
       "*train_steps *training_steps patience",
-      "", "training length; early stopping prunes poor trials" },
+      "", "training length" },
     { "test_b* eval_b* val_b* valid_b* *_eval_batch_size", "", "does not affect training" },
     { "test_size val_size valid_size train_size val*_frac* test_frac* train_frac* *_split split *splits "
       "cv *fold *folds scoring metric metrics subset *_on_val *_on_test val_ratio test_ratio",

@@ -29,7 +29,8 @@ void observed_files(struct inference *init)
     for (size_t i = 0; i < init->draft.after_space.len; i++) {
         separate |= strcmp(init->draft.after_space.ptr[i].name, "keep_files") == 0;
     }
-    if (!separate && json_flag(init->observed, "wrote_files")) {
+    if (!separate && json_flag(init->observed, "wrote_files")
+        && !outputs_leave_project(init)) {
         draft_add_key(&init->draft, "keep_files", "true",
                       "the program writes files, so each trial runs in its own copy");
     }
@@ -40,8 +41,7 @@ static int score_metric(const struct inferred_objective *guess, const char *name
 {
     bool known = false;
     bool guessed = strcmp(name, guess->metric) == 0;
-    enum metric_role role = guessed && guess->sure ? METRIC_ROLE_VALIDATION
-                                                   : metric_role_of(str_from(name));
+    enum metric_role role = metric_role_of(str_from(name));
     (void)metric_is_max(str_from(name), &known);
     return guessed || (known && role != METRIC_ROLE_AUXILIARY)
                ? 1 + 2 * (int)role + guessed
@@ -57,7 +57,9 @@ bool observed_objective(struct inference *init)
     for (size_t i = 0; i < json_array_size(metrics); i++) {
         const json_t *metric = json_array_get(metrics, i);
         int score = score_metric(objective, json_text(metric, "key"));
-        if (score > best_score) {
+        if (score > best_score
+            || (best != NULL && score == best_score
+                && json_int(metric, "count") > json_int(best, "count"))) {
             best = metric;
             best_score = score;
         }
@@ -69,12 +71,12 @@ bool observed_objective(struct inference *init)
     const char *name = json_text(best, "key");
     if (strcmp(name, objective->metric) != 0) {
         bool known = false;
-        enum metric_role role = metric_role_of(str_from(name));
         (void)snprintf(objective->metric, sizeof objective->metric, "%s", name);
         objective->max = metric_is_max(str_from(name), &known);
-        objective->sure = role == METRIC_ROLE_VALIDATION || role == METRIC_ROLE_TEST;
+        objective->sure = false;
         objective->others[0] = '\0';
     }
+    objective->sure |= metric_role_of(str_from(name)) >= METRIC_ROLE_RESULT;
     if (objective->origin == ORIGIN_UNKNOWN) {
         objective->origin = ORIGIN_OUTPUT;
     }

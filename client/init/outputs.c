@@ -228,7 +228,7 @@ static bool is_inside(const char *path)
     return path[0] != '/' && path[0] != '~' && strstr(path, "..") == NULL;
 }
 
-static bool leaves_project(struct inference *init)
+bool outputs_leave_project(struct inference *init)
 {
     return contains_any(
                strbuf_str(&init->source),
@@ -249,7 +249,7 @@ static void keep_saved_model(struct inference *init)
                            "trials run in copies; the best five keep their %s", path);
         }
     }
-    if (note != NULL && !leaves_project(init)) {
+    if (note != NULL && !outputs_leave_project(init)) {
         draft_add_key(&init->draft, "keep_files", "true", note);
     }
 }
@@ -258,7 +258,8 @@ static void protect_shared_file(struct inference *init, const char *path)
 {
     struct draft *draft = &init->draft;
     if (is_inside(path)
-        && (init->config_in_place || (!leaves_project(init) && is_small_project()))) {
+        && (init->config_in_place
+            || (!outputs_leave_project(init) && is_small_project()))) {
         init->copy_project = !init->config_in_place || is_linked(path);
         vec_push(
             &draft->command_notes,

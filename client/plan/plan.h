@@ -124,7 +124,8 @@ preview_json(const struct sweep_spec *spec, json_t *samples, const json_t *proje
 struct saved_files;
 
 /* Borrows the spec. */
-struct saved_files *saved_files_create(const struct sweep_spec *spec) MUST_USE;
+struct saved_files *saved_files_create(const struct sweep_spec *spec,
+                                       bool links_siblings) MUST_USE;
 /* Accepts NULL. */
 void saved_files_destroy(struct saved_files *files);
 

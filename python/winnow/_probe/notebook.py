@@ -56,6 +56,15 @@ def make_shell() -> Any:
     return shell
 
 
+def name_result(code: str, value: object) -> None:
+    """A cell that ends in `model.score(…)` shows a bare number, which is no metric yet."""
+    statements = ast.parse(plain_cell(code)).body
+    if isinstance(value, float) and statements and isinstance(statements[-1], ast.Expr):
+        node = getattr(statements[-1].value, "func", statements[-1].value)
+        if name := getattr(node, "attr", None) or getattr(node, "id", None):
+            print(f"{name}={value}")
+
+
 def run(cells: list[str], text: str) -> None:
     """Runs `text`, the joined cells with new values, cell by cell until one fails."""
     os.environ["MPLBACKEND"] = "Agg"
@@ -68,3 +77,4 @@ def run(cells: list[str], text: str) -> None:
             raise result.error_in_exec
         if not result.success:
             sys.exit(1)
+        name_result(code, result.result)

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """winnow init --try drafts from what one run shows."""
 
+import json
 import os
+import sys
 
 from lab import equal, main
 
@@ -49,5 +51,24 @@ def cut_short_is_undecided(lab):
     assert "undecided, because the trial was cut short\n" in out, out
 
 
-main(observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
+def data_beside_the_project(lab):
+    lab.write("data/rows", "val_loss=1")
+    lab.write("p/MLproject", "name: p\nentry_points: {main: {command: 'true'}}")
+    lab.write("p/train.py", TRAIN % "print(open('../data/rows').read()); os.mkdir('out')")
+    init = lab.start("init", "--try", "python3", "train.py", within=("env", "-C", "p"))
+    equal(init.wait(), 0, init.err())
+    text = lab.read("p/sweep.yaml")
+    assert "env: system" in text and "keep_files" not in text, text
+    equal((lab.read("data/rows"), os.path.exists(lab.path("p/out"))), ("val_loss=1", False))
+
+
+def result_of_a_cell_beats_a_training_loss(lab):
+    lab.write("fit.ipynb", json.dumps({"cells": [{"cell_type": "code", "source": (
+        "lr = 0.1\nprint(f'loss: {lr}')\naccuracy = 1 - lr\naccuracy")}]}))
+    text = lab.winnow("init", "--try", "-o", "-", sys.executable, "fit.ipynb").out
+    assert "metric: accuracy, goal: max" in text and "CHECK" not in text, text
+
+
+main(data_beside_the_project, result_of_a_cell_beats_a_training_loss,
+     observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
      cut_short_is_undecided)

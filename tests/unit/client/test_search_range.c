@@ -77,7 +77,7 @@ static void what_is_no_hyperparameter_stays(void **state)
     static const char files[] = "- a file or directory";
     static const char runs[] = "- a hardware or runtime setting";
     static const char says[] = "- a logging, output or mode setting";
-    static const char long_[] = "- training length; early stopping prunes poor trials";
+    static const char long_[] = "- training length";
     expect("--data-dir", SETTING_ANY, NULL, files);
     expect("--vocabulary", SETTING_ANY, "data/words.txt", files);
     expect("--num-workers", SETTING_INT, "4", runs);
