@@ -18,18 +18,36 @@ static struct node *node_create(struct build *b, struct node *parent, struct str
     return node;
 }
 
-static void apply_whiteout(struct node *directory, struct str name, size_t layer)
+/* Removes everything below the directory that earlier layers added. */
+static void hide_lower_layers(struct node *directory, size_t layer)
 {
-    const char *key = NULL;
-    void *child = NULL;
-    bool is_opaque = str_eq_c(name, WHITEOUT ".opq");
-    for (size_t at = 0;
-         is_opaque && map_str_next(&directory->children, &at, &key, &child);) {
-        if (((struct node *)child)->layer < layer) {
-            map_str_del(&directory->children, str_from(key));
+    AUTO_VEC VEC(void *) pending = { 0 };
+    vec_push(&pending, directory);
+    while (pending.len > 0) {
+        struct node *node = vec_pop(&pending);
+        const char *key = NULL;
+        void *child = NULL;
+        for (size_t at = 0; map_str_next(&node->children, &at, &key, &child);) {
+            if (((struct node *)child)->layer < layer) {
+                map_str_del(&node->children, str_from(key));
+            } else {
+                vec_push(&pending, child);
+            }
         }
     }
-    map_str_del(&directory->children, name);
+}
+
+/* A whiteout never hides files of its own layer, wherever it is in the archive. */
+static void apply_whiteout(struct node *directory, struct str name, size_t layer)
+{
+    struct node *named = map_str_get(&directory->children, name);
+    if (str_eq_c(name, WHITEOUT ".opq")) {
+        hide_lower_layers(directory, layer);
+    } else if (named != NULL && named->layer == layer) {
+        hide_lower_layers(named, layer);
+    } else {
+        map_str_del(&directory->children, name);
+    }
 }
 
 struct node *rootfs_add(struct build *b, const char *path, mode_t mode)

@@ -287,4 +287,15 @@ def images_that_cannot_start(lab):
     refused(lab, base, "Python package pandas", "--python-env", "env")
 
 
-main(two_versions, dependencies, bad_bases, images_that_cannot_start)
+def whiteouts(lab):
+    """A whiteout hides lower layers only, wherever it is in its own."""
+    write_model(lab, "#!/opt/r/bin/R\n")
+    lower = {**system(), "opt/r/bin/R": b""}
+    for i, whiteout in enumerate(["opt/r/bin/.wh.R", "opt/.wh.r", "opt/.wh..wh..opq"]):
+        base = write_base(lab, "base.tar", lower, {"opt/r/bin/R": b"", whiteout: b""})
+        lab.winnow("models", "image", "./m", "--base", base, "-o", f"{i}.tar")
+        base = write_base(lab, "base.tar", lower, {"opt/r/bin/other": b"", whiteout: b""})
+        refused(lab, base, "the interpreter of 'score'")
+
+
+main(two_versions, whiteouts, dependencies, bad_bases, images_that_cannot_start)
