@@ -408,8 +408,8 @@ enum err_code reader_set_id(struct reader *reader, const char *name, struct err 
             err, ERR_USAGE,
             "--id: the model takes a list of values, which have no ids: omit --id");
     }
-    reader->columns.list.ptr[column].is_id =
-        !map_str_has(&reader->inputs, str_from(name));
+    struct column *id = &reader->columns.list.ptr[column];
+    id->is_id = !map_str_has(&reader->inputs, str_from(text_or(id->sent, name)));
     return reader->is_json ? ERR_OK : decide_table(reader, err);
 }
 
@@ -485,6 +485,25 @@ static enum err_code try_object(struct reader *reader,
     return code == ERR_AGAIN ? ERR_INVALID : code;
 }
 
+/* An empty row is a row of missing values if the model can take those. Required
+ * integers and booleans cannot be missing, so then it only separates other rows. */
+static bool is_separator(const struct reader *reader)
+{
+    bool needs_value = false;
+    for (size_t i = 0; i < reader->table.columns.len; i++) {
+        if (str_trim(reader->table.cells[i].raw).len > 0) {
+            return false;
+        }
+        const struct field *field = map_str_get(
+            &reader->inputs, str_from(text_or(reader->columns.list.ptr[i].sent, "")));
+        needs_value =
+            needs_value
+            || (field != NULL && field->required
+                && (field->type == FIELD_INTEGER || field->type == FIELD_BOOLEAN));
+    }
+    return needs_value && reader->table.columns.len > 1;
+}
+
 static enum err_code try_row(struct reader *reader,
                              struct chunk *chunk,
                              struct attempt *out,
@@ -497,6 +516,9 @@ static enum err_code try_row(struct reader *reader,
     csv->line = reader->line;
     csv->open_quote = false;
     enum err_code code = table_reader_next(table, &out->found, err);
+    if (code == ERR_OK && out->found && is_separator(reader)) {
+        out->found = false;
+    }
     if (code == ERR_OK && out->found && reader->form.json) {
         code = table_rows_check_utf8(table, err);
     }

@@ -22,6 +22,29 @@ static void add_keys(struct row_columns *columns)
     }
 }
 
+/* The input that a header cell means. Case is ignored only for a required input that no
+ * column names exactly, and only if the match is unique. */
+static struct str input_name(const struct map_str *inputs,
+                             const struct row_columns *columns,
+                             struct str name)
+{
+    struct str found = name;
+    size_t matches = 0;
+    const char *key = NULL;
+    void *field = NULL;
+    if (map_str_has(inputs, name)) {
+        return name;
+    }
+    for (size_t at = 0; map_str_next(inputs, &at, &key, &field);) {
+        if (str_eq_nocase_c(name, key) && ((struct field *)field)->required
+            && !row_columns_have(columns, str_from(key))) {
+            found = str_from(key);
+            matches++;
+        }
+    }
+    return matches == 1 ? found : name;
+}
+
 enum err_code table_rows_columns(const struct table_reader *table,
                                  const struct map_str *inputs,
                                  struct row_columns *out,
@@ -29,10 +52,12 @@ enum err_code table_rows_columns(const struct table_reader *table,
 {
     CLEANUP(map_str_fini) struct map_str seen = { 0 };
     for (size_t i = 0; i < table->columns.len; i++) {
-        struct str name = str_from(table->columns.ptr[i].name);
+        row_columns_add(out, str_from(table->columns.ptr[i].name));
+    }
+    for (size_t i = 0; i < table->columns.len; i++) {
+        struct str name = input_name(inputs, out, str_from(table->columns.ptr[i].name));
         AUTO_FREE char *unnamed =
             mem_printf("Unnamed: %zu", i); /* as pandas names it */
-        row_columns_add(out, name);
         if (name.len == 0 && map_str_has(inputs, str_from(unnamed))) {
             name = str_from(unnamed);
         }

@@ -12,6 +12,7 @@
 #include <zlib.h>
 
 #include "base/json_reader.h"
+#include "base/printable.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "serving/score/internal.h"
@@ -393,14 +394,21 @@ static enum err_code write_text(struct writer *writer,
                                 struct journal_mark *mark,
                                 struct err *err)
 {
-    AUTO_STRBUF struct strbuf compressed = STRBUF_INIT(2 * TEXT_BYTES_MAX);
+    AUTO_STRBUF struct strbuf encoded = STRBUF_INIT(2 * TEXT_BYTES_MAX);
     struct str bytes = strbuf_str(&writer->text);
     if (writer->text.toobig) {
         return err_set(err, ERR_TOOBIG, "the predictions for some rows are too long");
     }
     if (writer->is_gzip) {
-        gzip_output_add(&mark->gzip, bytes, is_last, &compressed);
-        bytes = strbuf_str(&compressed);
+        gzip_output_add(&mark->gzip, bytes, is_last, &encoded);
+        bytes = strbuf_str(&encoded);
+    } else if (isatty(writer->fd)) {
+        if (reader_form(writer->reader)->json) {
+            printable_add_json(bytes, &encoded);
+        } else {
+            printable_add(bytes, "\n\t", &encoded);
+        }
+        bytes = strbuf_str(&encoded);
     }
     mark->bytes += bytes.len;
     if (bytes.len > 0 && writer->target != NULL) {

@@ -4,8 +4,9 @@
 import gzip
 import json
 import os
+import subprocess
 
-from lab import equal, main
+from lab import equal, main, program_for
 
 MLMODEL = """flavors:
   command: {run: python3 model.py}
@@ -114,6 +115,30 @@ def batch_off(lab):
     lab.fails("score", "./model", "rows.csv", "--batch", "no", says="--batch")
 
 
+def spreadsheet(lab):
+    """Upper-case headers and separator rows. An exact name wins."""
+    make_model(lab)
+    lab.write("model/MLmodel", MLMODEL.replace('"double", "required": false', '"long"'))
+    lab.write("rows.csv", "ID,X\na,1\n,\nb,2\n,\n")
+    equal(score(lab).out, "ID,X,prediction\na,1,2\nb,2,4\n")
+    lab.write("rows.csv", "X,x\n1,2\n")
+    equal(score(lab).out, "X,x,prediction\n1,2,4\n")
+
+
+def terminal(lab):
+    """Control codes reach a pipe, but not a terminal."""
+    make_model(lab)
+    lab.write("rows.csv", "id,x\na\x1b[2Jb,1\n")
+    assert "a\x1b[2Jb" in score(lab).out
+    master, slave = os.openpty()
+    args = ("score", "./model", "rows.csv", "--http", "none", "--replicas", "1")
+    subprocess.run([program_for(args, 0), *args], stdout=slave, cwd=lab.folder, env=lab.env, check=True)
+    shown = b""
+    while shown.count(b"\n") < 2:
+        shown += os.read(master, 4096)
+    assert b"a [2Jb" in shown, shown
+
+
 def surplus_line(lab):
     """A line that shows only at the end discards the output."""
     make_model(lab, tail="print(12345)\n")
@@ -128,4 +153,4 @@ def unsupported_format(lab):
 
 
 main(params, input_rewritten_meanwhile, version_registered_again, partial_output_edited,
-     json_output_loses_nothing, batch_off, surplus_line, unsupported_format)
+     json_output_loses_nothing, batch_off, surplus_line, unsupported_format, spreadsheet, terminal)
