@@ -77,7 +77,9 @@ static void add_exceptions(struct access_request *r,
 {
     r->t->store->policy_stale = true;
     AUTO_POLICY struct policy *now = track_policy(r->t);
-    AUTO_JSON json_t *users = access_users(r, 0);
+    /* The id of everybody is 0 too, which selects all users. */
+    int64_t only = change->subject[0] == '@' ? 0 : access_subject(r, change->subject);
+    AUTO_JSON json_t *users = access_users(r, only);
     int wanted = change->revoke ? PERMISSION_NONE : change->level;
     for (size_t i = 0; i < json_array_size(users); i++) {
         const char *name = json_text(json_array_get(users, i), "name");
