@@ -28,6 +28,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "core/internal_sweep.h"
 #include "core/spec/sweep_spec.h"
 #include "proto/wire/wire.h"
 
@@ -191,6 +192,8 @@ static void on_sweep(struct agent *agent, const struct codec_message *message)
         event.as.sweep.checkpoints = file->spec->run.checkpoint != CHECKPOINT_NONE;
         event.as.sweep.advisory = file->spec->stop_advisory;
         event.as.sweep.resources = file->spec->run.resources;
+        event.as.sweep.has_workers =
+            internal_sweep_has_workers(file->spec->name, said.spec);
         event.as.sweep.parallel = file->spec->run.parallel;
     }
     agent_feed(agent, &event);

@@ -17,7 +17,12 @@
 /* An evaluation that keeps its predictions, which older agents cannot do. */
 #define INTERNAL_CHECK_RESULTS INTERNAL_CHECK_COMMAND "--to, "
 
+/* Tags of a sweep of workers: the process that owns it, and whether that is `score`. */
+#define INTERNAL_TAG_OWNER "winnow.serve.asker"
+#define INTERNAL_TAG_BATCH "winnow.serve.batch"
+
 /* `text` is the sweep's file. */
 bool internal_sweep_matches(const char *name, const char *text);
+bool internal_sweep_has_workers(const char *name, const char *text);
 
 #endif

@@ -188,6 +188,7 @@ struct agent_ev_sweep {
     uint32_t parallel; /* attempts at once over all agents; 0: any number */
     bool checkpoints;  /* a trial's attempts have a folder in common */
     bool advisory;     /* a decision to prune sends no signal */
+    bool has_workers;  /* of a model: the coordinator may overcommit slots for them */
     bool prepare;      /* its attempts wait until it is prepared */
     const char *error; /* NULL, or why its attempts cannot start here */
 };

@@ -268,6 +268,22 @@ static struct attempt *prefetched_startable(struct agent_core *core,
     return NULL;
 }
 
+/* The first queued worker of a model, or NULL. It needs no free slot, because the one
+ * that it replaces serves until it is ready. */
+static struct attempt *queued_worker(struct agent_core *core)
+{
+    LIST_FOREACH (node, &core->queue) {
+        struct attempt *attempt = container_of(node, struct attempt, queue_node);
+        const struct sweep_revision *revision =
+            sweep_revision(core, attempt->key.sweep, attempt->revision);
+        if (revision != NULL && revision->file.has_workers && attempt->gpu_mask == 0
+            && !waits_for_machines(core, attempt)) {
+            return attempt;
+        }
+    }
+    return NULL;
+}
+
 /* Starts what may start. An attempt that cannot be started ends at once and leaves its
  * slot to the next. */
 void start_due(struct agent_core *core)
@@ -281,6 +297,9 @@ void start_due(struct agent_core *core)
             break;
         }
         attempt_start(core, attempt);
+    }
+    for (struct attempt *worker; (worker = queued_worker(core)) != NULL;) {
+        attempt_start(core, worker);
     }
     while (core->occupied == 0 && core->prefetched > 0) {
         attempt_start(core, prefetched_oldest(core));

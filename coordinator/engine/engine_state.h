@@ -269,7 +269,9 @@ struct sweep {
     struct run_id run_id;
     uint64_t run_key;
     char *directory;
-    char *step_key; /* its tag TAG_STEP_KEY; NULL: it is no step of a workflow */
+    char *step_key;    /* its tag TAG_STEP_KEY; NULL: it is no step of a workflow */
+    char *server;      /* the `winnow serve` whose workers it runs; NULL: none */
+    uint32_t replaces; /* workers of that server's previous sweep */
     VEC(struct revision *) revisions; /* index = number - 1 */
     const struct sweep_spec *spec;    /* of the newest */
     const struct revision *gathers;   /* its results are gathered from points */
@@ -499,6 +501,7 @@ struct engine {
     VEC(struct sweep_snapshot) snapshots; /* of active sweeps, in the same order */
     VEC(uint32_t) dirty;                  /* keys of sweeps to look at in this step */
     VEC(struct needs) needs;
+    VEC(uint32_t) servers; /* keys of the active sweeps that have a server */
     struct heap due;       /* sweeps to refresh, by the time on `now` … */
     struct heap time_ends; /* … and by the wall clock, when their time budget ends */
     struct list odd;       /* sweeps that are so */

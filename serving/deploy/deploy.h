@@ -143,6 +143,8 @@ enum err_code
 workers_check(struct workers *workers, size_t connected, struct err *err) MUST_USE;
 /* Retries failed workers and resumes a paused sweep. */
 void workers_recover(const struct workers *workers);
+/* Whether one runs on a drained agent, and another agent is available. */
+bool workers_should_move(const struct workers *workers);
 /* Stops the sweep, if there is one, and frees its id. */
 void workers_end(struct workers *workers);
 /* Stops a sweep of a model command, also if no coordinator is running. */

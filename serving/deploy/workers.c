@@ -18,8 +18,6 @@
 #include "core/internal_sweep.h"
 #include "serving/registry/registry.h"
 
-#define TAG_OWNER     "winnow.serve.asker"
-#define TAG_BATCH     "winnow.serve.batch"
 #define CAUSE_STOPPED "not served any more"
 /* Finished sweeps that are kept for their logs: of one model and command, and of all
  * directories with the same name. docs/reference/serving.md states both. */
@@ -179,8 +177,9 @@ write_file(const struct workers *workers, const char *experiment, struct strbuf 
                 "  retry: {failed: %d, lost: %d, preempted: %d, oom: %d}\n",
                 RETRIES_FAILED, RETRIES_LOST, RETRIES_LOST, RETRIES_FAILED);
     add_text(out, "tags: {" WORKERS_TAG_MODEL ": ", served);
-    add_text(out, ", " TAG_OWNER ": ", owner);
-    strbuf_adds(out, config->is_batch ? ", " TAG_BATCH ": \"true\"}\n" : "}\n");
+    add_text(out, ", " INTERNAL_TAG_OWNER ": ", owner);
+    strbuf_adds(out,
+                config->is_batch ? ", " INTERNAL_TAG_BATCH ": \"true\"}\n" : "}\n");
 }
 
 /* ---- earlier sweeps -------------------------------------------------------------- */
@@ -201,7 +200,7 @@ static json_t *read_tags(const struct where *where, const json_t *sweep)
         return NULL;
     }
     json_t *tags = json_object_get(found, "tags");
-    return json_str(tags, TAG_OWNER) != NULL ? json_incref(tags) : NULL;
+    return json_str(tags, INTERNAL_TAG_OWNER) != NULL ? json_incref(tags) : NULL;
 }
 
 static bool is_over(const json_t *sweep)
@@ -213,8 +212,8 @@ bool workers_belong_to_server(const struct where *where, const json_t *sweep)
 {
     bool runs = strcmp(json_text(sweep, "state"), "running") == 0;
     AUTO_JSON json_t *tags = runs ? read_tags(where, sweep) : NULL;
-    return tags != NULL && json_str(tags, TAG_BATCH) == NULL
-           && !owner_is_gone(json_text(tags, TAG_OWNER));
+    return tags != NULL && json_str(tags, INTERNAL_TAG_BATCH) == NULL
+           && !owner_is_gone(json_text(tags, INTERNAL_TAG_OWNER));
 }
 
 /* Also without a coordinator, or the next one would start the workers again. */
@@ -238,7 +237,7 @@ static void end_orphans(const struct where *where, const json_t *sweeps)
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         const json_t *sweep = json_array_get(sweeps, i);
         AUTO_JSON json_t *tags = is_over(sweep) ? NULL : read_tags(where, sweep);
-        if (tags != NULL && owner_is_gone(json_text(tags, TAG_OWNER))) {
+        if (tags != NULL && owner_is_gone(json_text(tags, INTERNAL_TAG_OWNER))) {
             workers_stop_sweep(where, json_text(sweep, "id"), CAUSE_STOPPED);
         }
     }
@@ -272,7 +271,8 @@ static void remove_oldest(const struct workers_config *config, const json_t *swe
         bool is_candidate =
             is_over(sweep) && strcmp(json_text(sweep, "name"), name) == 0;
         AUTO_JSON json_t *tags = is_candidate ? read_tags(config->where, sweep) : NULL;
-        if (tags == NULL || (json_str(tags, TAG_BATCH) != NULL) != config->is_batch) {
+        if (tags == NULL
+            || (json_str(tags, INTERNAL_TAG_BATCH) != NULL) != config->is_batch) {
             continue;
         }
         if ((is_same_model(config->folder, json_text(tags, WORKERS_TAG_MODEL))
@@ -419,6 +419,26 @@ void workers_recover(const struct workers *workers)
     if (strcmp(json_text(found, "state"), "paused") == 0) {
         IGNORE_ERR(where_request(where, "resume", args, NULL, NULL), "as above");
     }
+}
+
+bool workers_should_move(const struct workers *workers)
+{
+    AUTO_JSON json_t *explanation = NULL;
+    bool is_drained = false;
+    bool has_target = false;
+    IGNORE_ERR(
+        where_explain(workers->config.where, workers->sweep, NULL, &explanation, NULL),
+        "the next check tries");
+    const json_t *agents = json_object_get(explanation, "agents");
+    for (size_t i = 0; i < json_array_size(agents); i++) {
+        const json_t *agent = json_array_get(agents, i);
+        if (json_flag(agent, "drained")) {
+            is_drained = is_drained || json_int(agent, "of_sweep") > 0;
+        } else {
+            has_target = has_target || !json_flag(agent, "leaving");
+        }
+    }
+    return is_drained && has_target;
 }
 
 void workers_end(struct workers *workers)

@@ -53,13 +53,19 @@ static void add_used(const char *name,
     add_line(name, "", served, "", served->state == SERVED_ACTIVE ? 1 : 0, out);
 }
 
+static bool cannot_start(const struct served_version *served)
+{
+    return served->is_wanted && served->error != NULL;
+}
+
 static void add_error(const char *name,
                       const struct served_version *served,
                       const struct model_stats *stats,
                       struct strbuf *out)
 {
-    UNUSED(stats);
-    add_line(name, "", served, "", served->error != NULL ? 1 : 0, out);
+    bool has_trouble =
+        served->state == SERVED_ACTIVE ? stats->workers == 0 : cannot_start(served);
+    add_line(name, "", served, "", has_trouble ? 1 : 0, out);
 }
 
 static void add_workers(const char *name,
@@ -133,7 +139,7 @@ static const struct {
     lines_fn add;
 } metrics[] = {
     { "in_use", "gauge", "1 for the version that is serving requests", add_used },
-    { "trouble", "gauge", "1 if the version cannot start or a worker had to restart",
+    { "trouble", "gauge", "1 while the version cannot start or has no ready worker",
       add_error },
     { "workers", "gauge", "connected workers", add_workers },
     { "requests_total", "counter", "requests, including failed ones", add_requests },
@@ -168,7 +174,7 @@ troubled_start(const struct version_manager *manager, size_t at)
     while ((other = version_manager_at(manager, ++at)) != NULL) {
         latest = str_eq_c(str_from(other->label), served->label) ? other : latest;
     }
-    return latest->error != NULL ? latest : served;
+    return cannot_start(latest) ? latest : served;
 }
 
 void prometheus_add_sampling(const struct recorder *recorder, struct strbuf *out)

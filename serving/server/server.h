@@ -46,11 +46,13 @@ struct served_version {
     enum model_kind kind;
     uint32_t readers; /* threads that still use the directory */
     bool warned_of_params;
+    bool is_wanted; /* the latest start of what the reference means now */
     /* Private to the version manager. */
     uint64_t reported;     /* requests that were written down */
     uint32_t quiet_until;  /* no warnings about it before this tick */
     enum stall_kind stall; /* that was reported */
     bool is_full_check;    /* it also retries failed workers, and may warn */
+    bool is_down;          /* it was reported to have no ready worker */
     bool begin_due, check_due, report_due;
 };
 

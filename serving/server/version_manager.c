@@ -48,6 +48,7 @@ struct job {
     struct served_version *served;
     bool recovers;    /* CHECK: the version is active, so failed workers are retried */
     size_t connected; /* CHECK: its workers */
+    bool should_move; /* CHECK: see workers_should_move */
     struct work example;
     struct run_report report;
     struct model_identity identity;
@@ -275,6 +276,7 @@ static void do_check(struct job *job)
 {
     if (job->recovers) {
         workers_recover(&job->served->workers);
+        job->should_move = workers_should_move(&job->served->workers);
     }
     job->code = workers_check(&job->served->workers, job->connected, &job->err);
 }
@@ -340,6 +342,9 @@ static void polled(struct version_manager *manager, const struct job *job)
         coming->state = SERVED_OVER;
         dispatcher_retire(manager->dispatcher, coming->model);
     }
+    if (coming != NULL) {
+        coming->is_wanted = false;
+    }
     manager->tried = job->identity;
     manager->open_due = !is_active(manager, &job->identity);
 }
@@ -353,6 +358,10 @@ static void opened(struct version_manager *manager, struct job *job)
         poll_failed(manager, &job->err);
         return;
     }
+    if (newest(manager) != NULL) {
+        newest(manager)->is_wanted = false;
+    }
+    served->is_wanted = true;
     served->model = ++manager->model_last;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&manager->versions, served);
@@ -418,6 +427,13 @@ static void checked(struct version_manager *manager, const struct job *job)
     if (job->code == ERR_OK && (is_coming(served) || served == manager->used)
         && !manager->closing) {
         warn_no_worker(manager, served);
+    }
+    /* A rolling update to the same version empties a drained agent. */
+    if (job->should_move && served == manager->used && !is_coming(newest(manager))
+        && manager->retry_at < manager->ticks) {
+        manager->config.warn("%s: moving its workers off a drained agent",
+                             served->label);
+        manager->open_due = true;
     }
     if (job->code == ERR_OK || manager->closing) {
         return;
@@ -574,11 +590,27 @@ static bool has_new_stats(const struct version_manager *manager,
     return is_new;
 }
 
+/* Logs when the active version loses its last ready worker, and when it recovers. */
+static void report_outage(struct version_manager *manager)
+{
+    struct served_version *served = manager->used;
+    struct model_stats stats;
+    if (served == NULL || !dispatcher_stats(manager->dispatcher, served->model, &stats)
+        || served->is_down == (stats.workers == 0)) {
+        return;
+    }
+    served->is_down = stats.workers == 0;
+    manager->config.warn("%s: %s", served->label,
+                         served->is_down ? "no worker is ready, so requests are queued"
+                                         : "a worker is ready again");
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct version_manager *manager = timer->data;
     manager->ticks++;
     manager->poll_due = true;
+    report_outage(manager);
     if (manager->retry_at == manager->ticks) {
         manager->tried.version = -1;
     }

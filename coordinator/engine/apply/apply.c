@@ -413,6 +413,7 @@ apply_sweep_created(struct engine *engine, const struct record *record, struct e
     sweep->gives_node.tie = sweep->asks_node.tie = sweep->short_node.tie = sweep->key;
     map_str_init(&sweep->names);
     map_str_init(&sweep->asked);
+    server_identify(engine, sweep, created->tags, created->tags_len);
     map_u64_set(&engine->sweeps, sweep->key, sweep);
     sweep_activate(engine, sweep);
     if (sweep->key >= engine->next_sweep) {
@@ -773,6 +774,7 @@ void sweep_destroy(struct sweep *sweep)
     sweep_free_revisions(sweep);
     mem_free(sweep->directory);
     mem_free(sweep->step_key);
+    mem_free(sweep->server);
     mem_free(sweep->cause);
     mem_free(sweep->model.cause);
     mem_free(sweep);

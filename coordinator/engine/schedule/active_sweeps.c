@@ -66,6 +66,9 @@ void sweep_activate(struct engine *engine, struct sweep *sweep)
     place(engine, at, sweep);
     engine->snapshots.ptr[at] = none;
     sweep->account.weight = sweep->spec->run.weight;
+    if (sweep->server != NULL) {
+        vec_push(&engine->servers, sweep->key);
+    }
     sweep_mark_dirty(engine, sweep);
 }
 
@@ -108,6 +111,12 @@ static void deactivate(struct engine *engine, struct sweep *sweep)
     put(&engine->due, &sweep->due_node, false, 0);
     put(&engine->time_ends, &sweep->ends_node, false, 0);
     room_release(sweep);
+    for (size_t i = 0; i < engine->servers.len; i++) {
+        if (engine->servers.ptr[i] == sweep->key) {
+            vec_remove_at(&engine->servers, i);
+            break;
+        }
+    }
 }
 
 void engine_drop_ended(struct engine *engine)
@@ -173,6 +182,7 @@ void snapshots_fini(struct engine *engine)
     vec_fini(&engine->active);
     vec_fini(&engine->snapshots);
     vec_fini(&engine->dirty);
+    vec_fini(&engine->servers);
     vec_fini(&engine->blocked);
     vec_fini(&engine->promises);
 }

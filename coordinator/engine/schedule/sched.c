@@ -468,6 +468,47 @@ static void fill_slots(struct engine *engine, struct effects *effects)
     unblock_all(engine);
 }
 
+/* ---- servers ---- */
+
+/* False if none of the server's queued workers can start. */
+static bool
+place_worker(struct engine *engine, struct sweep *sweep, struct effects *effects)
+{
+    struct agent *emptiest = engine_emptiest(engine, sweep);
+    bool has_slot = emptiest != NULL && user_may_begin(engine, sweep, emptiest);
+    LIST_FOREACH (node, &sweep->queue) {
+        struct trial *worker = container_of(node, struct trial, queue_node);
+        if (is_next(sweep, worker) && (has_slot || server_is_replacement(worker))) {
+            struct agent *agent =
+                emptiest != NULL ? emptiest : server_overcommit(engine, sweep);
+            if (agent != NULL) {
+                assign(engine, worker, agent, false, effects);
+            }
+            return agent != NULL;
+        }
+    }
+    return false;
+}
+
+static void
+place_servers(struct engine *engine, held_slots *held, struct effects *effects)
+{
+    for (size_t i = 0; i < engine->servers.len; i++) {
+        struct sweep *sweep = engine_sweep(engine, engine->servers.ptr[i]);
+        while (sweep_may_run(engine, sweep) && sweep_below_parallel(sweep)
+               && place_worker(engine, sweep, effects)) {
+            sweep_refresh(engine, sweep);
+        }
+        if (sweep_may_run(engine, sweep)) {
+            server_hold_slots(engine, sweep, held);
+            /* So that it is asked for more workers although no slot is free. */
+            if (sweep_wants(engine, sweep) > 0) {
+                sweep_mark_dirty(engine, sweep);
+            }
+        }
+    }
+}
+
 /* ---- prefetching ---- */
 
 /* Not where the next trial depends on results, and not before one has finished: a sweep
@@ -477,8 +518,9 @@ static void fill_slots(struct engine *engine, struct effects *effects)
 static bool may_prefetch(const struct engine *engine, const struct sweep *sweep)
 {
     uint32_t parallel = sweep->spec->run.parallel;
-    return sweep->counts[TRIAL_FINISHED] > 0 && !sweep->spec->sampler->learns
-           && !sweep_promotes(sweep) && sweep->spec->run.resources.gpus == 0
+    return sweep->counts[TRIAL_FINISHED] > 0 && sweep->server == NULL
+           && !sweep->spec->sampler->learns && !sweep_promotes(sweep)
+           && sweep->spec->run.resources.gpus == 0
            && sweep->spec->run.resources.nodes == 1
            && (parallel == 0 || sweep->occupying <= parallel)
            && !user_is_above(engine, sweep->user);
@@ -532,7 +574,7 @@ static bool prefetch_at(struct engine *engine,
                         struct effects *effects)
 {
     if (!agent_is_usable(agent) || agent_at_failure_limit(agent)
-        || agent->prefetched >= agent->slots) {
+        || agent->prefetched >= agent->slots || agent->used_slots > agent->slots) {
         return true;
     }
     uint32_t room = prefetch_room(agent, sweep);
@@ -673,6 +715,8 @@ void engine_dispatch(struct engine *engine, struct effects *effects)
     }
     engine_refresh_dirty(engine);
     each_wanting(engine, engine->works < 2, create_enqueued, effects);
+    held_slots held = { 0 };
+    place_servers(engine, &held, effects);
     fill_slots(engine, effects);
     struct sweep *sweep = engine_worker(engine);
     size_t with_work = engine->works;
@@ -685,4 +729,5 @@ void engine_dispatch(struct engine *engine, struct effects *effects)
     each_wanting(engine, true, ask_sampler, effects);
     ask_for_promised(engine, effects);
     forget_promises(engine);
+    server_release_slots(&held);
 }

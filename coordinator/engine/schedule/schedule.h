@@ -195,6 +195,25 @@ void agent_give_room(struct agent *agent, const struct attempt *attempt);
 /* Whether a connected agent runs only this user's sweeps. */
 bool engine_has_own_agent(const struct engine *engine, const struct user *user);
 
+/* ---- servers.c: keeps the capacity of `winnow serve`. */
+
+/* Sets `server` and `replaces` of a new sweep, before it is activated. */
+void server_identify(const struct engine *engine,
+                     struct sweep *sweep,
+                     const struct rec_note *tags,
+                     size_t len);
+/* Whether the worker takes over capacity that its server already had. */
+bool server_is_replacement(const struct trial *worker);
+/* The agent for such a worker when no slot is free, or NULL. */
+struct agent *server_overcommit(const struct engine *engine, const struct sweep *sweep);
+
+typedef VEC(struct attempt) held_slots;
+/* Takes a free slot for each worker in backoff. Release them in the same step. */
+void server_hold_slots(const struct engine *engine,
+                       const struct sweep *sweep,
+                       held_slots *held);
+void server_release_slots(held_slots *held);
+
 /* ---- sched.c: assigns trials to agents. */
 
 /* Gives queued trials to agents with room, fairly between sweeps, and asks samplers for

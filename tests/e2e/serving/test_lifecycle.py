@@ -161,9 +161,44 @@ def slots_are_full(lab):
     for process in score, check:
         equal(process.wait(), 1)
         assert "hold all slots" in process.err(), process.err()
-    server.wait_err("hold all slots.*still serving m/1 with its previous files")
-    assert 'trouble{model="m/1"} 1' in request(port, "GET", "/metrics")[1]
+    server.wait_err("now serving m/1")
+    equal(predict(port), 2)
+    assert 'trouble{model="m/1"} 0' in request(port, "GET", "/metrics")[1]
     equal(lab.state("check"), "stopped")
+
+
+def keeps_capacity(lab):
+    """A crash, a rollback and a drain do not wait for trials, which never end here."""
+    def trouble(value):
+        return f'trouble{{model="m/2"}} {value}' in request(port, "GET", "/metrics")[1]
+
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a", "--slots", "2", "--cpus", "2")
+    lab.winnow("models", "add", "m", model(lab, "one", 1))
+    model(lab, "two", 2)
+    lab.write("two/model.sh", f"echo $PPID >'{lab.path('worker')}'\n"
+              + SCRIPT.format(name="two", value=2, lab=lab.folder))
+    lab.winnow("models", "add", "m", "./two")
+    lab.winnow("models", "alias", "m/2", "champion")
+    server, port = serve(lab, "m@champion")
+    script = f"echo >>'{lab.path('starts')}'; sleep 600"
+    lab.winnow("submit", lab.write("s.yaml", grid("s", 3, 3, script)))
+    wait_for("a trial", lambda: lab.lines("starts"))
+    lab.write("two.hold", "")
+    os.kill(int(lab.lines("worker")[0]), signal.SIGKILL)
+    server.wait_err("no worker is ready")
+    assert trouble(1)
+    os.remove(lab.path("two.hold"))
+    equal(predict(port), 2)
+    assert trouble(0)
+    lab.winnow("models", "alias", "m/1", "champion")
+    wait_for("the rollback", lambda: predict(port) == 1)
+    equal(len(lab.lines("starts")), 1)
+    lab.agent(endpoint, "b", "--slots", "1")
+    wait_for("a trial on the new agent", lambda: len(lab.lines("starts")) == 2)
+    lab.winnow("drain", "a")
+    wait_for("the move", lambda: predict(port) == 1 and server.err().count("now serving m/1") == 2)
+    equal(server.err().count("no worker is ready"), 1)
 
 
 def second_server(lab):
@@ -227,4 +262,4 @@ def first_model(lab):
 
 
 main(several_attached, killed_and_back, ping_and_connect, registered_again, outdated_worker,
-     logs_are_kept, first_model, slots_are_full, second_server, interrupted_check)
+     logs_are_kept, first_model, slots_are_full, second_server, interrupted_check, keeps_capacity)
