@@ -194,9 +194,10 @@ def keeps_capacity(lab):
     lab.winnow("models", "alias", "m/1", "champion")
     wait_for("the rollback", lambda: predict(port) == 1)
     equal(len(lab.lines("starts")), 1)
+    first = lab.json("agents")[0]["id"]
     lab.agent(endpoint, "b", "--slots", "1")
     wait_for("a trial on the new agent", lambda: len(lab.lines("starts")) == 2)
-    lab.winnow("drain", "a")
+    lab.winnow("drain", first)
     wait_for("the move", lambda: predict(port) == 1 and server.err().count("now serving m/1") == 2)
     equal(server.err().count("no worker is ready"), 1)
 
