@@ -210,6 +210,9 @@ struct token_row {
 };
 
 struct policy *policy_create(void) MUST_USE;
+/* A policy whose subjects and tokens replace or add to those of `base`. NULL if there
+ * are too many layers. */
+struct policy *policy_create_layer(struct policy *base) MUST_USE;
 void policy_add_subject(struct policy *policy, struct subject_row row);
 void policy_add_member(struct policy *policy, uint32_t user, uint32_t group);
 void policy_add_grant(struct policy *policy, struct grant_row row);

@@ -42,7 +42,7 @@ static const struct policy_subject *next_group(const struct caller *caller, size
         if (id == 0) {
             return NULL;
         }
-        const struct policy_subject *group = map_u64_get(&caller->policy->subjects, id);
+        const struct policy_subject *group = POLICY_BY_ID(caller->policy, subjects, id);
         if (group != NULL && !group->row.removed) {
             return group;
         }
@@ -52,7 +52,7 @@ static const struct policy_subject *next_group(const struct caller *caller, size
 
 static const struct policy_subject *everybody(const struct caller *caller)
 {
-    return map_u64_get(&caller->policy->subjects, POLICY_EVERYBODY_ID);
+    return POLICY_BY_ID(caller->policy, subjects, POLICY_EVERYBODY_ID);
 }
 
 /* The subject's grant on the object, else with `or_any` that on `*`; NULL: none. */

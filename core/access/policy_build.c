@@ -4,6 +4,9 @@
 
 #include "core/access/policy_internal.h"
 
+/* Each layer saves a full load, and adds a step to lookups. */
+#define LAYERS_MAX 16u
+
 struct policy *policy_create(void)
 {
     struct policy *policy = mem_alloc(sizeof *policy);
@@ -11,6 +14,37 @@ struct policy *policy_create(void)
     policy_add_subject(policy, (struct subject_row){ .id = POLICY_EVERYBODY_ID,
                                                      .name = POLICY_EVERYBODY });
     return policy;
+}
+
+struct policy *policy_create_layer(struct policy *base)
+{
+    if (base->depth == LAYERS_MAX) {
+        return NULL;
+    }
+    struct policy *policy = mem_alloc(sizeof *policy);
+    atomic_init(&policy->refs, 1);
+    policy->base = policy_ref(base);
+    policy->depth = base->depth + 1;
+    policy->has_users = base->has_users;
+    return policy;
+}
+
+const void *policy_by_id(const struct policy *policy, size_t map, uint64_t id)
+{
+    const void *found = NULL;
+    for (; policy != NULL && found == NULL; policy = policy->base) {
+        found = map_u64_get((const void *)((const char *)policy + map), id);
+    }
+    return found;
+}
+
+const void *policy_by_name(const struct policy *policy, size_t map, struct str name)
+{
+    const void *found = NULL;
+    for (; policy != NULL && found == NULL; policy = policy->base) {
+        found = map_str_get((const void *)((const char *)policy + map), name);
+    }
+    return found;
 }
 
 void policy_add_subject(struct policy *policy, struct subject_row row)
@@ -93,6 +127,7 @@ void policy_unref(struct policy *policy)
     map_u64_destroy_all(&policy->tokens, mem_free);
     map_str_fini(&policy->token_ids);
     map_u64_destroy_all(&policy->monitored, mem_free);
+    policy_unref(policy->base);
     mem_free(policy);
 }
 

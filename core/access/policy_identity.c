@@ -9,7 +9,8 @@
 const struct policy_subject *policy_find_user(const struct policy *policy,
                                               const char *name)
 {
-    const struct policy_subject *subject = map_str_get(&policy->names, str_from(name));
+    const struct policy_subject *subject =
+        POLICY_BY_NAME(policy, names, str_from(name));
     return subject != NULL && name[0] != '@' && subject->row.id != POLICY_EVERYBODY_ID
                ? subject
                : NULL;
@@ -17,7 +18,8 @@ const struct policy_subject *policy_find_user(const struct policy *policy,
 
 bool policy_has_subject(const struct policy *policy, const char *subject)
 {
-    const struct policy_subject *found = map_str_get(&policy->names, str_from(subject));
+    const struct policy_subject *found =
+        POLICY_BY_NAME(policy, names, str_from(subject));
     return found != NULL && !found->row.removed;
 }
 
@@ -55,7 +57,7 @@ add_groups(const struct policy *policy, const char *header, struct principal *wh
     for (struct str part; str_split_next(&rest, ',', &part);) {
         AUTO_FREE char *name = mem_printf("@%.*s", STR_ARG(str_trim(part)));
         const struct policy_subject *group =
-            map_str_get(&policy->names, str_from(name));
+            POLICY_BY_NAME(policy, names, str_from(name));
         if (group != NULL && len == PRINCIPAL_GROUPS_MAX) {
             who->kind = PRINCIPAL_NONE;
         } else if (group != NULL) {
@@ -77,7 +79,7 @@ policy_user(const struct policy *policy, const char *name, const char *groups)
 
 struct principal policy_account(const struct policy *policy, uint32_t uid)
 {
-    struct principal who = principal_of(map_u64_get(&policy->accounts, uid));
+    struct principal who = principal_of(POLICY_BY_ID(policy, accounts, uid));
     who.by_account = true;
     who.uid = uid;
     return who;
@@ -98,7 +100,7 @@ static bool is_live(const struct token_row *token, int64_t now_ms)
 struct principal
 policy_token(const struct policy *policy, const char *hash, int64_t now_ms)
 {
-    const struct token_row *token = map_str_get(&policy->token_ids, str_from(hash));
+    const struct token_row *token = POLICY_BY_NAME(policy, token_ids, str_from(hash));
     if (!is_live(token, now_ms)) {
         return principal_make(PRINCIPAL_NONE, NULL);
     }
@@ -106,7 +108,7 @@ policy_token(const struct policy *policy, const char *hash, int64_t now_ms)
         token->user == 0 ? mem_printf("token:%lld", (long long)token->id) : NULL;
     struct principal who =
         reader != NULL ? principal_make(PRINCIPAL_READER, reader)
-                       : principal_of(map_u64_get(&policy->subjects, token->user));
+                       : principal_of(POLICY_BY_ID(policy, subjects, token->user));
     who.token = token->id;
     who.read_only = token->read_only || reader != NULL;
     return who;
@@ -117,7 +119,7 @@ bool policy_is_valid(const struct policy *policy,
                      int64_t now_ms)
 {
     if (who->token != 0
-        && !is_live(map_u64_get(&policy->tokens, (uint64_t)who->token), now_ms)) {
+        && !is_live(POLICY_BY_ID(policy, tokens, (uint64_t)who->token), now_ms)) {
         return false;
     }
     if (who->kind != PRINCIPAL_USER) {
@@ -125,7 +127,7 @@ bool policy_is_valid(const struct policy *policy,
     }
     const struct policy_subject *user = policy_find_user(policy, who->name);
     return user != NULL && !user->row.removed
-           && (!who->by_account || map_u64_get(&policy->accounts, who->uid) == user);
+           && (!who->by_account || POLICY_BY_ID(policy, accounts, who->uid) == user);
 }
 
 bool policy_has_tokens(const struct policy *policy)

@@ -21,6 +21,8 @@ struct policy_subject {
 
 struct policy {
     atomic_uint refs;
+    struct policy *base; /* has what this layer lacks, except `monitored`; or NULL */
+    unsigned depth;      /* layers below it */
     bool has_users;
     bool has_tokens;
     struct map_u64 subjects;  /* id → struct policy_subject, owned */
@@ -30,6 +32,13 @@ struct policy {
     struct map_str token_ids; /* the same by hash */
     struct map_u64 monitored; /* monitoring experiment → its model's int64_t, owned */
 };
+
+/* Looks a key up in one of the maps, from the newest layer down. */
+#define POLICY_BY_ID(in, map, id) policy_by_id(in, offsetof(struct policy, map), id)
+#define POLICY_BY_NAME(in, map, name)                                                  \
+    policy_by_name(in, offsetof(struct policy, map), name)
+const void *policy_by_id(const struct policy *policy, size_t map, uint64_t id);
+const void *policy_by_name(const struct policy *policy, size_t map, struct str name);
 
 /* The user of exactly that name, also a removed one; NULL for any other name. */
 const struct policy_subject *policy_find_user(const struct policy *policy,

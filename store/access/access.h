@@ -17,6 +17,9 @@ struct policy *policy_load(struct db *db) MUST_USE;
 /* The writer's snapshot, including the changes of the open transaction. Borrowed until
  * the next change; for the writer's thread. */
 struct policy *store_policy(struct store *store);
+/* Reloads only the subjects with these ids, which are new or have other grants. It
+ * cannot remove a token or an account. Call store_policy before the change. */
+void store_policy_update(struct store *store, int64_t first, int64_t last);
 
 /* The snapshot for a tracking request that reads or writes; for policy_unref. */
 struct policy *track_policy(struct track *t) MUST_USE;

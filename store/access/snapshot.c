@@ -22,10 +22,19 @@ static void load_monitoring(struct db *db, struct policy *policy)
     }
 }
 
-struct policy *policy_load(struct db *db)
+static struct stmt *
+select_range(struct db *db, enum sql_id sql, int64_t first, int64_t last)
 {
-    struct policy *policy = policy_create();
-    for (struct stmt *row = stmt_use(db, SQL_POLICY_SUBJECTS); stmt_next(row);) {
+    struct stmt *stmt = stmt_of(db, sql, (uint64_t)first);
+    bind_i64(stmt, last);
+    return stmt;
+}
+
+static void
+load_subjects(struct db *db, struct policy *policy, int64_t first, int64_t last)
+{
+    for (struct stmt *row = select_range(db, SQL_POLICY_SUBJECTS, first, last);
+         stmt_next(row);) {
         policy_add_subject(policy,
                            (struct subject_row){ .id = col_u32(row, 0),
                                                  .name = col_text(row, 1),
@@ -34,10 +43,12 @@ struct policy *policy_load(struct db *db)
                                                  .has_account = !col_is_null(row, 4),
                                                  .uid = col_u32(row, 4) });
     }
-    for (struct stmt *row = stmt_use(db, SQL_POLICY_MEMBERS); stmt_next(row);) {
+    for (struct stmt *row = select_range(db, SQL_POLICY_MEMBERS, first, last);
+         stmt_next(row);) {
         policy_add_member(policy, col_u32(row, 0), col_u32(row, 1));
     }
-    for (struct stmt *row = stmt_use(db, SQL_POLICY_GRANTS); stmt_next(row);) {
+    for (struct stmt *row = select_range(db, SQL_POLICY_GRANTS, first, last);
+         stmt_next(row);) {
         policy_add_grant(
             policy, (struct grant_row){ .subject = col_u32(row, 0),
                                         .scope = (enum policy_scope)col_u32(row, 1),
@@ -45,7 +56,8 @@ struct policy *policy_load(struct db *db)
                                         .run = col_i64(row, 3) != 0,
                                         .level = (enum permission)col_u32(row, 4) });
     }
-    for (struct stmt *row = stmt_use(db, SQL_POLICY_TOKENS); stmt_next(row);) {
+    for (struct stmt *row = select_range(db, SQL_POLICY_TOKENS, first, last);
+         stmt_next(row);) {
         policy_add_token(policy, col_text(row, 0),
                          (struct token_row){ .id = col_i64(row, 1),
                                              .user = col_u32(row, 2),
@@ -58,7 +70,28 @@ struct policy *policy_load(struct db *db)
         }
     }
     load_monitoring(db, policy);
+}
+
+struct policy *policy_load(struct db *db)
+{
+    struct policy *policy = policy_create();
+    load_subjects(db, policy, POLICY_EVERYBODY_ID, INT64_MAX);
     return policy;
+}
+
+void store_policy_update(struct store *store, int64_t first, int64_t last)
+{
+    bool may_layer = !store->policy_stale && first > POLICY_EVERYBODY_ID;
+    AUTO_POLICY struct policy *layer =
+        may_layer ? policy_create_layer(store->policy) : NULL;
+    if (layer != NULL) {
+        load_subjects(&store->db, layer, first, last);
+    }
+    store->policy_stale = layer == NULL || !db_ok(&store->db);
+    if (!store->policy_stale) {
+        policy_unref(store->policy);
+        store->policy = policy_ref(layer);
+    }
 }
 
 struct policy *store_policy(struct store *store)

@@ -75,7 +75,6 @@ static void add_exceptions(struct access_request *r,
                            struct policy_target target,
                            const char *object)
 {
-    r->t->store->policy_stale = true;
     AUTO_POLICY struct policy *now = track_policy(r->t);
     /* The id of everybody is 0 too, which selects all users. */
     int64_t only = change->subject[0] == '@' ? 0 : access_subject(r, change->subject);
@@ -137,6 +136,7 @@ apply_change(struct access_request *r, const struct change *change, const char *
         json_push(json_object_get(r->response, "grants"),
                   grant_object(change->subject, level_name(change->run, change->level),
                                object));
+        store_policy_update(r->t->store, subject, subject);
         add_exceptions(r, change, target, object);
     }
 }

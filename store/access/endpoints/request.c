@@ -10,23 +10,24 @@
 static const struct {
     void (*fn)(struct access_request *r);
     enum policy_action needs;
+    bool updates_policy; /* by store_policy_update, which saves a full load */
 } handlers[EP_NR] = {
-    [EP_WHOAMI] = { access_whoami, MAY_CONNECT },
-    [EP_USER_CREATE] = { access_user_create, MAY_ADMIN },
-    [EP_USER_UPDATE] = { access_user_update, MAY_ADMIN },
-    [EP_USER_DELETE] = { access_user_delete, MAY_ADMIN },
-    [EP_USER_LIST] = { access_user_list, MAY_ADMIN },
-    [EP_GROUP_ADD] = { access_group_add, MAY_ADMIN },
-    [EP_GROUP_REMOVE_USERS] = { access_group_remove_users, MAY_ADMIN },
-    [EP_GROUP_DELETE] = { access_group_delete, MAY_ADMIN },
-    [EP_GROUP_LIST] = { access_group_list, MAY_ADMIN },
-    [EP_TOKEN_CREATE] = { access_token_create, MAY_EDIT },
-    [EP_TOKEN_EXPIRE] = { access_token_expire, MAY_EDIT },
-    [EP_TOKEN_REVOKE] = { access_token_revoke, MAY_EDIT },
-    [EP_TOKEN_LIST] = { access_token_list, MAY_READ },
-    [EP_GRANT_SET] = { access_grant_set, MAY_EDIT },
-    [EP_GRANT_DELETE] = { access_grant_delete, MAY_EDIT },
-    [EP_GRANT_LIST] = { access_grant_list, MAY_READ },
+    [EP_WHOAMI] = { access_whoami, MAY_CONNECT, false },
+    [EP_USER_CREATE] = { access_user_create, MAY_ADMIN, true },
+    [EP_USER_UPDATE] = { access_user_update, MAY_ADMIN, false },
+    [EP_USER_DELETE] = { access_user_delete, MAY_ADMIN, false },
+    [EP_USER_LIST] = { access_user_list, MAY_ADMIN, false },
+    [EP_GROUP_ADD] = { access_group_add, MAY_ADMIN, false },
+    [EP_GROUP_REMOVE_USERS] = { access_group_remove_users, MAY_ADMIN, false },
+    [EP_GROUP_DELETE] = { access_group_delete, MAY_ADMIN, false },
+    [EP_GROUP_LIST] = { access_group_list, MAY_ADMIN, false },
+    [EP_TOKEN_CREATE] = { access_token_create, MAY_EDIT, false },
+    [EP_TOKEN_EXPIRE] = { access_token_expire, MAY_EDIT, false },
+    [EP_TOKEN_REVOKE] = { access_token_revoke, MAY_EDIT, false },
+    [EP_TOKEN_LIST] = { access_token_list, MAY_READ, false },
+    [EP_GRANT_SET] = { access_grant_set, MAY_EDIT, true },
+    [EP_GRANT_DELETE] = { access_grant_delete, MAY_EDIT, true },
+    [EP_GRANT_LIST] = { access_grant_list, MAY_READ, false },
 };
 
 static const struct policy_target home = { .scope = SCOPE_HOME };
@@ -101,13 +102,15 @@ static void run_write(struct access_request *r)
         return;
     }
     handlers[r->t->op->endpoint].fn(r);
+    if (!db_ok(db) || !handlers[r->t->op->endpoint].updates_policy) {
+        r->t->store->policy_stale = true;
+    }
     if (!db_ok(db)) {
         db_reset(db);
         IGNORE_ERR(stmt_run(stmt_use(db, SQL_ACCESS_UNDO), NULL),
                    "it fails only if the whole transaction has failed");
     }
     IGNORE_ERR(stmt_run(stmt_use(db, SQL_ACCESS_END), NULL), "the commit ends it too");
-    r->t->store->policy_stale = true;
 }
 
 static void dispatch(struct track *t)

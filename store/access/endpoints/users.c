@@ -10,6 +10,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/socket_owner.h"
 #include "base/sys/user.h"
+#include "store/access/access.h"
 
 /* Enough for the e-mail addresses that proxies report. */
 #define SUBJECT_NAME_BYTES_MAX 100
@@ -230,6 +231,8 @@ void access_user_create(struct access_request *r)
     int64_t id = insert_subject(r, name);
     update_user(r, id);
     access_token_issue(r, id);
+    /* Groups that were created for the user have higher ids. */
+    store_policy_update(r->t->store, id, INT64_MAX);
 }
 
 void access_user_update(struct access_request *r)
