@@ -304,6 +304,30 @@ static void compare_row(const struct table_sample *table,
     }
 }
 
+/* A row that is written with empty cells only, for a model that requires a boolean. */
+static bool is_separator(const struct table_sample *table, size_t r)
+{
+    bool is_empty = !table->index && table->writer->program != R;
+    bool has_boolean = false;
+    for (size_t c = 0; c < table->columns; c++) {
+        is_empty = is_empty && table->cells[r][c][0] == '\0';
+        has_boolean = has_boolean || table->kinds[c] == BOOLEAN;
+    }
+    return is_empty && has_boolean && table->has_signature && table->columns > 1;
+}
+
+static struct table_sample without_separators(const struct table_sample *table)
+{
+    struct table_sample kept = *table;
+    kept.rows = 0;
+    for (size_t r = 0; r < table->rows; r++) {
+        if (!is_separator(table, r)) {
+            memcpy(kept.cells[kept.rows++], table->cells[r], sizeof table->cells[r]);
+        }
+    }
+    return kept;
+}
+
 static void compare(const struct table_sample *table,
                     const struct chunk *chunk,
                     const char *warnings,
@@ -387,8 +411,9 @@ static bool read_back(const struct table_sample *table,
     /* The values of a single column can look like a table below a title. */
     bool titled =
         table->columns == 1 && strstr(reader_warnings(reader), "as the header") != NULL;
+    const struct table_sample kept = without_separators(table);
     if (read && !titled) {
-        compare(table, chunk, reader_warnings(reader), text.ptr);
+        compare(&kept, chunk, reader_warnings(reader), text.ptr);
     } else if (!titled
                && (strstr(err.msg, ": row ") == NULL
                    || strstr(err.msg, "in column '") == NULL
@@ -397,7 +422,9 @@ static bool read_back(const struct table_sample *table,
     }
     if (read && decimal == '\0' && table->writer->sep == ','
         && table->writer->program <= R && (!table->index || table->has_signature)) {
-        compare_with_request(&model, reader, chunk, text);
+        AUTO_STRBUF struct strbuf body = STRBUF_INIT(TEXT_MAX);
+        write_table(&kept, &body);
+        compare_with_request(&model, reader, chunk, strbuf_str(&body));
     }
     chunk_destroy(chunk);
     reader_close(reader);
