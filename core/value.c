@@ -118,12 +118,20 @@ static bool same_list(const char *a, const char *b)
     return str_eq(strbuf_str(&left), strbuf_str(&right)) || same_json(a, b);
 }
 
+/* R prints 15 significant digits. Integers, such as seeds, must be exact. */
+static bool same_number(double x, double y)
+{
+    bool has_fraction = floor(x) < x || floor(y) < y;
+    return (x >= y && x <= y)
+           || (has_fraction && fabs(x - y) <= 1e-14 * fmin(fabs(x), fabs(y)));
+}
+
 bool value_text_same(const char *a, const char *b)
 {
     double x = 0.0;
     double y = 0.0;
     return strcmp(json_word(a), json_word(b)) == 0
-           || (parse_number(a, &x) && parse_number(b, &y) && x >= y && x <= y)
+           || (parse_number(a, &x) && parse_number(b, &y) && same_number(x, y))
            || same_list(a, b);
 }
 

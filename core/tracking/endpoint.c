@@ -110,9 +110,11 @@ static enum err_code check_int(const struct arg *arg)
     if (json_is_integer(arg->value)) {
         return ERR_OK;
     }
-    if (json_is_string(arg->value)
-            ? num_parse_i64(str_from(json_string_value(arg->value)), &value) != ERR_OK
-            : i64_from_f64(real, &value) != ERR_OK) {
+    struct str text = str_from(json_string_value(arg->value));
+    if (str_contains(text, "e+")) { /* R sends 100000 as "1e+05" */
+        IGNORE_ERR(num_parse_f64(text, &real), "NaN is refused below");
+    }
+    if (num_parse_i64(text, &value) != ERR_OK && i64_from_f64(real, &value) != ERR_OK) {
         return arg_bad(arg, "");
     }
     arg_put(arg, json_integer(value));

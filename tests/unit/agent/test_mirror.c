@@ -82,6 +82,14 @@ static void its_own_run_goes_to_the_trial(void **state)
         "{\"run_id\": \"" OWN "\", \"key\": \"lr\", \"value\": \"0.1\"}");
     assert_int_equal(s.answer.code, ERR_INVALID);
     assert_has(s.answer.text, "Changing param values is not allowed");
+    ask(&s, EP_RUN_LOG_PARAMETER,
+        "{\"run_id\": \"" OWN
+        "\", \"key\": \"lr\", \"value\": \"0.001000000000000004\"}");
+    assert_int_equal(s.answer.code, ERR_OK);
+    ask(&s, EP_RUN_LOG_METRIC,
+        "{\"run_id\": \"" OWN
+        "\", \"key\": \"r\", \"value\": 1, \"timestamp\": 1, \"step\": \"1e+05\"}");
+    assert_int_equal(s.answer.points.ptr[0].step, 100000);
     /* Its program ends the run, not the trial. */
     assert_has(
         ask(&s, EP_RUN_UPDATE, "{\"run_id\": \"" OWN "\", \"status\": \"FINISHED\"}"),
