@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "cli/cli.h"
 #include "cli/io/output.h"
@@ -23,8 +24,9 @@
 #include "proto/keys.h"
 #include "proto/proto.h"
 
-#define LISTEN_DEFAULT "tcp://127.0.0.1:5570"
-#define LISTEN_INVITE  "tcp://*:5570"
+#define LISTEN_DEFAULT  "tcp://127.0.0.1:5570"
+#define LISTEN_INVITE   "tcp://*:5570"
+#define STANDBY_POLL_MS 500
 
 struct serve {
     uv_loop_t loop;
@@ -49,7 +51,9 @@ static void serve_end(struct serve *serve, int status)
     if (!serve->closing) {
         serve->closing = true;
         serve->status = status;
-        coordinator_close(serve->coordinator, on_closed, serve);
+        if (serve->coordinator != NULL) {
+            coordinator_close(serve->coordinator, on_closed, serve);
+        }
     }
 }
 
@@ -254,6 +258,25 @@ static enum err_code serve_open(struct serve *serve,
                             : r.code;
 }
 
+/* A standby tries again until the home is free or a signal arrives. */
+static enum err_code open_when_free(struct serve *serve,
+                                    const struct opts *opts,
+                                    const char *home,
+                                    struct err *err)
+{
+    enum err_code code = serve_open(serve, opts, home, err);
+    if (code != ERR_LOCKED || !opt_given(opts, OPT_STANDBY)) {
+        return code;
+    }
+    output_say("standing by: %s", err->msg);
+    while (code == ERR_LOCKED && !serve->closing) {
+        clock_sleep_ms(STANDBY_POLL_MS);
+        (void)uv_run(&serve->loop, UV_RUN_NOWAIT);
+        code = serve->closing ? code : serve_open(serve, opts, home, err);
+    }
+    return code;
+}
+
 static int cmd_coordinator(const struct opts *opts)
 {
     struct serve serve = { .status = 0 };
@@ -266,8 +289,8 @@ static int cmd_coordinator(const struct opts *opts)
     if (tls_options_read(opts, &serve.tls, &err) != ERR_OK
         || where_prepare_home(&where, &err) != ERR_OK
         || prepare_keys(&serve, where.home, &err) != ERR_OK
-        || serve_open(&serve, opts, where.home, &err) != ERR_OK) {
-        serve.status = output_fail(&err);
+        || open_when_free(&serve, opts, where.home, &err) != ERR_OK) {
+        serve.status = serve.closing ? 0 : output_fail(&err);
         on_closed(&serve);
     } else {
         int status = announce(&serve, where.home);
@@ -287,7 +310,7 @@ static int cmd_coordinator(const struct opts *opts)
 const struct verb cli_coordinator = {
     .name = "coordinator", .fn = cmd_coordinator,
     .options = OPTS(OPT_HOME, OPT_LISTEN, OPT_INVITE, OPT_SHARE, OPT_LEASE, OPT_HTTP,
-                    OPT_HTTP_CERT, OPT_HTTP_KEY,
+                    OPT_HTTP_CERT, OPT_HTTP_KEY, OPT_STANDBY,
                     OPT_HTTP_TOKEN_FILE, OPT_HTTP_PREFIX, OPT_HTTP_USER_HEADER,
                     OPT_HTTP_GROUPS_HEADER, OPT_HTTP_PROXY_SECRET_FILE,
                     OPT_USER_SLOTS, OPT_ARTIFACTS,

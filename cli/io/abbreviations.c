@@ -17,6 +17,7 @@ static const struct abbreviation {
     { "coordinator", "--artifact-quota", "--a" },
     { "coordinator", "--http-prefix", "--http-p" },
     { "coordinator", "--http-token-file", "--http-" },
+    { "coordinator", "--share", "--s" },
     { "gc", "--dry-run", "--d" },
     { "import", "--dry-run", "--d" },
     { "import", "--mlflow", "--m" },

@@ -104,6 +104,8 @@
       "URL path behind a reverse proxy, such as /lab")                                 \
     X(LEASE, "lease", 0, "TIME",                                                       \
       "reassign the trials of an agent that is silent this long (default 30s)")        \
+    X(STANDBY, "standby", 0, NULL,                                                     \
+      "wait while another coordinator runs, then take over")                           \
     X(FOLLOW, "follow", 'f', NULL, "keep printing new output")                         \
     X(DRAIN, "drain", 0, NULL, "let running trials finish")                            \
     X(UNDO, "undo", 0, NULL, "undo the command")                                       \
@@ -519,6 +521,8 @@ void where_resolve(const struct opts *opts, struct where *out);
 /* As above for commands that only work on homes: --connect and its variable are not
  * read. */
 void where_resolve_home(const struct opts *opts, struct where *out);
+/* Fails if the home is a URL, without repeating it: it may contain a password. */
+enum err_code where_refuse_url(const struct opts *opts, struct err *err) MUST_USE;
 
 /* Appends the options, each with a space in front, that lead a later command there. */
 void where_add_options(const struct where *where, struct strbuf *out);

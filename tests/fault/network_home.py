@@ -52,6 +52,29 @@ def blocked_run(lab, env):
 
 
 @on_nodes
+def standby_replaces_a_frozen_coordinator(lab, first, second):
+    words = ("coordinator", "--standby", "--share", ".", "--listen", "tcp://127.0.0.1:*",
+             "--http", "none")
+    primary = lab.start(*words, env=first)
+    primary.wait_out("ready")
+    standby, spare = (lab.start(*words, env=second) for _ in range(2))
+    for process in standby, spare:
+        process.wait_err("standing by")
+    equal(spare.end(), 0)
+    lab.winnow("submit", "s.yaml", env=first)
+    lab.start("agent", "--slots", "1", "--work-dir", lab.path("agent"), env=second)
+    wait_for("the trial that waits", lambda: "3" in lab.lines("starts"))
+    equal(standby.out(), "")
+    primary.signal(signal.SIGSTOP)
+    standby.wait_out("ready")
+    primary.kill()
+    lab.write("go", "")
+    wait_for("the sweep", lambda: len(values(lab, second)) == 4)
+    equal(sorted(lab.lines("starts")), ["1", "2", "3", "4"])
+    equal(standby.end(), 0)
+
+
+@on_nodes
 def another_node_continues(lab, first, second):
     run, finished = blocked_run(lab, first)
     equal(values(lab, second), finished, "through the coordinator")
@@ -147,7 +170,8 @@ def a_damaged_journal_is_an_error(lab, first, second):
     assert "segment-1-1' is missing" in lab.winnow(*RUN, status=1, env=second).err
 
 
-main(another_node_continues, attached_and_stopped_from_another_node,
+main(standby_replaces_a_frozen_coordinator,
+     another_node_continues, attached_and_stopped_from_another_node,
      a_frozen_coordinator_hides_nothing, an_old_home_is_found_and_moved,
      an_old_access_file_prevents_a_second_sweep, a_backup_continues_but_an_exported_home_does_not,
      a_damaged_journal_is_an_error)
