@@ -15,6 +15,7 @@
 #include "cli/tables/tables.h"
 #include "client/mlflow/export/export_mlflow.h"
 #include "client/reports/reports.h"
+#include "cli/io/run_scope.h"
 
 /* Text of one page; a run may have many long params. */
 #define PAGE_BYTES_MAX ((size_t)512 * 1024 * 1024)
@@ -86,7 +87,9 @@ begin_pages(struct export *export, const char *of, struct pages *pages, struct e
     AUTO_JSON json_t *found = NULL;
     *pages = (struct pages){ .look = export->look, .verb = "search", .member = "runs" };
     if (of == NULL) {
-        return pages_init(pages, export->opts, NULL, err);
+        return pages_init(pages, export->opts, NULL, err) == ERR_OK
+                   ? run_scope_apply(pages, export->opts, err)
+                   : err->code;
     }
     enum err_code code = look_ask(export->look, "resolve", "ref", of, &found, err);
     if (code != ERR_OK) {
@@ -132,7 +135,9 @@ static enum err_code add_named_columns(struct export *export, struct err *err)
     const struct opts *opts = export->opts;
     AUTO_JSON json_t *names = json_object();
     enum err_code code = ERR_OK;
-    if (opts->args_len == 0) {
+    if (opt_given(opts, OPT_EXPERIMENT)) {
+        code = collect_names(export, NULL, names, err);
+    } else if (opts->args_len == 0) {
         return export_add_columns(export->look, NULL, &export->columns, err);
     }
     for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
@@ -185,8 +190,12 @@ write_runs(struct export *export, const char *of, bool points, struct err *err)
     return code;
 }
 
-static enum err_code check_descendants(const struct opts *opts, struct err *err)
+static enum err_code check_selection(const struct opts *opts, struct err *err)
 {
+    if (opt_given(opts, OPT_EXPERIMENT) && opts->args_len > 0) {
+        return err_set(err, ERR_USAGE, "specify either '%s' or --experiment",
+                       opts->args[0]);
+    }
     if (descendants_wanted(opts) && opts->args_len == 0) {
         return err_set(
             err, ERR_USAGE,
@@ -217,7 +226,7 @@ read_format(const struct opts *opts, bool *lines_out, struct err *err)
 static int to_mlflow(const struct opts *opts)
 {
     static const enum opt_id others[] = { OPT_FORMAT, OPT_POINTS, OPT_ORDER_BY,
-                                          OPT_DEPTH };
+                                          OPT_DEPTH, OPT_EXPERIMENT };
     AUTO_LOOK struct look *look = NULL;
     struct where where;
     struct err err = { 0 };
@@ -257,7 +266,7 @@ static int cmd_export(const struct opts *opts)
     where_resolve(opts, &where);
     enum err_code code = read_format(opts, &export.lines, &err);
     if (code == ERR_OK) {
-        code = check_descendants(opts, &err);
+        code = check_selection(opts, &err);
     }
     if (code == ERR_OK) {
         code = look_open(&where, &export.look, &err);
@@ -279,8 +288,9 @@ static int cmd_export(const struct opts *opts)
 const struct verb cli_export = {
     .name = "export", .fn = cmd_export, .args = "[SWEEP|RUN…]", .args_max = OPT_ARGS_MAX,
     .options = OPTS(TARGET_OPTIONS, OPT_FORMAT, OPT_POINTS, OPT_FILTER, OPT_ORDER_BY,
-                    DESCENDANTS_OPTIONS, OPT_MLFLOW, OPT_QUIET),
+                    OPT_EXPERIMENT, DESCENDANTS_OPTIONS, OPT_MLFLOW, OPT_QUIET),
     .says = { { OPT_MLFLOW, "write an MLflow file store to this directory, such as mlruns" },
+              { OPT_EXPERIMENT, "only runs of the experiment with this name or id (repeatable)" },
               { OPT_DEPTH, DESCENDANTS_DEPTH } },
     .summary = "Export runs or metrics as CSV, JSON lines or an MLflow store",
     .text = "Writes one line per run, with its params, metrics and tags, or with --points one\n"

@@ -123,6 +123,9 @@ static int verb_run(const struct verb *verb, int argc, char **argv)
     if (opt_given(&opts, OPT_HELP)) {
         return verb_help(verb);
     }
+    if (where_refuse_url(&opts, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
     option_rules_warn(verb, &opts);
     return verb->fn(&opts);
 }

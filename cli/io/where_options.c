@@ -25,6 +25,19 @@ static const char *choose(const struct opts *opts, enum opt_id id, const char *v
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 
+enum err_code where_refuse_url(const struct opts *opts, struct err *err)
+{
+    struct str home = str_from(choose(opts, OPT_HOME, "WINNOW_HOME"));
+    /* Earlier releases made a directory of such a name, which must still open. */
+    if (!str_contains(home, "://") || fsx_exists(home.ptr)) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_USAGE,
+                   "the home must be a directory, not a URL. To copy results to "
+                   "PostgreSQL, use winnow export --to URL; to read MLflow's database, "
+                   "winnow import --mlflow URL");
+}
+
 void where_resolve_home(const struct opts *opts, struct where *out)
 {
     const char *home = choose(opts, OPT_HOME, "WINNOW_HOME");

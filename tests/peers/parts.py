@@ -66,6 +66,8 @@ PARTS = {
     "optuna": Part("optuna numpy", "optuna_runner.check"),
     "optuna-mlflow": Part("optuna mlflow", "optuna_mlflow.check"),
     "optuna-import": Part("optuna", "import_optuna.check_all"),
+    "exports": Part("pandas python-duckdb pyspark openjdk=17", "data_tools.check_exports"),
+    "r": Part("r-mlflow", "data_tools.check_r"),
     "datasets": Part("mlflow", "mlflow_datasets.check"),
     "teams": Part("mlflow openssl", "mlflow_teams.check"),
     "feature-importance": Part("mlflow xgboost scikit-learn pandas", "feature_importance.check"),

@@ -131,5 +131,16 @@ def renamed_and_deleted(lab):
     equal(lab.json("show", "t")["experiment"], "renamed")
 
 
-main(everything_is_in_it, default_and_invalid_names, external_server_and_ask_tell,
+def export_of_one(lab):
+    client = Client(lab.tracking()[1])
+    for name in "churn", "fraud":
+        run = client.new_run(**client.post("experiments/create", name=name))
+        client.post("runs/log-parameter", run_id=run, key=name + "_depth", value="3")
+    header, _ = lab.winnow("export", "--experiment", "churn").out.splitlines()
+    assert "params.churn_depth" in header and "fraud" not in header, header
+    refused = lab.winnow("export", "--home", "postgresql://lab:hidden@127.0.0.1/runs", status=2)
+    assert "not a URL" in refused.err and "hidden" not in refused.err, refused
+
+
+main(export_of_one, everything_is_in_it, default_and_invalid_names, external_server_and_ask_tell,
      renamed_and_deleted)

@@ -227,6 +227,7 @@ RESULTS = [
     Effect("export study --descendants [--depth 1]", "!fold"),
     Effect("export g [--filter 'params.x = 1']", "!g/5"),
     Effect("export g [--order-by 'value desc']", r"\A.*\n.*g/5"),
+    TestedIn("export [--experiment]", "e2e/mlflow/test_experiments.py:export_of_one"),
     Effect("export g [--format jsonl]", JSON),
     Effect("export g [--points]", "^run_id,name,key,step,"),
     Effect("export g [--mlflow out]", "files:.* out ", then=files),
@@ -251,6 +252,8 @@ AGENT = "agent --connect <endpoint>"
 ADD_POOL = "pool add slurm --dry-run"
 RUN_POOL = f"run new.yaml {NO_WEB} --pool slurm"
 CLUSTERS = [
+    TestedIn("coordinator [--standby]",
+             "fault/network_home.py:standby_replaces_a_frozen_coordinator"),
     Error(f"coordinator {NO_WEB} [--listen tcp://<taken>]", "in use"),
     Error(f"{NEW_COORDINATOR} {NO_WEB} [--invite]", "other machines cannot reach"),
     Effect(f"{NEW_COORDINATOR} {NO_WEB} [--share .]", "keys yes", until="ready: "),
