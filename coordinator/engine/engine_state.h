@@ -389,8 +389,8 @@ struct agent {
     bool expected;                      /* lease is running */
     bool leaving;                       /* it is shutting down: gets nothing more */
     bool confined;                      /* see struct msg_hello */
-    char *key_name, *owner, *variables; /* likewise: user, owner and variables */
     uint32_t rules;                     /* the newest SWEEP_RULES that it knows */
+    char *key_name, *owner, *variables; /* user, owner and variables of the hello */
     char *own_sweep;                    /* see struct msg_hello */
     uint32_t only_sweep; /* works on demand for this sweep only; 0: an ordinary agent */
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
