@@ -37,11 +37,18 @@ void observed_files(struct inference *init)
 }
 
 /* 0: not an objective. Within a role, the guess from the source wins. */
-static int score_metric(const struct inferred_objective *guess, const char *name)
+static int score_metric(const struct inferred_objective *guess, const json_t *metric)
 {
+    const char *name = json_text(metric, "key");
     bool known = false;
     bool guessed = strcmp(name, guess->metric) == 0;
     enum metric_role role = metric_role_of(str_from(name));
+    /* The trial's objective `loss` also stands for a printed `Validation loss`. */
+    struct str line = str_from(json_text(metric, "line"));
+    struct str label = str_head(line, str_find(line, str_from(name)) + strlen(name));
+    if (guessed && metric_role_of(label) == METRIC_ROLE_VALIDATION) {
+        role = METRIC_ROLE_VALIDATION;
+    }
     (void)metric_is_max(str_from(name), &known);
     return guessed || (known && role != METRIC_ROLE_AUXILIARY)
                ? 1 + 2 * (int)role + guessed
@@ -56,7 +63,7 @@ bool observed_objective(struct inference *init)
     int best_score = 0;
     for (size_t i = 0; i < json_array_size(metrics); i++) {
         const json_t *metric = json_array_get(metrics, i);
-        int score = score_metric(objective, json_text(metric, "key"));
+        int score = score_metric(objective, metric);
         if (score > best_score
             || (best != NULL && score == best_score
                 && json_int(metric, "count") > json_int(best, "count"))) {
