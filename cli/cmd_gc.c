@@ -72,12 +72,43 @@ find_run(const struct where *where, const char *ref, json_t **out, struct err *e
     return ERR_OK;
 }
 
-static void say_removed(const json_t *what, bool dry_run, struct strbuf *out)
+/* The registered versions that were made from a run, as "a/1, b/2"; owned. NULL: none.
+ */
+static char *dependent_versions(const struct where *where, const json_t *what)
+{
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_JSON json_t *lineage = NULL;
+    struct err err = { 0 };
+    if (json_str(what, "run") == NULL
+        || where_ask(where, "lineage", "run", json_text(what, "run"), &lineage, &err)
+               != ERR_OK) {
+        return NULL; /* an experiment, or an older coordinator */
+    }
+    const json_t *nodes = json_object_get(
+        json_array_get(json_object_get(lineage, "subjects"), 0), "downstream");
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        if (strcmp(json_text(node, "kind"), "model") == 0
+            && !json_flag(node, "repeated")) {
+            strbuf_addf(&names, "%s%s/%lld", names.len > 0 ? ", " : "",
+                        json_text(node, "name"), (long long)json_int(node, "version"));
+        }
+    }
+    return names.len > 0 ? strbuf_take(&names) : NULL;
+}
+
+static void
+say_removed(const json_t *what, const char *versions, bool dry_run, struct strbuf *out)
 {
     const char *name = json_text(what, "name");
     strbuf_addf(out, "%s%s %s\n", dry_run ? "would remove " : "removed ",
                 json_text(what, "kind"),
                 name[0] != '\0' ? name : json_text(what, "run"));
+    if (versions != NULL) {
+        output_say("warning: the lineage of %s %s %s and its inputs", versions,
+                   dry_run ? "would lose" : "has lost",
+                   name[0] != '\0' ? name : json_text(what, "run"));
+    }
 }
 
 static int cmd_rm(const struct opts *opts)
@@ -90,6 +121,7 @@ static int cmd_rm(const struct opts *opts)
     for (size_t i = 0; i < opts->args_len; i++) {
         AUTO_JSON json_t *found = NULL;
         enum err_code code = find_run(&where, opts->args[i], &found, &err);
+        AUTO_FREE char *versions = dependent_versions(&where, found);
         if (code == ERR_OK) {
             code = dry_run ? check_permission(&where, found, &err)
                            : remove_one(&where, found, &err);
@@ -98,7 +130,7 @@ static int cmd_rm(const struct opts *opts)
             IGNORE_ERR(output_flush(&out) != 0, "the error matters more");
             return output_fail(&err);
         }
-        say_removed(found, dry_run, &out);
+        say_removed(found, versions, dry_run, &out);
     }
     return output_flush(&out);
 }
@@ -121,8 +153,9 @@ static enum err_code remove_deleted(const struct where *where,
     for (size_t i = 0; i < json_array_size(found); i++) {
         const json_t *what = json_array_get(found, i);
         struct err why = { 0 };
+        AUTO_FREE char *versions = dependent_versions(where, what);
         if (dry_run || remove_one(where, what, &why) == ERR_OK) {
-            say_removed(what, dry_run, out);
+            say_removed(what, versions, dry_run, out);
         } else {
             output_say("%s %s: %s", json_text(what, "kind"), json_text(what, "name"),
                        why.msg);

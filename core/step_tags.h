@@ -7,6 +7,8 @@
 #define TAG_STEP "winnow.step"
 /* The hash of everything that determines the step's result. */
 #define TAG_STEP_KEY "winnow.step.key"
+/* Set if the step has `cache: false`, so that its key does not identify its result. */
+#define TAG_STEP_UNCACHED "winnow.step.uncached"
 /* JSON: the hashes that make up the key. */
 #define TAG_STEP_PARTS "winnow.step.parts"
 /* The id of a finished sweep with the same key that must not be reused. */

@@ -92,6 +92,27 @@ static const struct step *definition_of(const struct call *self, size_t index)
     return &resolver_file(self->run.resolver)->workflow->steps[index];
 }
 
+/* A check that only awaits approval has passed. */
+static enum check_outcome outcome_of(const struct call_step *step)
+{
+    if (step->state == STEP_FINISHED
+        || (step->state != STEP_FAILED
+            && json_flag(json_object_get(step->record, "check"), "passed"))) {
+        return OUTCOME_PASSED;
+    }
+    return step->state > STEP_FINISHED ? OUTCOME_FAILED : OUTCOME_PENDING;
+}
+
+static size_t find_blocker(const struct call *self, size_t index)
+{
+    enum check_outcome outcomes[WORKFLOW_STEPS_MAX] = { OUTCOME_PENDING };
+    for (size_t i = 0; i < self->len; i++) {
+        outcomes[i] = outcome_of(&self->steps[i]);
+    }
+    return workflow_promotion_blocker(resolver_file(self->run.resolver)->workflow,
+                                      index, outcomes);
+}
+
 /* ---- starting ---- */
 
 static enum err_code start_sweep(struct call *self, size_t index, struct err *err)
@@ -147,8 +168,11 @@ static enum err_code start_sweep(struct call *self, size_t index, struct err *er
 static enum err_code start_check(struct call *self, size_t index, struct err *err)
 {
     struct call_step *step = &self->steps[index];
+    const struct check_pass pass = { .defers_alias =
+                                         find_blocker(self, index) != NO_STEP,
+                                     .is_repeated = step->is_repeated };
     if (call_run_flush(&self->run, err) != ERR_OK
-        || check_thread_start(&self->run, index, &step->check, err) != ERR_OK) {
+        || check_thread_start(&self->run, index, pass, &step->check, err) != ERR_OK) {
         return err->code;
     }
     if (step->state == STEP_WAITING) {
@@ -227,14 +251,44 @@ join_check(struct call *self, struct call_step *step, struct err *err)
     }
     bool has_passed = json_flag(result, "passed");
     json_object_del(result, "passed");
+    step->is_deferred = json_flag(result, "deferred");
+    json_object_del(result, "deferred");
+    if (step->is_repeated && !json_flag(step->record, "reused")) {
+        json_put_bool(result, "reused", false);
+    }
     json_object_update(step->record, result);
-    set_state(self, step, has_passed ? STEP_FINISHED : STEP_REFUSED);
+    if (!step->is_deferred) {
+        set_state(self, step, has_passed ? STEP_FINISHED : STEP_REFUSED);
+    }
+    return ERR_OK;
+}
+
+/* The check is decided again before it promotes, as the alias may have moved since. */
+static enum err_code poll_deferred(struct call *self, size_t index, struct err *err)
+{
+    struct call_step *step = &self->steps[index];
+    size_t blocker = find_blocker(self, index);
+    if (blocker == NO_STEP) {
+        step->is_deferred = false;
+        step->is_repeated = true;
+        return start_check(self, index, err);
+    }
+    if (outcome_of(&self->steps[blocker]) == OUTCOME_FAILED) {
+        AUTO_FREE char *reason =
+            mem_printf("%s, because step %s did not pass",
+                       json_text(step->record, "reason"), self->steps[blocker].name);
+        json_put_str(step->record, "reason", reason);
+        set_state(self, step, STEP_REFUSED);
+    }
     return ERR_OK;
 }
 
 static enum err_code poll_check(struct call *self, size_t index, struct err *err)
 {
     struct call_step *step = &self->steps[index];
+    if (step->is_deferred) {
+        return poll_deferred(self, index, err);
+    }
     if (step->check == NULL) {
         return self->is_connected ? start_check(self, index, err) : no_coordinator(err);
     }

@@ -279,6 +279,7 @@ static json_t *make_result(const struct check *check)
     json_put_bool(result, "passed",
                   (check->passed || check->conditions.len == 0)
                       && check->rollback == NULL && check->request == NULL);
+    json_put_bool(result, "deferred", check->is_deferred);
     json_put_bool(result, "reused",
                   check->own.trial.sweep == NULL && check->other.trial.sweep == NULL
                       && !check->moved);
@@ -300,7 +301,8 @@ enum err_code check_step_run(const struct check_step_config *config,
                                            .directory = config->directory,
                                            .experiment = config->experiment,
                                            .parent_run = config->parent_run,
-                                           .again = config->again };
+                                           .again = config->again
+                                                    && !config->pass.is_repeated };
     if (config->data->kind != INPUT_FILE) {
         return err_set(
             err, ERR_INVALID,
@@ -314,6 +316,8 @@ enum err_code check_step_run(const struct check_step_config *config,
     settings.config.version = config->version;
     settings.config.data = config->data->path;
     settings.config.step = &step;
+    settings.config.defers_alias = config->pass.defers_alias;
+    settings.config.overrides_rollback = config->again;
     settings.config.wait = config->wait;
     settings.config.ctx = config->ctx;
     for (size_t races = 0;; races++) {

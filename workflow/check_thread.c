@@ -68,6 +68,7 @@ static void thread_main(void *arg)
 
 enum err_code check_thread_start(const struct call_run *call,
                                  size_t index,
+                                 struct check_pass pass,
                                  struct check_thread **out,
                                  struct err *err)
 {
@@ -97,6 +98,7 @@ enum err_code check_thread_start(const struct call_run *call,
         .version = self->version,
         .data = &self->data,
         .again = resolver_is_again(call->resolver, index),
+        .pass = pass,
         .wait = wait_for_sweep,
         .ctx = self,
     };

@@ -14,6 +14,11 @@
 
 struct input_spec;
 
+struct check_pass {
+    bool defers_alias; /* other checks of the version have not passed yet */
+    bool is_repeated;  /* this call has evaluated the version already */
+};
+
 /* All borrowed. */
 struct check_step_config {
     const struct where *where;
@@ -25,6 +30,7 @@ struct check_step_config {
     const char *version;           /* "digits/7" */
     const struct input_spec *data; /* pinned */
     bool again;                    /* evaluate again, and override a rollback */
+    struct check_pass pass;
     /* Blocks until the sweep has stopped running. An error ends the check. */
     enum err_code (*wait)(void *ctx, const char *sweep, struct err *err);
     void *ctx;
@@ -33,9 +39,9 @@ struct check_step_config {
 /* Finds the mistakes in `check` that do not depend on the model or the data. */
 enum err_code check_step_validate(const json_t *keys, struct err *err) MUST_USE;
 
-/* *result_out is {passed, reused, run, model, reason, warnings, check}: `run` is the
- * evaluation's sweep, and `check` is what `models check -o json` prints. ERR_CLOSED: an
- * evaluation must run, and there is no coordinator. */
+/* *result_out is {passed, deferred, reused, run, model, reason, warnings, check}: `run`
+ * is the evaluation's sweep, and `check` is what `models check -o json` prints.
+ * ERR_CLOSED: an evaluation must run, and there is no coordinator. */
 enum err_code check_step_run(const struct check_step_config *config,
                              json_t **result_out,
                              struct err *err) MUST_USE;
@@ -49,6 +55,7 @@ struct check_thread;
 /* The steps that it needs have results, and the call's run exists. */
 enum err_code check_thread_start(const struct call_run *call,
                                  size_t index,
+                                 struct check_pass pass,
                                  struct check_thread **out,
                                  struct err *err) MUST_USE;
 bool check_thread_is_done(struct check_thread *self);

@@ -298,12 +298,14 @@ static enum err_code make_key(struct resolver *self,
         || code_version_read(&step->file, step->spec, &step->code, err) != ERR_OK) {
         return err->code;
     }
+    AUTO_JSON json_t *upstream = workflow_upstream_inputs(self->file.workflow, index);
     const struct step_facts facts = { .spec = step->spec,
                                       .code = step->code.hash.hex,
                                       .environment = step->code.environment.hex,
                                       .files = step->code.files,
                                       .mlproject = step->file.mlproject,
-                                      .imports = step->file.imports };
+                                      .imports = step->file.imports,
+                                      .upstream = upstream };
     step_key_make(&facts, &key);
     blob_of_bytes(key.text, strlen(key.text), &step->key);
     step->parts = mem_take(&key.parts);

@@ -87,6 +87,7 @@ enum err_code step_sweep_submit(const struct call_run *call,
     const char *const own[][2] = {
         { TAG_STEP, definition->name },
         { TAG_STEP_KEY, step->key.hex },
+        { TAG_STEP_UNCACHED, definition->cache ? NULL : "true" },
         { TAG_STEP_PARTS, step->parts },
         { TAG_STEP_PARENT, call->id },
         { TAG_STEP_REPLACES, step->action == STEP_RUN ? step->sweep_id : NULL },

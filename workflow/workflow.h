@@ -201,6 +201,8 @@ struct call_step {
     struct mono started, poll_at, probe_at;
     unsigned retries;
     bool is_continued; /* its sweep had finished before this call */
+    bool is_deferred;  /* a check that has passed, and whose alias waits for others */
+    bool is_repeated;  /* … and that runs again to move it */
     bool has_warned;
     bool has_submitted;
     bool

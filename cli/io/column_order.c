@@ -30,12 +30,16 @@ static const struct {
     { "stage", "tags.winnow.check.reference" },
     { "stage", "tags.winnow.importance" },
     { "stage", "tags." OUTPUT_TAG },
+    { "stage", "tags.winnow.check.profiled" },
+    { "stage", "tags.winnow.step.key" },
+    { "stage", "checks" },
 };
 
 /* These were added to runs, in whichever list or export they appear. */
 static const char *const added_tags[] = {
-    "tags." TAG_FILES_WRITTEN, "tags." TAG_FILES_DISCARDED, "tags." TAG_FILES_SHARED,
-    "tags." TAG_FILES_OUTDATED_AGENT, "tags.winnow.project.changed"
+    "tags." TAG_FILES_WRITTEN,     "tags." TAG_FILES_DISCARDED,
+    "tags." TAG_FILES_SHARED,      "tags." TAG_FILES_OUTDATED_AGENT,
+    "tags.winnow.project.changed", "tags.winnow.step.uncached"
 };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs

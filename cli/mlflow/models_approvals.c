@@ -146,7 +146,7 @@ enum err_code models_unprotect(struct models *models, struct err *err)
 static void add_cells(json_t *row)
 {
     const json_t *approvals = json_object_get(row, "approvals");
-    const json_t *check = json_object_get(row, "check");
+    const json_t *checks = json_object_get(row, "checks");
     const char *digest = json_str(row, "pinned_digest");
     AUTO_STRBUF struct strbuf progress = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     AUTO_FREE char *target = request_target(row);
@@ -164,14 +164,17 @@ static void add_cells(json_t *row)
     AUTO_FREE char *files =
         digest != NULL ? mem_printf("pinned %.12s", digest) : mem_strdup("NOT PINNED");
     json_put_str(row, "files", files);
-    AUTO_FREE char *verdict =
-        check == NULL
-            ? mem_strdup("none")
-            : mem_printf("%sby %s on %s, %s",
-                         json_flag(check, "other_files") ? "OF OTHER FILES, " : "",
-                         text_or(json_str(check, "user_id"), "a client"),
-                         json_text(check, "data"), json_text(check, "result"));
-    json_put_str(row, "verdict", verdict);
+    AUTO_STRBUF struct strbuf verdict = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    /* Older coordinators send only the newest. */
+    const json_t *check =
+        checks != NULL ? json_array_get(checks, 0) : json_object_get(row, "check");
+    for (size_t i = 0; check != NULL; check = json_array_get(checks, ++i)) {
+        strbuf_addf(&verdict, "%s%sby %s on %s, %s", i > 0 ? " | " : "",
+                    json_flag(check, "other_files") ? "OF OTHER FILES, " : "",
+                    text_or(json_str(check, "user_id"), "a client"),
+                    json_text(check, "data"), json_text(check, "result"));
+    }
+    json_put_str(row, "verdict", verdict.len > 0 ? strbuf_cstr(&verdict) : "none");
 }
 
 void models_print_requests(struct models *models, json_t *rows, bool of_version)

@@ -36,6 +36,13 @@ static const struct output_column version_columns[] = {
 #define VERSION_COLUMNS_OF_MODEL     (version_columns + 1)
 #define VERSION_COLUMNS_OF_MODEL_LEN (ARRAY_LEN(version_columns) - 1)
 
+static const struct output_column check_columns[] = {
+    { "data", "checked on", OUTPUT_TEXT },
+    { "user_id", "user", OUTPUT_TEXT },
+    { "timestamp", "time", OUTPUT_TIME },
+    { "result", "result", OUTPUT_TEXT },
+};
+
 static const struct output_column event_columns[] = {
     { "time", "time", OUTPUT_TIME },     { "user", "user", OUTPUT_TEXT },
     { "name", "model", OUTPUT_TEXT },    { "version", "version", OUTPUT_TEXT },
@@ -249,6 +256,12 @@ show_version(struct models *models, const struct model_ref *ref, struct err *err
         json_object_del(row, "aliases");
     }
     output_object(row, models->format, &models->out);
+    const json_t *checks = json_object_get(row, "checks");
+    if (models->format == OUTPUT_TABLE && json_array_size(checks) > 1) {
+        strbuf_addc(&models->out, '\n');
+        output_rows(checks, check_columns, ARRAY_LEN(check_columns), OUTPUT_TABLE,
+                    output_width(), &models->out);
+    }
     if (models->format == OUTPUT_TABLE && json_array_size(requests) > 0) {
         strbuf_addc(&models->out, '\n');
         models_print_requests(models, requests, true);

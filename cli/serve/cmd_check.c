@@ -21,9 +21,11 @@
 static void print_metrics(const struct check *check, struct strbuf *out)
 {
     const char *other = check->baseline == BASELINE_OTHER ? check->other.name : "";
+    AUTO_FREE char *all = mem_printf("%s on all rows", check->own.name);
     const struct output_column columns[] = { { "metric", "metric", OUTPUT_TEXT },
                                              { "own", check->own.name, OUTPUT_TEXT },
-                                             { "other", other, OUTPUT_TEXT } };
+                                             { "other", other, OUTPUT_TEXT },
+                                             { "all", all, OUTPUT_TEXT } };
     AUTO_JSON json_t *rows = json_array();
     for (enum metric i = 0; i < METRIC_NR; i++) {
         double values[] = { check->own.metrics->values[i],
@@ -36,6 +38,10 @@ static void print_metrics(const struct check *check, struct strbuf *out)
         }
         if (!isnan(values[1])) {
             json_put_f64(row, "other", values[1]);
+        }
+        double alone = check_own_metrics(check)->values[i];
+        if (check->all_rows.measured_rows > 0 && !isnan(alone)) {
+            json_put_f64(row, "all", alone);
         }
         if (json_object_size(row) > 1) {
             json_push(rows, row);

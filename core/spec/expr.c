@@ -198,43 +198,77 @@ eval_unary(const struct expr *expr, const struct instr *instr, struct operand a)
     return eval_in(expr, instr, a);
 }
 
+/* Returns the new depth of the stack. */
+static inline size_t execute(const struct expr *expr,
+                             const struct instr *instr,
+                             const struct space *space,
+                             const double *x,
+                             struct operand *stack,
+                             size_t depth)
+{
+    ASSERT(depth < EXPR_STACK_MAX + 2);
+    if (instr->op == OP_LITERAL) {
+        stack[depth++] = (struct operand){ .value = expr->literals.ptr[instr->arg] };
+    } else if (instr->op == OP_PARAM) {
+        stack[depth++] = load_param(space, instr->arg, x[instr->arg]);
+    } else if (instr->op <= OP_NOT) {
+        ASSERT(depth >= 1);
+        stack[depth - 1] = eval_unary(expr, instr, stack[depth - 1]);
+    } else {
+        ASSERT(depth >= 2);
+        depth--;
+        stack[depth - 1] = eval_binary(instr->op, stack[depth - 1], stack[depth]);
+        if (space->old_rules && instr->op >= OP_ADD) {
+            stack[depth - 1].slack = 0.0;
+        }
+    }
+    return depth;
+}
+
 static struct operand
 evaluate(const struct expr *expr, const struct space *space, const double *x)
 {
     struct operand stack[EXPR_STACK_MAX + 2];
     size_t depth = 0;
     for (size_t i = 0; i < expr->program.len; i++) {
-        const struct instr *instr = &expr->program.ptr[i];
-        ASSERT(depth < ARRAY_LEN(stack));
-        if (instr->op == OP_LITERAL) {
-            stack[depth++] =
-                (struct operand){ .value = expr->literals.ptr[instr->arg] };
-        } else if (instr->op == OP_PARAM) {
-            stack[depth++] = load_param(space, instr->arg, x[instr->arg]);
-        } else if (instr->op <= OP_NOT) {
-            ASSERT(depth >= 1);
-            stack[depth - 1] = eval_unary(expr, instr, stack[depth - 1]);
-        } else {
-            ASSERT(depth >= 2);
-            depth--;
-            stack[depth - 1] = eval_binary(instr->op, stack[depth - 1], stack[depth]);
-            if (space->old_rules && instr->op >= OP_ADD) {
-                stack[depth - 1].slack = 0.0;
-            }
-        }
+        depth = execute(expr, &expr->program.ptr[i], space, x, stack, depth);
     }
     ASSERT(depth == 1);
     return stack[0];
 }
 
-enum truth
-expr_eval(const struct expr *expr, const struct space *space, const double *x)
+static enum truth truth_of(struct operand result)
 {
-    struct operand result = evaluate(expr, space, x);
     if (is_unknown(result)) {
         return TRUTH_UNKNOWN;
     }
     return is_bool(result.value, true) ? TRUTH_TRUE : TRUTH_FALSE;
+}
+
+enum truth
+expr_eval(const struct expr *expr, const struct space *space, const double *x)
+{
+    return truth_of(evaluate(expr, space, x));
+}
+
+enum truth expr_eval_either(const struct expr *expr,
+                            const struct space *space,
+                            const double *x,
+                            const double *fallback)
+{
+    struct operand first[EXPR_STACK_MAX + 2];
+    struct operand second[EXPR_STACK_MAX + 2];
+    size_t depth = 0;
+    for (size_t i = 0; i < expr->program.len; i++) {
+        execute(expr, &expr->program.ptr[i], space, fallback, second, depth);
+        depth = execute(expr, &expr->program.ptr[i], space, x, first, depth);
+        if (is_unknown(first[depth - 1])
+            && second[depth - 1].value.kind == VALUE_BOOL) {
+            first[depth - 1] = second[depth - 1];
+        }
+    }
+    ASSERT(depth == 1);
+    return truth_of(first[0]);
 }
 
 double expr_excess(const struct expr *expr, const struct space *space, const double *x)

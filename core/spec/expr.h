@@ -54,6 +54,12 @@ void expr_destroy(struct expr *expr);
 enum truth
 expr_eval(const struct expr *expr, const struct space *space, const double *x);
 
+/* The same, but each comparison that is unknown at x is made at `fallback`. */
+enum truth expr_eval_either(const struct expr *expr,
+                            const struct space *space,
+                            const double *x,
+                            const double *fallback);
+
 /* 0 when it is not true at x; else above 0: about how far numbers have to move until it
  * is not. */
 double expr_excess(const struct expr *expr, const struct space *space, const double *x);

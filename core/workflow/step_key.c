@@ -102,6 +102,14 @@ static void add_contents(struct key_lines *lines, const struct step_facts *facts
                                            text_base_name(input->path));
         add_line(lines, label, value);
     }
+    AUTO_JSON json_t *upstream = json_deep_copy(facts->upstream);
+    const char *name = NULL;
+    json_t *hash = NULL;
+    json_object_foreach(upstream, name, hash)
+    {
+        AUTO_FREE char *label = mem_printf("upstream input %s", name);
+        add_line(lines, label, json_string_value(hash));
+    }
     if (spec->config != NULL) {
         add_line(lines, spec->config->path, spec->config->sha256);
     }

@@ -18,6 +18,7 @@ struct step_facts {
     const json_t *files;           /* {path: hash} of its code */
     const char *mlproject;         /* content of that file; NULL: none */
     const char *imports;           /* the imported results; NULL: none */
+    const json_t *upstream;        /* of workflow_upstream_inputs; NULL: none */
 };
 
 struct step_key {
@@ -103,6 +104,25 @@ const struct yaml_node *workflow_shared(const struct workflow *workflow,
 
 /* "command", "sweep", "refit" or "check". */
 const char *step_kind_name(enum step_kind kind);
+
+/* ---- step_graph.c: decisions that depend on other steps. */
+
+/* {name: hash} of the in-place inputs that the step does not name, but that the outputs
+ * it reads may point into; new. */
+json_t *workflow_upstream_inputs(const struct workflow *workflow, size_t step);
+
+/* Of a check's requirements, from best to worst. */
+enum check_outcome {
+    OUTCOME_PASSED,
+    OUTCOME_PENDING,
+    OUTCOME_FAILED
+};
+
+/* The check of the same model that keeps `check` from moving its alias, preferably a
+ * failed one; NO_STEP: it may move. `outcomes` has an entry for each step. */
+size_t workflow_promotion_blocker(const struct workflow *workflow,
+                                  size_t check,
+                                  const enum check_outcome *outcomes);
 
 /* ---- step_text.c: a step as an ordinary sweep file.
  *

@@ -5,6 +5,8 @@
 #include "serving/check/internal.h"
 
 #include "base/json_reader.h"
+#include "core/model_origin.h"
+#include "core/step_tags.h"
 
 /* MLflow's JSON has some integers as strings. */
 static int64_t integer_of(const json_t *object, const char *key)
@@ -49,7 +51,7 @@ describe_rollback(const json_t *version, const json_t *former, const json_t *eve
     long long number = integer_of(former, "version");
     return mem_printf(
         "%s/%lld%s had the alias '%s' before %s %s", json_text(version, "name"), number,
-        number != integer_of(version, "version") ? ", which has the same files," : "",
+        number != integer_of(version, "version") ? ", which is the same model," : "",
         alias, text_or(json_str(event, "user_id"), "a client"),
         text_or(change, "removed it"));
 }
@@ -60,18 +62,23 @@ struct scan {
     const json_t *version;
     const char *alias;
     json_t *manual; /* the oldest move so far that no check made; owned */
-    json_t *holder; /* the version, or one with its files, that had the alias; owned */
+    json_t *holder; /* the version, or the same model, that had the alias; owned */
     bool is_done;
 };
 
-/* Sets `holder` if the event gave the alias to the version or to the same files. */
+static struct model_origin origin_of(const json_t *version)
+{
+    return (struct model_origin){ json_text(version, "pinned_digest"),
+                                  version_tag(version, TAG_STEP_KEY) };
+}
+
+/* Sets `holder` if the event gave the alias to the version or to the same model. */
 static enum err_code
 find_holder(struct scan *scan, const json_t *event, struct err *err)
 {
-    const char *digest = json_str(scan->version, "pinned_digest");
     int64_t number = integer_of(event, "version");
     bool is_own = number == integer_of(scan->version, "version");
-    if (!is_own && (digest == NULL || number == 0)) {
+    if (number == 0) {
         return ERR_OK;
     }
     AUTO_JSON json_t *request =
@@ -83,7 +90,7 @@ find_holder(struct scan *scan, const json_t *event, struct err *err)
     json_t *other = json_object_get(response, "model_version");
     /* Older events are those of a deleted model of the same name. */
     if (code == ERR_OK
-        && (is_own || strcmp(json_text(other, "pinned_digest"), digest) == 0)
+        && (is_own || model_is_same(origin_of(other), origin_of(scan->version)))
         && integer_of(event, "timestamp") >= integer_of(other, "creation_timestamp")) {
         scan->holder = json_incref(other);
         scan->is_done = true;
@@ -94,10 +101,7 @@ find_holder(struct scan *scan, const json_t *event, struct err *err)
 static enum err_code scan_event(struct scan *scan, json_t *event, struct err *err)
 {
     const json_t *request = json_object_get(event, "request");
-    scan->is_done = json_str(scan->version, "pinned_digest") == NULL
-                    && integer_of(event, "timestamp")
-                           < integer_of(scan->version, "creation_timestamp");
-    if (scan->is_done || strcmp(json_text(request, "alias"), scan->alias) != 0
+    if (strcmp(json_text(request, "alias"), scan->alias) != 0
         || text_has_head(json_text(event, "action"), "transition-requests", '/')) {
         return ERR_OK;
     }

@@ -6,12 +6,15 @@
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "core/spec/spec.h"
 #include "core/tracking/tracking.h"
 #include "serving/check/internal.h"
 #include "serving/model/model.h"
 
 /* The last evaluation as a baseline, of a version that has a result of its own. */
 #define CHECK_TAG_BASELINE CHECK_TAG "baseline"
+/* The key of the check that stored the reference for drift. */
+#define CHECK_TAG_PROFILED CHECK_TAG "profiled"
 #define TEXT_BYTES_MAX     ((size_t)1024 * 1024)
 
 static void side_fini(struct side *side)
@@ -38,6 +41,7 @@ void check_fini(struct check *check)
     mem_free(check->rollback);
     json_decref(check->request);
     measure_report_fini(&check->report);
+    measure_report_fini(&check->all_rows);
 }
 
 /* ---- versions and requirements ---- */
@@ -416,6 +420,33 @@ static enum err_code count_unlabelled(struct check *check, struct err *err)
     return ERR_OK;
 }
 
+/* Absolute requirements also cover the rows that only the baseline rejects. */
+static enum err_code
+measure_all_rows(struct check *check, struct look *look, struct err *err)
+{
+    const double *shared = check->own.metrics->values;
+    if ((double)check->report.measured_rows
+        >= shared[METRIC_ROWS] - shared[METRIC_REJECTED]) {
+        return ERR_OK;
+    }
+    const char *name = check->own.name;
+    AUTO_JSON json_t *summary = NULL;
+    struct measure *measure = measure_create(&name, 1);
+    struct measure_options options = check->measure;
+    options.task = check->report.task;
+    served_measure(&check->served, measure);
+    enum err_code code =
+        check->config.served_ms > 0
+            ? ERR_OK
+            : result_files_read(look, check->own.run, measure, 0, &summary, err);
+    code =
+        code == ERR_OK ? measure_end(measure, &options, &check->all_rows, err) : code;
+    check->all_rows.versions[0].metrics.values[METRIC_LABEL_COVERAGE] =
+        shared[METRIC_LABEL_COVERAGE];
+    measure_destroy(measure);
+    return code;
+}
+
 static enum err_code compute_metrics(struct check *check, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -460,7 +491,7 @@ static enum err_code compute_metrics(struct check *check, struct err *err)
         }
     }
     measure_destroy(measure);
-    return code;
+    return code == ERR_OK && len == 2 ? measure_all_rows(check, look, err) : code;
 }
 
 enum err_code check_evaluate(struct check *check, bool is_remote, struct err *err)
@@ -504,6 +535,39 @@ static void add_metrics(const struct metrics *metrics, struct strbuf *out)
     }
 }
 
+/* Identifies `subject` together with what was required of it. */
+static struct blob_hash hash_terms(const struct check *check, const char *subject)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct blob_hash hash;
+    strbuf_addf(&text, "%s\n%s\n%s", subject, text_or(check->measure.pos_label, ""),
+                text_or(check->measure.classes, ""));
+    for (size_t i = 0; i < check->config.requirements_len; i++) {
+        strbuf_addf(&text, "\n%s",
+                    requirement_text(check->conditions.ptr[i].requirement));
+    }
+    blob_of_bytes(strbuf_cstr(&text), text.len, &hash);
+    return hash;
+}
+
+/* A version keeps one result for each key. */
+static struct blob_hash check_key(const struct check *check)
+{
+    const struct check_trial_step *step = check->config.step;
+    AUTO_FREE char *data = mem_printf(
+        "%s\n%s\n%s", step != NULL ? step->input->hash : check->data.hash.hex,
+        check->data.label, text_or(check->config.against, ""));
+    return hash_terms(check, data);
+}
+
+/* Whether the version's reference for drift is missing, or is from the same check. */
+static bool owns_reference(const struct check *check)
+{
+    const struct blob_hash key = check_key(check);
+    return version_tag(check->own.version, CHECK_TAG_REFERENCE)[0] == '\0'
+           || strcmp(version_tag(check->own.version, CHECK_TAG_PROFILED), key.hex) == 0;
+}
+
 static enum err_code keep_reference(const struct check *check, struct err *err)
 {
     const struct side *own = &check->own;
@@ -515,7 +579,9 @@ static enum err_code keep_reference(const struct check *check, struct err *err)
     const struct window_result result = { own->ref.name, own->ref.version, "reference",
                                           own->run,      REFERENCE_FILE,   file };
     AUTO_FREE char *run = window_share_result(check->config.where, &result);
-    return set_tag(check, own, CHECK_TAG_REFERENCE, run, err);
+    const struct blob_hash key = check_key(check);
+    enum err_code code = set_tag(check, own, CHECK_TAG_PROFILED, key.hex, err);
+    return code == ERR_OK ? set_tag(check, own, CHECK_TAG_REFERENCE, run, err) : code;
 }
 
 static enum err_code
@@ -528,13 +594,14 @@ keep(const struct check *check, const struct side *side, struct err *err)
         && version_tag(side->version, CHECK_TAG_RESULT)[0] != '\0') {
         return set_tag(check, side, CHECK_TAG_BASELINE, side->run, err);
     }
-    add_metrics(side->metrics, &metrics);
+    add_metrics(side == &check->own ? check_own_metrics(check) : side->metrics,
+                &metrics);
     enum err_code code = set_tag(check, side, CHECK_TAG_DATA,
                                  slash != NULL ? slash + 1 : check->data.path, err);
     if (code == ERR_OK) {
         code = set_tag(check, side, CHECK_TAG_METRICS, strbuf_cstr(&metrics), err);
     }
-    if (code == ERR_OK && side == &check->own) {
+    if (code == ERR_OK && side == &check->own && owns_reference(check)) {
         code = keep_reference(check, err);
     }
     return code == ERR_OK ? set_tag(check, side, CHECK_TAG_RUN, side->run, err) : code;
@@ -565,40 +632,19 @@ char *check_verdict(const struct check *check)
     return mem_strdup(strbuf_cstr(&text));
 }
 
-/* Identifies the evaluation together with what was required of it. */
-static struct blob_hash hash_terms(const struct check *check)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
-    struct blob_hash hash;
-    strbuf_addf(&text, "%s\n%s\n%s", check->own.run,
-                text_or(check->measure.pos_label, ""),
-                text_or(check->measure.classes, ""));
-    for (size_t i = 0; i < check->config.requirements_len; i++) {
-        strbuf_addf(&text, "\n%s",
-                    requirement_text(check->conditions.ptr[i].requirement));
-    }
-    blob_of_bytes(strbuf_cstr(&text), text.len, &hash);
-    return hash;
-}
-
-static enum err_code
-apply_requirements(struct check *check, bool has_passed, struct err *err)
+static enum err_code apply_requirements(struct check *check, struct err *err)
 {
     check->passed = check->conditions.len > 0;
     for (size_t i = 0; i < check->conditions.len; i++) {
         struct condition *condition = &check->conditions.ptr[i];
-        bool holds = false;
-        enum err_code code =
-            requirement_holds(condition->requirement, check->own.metrics,
-                              check->other.metrics, &holds, err);
+        enum err_code code = requirement_holds(
+            condition->requirement, check_own_metrics(check), check->own.metrics,
+            check->other.metrics, &condition->holds, err);
         if (code != ERR_OK) {
             return code;
         }
-        condition->holds = holds || has_passed;
-        condition->is_waived = holds
-                                   ? check->baseline != BASELINE_OTHER
-                                         && requirement_compares(condition->requirement)
-                                   : has_passed;
+        condition->is_waived = condition->holds && check->baseline != BASELINE_OTHER
+                               && requirement_compares(condition->requirement);
         check->passed = check->passed && condition->holds;
     }
     return ERR_OK;
@@ -606,18 +652,16 @@ apply_requirements(struct check *check, bool has_passed, struct err *err)
 
 static enum err_code judge(struct check *check, struct err *err)
 {
-    const struct blob_hash terms = hash_terms(check);
-    /* A step's pass stands after the promotion, although the version is now measured
-     * also on the rows that its predecessor rejected. */
+    const struct blob_hash terms = hash_terms(check, check->own.run);
     bool has_passed =
         check->baseline == BASELINE_ITSELF
         && (!is_protected(check) || check->holder == check->own.ref.version)
         && strcmp(version_tag(check->own.version, CHECK_TAG_PASSED), terms.hex) == 0;
-    if (apply_requirements(check, has_passed, err) != ERR_OK) {
+    if (apply_requirements(check, err) != ERR_OK) {
         return err->code;
     }
     /* A repetition keeps the record of the comparison that the version has won. */
-    if (has_passed
+    if ((has_passed && check->passed)
         || (check->conditions.len == 0
             && version_tag(check->own.version, CHECK_TAG_RESULT)[0] == '\0')) {
         return ERR_OK;
@@ -643,11 +687,14 @@ static enum err_code report_result(const struct check *check, struct err *err)
     AUTO_JSON json_t *response = NULL;
     AUTO_JSON json_t *result = check_json(check);
     AUTO_FREE char *verdict = check_verdict(check);
+    const struct blob_hash key = check_key(check);
+    const char *metrics = check->all_rows.measured_rows > 0 ? "all_rows" : "metrics";
+    json_put_str(request, "check_key", key.hex);
     json_put(request, "result", json_utf8(verdict));
     json_put(request, "data", json_utf8(text_base_name(check->data.path)));
     json_put_str(request, "files", checked_files(&check->own));
     json_put(request, "metrics",
-             json_pairs(json_object_get(result, "metrics"), "key", "value"));
+             json_pairs(json_object_get(result, metrics), "key", "value"));
     json_copy_member(result, "passed", request, "passed");
     json_copy_member(result, "run_id", request, "run_id");
     enum err_code code =
@@ -676,12 +723,20 @@ static enum err_code move_alias(struct check *check, struct err *err)
             && check->holder == check->own.ref.version)) {
         return ERR_OK;
     }
-    if (step != NULL && !step->again) {
+    if (check->config.defers_alias) {
+        check->is_deferred = true;
+        return ERR_OK;
+    }
+    if (step != NULL && !check->config.overrides_rollback) {
         enum err_code code = alias_find_rollback(where, check->own.version,
                                                  check->alias, &check->rollback, err);
         if (code != ERR_OK || check->rollback != NULL) {
             return code;
         }
+    }
+    /* Before the move, so that a server that follows the alias finds it. */
+    if (!owns_reference(check) && keep_reference(check, err) != ERR_OK) {
+        return err->code;
     }
     const struct alias_change change = {
         .ref = &check->own.ref,
@@ -702,9 +757,8 @@ static enum err_code move_alias(struct check *check, struct err *err)
 enum err_code check_record(struct check *check, struct err *err)
 {
     if (check->config.served_ms > 0) {
-        return apply_requirements(check, false, err) == ERR_OK
-                   ? served_record(check, err)
-                   : err->code;
+        return apply_requirements(check, err) == ERR_OK ? served_record(check, err)
+                                                        : err->code;
     }
     if (json_flag(check->own.summary, "unlabelled")) {
         return keep_reference(check, err);

@@ -220,6 +220,8 @@ struct check_config {
     /* For a step of a workflow, which reuses evaluations, does not read the data itself
      * and does not undo a rollback. NULL otherwise. */
     const struct check_trial_step *step;
+    bool overrides_rollback;
+    bool defers_alias; /* record the result, but neither move nor request the alias */
     /* Blocks until the sweep has stopped running. ERR_VERSION: all agents are too old.
      */
     enum err_code (*wait)(void *ctx, const char *sweep, struct err *err);
@@ -240,12 +242,15 @@ struct check {
     struct measure_options measure; /* with the task that the requirements imply */
     enum metric task_metric;        /* the metric that implies it; METRIC_NR: none */
     struct measure_report report;   /* its warnings include those of the trials */
+    /* The version alone, if the baseline rejects rows that it predicts; else zeroed. */
+    struct measure_report all_rows;
     bool has_only_metrics; /* outdated agents evaluated, and kept no predictions */
     VEC(struct condition) conditions;
     bool passed;     /* all of them hold, and there are some */
     bool moved;      /* the alias is given now */
     char *rollback;  /* why it is not, although all hold; owned; NULL: no such case */
     json_t *request; /* for a protected alias, as in request_shape; owned; NULL: none */
+    bool is_deferred;  /* config.defers_alias has kept the alias from moving */
     bool is_overtaken; /* check_record failed, because the alias moved meanwhile */
 };
 
@@ -269,6 +274,8 @@ void check_fini(struct check *check);
 /* ---- check_json.c: the outcome of a recorded check, for the command and for
  * workflows. The caller owns the results. */
 
+/* The metrics on all rows that the version predicts; borrowed. */
+const struct metrics *check_own_metrics(const struct check *check);
 /* Why the task was chosen. */
 char *check_task_reason(const struct check *check) MUST_USE;
 /* Whether the alias has moved; NULL: the check has no alias. */

@@ -6,6 +6,12 @@
 
 #include "base/json_reader.h"
 
+const struct metrics *check_own_metrics(const struct check *check)
+{
+    return check->all_rows.measured_rows > 0 ? &check->all_rows.versions[0].metrics
+                                             : check->own.metrics;
+}
+
 char *check_task_reason(const struct check *check)
 {
     if (check->report.task_reason != NULL) {
@@ -36,8 +42,8 @@ char *check_alias_text(const struct check *check)
         return mem_printf(
             "%s has rejected %s%s for %s; to ask again, run `winnow models "
             "request %s @%s`",
-            rejected_by, is_own ? "" : "a version with the same files as ", own->name,
-            check->alias, own->name, check->alias);
+            rejected_by, is_own ? "" : "a version with the same files or step key as ",
+            own->name, check->alias, own->name, check->alias);
     }
     if (check->request != NULL) {
         return mem_printf("%s awaits approval for %s: see `winnow models requests`",
@@ -46,19 +52,24 @@ char *check_alias_text(const struct check *check)
     return mem_printf("%s@%s was not moved", own->ref.name, check->alias);
 }
 
+static json_t *metrics_object(const struct metrics *metrics)
+{
+    json_t *object = json_object();
+    for (enum metric i = 0; i < METRIC_NR; i++) {
+        if (!isnan(metrics->values[i])) {
+            json_put_f64(object, metric_name(i), metrics->values[i]);
+        }
+    }
+    return object;
+}
+
 static json_t *side_object(const struct side *side)
 {
     json_t *object = json_object();
-    json_t *metrics = json_object();
     json_put_str(object, "name", side->ref.name);
     json_put_i64(object, "version", side->ref.version);
     json_put_optional(object, "run_id", side->run);
-    for (enum metric i = 0; i < METRIC_NR; i++) {
-        if (!isnan(side->metrics->values[i])) {
-            json_put_f64(metrics, metric_name(i), side->metrics->values[i]);
-        }
-    }
-    json_put(object, "metrics", metrics);
+    json_put(object, "metrics", metrics_object(side->metrics));
     json_put_str(object, "predictions", side->form);
     json_copy_member(side->summary, "runtime", object, "runtime");
     return object;
@@ -111,6 +122,9 @@ json_t *check_json(const struct check *check)
     }
     if (check->request != NULL) {
         json_put(object, "request", json_incref(check->request));
+    }
+    if (check->all_rows.measured_rows > 0) {
+        json_put(object, "all_rows", metrics_object(check_own_metrics(check)));
     }
     return object;
 }

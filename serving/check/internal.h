@@ -20,7 +20,7 @@ enum err_code alias_check_spelling(const struct model_ref *ref,
                                    const char *alias,
                                    struct err *err) MUST_USE;
 
-/* Sets *out (owned) to a description if the version, or one with the same pinned files,
+/* Sets *out (owned) to a description if the version, or another of the same model,
  * has had the alias, and something other than a check has moved or removed it since.
  * `version` is as model-versions/get returns it. */
 enum err_code alias_find_rollback(const struct where *where,

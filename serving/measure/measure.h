@@ -138,9 +138,12 @@ bool requirement_uses(const struct requirement *requirement, enum metric metric)
 bool requirement_compares(const struct requirement *requirement);
 
 /* ERR_INVALID: it names a metric that was not measured. other NULL: comparisons with it
- * are waived, so the requirement holds unless its remaining parts make it false. */
+ * are waived, so the requirement holds unless its remaining parts make it false.
+ * Comparisons with `other` use `shared`, which is of the same rows; the rest uses
+ * `own`. */
 enum err_code requirement_holds(const struct requirement *requirement,
                                 const struct metrics *own,
+                                const struct metrics *shared,
                                 const struct metrics *other,
                                 bool *out,
                                 struct err *err) MUST_USE;

@@ -152,26 +152,33 @@ static enum err_code fail_unmeasured(const struct requirement *requirement,
 
 enum err_code requirement_holds(const struct requirement *requirement,
                                 const struct metrics *own,
+                                const struct metrics *shared,
                                 const struct metrics *other,
                                 bool *out,
                                 struct err *err)
 {
     double values[NAMES_NR];
+    double alone[NAMES_NR];
+    bool compares = requirement_compares(requirement);
     bool known[NAMES_NR];
     for (size_t i = 0; i < METRIC_NR; i++) {
-        values[OWN + i] = own->values[i];
+        values[OWN + i] = shared->values[i];
         values[OTHER + i] = other != NULL ? other->values[i] : (double)NAN;
     }
     values[SAME] = values[OTHER + (size_t)requirement->same];
     for (size_t i = 0; i < NAMES_NR; i++) {
-        known[i] = !isnan(values[i]) || (i >= OTHER && other == NULL);
+        alone[i] = i < OTHER ? own->values[i] : (double)NAN;
+        known[i] = i < OTHER ? !isnan(alone[i]) && (!compares || !isnan(values[i]))
+                             : other == NULL || !isnan(values[i]);
     }
     int32_t missing = expr_first_outside(requirement->expr, known);
     if (missing >= 0) {
-        return fail_unmeasured(requirement, (size_t)missing,
-                               missing < OTHER ? own : other, err);
+        return fail_unmeasured(
+            requirement, (size_t)missing,
+            missing < OTHER ? (isnan(alone[missing]) ? own : shared) : other, err);
     }
     /* Only a waived comparison is unknown. */
-    *out = expr_eval(requirement->expr, requirement->space, values) != TRUTH_FALSE;
+    *out = expr_eval_either(requirement->expr, requirement->space, alone, values)
+           != TRUTH_FALSE;
     return ERR_OK;
 }

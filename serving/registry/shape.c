@@ -134,7 +134,8 @@ json_t *request_shape(const json_t *request)
     json_put(row, "approvals", approvals);
     static const char *const same[] = { "state",         "closed_by",
                                         "approvers",     "required_approvals",
-                                        "pinned_digest", "check" };
+                                        "pinned_digest", "check",
+                                        "checks" };
     for (size_t i = 0; i < ARRAY_LEN(same); i++) {
         models_take(row, same[i], request, same[i]);
     }
@@ -238,5 +239,6 @@ enum err_code version_get(struct look *look,
         return err->code;
     }
     *out = version_shape(json_object_get(answer, "model_version"));
+    models_take(*out, "checks", json_object_get(answer, "model_version"), "checks");
     return ERR_OK;
 }

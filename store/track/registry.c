@@ -216,6 +216,7 @@ void render_version(struct db *db, int64_t model, int64_t version, struct strbuf
     render_pairs(out, "tags", registry_stmt(db, SQL_MODEL_TAGS, model, version));
     render_version_aliases(db, model, version, out);
     pin_render(db, model, version, out);
+    checks_render(db, model, version, out);
     strbuf_addc(out, '}');
 }
 

@@ -5,6 +5,7 @@
  * outcome was not recorded. A repeated request returns the same version. */
 
 #include "core/spec/sweep_spec.h"
+#include "core/step_tags.h"
 #include "store/track/track.h"
 
 /* ---- what the trial left ---- */
@@ -103,12 +104,29 @@ static bool is_own(const char *metric)
     return strncmp(metric, SYSTEM_METRICS, strlen(SYSTEM_METRICS)) != 0;
 }
 
+/* Copied, because the readers of a version may be unable to see its sweep. */
+static void put_step_key(struct track *t, json_t *tags)
+{
+    uint64_t sweep = track_find_run(t->db, track_text(t, "sweep")).run;
+    struct stmt *row = stmt_of(t->db, SQL_SWEEP_HAS_TAG, sweep);
+    bind_text(row, TAG_STEP_UNCACHED);
+    if (stmt_i64(row, 0) != 0) {
+        return;
+    }
+    row = stmt_of(t->db, SQL_TAG_ONE, sweep);
+    bind_text(row, TAG_STEP_KEY);
+    while (stmt_next(row)) {
+        put_tag(tags, "", TAG_STEP_KEY, col_text(row, 0));
+    }
+}
+
 static json_t *lineage_of(struct track *t, const struct track_run *run)
 {
     char number[NUM_TEXT_SIZE];
     json_t *tags = json_array();
     put_tag(tags, "winnow.", "sweep", track_text(t, "sweep"));
     put_tag(tags, "winnow.", "trial", track_text(t, "trial"));
+    put_step_key(t, tags);
     struct stmt *row = stmt_of(t->db, SQL_PARAMS_OF, run->run);
     while (stmt_next(row)) {
         put_tag(tags, "params.", col_text(row, 0), col_text(row, 2));

@@ -8,9 +8,13 @@
  * lost the right no longer count. */
 #include <strings.h>
 
+#include "core/model_origin.h"
+#include "core/step_tags.h"
 #include "store/track/track.h"
 
 #define CHECK_BYTES_MAX ((size_t)64 * 1024)
+/* Of a version. Beyond it, the oldest passes are dropped first. */
+#define CHECKS_MAX 100
 
 enum decision {
     DECISION_APPROVE,
@@ -61,20 +65,51 @@ static bool has_state(const struct request *self, const char *state)
     return strcmp(json_text(self->json, "state"), state) == 0;
 }
 
-/* The newest request. If there is none, a check (which sends `files`) is bound by the
- * rejection of the last earlier version that was requested with the same files. */
+/* Owned; empty if the version has none. */
+static char *step_key_of(struct db *db, int64_t model, int64_t version)
+{
+    struct stmt *row = registry_stmt(db, SQL_MODEL_TAG_ONE, model, version);
+    bind_text(row, TAG_STEP_KEY);
+    char *key = mem_strdup(stmt_next(row) ? col_text(row, 0) : "");
+    stmt_end(row);
+    return key;
+}
+
+/* The newest approved or rejected request for any version of the same model. */
+static struct request last_decision(struct track *t, const struct assignment *wanted)
+{
+    AUTO_POLICY struct policy *policy = track_policy(t);
+    AUTO_FREE char *key = step_key_of(t->db, wanted->model, wanted->version);
+    const struct model_origin own = { track_text(t, "files"), key };
+    struct stmt *row = stmt_of(t->db, SQL_REQUESTS_DECIDED, (uint64_t)wanted->model);
+    bind_text(row, wanted->target);
+    while (stmt_next(row)) {
+        struct request found = request_of_row(row, policy);
+        AUTO_FREE char *other_key = step_key_of(t->db, wanted->model, col_i64(row, 4));
+        const struct model_origin other = { json_text(found.json, "pinned_digest"),
+                                            other_key };
+        if (model_is_same(own, other)) {
+            stmt_end(row);
+            return found;
+        }
+        request_fini(&found);
+    }
+    return (struct request){ 0 };
+}
+
+/* The newest request. A check (which sends `files`) is bound by a rejection of the same
+ * model, unless a person has asked again. */
 static struct request request_in_force(struct track *t, const struct assignment *wanted)
 {
-    const char *files = track_text(t, "files");
     struct request own = request_newest(t, wanted);
-    struct assignment earlier = *wanted;
-    while (own.json == NULL && files != NULL && db_ok(t->db) && --earlier.version > 0) {
-        AUTO_REQUEST struct request last = request_newest(t, &earlier);
-        if (strcmp(json_text(last.json, "pinned_digest"), files) == 0) {
-            return has_state(&last, "rejected") ? request_newest(t, &earlier) : own;
-        }
+    if (track_text(t, "files") == NULL) {
+        return own;
     }
-    return own;
+    struct request last = last_decision(t, wanted);
+    bool binds =
+        has_state(&last, "rejected") && !(has_state(&own, "open") && own.id > last.id);
+    request_fini(binds ? &own : &last);
+    return binds ? last : own;
 }
 
 bool request_is_rejected(struct track *t, const struct assignment *wanted)
@@ -196,11 +231,46 @@ static enum err_code check_decision(const struct track *t,
 
 /* ---- reading ---- */
 
+/* A stored report is the newest result, with the others in `earlier`, newest first.
+ * Removes that member, and returns a new array of all results, failures first. */
+static json_t *unpack_checks(json_t *report)
+{
+    AUTO_JSON json_t *all = report != NULL ? json_pack("[O]", report) : json_array();
+    AUTO_JSON json_t *rest = json_array();
+    json_t *sorted = json_array();
+    (void)json_array_extend(all, json_object_get(report, "earlier"));
+    json_object_del(report, "earlier");
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *check = json_array_get(all, i);
+        json_push(json_is_false(json_object_get(check, "passed")) ? sorted : rest,
+                  json_incref(check));
+    }
+    (void)json_array_extend(sorted, rest);
+    return sorted;
+}
+
+static json_t *read_checks(struct db *db, int64_t model, int64_t version)
+{
+    struct stmt *row = registry_stmt(db, SQL_CHECK_ONE, model, version);
+    AUTO_JSON json_t *report = stmt_next(row) ? approvals_row_json(row) : NULL;
+    stmt_end(row);
+    return unpack_checks(report);
+}
+
+void checks_render(struct db *db, int64_t model, int64_t version, struct strbuf *out)
+{
+    AUTO_JSON json_t *checks = read_checks(db, model, version);
+    if (json_array_size(checks) > 0) {
+        strbuf_adds(out, ", \"checks\": ");
+        json_emit(checks, out, false);
+    }
+}
+
 static void render_request(struct track *t, const struct request *self)
 {
     static const char *const keys[DECISION_NR] = { "can_approve", "can_reject",
                                                    "can_withdraw" };
-    json_t *check = json_object_get(self->json, "check");
+    AUTO_JSON json_t *checks = unpack_checks(json_object_get(self->json, "check"));
     const char *digest = json_str(self->json, "pinned_digest");
     if (self->json == NULL) {
         return;
@@ -209,9 +279,14 @@ static void render_request(struct track *t, const struct request *self)
     json_put_i64(self->json, "required_approvals", required_approvals(self));
     json_copy_member(self->protection, "approvers", self->json, "approvers");
     json_put(self->json, "approvals", valid_approvals(self));
-    if (check != NULL && digest != NULL
-        && strcmp(json_text(check, "files"), digest) != 0) {
-        json_put_bool(check, "other_files", true);
+    for (size_t i = 0; digest != NULL && i < json_array_size(checks); i++) {
+        json_t *check = json_array_get(checks, i);
+        if (strcmp(json_text(check, "files"), digest) != 0) {
+            json_put_bool(check, "other_files", true);
+        }
+    }
+    if (json_array_size(checks) > 0) {
+        json_put(self->json, "checks", json_incref(checks));
     }
     for (enum decision i = 0; i < DECISION_NR; i++) {
         json_put_bool(self->json, keys[i],
@@ -413,7 +488,8 @@ static void reject_or_withdraw(struct track *t)
 /* Unlike a version's tags, the report carries a name that the caller cannot choose. */
 static void record_check(struct track *t)
 {
-    static const char *const keys[] = { "result", "passed", "data", "run_id", "files" };
+    static const char *const keys[] = { "result", "passed", "data",
+                                        "run_id", "files",  "check_key" };
     struct registry_model model = registry_version(t);
     const json_t *list = json_object_get(t->request, "metrics");
     AUTO_JSON json_t *report = json_object();
@@ -436,8 +512,19 @@ static void record_check(struct track *t)
         db_fail(t->db, ERR_TOOBIG, "the result of a check exceeds %zu bytes",
                 CHECK_BYTES_MAX);
     }
+    AUTO_JSON json_t *stored = read_checks(t->db, model.id, model.version);
+    json_t *earlier = json_array();
+    for (size_t i = 0; i < json_array_size(stored) && i + 1 < CHECKS_MAX; i++) {
+        json_t *check = json_array_get(stored, i);
+        if (strcmp(json_text(check, "check_key"), json_text(report, "check_key"))
+            != 0) {
+            json_push(earlier, json_incref(check));
+        }
+    }
+    json_put(report, "earlier", earlier);
+    AUTO_FREE char *all = json_dump_line(report);
     struct stmt *stmt = registry_stmt(t->db, SQL_CHECK_PUT, model.id, model.version);
-    bind_text(stmt, text);
+    bind_text(stmt, all);
     stmt_do(stmt);
 }
 

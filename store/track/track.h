@@ -308,6 +308,8 @@ void requests_supersede(struct track *t,
 
 /* Whether the assignment, or the same for a version with these files, was rejected. */
 bool request_is_rejected(struct track *t, const struct assignment *wanted);
+/* Appends the member `checks` of a version, if it has any. */
+void checks_render(struct db *db, int64_t model, int64_t version, struct strbuf *out);
 
 /* ---- registry_pins.c ---- */
 

@@ -109,7 +109,8 @@ def added_columns(lab):
                  ["show", "check/0", "-o", "csv"]):
         assert header(*args).endswith(",metrics.precision,metrics.recall"), header(*args)
     assert header("runs", "-o", "csv").startswith("run_id,parent_id,name,status,kind,number,")
-    assert header("models", "versions", "-o", "tsv").endswith("\ttags.winnow.check.reference")
+    assert header("models", "versions", "-o", "tsv").endswith(
+        "\ttags.winnow.check.reference\ttags.winnow.check.profiled")
     assert header("models", "log", "-o", "csv").endswith(",request.replaces")
     own = grid("own", x=1, y=1, script="echo value={x}{y} recall=1")
     lab.winnow("run", lab.write("own.yaml", own), "--quiet")

@@ -77,8 +77,10 @@ def scored_files(lab):
     assert "models drift m/1 " + moved["window"]["run_id"][:8] in again, again
     equal(drift(lab, "m/1", status=1)[0]["window"], moved["window"])
 
-    # Its own check replaces the reference, also for earlier windows.
+    # Only a check that promotes replaces the reference, also for earlier windows.
     check(lab, "m/1", "moved.jsonl")
+    drift(lab, "m/1", same["window"]["run_id"], status=0)
+    check(lab, "m/1", "moved.jsonl", "--require", "accuracy >= 0", "--alias", "champion")
     drift(lab, "m/1", moved["window"]["run_id"][:8], status=0)
     drift(lab, "m/1", same["window"]["run_id"], status=1)
 

@@ -303,7 +303,7 @@ def checks(lab):
     assert "cy has rejected" in workflow(99)["reason"]
     equal(check("ann", 4, status=1)["request"]["state"], "rejected")
     # An approver's call registers the same files again.
-    assert "rejected a version with the same files as m/5" in workflow(99, "ann")["reason"]
+    assert "a version with the same files or step key as m/5" in workflow(99, "ann")["reason"]
     equal(team.requests(), [])
     # Not even a manager of the experiment can change what another user's check relies on.
     lab.winnow("grant", "dee", "MANAGE", "experiment:winnow-private/bob")
@@ -322,7 +322,7 @@ def checks(lab):
                      alias="champion", version=2, files=shown["files"])
     equal((check("ann", 2, status=0)["moved"], team.aliases()), (True, {"champion": 2}))
     team.ann.post("registered-models/alias", name="m", alias="champion", version=1)
-    assert "m/4, which has the same files, had the alias" in workflow(99, "ann")["reason"]
+    assert "m/4, which is the same model, had the alias" in workflow(99, "ann")["reason"]
 
 
 TRIAL = """import os

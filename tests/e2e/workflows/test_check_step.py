@@ -119,8 +119,16 @@ def rejected_rows(lab):
     lab.write("project/train.sh", lab.read("project/train.sh").replace(
         "    if [", "    [ $1,\\$((\\${x%?})) != 13,10 ] || exit 1\n    if ["))
     run(lab, 13, require="rejected == 1")
-    for accuracy in (1, 0.95):
-        equal(run(lab, 11, require="accuracy == 1")["check"]["metrics"]["accuracy"], accuracy)
+    for require in ("accuracy == 1", "accuracy == 1 or accuracy < champion"):
+        check = run(lab, 11, require=require, status=99)["check"]
+        equal((check["metrics"]["accuracy"], check["all_rows"]["accuracy"]), (1, 0.95))
+    # On the shared rows, it has 19 of 19 right, and the champion 17.
+    run(lab, 11, require="accuracy == 0.95 and accuracy > champion + 0.1")
+    equal(champion(lab), 2)
+    # A check on a slice keeps the reference of the check that promoted.
+    lab.winnow("models", "check", "sizes/2", "--http", "none", "--data",
+               lab.write("slice.csv", "x,size\n1,small\n15,big\n"))
+    assert not has_latest_reference(lab, 2)
     run(lab, 11, require="accuracy > 0.99", status=99)
 
 

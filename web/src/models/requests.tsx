@@ -27,8 +27,8 @@ interface Request extends Remark {
   required_approvals: number;
   approvals: Remark[];
   pinned_digest?: string;
-  check?: { user_id?: string; result: string; passed?: boolean; data: string; run_id: string;
-    metrics: Record<string, unknown>; other_files?: boolean; };
+  checks?: { user_id?: string; result: string; passed?: boolean; data: string; run_id: string;
+    metrics: Record<string, unknown>; other_files?: boolean; }[];
   can_approve: boolean;
   can_reject: boolean;
   can_withdraw: boolean;
@@ -46,11 +46,11 @@ function Said({ remark }: { remark: Remark }): JSX.Element {
 }
 
 function Evidence({ request }: { request: Request }): JSX.Element {
-  const { check, pinned_digest: digest } = request;
+  const { checks, pinned_digest: digest } = request;
   return (
     <>
-      {check === undefined ? <div class="quiet">Not checked</div> : (
-        <>
+      {checks === undefined ? <div class="quiet">Not checked</div> : checks.map((check, i) => (
+        <div key={i}>
           <a class={check.passed === false ? "failure" : ""} href={linkTo(["runs", check.run_id])}>
             {check.result}</a>
           <div>{Object.entries(check.metrics).map(([name, value]) => `${name} ${cell(value)}`)
@@ -59,8 +59,8 @@ function Evidence({ request }: { request: Request }): JSX.Element {
             {check.user_id === undefined ? "" : `, run by ${check.user_id}`}</div>
           {check.other_files === true
             ? <div class="failure">The check did not use the pinned files.</div> : null}
-        </>
-      )}
+        </div>
+      ))}
       {digest !== undefined ? <div class="quiet" title={digest}>Files pinned as{" "}
         <span class="id">{digest.slice(0, 12)}</span></div>
         : request.protected ? <div class="failure">The files are not pinned.</div> : null}

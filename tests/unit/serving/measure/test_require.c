@@ -21,7 +21,7 @@ static bool submit(const char *text)
     struct err err = { 0 };
     bool found = false;
     assert_ok(requirement_parse(text, "champion", &requirement, &err), &err);
-    assert_ok(requirement_holds(requirement, &own, &other, &found, &err), &err);
+    assert_ok(requirement_holds(requirement, &own, &own, &other, &found, &err), &err);
     requirement_destroy(requirement);
     return found;
 }
@@ -69,7 +69,7 @@ static void waived(void **state)
         bool found = false;
         assert_int_equal(
             requirement_parse(table[i].text, "champion", &requirement, &err), ERR_OK);
-        assert_int_equal(requirement_holds(requirement, &own, NULL, &found, &err),
+        assert_int_equal(requirement_holds(requirement, &own, &own, NULL, &found, &err),
                          ERR_OK);
         if (found != table[i].holds || !requirement_compares(requirement)) {
             fail_msg("%s", table[i].text);
@@ -115,11 +115,12 @@ static void absent_metric(void **state)
     assert_ok(requirement_parse("rmse<3", NULL, &requirement, &err), &err);
     assert_true(requirement_names(requirement, METRIC_RMSE));
     assert_false(requirement_names(requirement, METRIC_MAE));
-    assert_code(requirement_holds(requirement, &own, NULL, &found, &err), ERR_INVALID);
+    assert_code(requirement_holds(requirement, &own, &own, NULL, &found, &err),
+                ERR_INVALID);
     assert_string_equal(err.msg, "cannot evaluate 'rmse < 3': rmse was not measured");
     requirement_destroy(requirement);
     assert_ok(requirement_parse("roc_auc > best", "best", &requirement, &err), &err);
-    assert_code(requirement_holds(requirement, &own, &other, &found, &err),
+    assert_code(requirement_holds(requirement, &own, &own, &other, &found, &err),
                 ERR_INVALID);
     assert_string_equal(err.msg,
                         "cannot evaluate 'roc_auc > best': best.roc_auc was not "
