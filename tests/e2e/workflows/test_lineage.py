@@ -197,4 +197,21 @@ def logged_runs(lab):
     lab.fails("lineage", "data:rowz", says="did you mean 'rows'")
 
 
-main(workflow, equal_outputs, other_data, logged_runs)
+def dependencies_are_not_lost(lab):
+    lab.write("p/w.yaml", f"""sweep: 1
+name: w
+inputs: {{images: {{path: {lab.path("data")}, package: false}}}}
+steps:
+  split: {{command: "sh -c 'ls {{images}}/* >list.txt'", outputs: [list.txt]}}
+  train:
+    command: "sh -c 'xargs cat <{{split/list.txt}} | tee model.txt'"
+    model: {{path: model.txt, register: m}}
+""")
+    for content in "old", "corrected":
+        lab.write("data/a", content + "\n")
+        lab.winnow("run", "p/w.yaml", "-q", "--http", "none")
+        assert content in lab.winnow("logs", "w.train").out
+    assert "m/2" in lab.winnow("rm", "w.split").err
+
+
+main(dependencies_are_not_lost, workflow, equal_outputs, other_data, logged_runs)
