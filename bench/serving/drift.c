@@ -26,6 +26,7 @@ enum shape {
     TEXTS_3000,
     MIXED, /* all of the above */
     SPARSE_TEXTS,
+    RARE_CLASS, /* the shift is the relative change of its share */
     SHAPES_LEN
 };
 
@@ -38,7 +39,8 @@ static const char *const shape_names[] = { "Normal",
                                            "100 categories",
                                            "3,000 categories",
                                            "Mixed",
-                                           "300 categories, 99 % missing" };
+                                           "300 categories, 99 % missing",
+                                           "A class of 3 %" };
 
 struct scenario {
     enum shape shape;
@@ -65,6 +67,9 @@ static double draw(enum shape shape, double shift, struct rng *rng)
                                                [TEXTS_100] = 100,
                                                [TEXTS_3000] = TEXTS_MAX,
                                                [SPARSE_TEXTS] = 300 };
+    if (shape == RARE_CLASS) {
+        return (double)rng_below(rng, 10000) < 300.0 * (1.0 + shift) ? 1.0 : 0.0;
+    }
     if (shape == SPARSE_TEXTS && rng_below(rng, 100) < 99) {
         return (double)NAN;
     }
@@ -177,6 +182,13 @@ static void print(struct scenario one)
 int main(void)
 {
     static const struct scenario all[] = {
+        { RARE_CLASS, "None", 10000, 10000, 0, 0 },
+        { RARE_CLASS, "None", 300, 10000, 0, 0 },
+        { RARE_CLASS, "One vanishes", 10000, 10000, -1, 0 },
+        { RARE_CLASS, "One triples", 10000, 10000, 2, 0 },
+        { RARE_CLASS, "One triples", 2000, 10000, 2, 0 },
+        { RARE_CLASS, "One vanishes", 10000, 1000, -1, 0 },
+        { MIXED, "None", 300, 10000, 0, 0 },
         { SPARSE_TEXTS, "None", 1000, 5000, 0, 0 },
         { NORMAL, "None", 10000, 300, 0, 0 },
         { MIXED, "None", 100, 1000, 0, 0 },

@@ -16,6 +16,9 @@
 #define UNBIASED_CATEGORIES_MAX 10u
 /* The mean positive part of a standard normal variable, 1 / sqrt(2 pi). */
 #define MEAN_EXCESS 0.4
+/* A category may become this many times more or less frequent. */
+#define RATIO_TOLERANCE 1.5
+#define BISECTIONS      30
 /* float32 has 7 digits, and pandas' to_json keeps 10 decimals. */
 #define ROUNDING_RELATIVE 1e-6
 #define ROUNDING_ABSOLUTE 1e-10
@@ -149,6 +152,37 @@ static int severity(struct drift_result result)
     return (result.gap > result.limit) + (result.gap > 2.0 * result.limit);
 }
 
+/* The log likelihood ratio against the nearest tolerated ratio of the rates a / m and
+ * b / n. Chance exceeds t on one side with a probability below exp(-t) (Chernoff), also
+ * for small counts, where a normal approximation fails. */
+static double ratio_evidence(double a, double m, double b, double n)
+{
+    double ratio = fmin(fmax(b * m / (a * n), 1.0 / RATIO_TOLERANCE), RATIO_TOLERANCE);
+    double rate = (a + b) / (m + ratio * n);
+    return a * log(a / (rate * m)) + (b > 0.0 ? b * log(b / (rate * ratio * n)) : 0.0);
+}
+
+/* A rare category can vanish or multiply within the tolerance of the other tests. The
+ * limit is the smallest change of its share, in that direction, that would be drift. */
+static struct drift_result
+test_category(double before, double m, double after, double n, size_t tests)
+{
+    double critical = log(2.0 * (double)tests / FALSE_ALARM_RATE);
+    if (before <= 0.0 || n <= 0.0 || ratio_evidence(before, m, after, n) <= critical) {
+        return (struct drift_result){ .verdict = "no_drift" };
+    }
+    double inside = before * n / m;
+    double outside = after;
+    for (int i = 0; i < BISECTIONS; i++) {
+        double middle = (inside + outside) / 2.0;
+        *(ratio_evidence(before, m, middle, n) > critical ? &outside : &inside) =
+            middle;
+    }
+    return (struct drift_result){ fabs(after / n - before / m),
+                                  fabs(inside / n - before / m), "drift",
+                                  "gap is the change in one category's share" };
+}
+
 struct drift_result drift_test(enum drift_kind kind,
                                const struct drift_counts *reference,
                                const struct drift_counts *window,
@@ -170,14 +204,20 @@ struct drift_result drift_test(enum drift_kind kind,
         result = shares;
         result.note = "gap is the share of values that changed bins";
     }
+    double values = sum(before, bins - 1);
+    double window_values = sum(window->bins, bins - 1);
+    for (size_t i = 0; kind == DRIFT_CATEGORIES && i < bins - 2; i++) {
+        struct drift_result one = test_category(before[i], values, window->bins[i],
+                                                window_values, columns * (bins - 2));
+        result = severity(one) > severity(result) ? one : result;
+    }
     if (strcmp(result.verdict, "no_drift") != 0) {
         return result;
     }
-    double values = sum(before, bins - 1);
     if (sum(reference->hashed, DRIFT_HASH_BINS) > values / 2.0) {
         result.note = "most values are too rare to compare";
     } else if (strcmp(present.verdict, "no_drift") != 0
-               && values + sum(window->bins, bins - 1) > 0.0) {
+               && values + window_values > 0.0) {
         result.note = "too few values are present to compare them";
     }
     result.verdict = result.note != NULL ? "partly_compared" : result.verdict;
