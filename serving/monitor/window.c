@@ -13,7 +13,6 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
-#include "coordinator/files/packages.h"
 #include "core/access/access.h"
 
 #define FILE_BYTES_MAX (2 * SAMPLE_BYTES_MAX)
@@ -260,15 +259,6 @@ enum err_code window_put_file(const struct where *where,
     AUTO_FREE char *name = mem_strdup(path);
     AUTO_FREE char *text = mem_strndup(content.ptr, content.len);
     const struct model_file file = { .path = name, .text = text };
-    AUTO_JSON json_t *args =
-        json_pack("{sI}", ARTIFACT_ROOM_ARG, (json_int_t)content.len);
-    AUTO_JSON json_t *response = NULL;
-    struct err why = { 0 };
-    /* Only a running coordinator has a quota. Emptying a file must always work. */
-    if (content.len > 0
-        && where_request(where, ARTIFACT_PUT_VERB, args, &response, &why) == ERR_FULL) {
-        return err_set(err, ERR_FULL, "%s", why.msg);
-    }
     return model_file_store(where, run, &file, err);
 }
 

@@ -176,20 +176,35 @@ static enum err_code keep_files(const struct model_add *add,
 
 /* The model to add to, made if there is none of that name. */
 static enum err_code
-ensure_model(const struct model_add *add, const char *name, struct err *err)
+ensure_model(const struct model_add *add, bool *created_out, struct err *err)
 {
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
-    json_put_str(request, "name", name);
+    json_put_str(request, "name", add->name);
     enum err_code code = look_track(add->look, EP_MODEL_GET, request, &answer, err);
     if (code != ERR_NOTFOUND) {
         return code;
     }
     code = where_track(add->where, EP_MODEL_CREATE, request, &answer, err);
-    if (code == ERR_OK) {
-        add->where->warn("created the model '%s'", name);
-    }
+    *created_out = code == ERR_OK;
     return code == ERR_EXISTS ? ERR_OK : code; /* somebody was faster */
+}
+
+/* Somebody else may have added a version meanwhile. */
+static void remove_if_empty(const struct model_add *add)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *request = json_object_with("name", add->name);
+    AUTO_JSON json_t *found = NULL;
+    AUTO_JSON json_t *response = NULL;
+    if (look_open(add->where, &look, NULL) == ERR_OK
+        && look_track(look, EP_MODEL_GET, request, &found, NULL) == ERR_OK
+        && json_object_get(json_object_get(found, "registered_model"),
+                           "latest_versions")
+               == NULL) {
+        IGNORE_ERR(where_track(add->where, EP_MODEL_DELETE, request, &response, NULL),
+                   "the first error is reported");
+    }
 }
 
 enum err_code
@@ -198,12 +213,13 @@ model_add_version(const struct model_add *add, int64_t *version_out, struct err 
     AUTO_JSON json_t *request = json_object();
     AUTO_JSON json_t *answer = NULL;
     AUTO_MODEL_FILES struct model_files files = { .all = { 0 } };
+    bool is_new = false;
     /* All that can be wrong is found before anything is made. */
     enum err_code code = put_source(add, request, &files, err);
     json_put_str(request, "name", add->name);
     json_put_optional(request, "description", add->description);
     if (code == ERR_OK) {
-        code = ensure_model(add, add->name, err);
+        code = ensure_model(add, &is_new, err);
     }
     if (code == ERR_OK) {
         code = keep_files(add, &files, request, err);
@@ -214,6 +230,11 @@ model_add_version(const struct model_add *add, int64_t *version_out, struct err 
     if (code == ERR_OK) {
         code = json_get_i64(json_object_get(answer, "model_version"), "version", "",
                             version_out, err);
+    }
+    if (is_new && code == ERR_OK) {
+        add->where->warn("created the model '%s'", add->name);
+    } else if (is_new) {
+        remove_if_empty(add);
     }
     return code;
 }

@@ -194,6 +194,20 @@ static int open_file(const struct model_file *file)
     return written ? fsx_fd_take(&fd) : -1;
 }
 
+/* Only a running coordinator has a quota. Emptying a file must always work. */
+static enum err_code
+check_quota(const struct where *where, uint64_t size, struct err *err)
+{
+    AUTO_JSON json_t *args = json_pack("{sI}", ARTIFACT_ROOM_ARG, (json_int_t)size);
+    AUTO_JSON json_t *response = NULL;
+    struct err why = { 0 };
+    if (size > 0
+        && where_request(where, ARTIFACT_PUT_VERB, args, &response, &why) == ERR_FULL) {
+        return err_set(err, ERR_FULL, "%s", why.msg);
+    }
+    return ERR_OK;
+}
+
 enum err_code model_file_store(const struct where *where,
                                const char *id,
                                const struct model_file *file,
@@ -207,6 +221,7 @@ enum err_code model_file_store(const struct where *where,
         return err_set_errno(err, errno, "cannot open the file");
     }
     enum err_code code = blob_of_fd(fd, &bytes.hash, &bytes.size, err);
+    code = code == ERR_OK ? check_quota(where, bytes.size, err) : code;
     if (code != ERR_OK) {
         return code;
     }

@@ -120,13 +120,22 @@ static void check_model_uri(const struct db_caller *by, const char *rest)
     }
 }
 
-/* Serving and pinning a version read its files with more rights than its creator's. */
-static void check_version_origin(const struct db_caller *by, const json_t *request)
+/* A copy of a version repeats its run id, but takes no files from the run. */
+static bool is_copy(const struct track *t)
 {
+    struct stmt *row = stmt_use(t->db, SQL_VERSION_HAS_RUN);
+    bind_text(row, json_text(t->request, "source"));
+    bind_text(row, json_text(t->request, "run_id"));
+    return stmt_u64(row) != 0 && t->op->endpoint == EP_VERSION_CREATE;
+}
+
+/* Serving and pinning a version read its files with more rights than its creator's. */
+static void check_version_origin(const struct db_caller *by, const struct track *t)
+{
+    const json_t *request = t->request;
     static const char scheme[] = "models:/";
     const char *source = json_text(request, "source");
     const char *model = json_text(request, "model_id");
-    require_referenced_run(by, MAY_READ, json_str(request, "run_id"));
     if (model[0] != '\0') {
         require_logged_model(by, MAY_READ, model);
     }
@@ -134,6 +143,9 @@ static void check_version_origin(const struct db_caller *by, const json_t *reque
         check_model_uri(by, source + strlen(scheme));
     } else {
         check_location(by, MAY_READ, source);
+    }
+    if (db_ok(t->db) && !is_copy(t)) {
+        require_referenced_run(by, MAY_READ, json_str(request, "run_id"));
     }
 }
 
@@ -180,7 +192,7 @@ static void check_references(const struct db_caller *by, struct track *t)
         /* Whoever then creates "Default" would get the grants that are meant for it. */
         require_experiment(by, MAY_GRANT, NULL);
     } else if (id == EP_VERSION_CREATE || id == EP_VERSION_BEST) {
-        check_version_origin(by, t->request);
+        check_version_origin(by, t);
     }
 }
 

@@ -135,11 +135,32 @@ void logged_model_render(struct track *t, uint64_t key)
     }
 }
 
+/* MLflow's get_model_info asks for the logged model that an MLmodel file names. A
+ * reader of only the registered model gets the version's files, and nothing of the run.
+ */
+static void answer_from_version(struct track *t, const char *id)
+{
+    struct stmt *row = stmt_use(t->db, SQL_LOGGED_MODEL_VERSION);
+    bind_text(row, id);
+    if (!stmt_next(row)) {
+        not_found(t->db, id);
+        return;
+    }
+    AUTO_FREE char *uri = pin_uri(t->db, col_i64(row, 0), col_i64(row, 1));
+    strbuf_adds(t->out, "{\"model\": {\"info\": {");
+    render_member(t->out, "model_id", id);
+    render_member(t->out, "name", col_text(row, 2));
+    render_member(t->out, "artifact_uri", uri);
+    render_member(t->out, "status", "LOGGED_MODEL_READY");
+    strbuf_adds(t->out, "}, \"data\": {}}}");
+    stmt_end(row);
+}
+
 static void answer_model(struct track *t, const char *id)
 {
     struct stmt *row = one_model(t->db, id);
     if (!stmt_next(row)) {
-        not_found(t->db, id);
+        answer_from_version(t, id);
         return;
     }
     strbuf_adds(t->out, "{\"model\": ");

@@ -86,6 +86,37 @@ def check_tracking(home):
     equal(claimed["model_version"]["user_id"], "alice")
 
 
+def check_model_readers(home):
+    """What get_model_info and copy_model_version send, for a model from a hidden run."""
+    owner, run = home.owner, home.hidden_run
+    logged, other = (owner.track("LOGGED_MODEL_CREATE", experiment_id=home.hidden, source_run_id=run,
+                                 params=[{"key": "p", "value": "1"}])["model"]["info"]["model_id"]
+                     for _ in range(2))
+    source = f"{FILES}/1/models/{logged}/artifacts/f"
+    equal(Http(home.url, home.HTTP_TOKEN).send("PUT", source, body=b"weights").kind, OK)
+    owner.track("MODEL_CREATE", name="shared")
+    owner.track("VERSION_CREATE", name="shared", source=f"models:/{logged}", run_id=run)
+    home.grant("bob", "NO_PERMISSIONS", "model:shared")
+    for name, client, allowed in ("bob", home.bob, MISSING), ("alice", home.alice, OK):
+        copy = {"name": f"copy-{name}", "source": "models:/shared/1"}
+        client.track("MODEL_CREATE", name=copy["name"])
+        for kind, endpoint, request in [
+            (allowed, "LOGGED_MODEL_GET", {"model_id": logged}),
+            (allowed, "VERSION_CREATE", {**copy, "run_id": run}),
+            (MISSING, "VERSION_CREATE", {**copy, "run_id": new_run(owner, home.hidden)}),
+            (MISSING, "LOGGED_MODEL_GET", {"model_id": other}),
+            (MISSING, "LOGGED_MODEL_FILES", {"model_id": logged}),
+            (MISSING, "RUN_GET", {"run_id": run}),
+        ]:
+            equal(client.try_track(endpoint, **request).kind, kind, f"{name} {endpoint} {request}")
+        for path in source, f"{FILES}/1/{run}/artifacts/f":
+            equal(Http(home.url, home.tokens[name]).send("GET", path).kind, MISSING)
+    shown = home.alice.track("LOGGED_MODEL_GET", model_id=logged)["model"]
+    equal((sorted(shown["info"]), shown["data"]), (["artifact_uri", "model_id", "name", "status"], {}))
+    pinned = FILES + shown["info"]["artifact_uri"].removeprefix("mlflow-artifacts:") + "/f"
+    equal(Http(home.url, home.tokens["alice"]).send("GET", pinned), (OK, "weights"))
+
+
 def check_hashes(home):
     alice, file = home.alice, {"hash": HASH, "size": len(SECRET)}
     equal(home.owner.send("blob", file, SECRET).kind, OK)
@@ -217,6 +248,7 @@ def check_names(home):
 def references_need_rights(lab):
     home = Home(lab)
     check_tracking(home)
+    check_model_readers(home)
     check_hashes(home)
     check_sweep_files(home)
     check_removal(home)
