@@ -55,6 +55,10 @@ static void deliver_all(void *arg)
         struct delivery *delivery = item;
         delivery->code = notice_send(delivery->notice, notifier->config.home,
                                      delivery->limit_ms, &delivery->err);
+        const struct notice *notice = delivery->notice;
+        if (delivery->code == ERR_OK && notice->on_delivered != NULL) {
+            notice->on_delivered(notice->ctx, notice->receipt);
+        }
         IGNORE_ERR(mpsc_push(notifier->results, item),
                    "closed only when nobody listens");
         uv_async_send(&notifier->async);

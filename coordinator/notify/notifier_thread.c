@@ -79,6 +79,8 @@ void notifier_thread_add(struct notifier_thread *self, struct notice *notice)
     /* The queue would retry it, and might drop it behind slow deliveries at exit. */
     if (notice_send(notice, self->home, START_LIMIT_MS, &err) != ERR_OK) {
         self->warn("cannot start the command of --on-drift: %s", err.msg);
+    } else if (notice->on_delivered != NULL) {
+        notice->on_delivered(notice->ctx, notice->receipt);
     }
     notice_destroy(notice);
 }

@@ -33,6 +33,10 @@ struct notice {
     char *body;          /* JSON, one object */
     unsigned tries;      /* that failed */
     struct mono due;
+    /* Called after a successful delivery, on the thread that made it; may be NULL. */
+    void (*on_delivered)(const void *ctx, json_t *receipt);
+    const void *ctx;
+    json_t *receipt; /* owned */
 };
 void notice_destroy(struct notice *notice);
 

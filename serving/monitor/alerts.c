@@ -3,7 +3,8 @@
  *
  * The rule's state is a parameter of the window's run. Parameters can be written only
  * once, so the first server decides for all, and a restart continues from there. In the
- * same way, a parameter for each target decides which server notifies it. */
+ * same way, a parameter for each target decides which server notifies it.
+ * A tag holds the alert until it is delivered, for a later process to send again. */
 #include "serving/monitor/monitor.h"
 
 #include "base/json_reader.h"
@@ -24,6 +25,8 @@ struct alerts {
     json_t *sent;    /* the runs and targets that need no more sending */
     json_t *warned;  /* the kinds of the reports' warnings */
     struct notifier_thread *notifier;
+    int64_t start_ms;
+    int64_t resent_version; /* whose undelivered alerts have been sent again */
     uint64_t id;            /* of this process */
     int64_t warned_version; /* of having no reference */
 };
@@ -107,9 +110,47 @@ notification_of(const struct window *window, const json_t *report, const json_t 
     return body;
 }
 
-static void
-notify_target(const struct alerts *alerts, const json_t *target, const json_t *body)
+static char *key_of(const char *kind, const json_t *subject)
 {
+    AUTO_FREE char *line = json_dump_line(subject);
+    return mem_printf("drift.%s.%08x", kind, (unsigned)str_hash64(str_from(line)));
+}
+
+/* ERR_INVALID: another process sends it. */
+static enum err_code claim_sending(const struct alerts *alerts,
+                                   const struct window *window,
+                                   const char *key,
+                                   struct err *err)
+{
+    AUTO_FREE char *id = mem_printf("%016llx", (unsigned long long)alerts->id);
+    return put_pair(alerts, EP_RUN_LOG_PARAMETER, window, key, id, err);
+}
+
+static void on_delivered(const void *ctx, json_t *tag)
+{
+    const struct where *where = ctx;
+    AUTO_JSON json_t *response = NULL;
+    struct err err = { 0 };
+    enum err_code code = where_track(where, EP_RUN_DELETE_TAG, tag, &response, &err);
+    if (code != ERR_OK && code != ERR_NOTFOUND) {
+        where->warn("a restart may repeat the delivered drift alert: %s", err.msg);
+    }
+}
+
+static void notify_target(const struct alerts *alerts,
+                          const struct window *window,
+                          const json_t *target,
+                          const json_t *body)
+{
+    AUTO_FREE char *key = key_of("undelivered", target);
+    AUTO_JSON json_t *record =
+        json_pack("{sssIso}", "key", key, "time", (json_int_t)clock_wall().ms, "alert",
+                  json_deep_copy(body));
+    AUTO_FREE char *text = json_dump_line(record);
+    struct err err = { 0 };
+    if (put_pair(alerts, EP_RUN_SET_TAG, window, key, text, &err) != ERR_OK) {
+        alerts->where->warn("cannot keep the drift alert for a restart: %s", err.msg);
+    }
     AUTO_JSON json_t *fields = json_deep_copy(body);
     struct notice *notice = mem_alloc(sizeof *notice);
     notice->url = mem_strdup(json_str(target, "url"));
@@ -122,6 +163,9 @@ notify_target(const struct alerts *alerts, const json_t *target, const json_t *b
         json_put_optional(fields, "key", alerts->where->key);
     }
     notice->body = json_dump_line(fields);
+    notice->on_delivered = on_delivered;
+    notice->ctx = alerts->where;
+    notice->receipt = json_pack("{ssss}", "run_id", window->run, "key", key);
     notifier_thread_add(alerts->notifier, notice);
 }
 
@@ -145,18 +189,14 @@ static enum err_code send_alert(struct alerts *alerts,
                                 struct err *err)
 {
     AUTO_JSON json_t *body = notification_of(window, report, raised);
-    AUTO_FREE char *id = mem_printf("%016llx", (unsigned long long)alerts->id);
     for (size_t i = 0; i < json_array_size(alerts->targets); i++) {
         const json_t *target = json_array_get(alerts->targets, i);
-        AUTO_FREE char *line = json_dump_line(target);
-        AUTO_FREE char *key =
-            mem_printf("drift.sent.%08x", (unsigned)str_hash64(str_from(line)));
+        AUTO_FREE char *key = key_of("sent", target);
         AUTO_FREE char *claim = mem_printf("%s %s", window->run, key);
         if (json_flag(alerts->sent, claim)) {
             continue;
         }
-        enum err_code code =
-            put_pair(alerts, EP_RUN_LOG_PARAMETER, window, key, id, err);
+        enum err_code code = claim_sending(alerts, window, key, err);
         if (code != ERR_OK && code != ERR_INVALID) {
             return code;
         }
@@ -165,10 +205,77 @@ static enum err_code send_alert(struct alerts *alerts,
             alerts->where->warn("alert: %s", json_text(body, "text"));
             tag_alert(alerts, window, json_text(body, "text"));
         } else if (code == ERR_OK) {
-            notify_target(alerts, target, body);
+            notify_target(alerts, window, target, body);
         }
     }
     return ERR_OK;
+}
+
+/* list: "params" or "tags". NULL: the run was listed without it. */
+static const char *
+stored_value(const struct window *window, const char *list, const char *key)
+{
+    const json_t *pairs =
+        json_object_get(json_object_get(window->stored, "data"), list);
+    for (size_t i = 0; i < json_array_size(pairs); i++) {
+        if (strcmp(json_text(json_array_get(pairs, i), "key"), key) == 0) {
+            return json_text(json_array_get(pairs, i), "value");
+        }
+    }
+    return NULL;
+}
+
+/* An alert that is newer than this process is left to the one that raised it. */
+static enum err_code resend(const struct alerts *alerts,
+                            const struct window *window,
+                            const json_t *target,
+                            struct err *err)
+{
+    AUTO_FREE char *key = key_of("undelivered", target);
+    AUTO_JSON json_t *record = NULL;
+    const char *text = stored_value(window, "tags", key);
+    if (text == NULL || json_parse(text, strlen(text), &record, NULL) != ERR_OK
+        || json_int(record, "time") >= alerts->start_ms) {
+        return ERR_OK;
+    }
+    /* Editors can change the tag, and fields become the variables of a command. */
+    AUTO_JSON json_t *body = json_object();
+    static const char *const fields[] = { "event",        "text",    "content",
+                                          "model",        "version", "window_run",
+                                          "window_start", "rows",    "columns",
+                                          "column",       "gap",     "limit" };
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        json_copy_member(json_object_get(record, "alert"), fields[i], body, fields[i]);
+    }
+    AUTO_FREE char *claim = key_of("sent", record);
+    enum err_code code = claim_sending(alerts, window, claim, err);
+    if (code == ERR_OK) {
+        notify_target(alerts, window, target, body);
+    }
+    return code == ERR_INVALID ? ERR_OK : code;
+}
+
+static enum err_code
+resend_undelivered(const struct pass *pass, const struct window *saved, struct err *err)
+{
+    struct alerts *alerts = pass->alerts;
+    const size_t targets = json_array_size(alerts->targets);
+    if (targets == 1 || alerts->resent_version == saved->version) {
+        return ERR_OK;
+    }
+    AUTO_WINDOWS struct windows windows = { .all = { 0 } };
+    const struct window_query query = { .model = saved->model,
+                                        .version = saved->version,
+                                        .newest = WINDOW_RETENTION };
+    enum err_code code = window_list(pass->look, &query, &windows, err);
+    for (size_t i = 0; i < windows.all.len; i++) {
+        for (size_t k = 1; k < targets && code == ERR_OK; k++) {
+            code = resend(alerts, &windows.all.ptr[i],
+                          json_array_get(alerts->targets, k), err);
+        }
+    }
+    alerts->resent_version = code == ERR_OK ? saved->version : 0;
+    return code;
 }
 
 /* ---- evaluating ---- */
@@ -222,14 +329,7 @@ static enum err_code store_report(const struct pass *pass,
 /* NULL: the rule has not been applied to it. */
 static const char *state_of(const struct window *window)
 {
-    const json_t *params =
-        json_object_get(json_object_get(window->stored, "data"), "params");
-    for (size_t i = 0; i < json_array_size(params); i++) {
-        if (strcmp(json_text(json_array_get(params, i), "key"), STATE_PARAM) == 0) {
-            return json_text(json_array_get(params, i), "value");
-        }
-    }
-    return NULL;
+    return stored_value(window, "params", STATE_PARAM);
 }
 
 /* Windows that are decided at the same time, such as files that finish together, follow
@@ -392,6 +492,7 @@ static enum err_code on_saved(void *ctx,
     if (code == ERR_INVALID) { /* another server has stored a state meanwhile */
         code = evaluate_windows(&pass, window, is_ended, err);
     }
+    code = code == ERR_OK ? resend_undelivered(&pass, window, err) : code;
     if (window->length_ms == 0
         && json_int(json_object_get(pass.result, "last"), "drifting") > 0) {
         pass.alerts->where->warn(
@@ -428,6 +529,7 @@ alerts_create(const struct where *where, json_t *requirements, json_t *targets)
         .where = where,
         .requirements = requirements,
         .targets = targets,
+        .start_ms = clock_wall().ms,
         .sent = json_object(),
         .warned = json_object(),
         .notifier = notifier_thread_create(where->home, where->warn),

@@ -92,6 +92,17 @@ def scored_files(lab):
     assert not os.path.exists(lab.path("ran"))
 
 
+def undelivered(lab):
+    """The next process sends an alert again, only to the target that missed it, and once."""
+    register(lab)
+    for shift, delivered in (0.5, 0), (0.6, 1), (0.7, 1):
+        lab.winnow("score", "m/1", write_rows(lab, "rows.jsonl", rows(shift)), "--http", "none",
+                   "--watch", "--notify-command", "test -e up && echo x >>late",
+                   "--notify-command", "echo x >>early")
+        equal((len(lab.lines("early")), len(lab.lines("late"))), (1, delivered))
+        lab.write("up", "")
+
+
 def files_together(lab):
     """Files that finish together raise one alert, and windows respect the quota."""
     _, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--artifact-quota", "300KiB")
@@ -108,6 +119,10 @@ def files_together(lab):
     large = score("large.jsonl", rows(0, 3000))
     equal((large.wait(), len(lab.lines("out-large.jsonl"))), (1, 3000))
     assert "monitoring failed: the quota of 300KiB" in large.err(), large.err()
+    lab.write("model/weights", "x" * 400_000)
+    for name in "m", "new":
+        assert "quota of 300KiB" in lab.winnow("models", "add", name, "./model", status=1).err
+    equal([model["name"] for model in lab.json("models", "ls")], ["m"])
     lab.winnow("models", "rm", "m/1")
     equal([(report["verdict"], report["stored"]) for report in
            lab.json("models", "drift", "m", "-n", "9")], [("drift", True)] * 3)
@@ -186,4 +201,4 @@ def outage(lab):
     equal(server.end(), 0)
 
 
-main(scored_files, files_together, several_servers, outage)
+main(scored_files, undelivered, files_together, several_servers, outage)
