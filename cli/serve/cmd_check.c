@@ -15,6 +15,7 @@
 #define SLOTS 2
 /* All conditions hold, but the alias is protected and a request for it is open. */
 #define EXIT_AWAITS_APPROVAL 3
+#define EXIT_INCONCLUSIVE    3 /* only with --served, which asks for no approval */
 
 /* ---- for people ---- */
 
@@ -24,6 +25,8 @@ static void print_metrics(const struct check *check, struct strbuf *out)
     AUTO_FREE char *all = mem_printf("%s on all rows", check->own.name);
     const struct output_column columns[] = { { "metric", "metric", OUTPUT_TEXT },
                                              { "own", check->own.name, OUTPUT_TEXT },
+                                             { "interval", "95 % interval",
+                                               OUTPUT_TEXT },
                                              { "other", other, OUTPUT_TEXT },
                                              { "all", all, OUTPUT_TEXT } };
     AUTO_JSON json_t *rows = json_array();
@@ -35,6 +38,12 @@ static void print_metrics(const struct check *check, struct strbuf *out)
         json_t *row = json_object_with("metric", metric_name(i));
         if (!isnan(values[0])) {
             json_put_f64(row, "own", values[0]);
+        }
+        const struct metric_interval *interval = &check->own.metrics->intervals[i];
+        if (check->served.report != NULL && interval->low < interval->high) {
+            AUTO_FREE char *text =
+                mem_printf("%.3f to %.3f", interval->low, interval->high);
+            json_put_str(row, "interval", text);
         }
         if (!isnan(values[1])) {
             json_put_f64(row, "other", values[1]);
@@ -138,7 +147,9 @@ static void print_text(const struct check *check, struct strbuf *out)
     }
     for (size_t i = 0; i < check->conditions.len; i++) {
         const struct condition *condition = &check->conditions.ptr[i];
-        const char *result = condition->holds ? "passed" : "failed";
+        const char *result = condition->is_inconclusive ? "inconclusive"
+                             : condition->holds         ? "passed"
+                                                        : "failed";
         strbuf_addf(out, "%s  %s\n", condition->is_waived ? "waived" : result,
                     requirement_text(condition->requirement));
     }
@@ -162,6 +173,7 @@ static void move_new_columns_last(json_t *object)
         { "metrics", "roc_auc" },     { "metrics", "average_precision" },
         { NULL, "predictions" },      { NULL, "runtime" },
         { "against", "predictions" }, { "against", "runtime" },
+        { NULL, "intervals" },
     };
     for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
         const char *head = paths[i][0];
@@ -258,6 +270,17 @@ static int exit_status(const struct check *check)
         return strcmp(json_text(check->request, "state"), "open") == 0
                    ? EXIT_AWAITS_APPROVAL
                    : 1;
+    }
+    bool is_inconclusive = false;
+    for (size_t i = 0; i < check->conditions.len; i++) {
+        const struct condition *condition = &check->conditions.ptr[i];
+        if (!condition->holds && !condition->is_inconclusive) {
+            return 1;
+        }
+        is_inconclusive |= condition->is_inconclusive;
+    }
+    if (is_inconclusive) {
+        return EXIT_INCONCLUSIVE;
     }
     return check->conditions.len > 0 && !check->passed ? 1 : 0;
 }

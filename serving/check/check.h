@@ -189,6 +189,7 @@ struct condition {
     struct requirement *requirement; /* owned */
     bool holds;
     bool is_waived; /* it holds because comparisons in it, or all of it, are skipped */
+    bool is_inconclusive; /* too few late labels to tell; it does not hold */
 };
 
 /* Comparisons with the last two are waived. */

@@ -75,6 +75,19 @@ static json_t *side_object(const struct side *side)
     return object;
 }
 
+static json_t *intervals_object(const struct metrics *metrics)
+{
+    json_t *object = json_object();
+    for (enum metric i = 0; i < METRIC_NR; i++) {
+        const struct metric_interval *interval = &metrics->intervals[i];
+        if (interval->low < interval->high) {
+            json_put(object, metric_name(i),
+                     json_pack("[ff]", interval->low, interval->high));
+        }
+    }
+    return object;
+}
+
 json_t *check_json(const struct check *check)
 {
     json_t *object = side_object(&check->own);
@@ -93,6 +106,9 @@ json_t *check_json(const struct check *check)
         json_put_bool(row, "holds", check->conditions.ptr[i].holds);
         if (check->conditions.ptr[i].is_waived) {
             json_put_bool(row, "waived", true);
+        }
+        if (check->conditions.ptr[i].is_inconclusive) {
+            json_put_bool(row, "inconclusive", true);
         }
         json_push(required, row);
     }
@@ -119,6 +135,7 @@ json_t *check_json(const struct check *check)
     }
     if (check->served.report != NULL) {
         json_put(object, "served", json_incref(check->served.report));
+        json_put(object, "intervals", intervals_object(check->own.metrics));
     }
     if (check->request != NULL) {
         json_put(object, "request", json_incref(check->request));

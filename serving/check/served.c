@@ -406,8 +406,27 @@ static enum err_code store(struct check *check, struct err *err)
     return track(check, EP_VERSION_SET_TAG, tag, err);
 }
 
+/* With a label for every served row, the metrics are exact for the period. */
+static void withdraw_unsupported_verdicts(struct check *check)
+{
+    const struct labels *labels = &check->served.labels;
+    bool is_sample = (double)labels->rows.len < labels->served;
+    for (size_t i = 0; is_sample && i < check->conditions.len; i++) {
+        struct condition *condition = &check->conditions.ptr[i];
+        if (!requirement_is_conclusive(condition->requirement, check->own.metrics)) {
+            condition->is_inconclusive = true;
+            condition->holds = condition->is_waived = check->passed = false;
+            labels_warn(&check->served.labels,
+                        "too few labelled rows to decide '%s': lengthen --served, or "
+                        "serve with a shorter --watch to sample more rows",
+                        requirement_text(condition->requirement));
+        }
+    }
+}
+
 enum err_code served_record(struct check *check, struct err *err)
 {
+    withdraw_unsupported_verdicts(check);
     const char *sweep = check->other.trial.sweep;
     AUTO_JSON json_t *args = json_object_with("run", text_or(sweep, ""));
     /* Its copy of the rows would outlive their retention. */

@@ -45,9 +45,15 @@ enum metric {
 };
 #undef METRIC_ENUM
 
+/* A 95 % confidence interval. Equal ends: there is none. */
+struct metric_interval {
+    double low, high;
+};
+
 struct metrics {
     double values[METRIC_NR];       /* NaN: not measured */
     const char *reasons[METRIC_NR]; /* why not, and the remedy; static; may be NULL */
+    struct metric_interval intervals[METRIC_NR];
 };
 
 /* Static. */
@@ -133,6 +139,12 @@ const char *requirement_text(const struct requirement *requirement);
 bool requirement_names(const struct requirement *requirement, enum metric metric);
 /* The same for either version. */
 bool requirement_uses(const struct requirement *requirement, enum metric metric);
+
+/* Whether its result is the same at all ends of the intervals of `own`. The error of a
+ * difference on the same rows is not that of one version, so comparisons are ignored.
+ */
+bool requirement_is_conclusive(const struct requirement *requirement,
+                               const struct metrics *own);
 
 /* Whether it refers to the other version. */
 bool requirement_compares(const struct requirement *requirement);

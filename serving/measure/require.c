@@ -182,3 +182,29 @@ enum err_code requirement_holds(const struct requirement *requirement,
            != TRUTH_FALSE;
     return ERR_OK;
 }
+
+bool requirement_is_conclusive(const struct requirement *requirement,
+                               const struct metrics *own)
+{
+    double values[NAMES_NR];
+    size_t varied[METRIC_NR];
+    size_t len = 0;
+    for (size_t i = 0; i < NAMES_NR; i++) {
+        values[i] = i < OTHER ? own->values[i] : (double)NAN;
+        if (i < OTHER && own->intervals[i].low < own->intervals[i].high) {
+            varied[len++] = i;
+        }
+    }
+    enum truth measured = expr_eval(requirement->expr, requirement->space, values);
+    for (size_t corner = 0; corner < (size_t)1 << len; corner++) {
+        for (size_t k = 0; k < len; k++) {
+            const struct metric_interval *interval = &own->intervals[varied[k]];
+            values[varied[k]] =
+                (corner >> k & 1u) != 0 ? interval->high : interval->low;
+        }
+        if (expr_eval(requirement->expr, requirement->space, values) != measured) {
+            return false;
+        }
+    }
+    return true;
+}

@@ -172,4 +172,23 @@ def permissions(lab):
     equal((found["metrics"]["mae"], found["against"]["metrics"]["mae"]), (3, 2))
 
 
-main(weights, ids_and_labels, columns_by_position, permissions)
+def intervals(lab):
+    """Newcombe (1998) gives Wilson's interval of 81 in 263 as 0.2553 to 0.3662."""
+    add(lab, -9)
+    score(lab, range(263), "--id", "order")
+    labels = table(lab, "labels.csv", "order,y", [(i, int(i < 81)) for i in range(263)])
+
+    def check(requirement, status):
+        return json.loads(lab.winnow("models", "check", "m/1", "--served", "1d", "--labels", labels,
+                                     "--require", requirement, "-o", "json", status=status).out)
+
+    found = check("precision > 0.3", 0)  # every served row has a label
+    for metric in "accuracy", "precision":
+        equal([round(end, 4) for end in found["intervals"][metric]], [0.2553, 0.3662])
+    score(lab, range(300, 600), "--id", "order")
+    for bound, status in (0.25, 0), (0.3, 3), (0.35, 3), (0.37, 1):
+        found = check(f"precision > {bound}", status)
+        equal((found["passed"], "inconclusive" in found["required"][0]), (status == 0, status == 3))
+
+
+main(weights, intervals, ids_and_labels, columns_by_position, permissions)
