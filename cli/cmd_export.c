@@ -12,11 +12,13 @@
 #include "base/mem.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
+#include "cli/io/run_scope.h"
 #include "cli/tables/tables.h"
 #include "client/mlflow/export/export_mlflow.h"
+#include "client/postgres/postgres.h"
 #include "client/reports/reports.h"
-#include "cli/io/run_scope.h"
 
+#define EVERY_DEFAULT_MS 10000
 /* Text of one page; a run may have many long params. */
 #define PAGE_BYTES_MAX ((size_t)512 * 1024 * 1024)
 struct export
@@ -222,6 +224,77 @@ read_format(const struct opts *opts, bool *lines_out, struct err *err)
                          format);
 }
 
+static enum err_code refuse_others(const struct opts *opts,
+                                   enum opt_id given,
+                                   const enum opt_id *others,
+                                   size_t len,
+                                   struct err *err)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (opt_given(opts, others[i])) {
+            return err_set(err, ERR_USAGE, "%s cannot be used with %s", opt_name(given),
+                           opt_name(others[i]));
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err_code
+check_postgres(const struct opts *opts, const struct where *where, struct err *err)
+{
+    static const enum opt_id others[] = { OPT_FORMAT,      OPT_FILTER, OPT_ORDER_BY,
+                                          OPT_DESCENDANTS, OPT_DEPTH,  OPT_MLFLOW };
+    if (opt_given(opts, OPT_EVERY) && !opt_given(opts, OPT_FOLLOW)) {
+        return err_set(err, ERR_USAGE, "--every needs --follow");
+    }
+    if (!opt_given(opts, OPT_TO)) {
+        return err_set(err, ERR_USAGE, "--follow needs --to");
+    }
+    if (!postgres_is_url(opts->values[OPT_TO])) {
+        return err_set(err, ERR_USAGE,
+                       "--to expects a URL such as postgresql://USER@HOST/DATABASE");
+    }
+    if (opts->args_len > 0) {
+        return err_set(err, ERR_USAGE,
+                       "--to takes no sweep or run: select with --experiment");
+    }
+    if (where->connect != NULL) {
+        return err_set(err, ERR_USAGE,
+                       "--to cannot export through a coordinator: run it as the home's "
+                       "owner, with --home");
+    }
+    return refuse_others(opts, OPT_TO, others, ARRAY_LEN(others), err);
+}
+
+static int to_postgres(const struct opts *opts)
+{
+    struct where where;
+    struct err err = { 0 };
+    struct opt_reader reader = { .opts = opts, .err = &err };
+    AUTO_FREE const char **names =
+        mem_alloc_array(opts->repeats_len + 1, sizeof *names);
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        names[i] = opts->repeats[i].value;
+    }
+    where_resolve(opts, &where);
+    struct postgres_export_config config = {
+        .home = where.home,
+        .url = opts->values[OPT_TO],
+        .experiments = names,
+        .experiments_len = opts->repeats_len,
+        .points = opt_given(opts, OPT_POINTS),
+        .quiet = opt_given(opts, OPT_QUIET),
+        .every_ms = opt_given(opts, OPT_FOLLOW) ? EVERY_DEFAULT_MS : 0,
+        .warn = output_say,
+    };
+    opt_duration_ms(&reader, OPT_EVERY, &config.every_ms);
+    if (reader.code != ERR_OK || check_postgres(opts, &where, &err) != ERR_OK
+        || postgres_export(&config, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    return 0;
+}
+
 /* A folder instead of lines. */
 static int to_mlflow(const struct opts *opts)
 {
@@ -231,12 +304,8 @@ static int to_mlflow(const struct opts *opts)
     struct where where;
     struct err err = { 0 };
     bool complete = false;
-    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-        if (opt_given(opts, others[i])) {
-            err_set(&err, ERR_USAGE, "--mlflow cannot be used with %s",
-                    opt_name(others[i]));
-            return output_fail(&err);
-        }
+    if (refuse_others(opts, OPT_MLFLOW, others, ARRAY_LEN(others), &err) != ERR_OK) {
+        return output_fail(&err);
     }
     const struct mlflow_export_config config = { .dir = opts->values[OPT_MLFLOW],
                                                  .names = opts->args,
@@ -254,6 +323,10 @@ static int to_mlflow(const struct opts *opts)
 
 static int cmd_export(const struct opts *opts)
 {
+    if (opt_given(opts, OPT_TO) || opt_given(opts, OPT_FOLLOW)
+        || opt_given(opts, OPT_EVERY)) {
+        return to_postgres(opts);
+    }
     if (opt_given(opts, OPT_MLFLOW)) {
         return to_mlflow(opts);
     }
@@ -288,11 +361,14 @@ static int cmd_export(const struct opts *opts)
 const struct verb cli_export = {
     .name = "export", .fn = cmd_export, .args = "[SWEEP|RUN…]", .args_max = OPT_ARGS_MAX,
     .options = OPTS(TARGET_OPTIONS, OPT_FORMAT, OPT_POINTS, OPT_FILTER, OPT_ORDER_BY,
-                    OPT_EXPERIMENT, DESCENDANTS_OPTIONS, OPT_MLFLOW, OPT_QUIET),
+                    OPT_EXPERIMENT, DESCENDANTS_OPTIONS, OPT_MLFLOW, OPT_TO, OPT_FOLLOW,
+                    OPT_EVERY, OPT_QUIET),
     .says = { { OPT_MLFLOW, "write an MLflow file store to this directory, such as mlruns" },
               { OPT_EXPERIMENT, "only runs of the experiment with this name or id (repeatable)" },
+              { OPT_TO, "write the SQL views as tables to this PostgreSQL database", "URL" },
+              { OPT_FOLLOW, "keep the tables of --to up to date" },
               { OPT_DEPTH, DESCENDANTS_DEPTH } },
-    .summary = "Export runs or metrics as CSV, JSON lines or an MLflow store",
+    .summary = "Export runs or metrics to CSV, JSON lines, MLflow or PostgreSQL",
     .text = "Writes one line per run, with its params, metrics and tags, or with --points one\n"
             "line per metric point. A sweep exports its trials; without arguments, all runs\n"
             "are exported. The output is streamed, so its size is not limited.\n\n"
@@ -307,10 +383,14 @@ const struct verb cli_export = {
             "The directory must be new, empty or an earlier export. An earlier export is\n"
             "updated, and changes made there are preserved. The exit status is 1 if something\n"
             "was skipped because MLflow's file store cannot represent it.\n\n"
+            "--to copies the home's SQL views to the schema `winnow` of a PostgreSQL database,\n"
+            "for dashboards. Later exports write only what has changed. Metric points are\n"
+            "included with --points. Only the home's owner can do this.\n\n"
             FILTER_TEXT REF_TEXT,
     .example = "  winnow export last >trials.csv\n"
                "  winnow export last --descendants --filter 'metrics.fold_loss > 0'\n"
                "  winnow export last --points --format jsonl >curves.jsonl\n"
-               "  winnow export --mlflow mlruns\n",
+               "  winnow export --mlflow mlruns\n"
+               "  winnow export --to postgresql://lab@db/results --follow\n",
 };
 /* clang-format on */

@@ -58,11 +58,17 @@ target_link_libraries(project PUBLIC findings infer points packages client agent
 add_module(plan plan)
 target_link_libraries(plan PUBLIC project reports metrics)
 
+# Exports to PostgreSQL and reads from it. libpq is loaded on first use.
+add_module(postgres postgres)
+target_include_directories(postgres SYSTEM PRIVATE
+  $<TARGET_PROPERTY:PkgConfig::pq,INTERFACE_INCLUDE_DIRECTORIES>)
+target_link_libraries(postgres PUBLIC base base_sys store)
+
 # Reads and writes what MLflow keeps, so that a team can move, or use its tools.
 add_module(mlflow mlflow)
 # syncfs is not in POSIX.
 set_source_files_properties(mlflow/target.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
-target_link_libraries(mlflow PUBLIC core base base_sys store)
+target_link_libraries(mlflow PUBLIC core base base_sys store postgres)
 
 # Imports into a home, and exports from one.
 add_module(mlflow_transfer mlflow/*)

@@ -16,7 +16,8 @@ if ! command -v micromamba >/dev/null 2>&1; then
 fi
 # The default build of libarchive links LZO, which is under the GPL.
 packages="gcc_linux-64 sysroot_linux-64=2.17 cmake ninja pkg-config protobuf-c libmicrohttpd \
-gnutls libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 yaml zlib ncurses"
+gnutls libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 yaml zlib ncurses \
+libpq" # for its header only: the system's libpq is loaded on first use
 if [ "$(cat "$tools/requested" 2>/dev/null)" != "$packages" ]; then
     echo "== fetching a compiler and libraries, up to 250 MB"
     action=create

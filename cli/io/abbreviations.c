@@ -18,6 +18,7 @@ static const struct abbreviation {
     { "coordinator", "--http-prefix", "--http-p" },
     { "coordinator", "--http-token-file", "--http-" },
     { "coordinator", "--share", "--s" },
+    { "export", "--format", "--fo" },
     { "gc", "--dry-run", "--d" },
     { "import", "--dry-run", "--d" },
     { "import", "--mlflow", "--m" },

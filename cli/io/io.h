@@ -107,6 +107,7 @@
     X(STANDBY, "standby", 0, NULL,                                                     \
       "wait while another coordinator runs, then take over")                           \
     X(FOLLOW, "follow", 'f', NULL, "keep printing new output")                         \
+    X(EVERY, "every", 0, "DURATION", "the interval of --follow (default: 10s)")        \
     X(DRAIN, "drain", 0, NULL, "let running trials finish")                            \
     X(UNDO, "undo", 0, NULL, "undo the command")                                       \
     X(ATTEMPT, "attempt", 0, "N", "show this attempt instead of the latest")           \

@@ -375,6 +375,7 @@ static void close_db(struct mlflow_source *source)
 }
 
 enum err_code mlflow_open_db(const struct mlflow_config *config,
+                             const char *url,
                              struct mlflow_source **out,
                              struct err *err)
 {
@@ -389,7 +390,9 @@ enum err_code mlflow_open_db(const struct mlflow_config *config,
     self->source.ops = &ops;
     self->roots = mlflow_roots_beside(config);
     int64_t tables_len = 0;
-    enum err_code code = db_open(&self->db, config->place, true, err);
+    enum err_code code =
+        url != NULL ? postgres_import(url, mlflow_db_column_use, &self->db, err)
+                    : db_open(&self->db, config->place, true, err);
     if (code == ERR_OK) { /* it may come from anybody */
         code = db_exec(&self->db, "PRAGMA trusted_schema = OFF", err);
     }

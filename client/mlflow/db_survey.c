@@ -55,6 +55,20 @@ static bool is_covered(const char *table)
     return false;
 }
 
+/* Tables that are only counted can be large, as spans are, or hold secrets. */
+enum postgres_column_use mlflow_db_column_use(const char *table, const char *column)
+{
+    static const char *const keys[] = { "experiment_id", "run_uuid",
+                                        "model_id",      "name",
+                                        "input_uuid",    "dataset_uuid",
+                                        "source_id",     "destination_id" };
+    if (text_is_one_of(column, keys, ARRAY_LEN(keys))) {
+        return POSTGRES_COPY_AND_INDEX;
+    }
+    return is_covered(table) || strcmp(table, "logged_models") == 0 ? POSTGRES_COPY
+                                                                    : POSTGRES_SKIP;
+}
+
 static const struct counted_table *find_counted(const char *table)
 {
     for (size_t i = 0; i < ARRAY_LEN(counted); i++) {

@@ -6,6 +6,7 @@
 #include "base/base.h"
 #include "base/json.h"
 #include "client/mlflow/source_internal.h"
+#include "client/postgres/postgres.h"
 #include "store/stmt.h"
 
 /* ---- shared: shared by the files that read MLflow's database. */
@@ -25,6 +26,8 @@ bool mlflow_db_has(struct mlflow_db *self, const char *table, const char *column
 enum err_code mlflow_db_survey(struct mlflow_source *source,
                                struct mlflow_survey *survey,
                                struct err *err) MUST_USE;
+/* What the import needs of a database on PostgreSQL. */
+enum postgres_column_use mlflow_db_column_use(const char *table, const char *column);
 
 /* ---- rest.c: sends batches of HTTP requests to an MLflow server. Blocking; one
  * thread. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/sys/fsx.h"
+#include "client/postgres/postgres.h"
 
 void mlflow_report(const struct mlflow_source *source,
                    const char *what,
@@ -70,19 +71,44 @@ void mlflow_push_metric(json_t *metrics,
     }
 }
 
+/* A database's URI may contain a password, so it never reaches a message. */
+static enum err_code
+open_reader(struct mlflow_config config, struct mlflow_source **out, struct err *err)
+{
+    const char *given = config.place;
+    const char *rest = given + strcspn(given, ":");
+    struct str scheme =
+        str_from_n(given, strncmp(rest, "://", 3) == 0 ? strcspn(given, "+:") : 0);
+    AUTO_FREE char *path = NULL;
+    if (str_eq_c(scheme, "http") || str_eq_c(scheme, "https")) {
+        return mlflow_open_server(&config, out, err);
+    }
+    if (postgres_is_url(given)) {
+        config.place = "postgresql:…";
+        return mlflow_open_db(&config, given, out, err);
+    }
+    if (str_eq_c(scheme, "sqlite") && rest[3] == '/') {
+        path = mem_strndup(rest + 4, strcspn(rest + 4, "?"));
+        config.place = path;
+    } else if (scheme.len > 0) {
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "cannot import from this '%.*s' URI: use a path, sqlite:///FILE, "
+            "postgresql://… or the MLflow server's http:// URL",
+            (int)scheme.len, scheme.ptr);
+    }
+    if (!fsx_exists(config.place)) {
+        return err_set(err, ERR_NOTFOUND, "no MLflow store at '%s'", config.place);
+    }
+    return fsx_is_dir(config.place) ? mlflow_open_folder(&config, out, err)
+                                    : mlflow_open_db(&config, NULL, out, err);
+}
+
 enum err_code mlflow_source_open(const struct mlflow_config *config,
                                  struct mlflow_source **out,
                                  struct err *err)
 {
-    bool is_url = strncmp(config->place, "http://", 7) == 0
-                  || strncmp(config->place, "https://", 8) == 0;
-    if (!is_url && !fsx_exists(config->place)) {
-        return err_set(err, ERR_NOTFOUND, "no MLflow store at '%s'", config->place);
-    }
-    enum err_code code = is_url ? mlflow_open_server(config, out, err)
-                         : fsx_is_dir(config->place)
-                             ? mlflow_open_folder(config, out, err)
-                             : mlflow_open_db(config, out, err);
+    enum err_code code = open_reader(*config, out, err);
     if (code == ERR_OK) {
         (*out)->report = config->report;
         (*out)->report_ctx = config->report_ctx;

@@ -61,7 +61,9 @@ enum err_code mlflow_local_files(struct mlflow_source *source,
 
 /* ---- the readers ---- */
 
+/* `url` is that of a PostgreSQL database; NULL: `place` is an SQLite file. */
 enum err_code mlflow_open_db(const struct mlflow_config *config,
+                             const char *url,
                              struct mlflow_source **out,
                              struct err *err) MUST_USE;
 enum err_code mlflow_open_folder(const struct mlflow_config *config,
