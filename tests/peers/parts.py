@@ -68,6 +68,7 @@ PARTS = {
     "optuna-import": Part("optuna", "import_optuna.check_all"),
     "exports": Part("pandas python-duckdb pyspark openjdk=17", "data_tools.check_exports"),
     "r": Part("r-mlflow", "data_tools.check_r"),
+    "postgres": Part("mlflow psycopg2", "mlflow_postgres.check"),
     "datasets": Part("mlflow", "mlflow_datasets.check"),
     "teams": Part("mlflow openssl", "mlflow_teams.check"),
     "feature-importance": Part("mlflow xgboost scikit-learn pandas", "feature_importance.check"),

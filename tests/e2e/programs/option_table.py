@@ -231,6 +231,8 @@ RESULTS = [
     Effect("export g [--format jsonl]", JSON),
     Effect("export g [--points]", "^run_id,name,key,step,"),
     Effect("export g [--mlflow out]", "files:.* out ", then=files),
+    *[TestedIn(f"export [{option}]", "e2e/storage/test_postgres.py:kills")
+      for option in ["--to", "--follow", "--every"]],
     ReadIn("export [--quiet]", "cli/cmd_export.c", SLOW),
     Effect("logs g/0 [--grep second]", "!first"),
     Effect("logs g/0 --grep second [--context 1]", "first"),
