@@ -96,19 +96,17 @@ static void connect_to(struct pg *pg, const char *address, bool writes)
         return;
     }
     pg->PQconninfoFree(parsed);
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment */
+    const char *timeout = text_or(getenv("PGCONNECT_TIMEOUT"), "10");
     /* The URL overrides the settings before it. */
     const char *const keys[] = { "connect_timeout",      "tcp_user_timeout",
                                  "keepalives_idle",      "fallback_application_name",
                                  "target_session_attrs", "dbname",
                                  "client_encoding",      NULL };
-    const char *const values[] = { text_or(getenv("PGCONNECT_TIMEOUT"), "10"),
-                                   "60000",
-                                   "30",
-                                   "winnow",
-                                   writes ? "read-write" : NULL,
-                                   url,
-                                   "UTF8",
-                                   NULL };
+    const char *const values[] = {
+        timeout, "60000", "30", "winnow", writes ? "read-write" : NULL,
+        url,     "UTF8",  NULL
+    };
     pg->raw = pg->PQconnectdbParams(keys, values, 1);
     check(pg, pg->PQstatus(pg->raw) == CONNECTION_OK);
     pg->PQsetNoticeProcessor(pg->raw, ignore_notice, NULL);

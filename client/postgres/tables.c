@@ -178,7 +178,7 @@ void pg_prepare_schema(struct pg *pg, const char *home_id)
                == 0) {
         pg_fail(pg, ERR_EXISTS,
                 "the schema '" SCHEMA "' holds the export of another home: drop it, or "
-                                      "export to another database");
+                "export to another database");
     } else if (pg_number(pg, "SELECT 1 FROM " SCHEMA ".export_state WHERE layout = $1",
                          LAYOUT)
                == 0) {
