@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "lib"))
-from postgres_server import Postgres  # noqa: E402
+from postgres_server import Postgres  # type: ignore[import]  # noqa: E402
 
 IDLE_S = 21
 
