@@ -99,7 +99,8 @@ static struct served_version *find(const struct version_manager *manager,
 /* Whether it is on its way to becoming the active version. */
 static bool is_coming(const struct served_version *served)
 {
-    return served->state == SERVED_OPENED || served->state == SERVED_STARTING;
+    return served != NULL
+           && (served->state == SERVED_OPENED || served->state == SERVED_STARTING);
 }
 
 static bool is_to_end(const struct served_version *served)
