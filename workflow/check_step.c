@@ -317,7 +317,7 @@ enum err_code check_step_run(const struct check_step_config *config,
     settings.config.data = config->data->path;
     settings.config.step = &step;
     settings.config.defers_alias = config->pass.defers_alias;
-    settings.config.overrides_rollback = config->again;
+    settings.config.overrides_rollback = config->overrides_rollback;
     settings.config.wait = config->wait;
     settings.config.ctx = config->ctx;
     for (size_t races = 0;; races++) {

@@ -66,6 +66,19 @@ static void thread_main(void *arg)
     self->is_done = true;
 }
 
+/* --again for one check of a version counts for all, which promote it together. */
+static bool overrides_rollback(const struct call_run *call, size_t source)
+{
+    const struct workflow *workflow = resolver_file(call->resolver)->workflow;
+    for (size_t i = 0; i < workflow->len; i++) {
+        if (workflow->steps[i].kind == STEP_CHECK && workflow->steps[i].source == source
+            && resolver_is_again(call->resolver, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum err_code check_thread_start(const struct call_run *call,
                                  size_t index,
                                  struct check_pass pass,
@@ -98,6 +111,7 @@ enum err_code check_thread_start(const struct call_run *call,
         .version = self->version,
         .data = &self->data,
         .again = resolver_is_again(call->resolver, index),
+        .overrides_rollback = overrides_rollback(call, step->source),
         .pass = pass,
         .wait = wait_for_sweep,
         .ctx = self,

@@ -29,7 +29,8 @@ struct check_step_config {
     const json_t *keys;            /* the mapping `check`, with scalars as strings */
     const char *version;           /* "digits/7" */
     const struct input_spec *data; /* pinned */
-    bool again;                    /* evaluate again, and override a rollback */
+    bool again;                    /* evaluate again */
+    bool overrides_rollback;
     struct check_pass pass;
     /* Blocks until the sweep has stopped running. An error ends the check. */
     enum err_code (*wait)(void *ctx, const char *sweep, struct err *err);

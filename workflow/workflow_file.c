@@ -277,13 +277,18 @@ static void warn_of_shared_aliases(const struct workflow *workflow, warn_fn *war
     for (size_t i = 0; i < workflow->len; i++) {
         const struct step *step = &workflow->steps[i];
         AUTO_FREE char *alias = moved_alias(workflow, step);
-        if (alias != NULL && json_str(movers, alias) != NULL) {
+        const struct step *first =
+            alias != NULL && json_object_get(movers, alias) != NULL
+                ? &workflow->steps[json_int(movers, alias)]
+                : NULL;
+        /* Checks of one version wait for each other. */
+        if (first != NULL && first->source != step->source) {
             warn(
                 "steps '%s' and '%s' both move %s, so it depends on their timing if "
                 "both pass; give each its own 'alias', or require a strict improvement",
-                json_str(movers, alias), step->name, alias);
+                first->name, step->name, alias);
         } else if (alias != NULL) {
-            json_put_str(movers, alias, step->name);
+            json_put_i64(movers, alias, (int64_t)i);
         }
     }
 }
