@@ -177,8 +177,8 @@ static enum err_code redraft(const struct init *init,
     }
     strbuf_truncate(text, 0);
     strbuf_truncate(names, 0);
-    return infer_sweep_file(init->command, init->file, report, skip_warning, text,
-                            names, err);
+    return infer_sweep_file((struct infer_input){ init->command, init->file, report },
+                            skip_warning, text, names, err);
 }
 
 static enum err_code init_command(char **words, struct err *err)
@@ -187,8 +187,8 @@ static enum err_code init_command(char **words, struct err *err)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
     if (read_words(&init, words, err) != ERR_OK
-        || infer_sweep_file(init.command, init.file, NULL, output_say, &text, &names,
-                            err)
+        || infer_sweep_file((struct infer_input){ init.command, init.file, NULL },
+                            output_say, &text, &names, err)
                != ERR_OK
         || (init.tries && redraft(&init, &text, &names, err) != ERR_OK)) {
         return err->code;

@@ -324,19 +324,17 @@ draft_file(struct inference *init, struct strbuf *text, struct err *err)
     return sweep_check(strbuf_str(text), strbuf_str(&init->mlproject), err);
 }
 
-enum err_code infer_sweep_file(char *const *command,
-                               const char *file,
-                               const json_t *observed,
+enum err_code infer_sweep_file(struct infer_input input,
                                warn_fn *warn,
                                struct strbuf *text,
                                struct strbuf *names,
                                struct err *err)
 {
-    struct inference init = { .file = file,
+    struct inference init = { .file = input.file,
                               .warn = warn,
-                              .observed = observed,
-                              .program = { .words = command,
-                                           .len = program_len(command) },
+                              .observed = input.observed,
+                              .program = { .words = input.command,
+                                           .len = program_len(input.command) },
                               .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
                               .source = STRBUF_INIT(SOURCE_BYTES_MAX),
                               .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };

@@ -276,13 +276,15 @@ struct usage help_usage(struct str text, struct settings *settings);
 
 /* ---- infer.c: drafts a sweep file from the command that runs a program. Blocking. */
 
-/* Runs `command` (NULL-terminated, not empty) with --help, appends a valid sweep file
- * to `text` and the names of its parameters, separated by commas, to `names`. `file` is
- * where the caller will write it ("-": standard output). `observed` is the report of a
- * complete trial, or NULL. `err` must not be NULL. */
-enum err_code infer_sweep_file(char *const *command,
-                               const char *file,
-                               const json_t *observed,
+struct infer_input {
+    char *const *command;   /* NULL-terminated, not empty */
+    const char *file;       /* that the caller will write; "-": standard output */
+    const json_t *observed; /* the report of a complete trial, or NULL */
+};
+
+/* Inspects the command, appends a valid sweep file to `text` and the names of its
+ * parameters, separated by commas, to `names`. `err` must not be NULL. */
+enum err_code infer_sweep_file(struct infer_input input,
                                warn_fn *warn,
                                struct strbuf *text,
                                struct strbuf *names,

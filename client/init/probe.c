@@ -50,7 +50,11 @@ enum err_code probe_run(const struct program *program,
                                      .file_bytes_max = HELP_FILE_BYTES_MAX,
                                      .alone = true };
     code = command_run(&command, &output, err);
-    if (code == ERR_NOTFOUND && strcmp(argv.ptr[0], "python") == 0) {
+    /* Any Python can read source, if the command's is a wrapper that cannot run ours.
+     */
+    if ((code == ERR_NOTFOUND && strcmp(argv.ptr[0], "python") == 0)
+        || (code != ERR_OK && code != ERR_TIMEOUT
+            && strcmp(arguments[0], "describe") == 0)) {
         argv.ptr[0] = "python3"; /* trials find it under both names too */
         code = command_run(&command, &output, err);
     }

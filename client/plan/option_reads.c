@@ -8,8 +8,8 @@
 
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
-#include "client/project/project.h"
 #include "client/init/init.h"
+#include "client/project/project.h"
 
 enum err_code option_reads_watch(const char *home, struct err *err)
 {
