@@ -118,17 +118,17 @@ static void subject_destroy(struct policy_subject *subject)
 
 void policy_unref(struct policy *policy)
 {
-    if (policy == NULL || atomic_fetch_sub(&policy->refs, 1) > 1) {
-        return;
+    while (policy != NULL && atomic_fetch_sub(&policy->refs, 1) == 1) {
+        struct policy *base = policy->base;
+        map_u64_destroy_all(&policy->subjects, subject_destroy);
+        map_str_fini(&policy->names);
+        map_u64_fini(&policy->accounts);
+        map_u64_destroy_all(&policy->tokens, mem_free);
+        map_str_fini(&policy->token_ids);
+        map_u64_destroy_all(&policy->monitored, mem_free);
+        mem_free(policy);
+        policy = base;
     }
-    map_u64_destroy_all(&policy->subjects, subject_destroy);
-    map_str_fini(&policy->names);
-    map_u64_fini(&policy->accounts);
-    map_u64_destroy_all(&policy->tokens, mem_free);
-    map_str_fini(&policy->token_ids);
-    map_u64_destroy_all(&policy->monitored, mem_free);
-    policy_unref(policy->base);
-    mem_free(policy);
 }
 
 void policy_cleanup(struct policy **policy)

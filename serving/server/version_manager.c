@@ -99,8 +99,7 @@ static struct served_version *find(const struct version_manager *manager,
 /* Whether it is on its way to becoming the active version. */
 static bool is_coming(const struct served_version *served)
 {
-    return served != NULL
-           && (served->state == SERVED_OPENED || served->state == SERVED_STARTING);
+    return served->state == SERVED_OPENED || served->state == SERVED_STARTING;
 }
 
 static bool is_to_end(const struct served_version *served)
@@ -430,7 +429,8 @@ static void checked(struct version_manager *manager, const struct job *job)
         warn_no_worker(manager, served);
     }
     /* A rolling update to the same version empties a drained agent. */
-    if (job->should_move && served == manager->used && !is_coming(newest(manager))
+    const struct served_version *last = newest(manager);
+    if (job->should_move && served == manager->used && last != NULL && !is_coming(last)
         && manager->retry_at < manager->ticks) {
         manager->config.warn("%s: moving its workers off a drained agent",
                              served->label);
