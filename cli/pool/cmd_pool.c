@@ -157,7 +157,7 @@ static int add(const struct opts *opts)
     AUTO_JSON json_t *response = NULL;
     if (opts->args_len < 2) {
         output_say(
-            "pool add: expected a kind: slurm, kubernetes, ssh, pbs, lsf, or the "
+            "pool add: expected a kind: slurm, kubernetes, ssh, ray, pbs, lsf, or the "
             "path of a program");
         return err_exit_status(ERR_USAGE);
     }
@@ -229,7 +229,7 @@ const struct verb cli_pool = {
               { OPT_IDLE_EXIT, "end a job that has been idle this long (default 30s)" } },
     .summary = "Manage pools, which start agents as batch jobs on demand",
     .text = "A pool submits jobs while trials are waiting, and releases them when they are\n"
-            "idle. KIND is slurm, kubernetes, ssh, pbs, lsf, or the path of your own program.\n"
+            "idle. KIND is slurm, kubernetes, ssh, ray, pbs, lsf, or the path of a program.\n"
             "\n"
             "  (no arguments)   list pools and their jobs, and what each is waiting for\n"
             "  add KIND         add a pool; arguments after -- are passed to the submit\n"

@@ -22,6 +22,7 @@ static const struct {
 } kinds[] = { { "slurm", false, { "partition" } },
               { "kubernetes", false, { "image", "namespace", "secrets", "context" } },
               { "ssh", true, { "hosts" } },
+              { "ray", false, { "address" } },
               { "pbs", false, { "queue" } },
               { "lsf", false, { "queue" } } };
 

@@ -44,6 +44,7 @@ SWEEPS = {
 # jsonargparse, and that needs typeshed-client 2.8.2. These versions work with any typeshed-client.
 LIGHTNING = "pytorch-cpu lightning<2.5.2 jsonargparse=4.37 docstring_parser typeshed-client"
 HYDRA = "pytorch-cpu hydra-core"
+RAY = "ray-default pandas pyarrow tensorboardx fsspec"
 TRAINER = "pytorch-cpu transformers accelerate"
 
 
@@ -69,6 +70,8 @@ PARTS = {
     "exports": Part("pandas python-duckdb pyspark openjdk=17", "data_tools.check_exports"),
     "r": Part("r-mlflow", "data_tools.check_r"),
     "postgres": Part("mlflow psycopg2", "mlflow_postgres.check"),
+    "ray-pool": Part(RAY, "on_ray.check_pool"),
+    "ray-tune": Part(RAY, "on_ray.check_tune"),
     "datasets": Part("mlflow", "mlflow_datasets.check"),
     "teams": Part("mlflow openssl", "mlflow_teams.check"),
     "feature-importance": Part("mlflow xgboost scikit-learn pandas", "feature_importance.check"),

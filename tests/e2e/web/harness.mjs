@@ -100,6 +100,7 @@ after(async () => {
   const running = processes.filter((child) => child.exitCode === null && child.signalCode === null);
   running.reverse().forEach((child) => child.kill());
   await Promise.all(running.map((child) => once(child, "exit")));
+  execFileSync("chmod", ["-R", "u+w", directory]); // cached projects are read-only
   rmSync(directory, { recursive: true, force: true });
 });
 
