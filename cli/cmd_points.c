@@ -362,7 +362,11 @@ static int cmd_import(const struct opts *opts)
     if (opt_given(opts, OPT_MLFLOW)) {
         return cmd_import_mlflow(opts);
     }
-    return names_only_a_file(opts) ? cmd_import_study(opts) : import_points(opts);
+    AUTO_JSON json_t *of_tune = opts->args_len == 1 && !opt_given(opts, OPT_FROM)
+                                    ? ray_find_experiments(opts->args[0])
+                                    : NULL;
+    return of_tune != NULL || names_only_a_file(opts) ? cmd_import_study(opts)
+                                                      : import_points(opts);
 }
 
 /* clang-format off */

@@ -68,7 +68,7 @@ struct names {
     struct map_str loose;
 };
 
-/* People write `val_loss` as `Val Loss`. */
+/* People write `val_loss` as `Val Loss`, and Tune `net.layers` as `net/layers`. */
 static char *fold(struct str name)
 {
     name = str_trim(name);
@@ -76,6 +76,7 @@ static char *fold(struct str name)
     for (size_t i = 0; i < name.len; i++) {
         char c = folded[i];
         folded[i] = (char)(c == ' ' || c == '-'   ? '_'
+                           : c == '/'             ? '.'
                            : c >= 'A' && c <= 'Z' ? c - 'A' + 'a'
                                                   : c);
     }

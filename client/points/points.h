@@ -125,6 +125,23 @@ bool optuna_trial_last_step(const json_t *trial, int64_t *step_out);
 /* Whether one of the trial's constraints is above 0 or NaN. */
 bool optuna_trial_is_infeasible(const json_t *trial);
 
+/* ---- ray_results.c: reads Ray Tune's results. A NULL name means the only experiment.
+ */
+
+/* {NAME: [a trial's directory, …]} of the experiments at or directly below the path;
+ * owned. NULL: there are none. */
+json_t *ray_find_experiments(const char *path) MUST_USE;
+/* Appends the trials as JSON rows for points_file_parse. */
+MUST_USE
+enum err_code ray_read_rows(json_t *experiments,
+                            const char *name,
+                            struct strbuf *out,
+                            struct err *err);
+/* As a study (optuna_study.c), whose trials also have their latest "metrics". */
+MUST_USE
+enum err_code
+ray_read_study(json_t *experiments, const char *name, json_t **out, struct err *err);
+
 /* ---- points_file.c: reads points or results from CSV, JSON or an Optuna storage. */
 
 struct points_file {

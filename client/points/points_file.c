@@ -114,6 +114,13 @@ enum err_code points_file_read(const char *path,
     AUTO_FREE char *shown = optuna_display_path(path);
     AUTO_FREE char *file = optuna_resolve_path(NULL, path);
     json_t *found = NULL;
+    AUTO_JSON json_t *experiments = ray_find_experiments(path);
+    if (experiments != NULL) {
+        return ray_read_rows(experiments, study.name, &text, err) == ERR_OK
+                   ? points_file_parse(str_from(strbuf_cstr(&text)), known, options,
+                                       out, err)
+                   : err->code;
+    }
     enum err_code code = optuna_read_database(path, study, &found, err);
     if (code == ERR_OK && found == NULL) {
         code = read_text(file, &text, err);

@@ -199,10 +199,12 @@ static bool read_last_values(struct subject *subject)
     const struct member_key *metric = members_metric(
         &subject->reader->db, subject->members, subject->objective.metric);
     bool any = false;
+    bool ranks_running = members_never_end(subject->members);
     for (size_t i = 0; i < columns->rows; i++) {
         const struct logged_cell *cell = &metric->column.cells.ptr[i];
-        bool ended =
-            columns->states[i] == TRIAL_FINISHED || columns->states[i] == TRIAL_PRUNED;
+        bool ended = columns->states[i] == TRIAL_FINISHED
+                     || columns->states[i] == TRIAL_PRUNED
+                     || (ranks_running && columns->states[i] == TRIAL_RUNNING);
         columns->values[i] = ended ? cell->number : (double)NAN;
         any = any || cell->label != 0 || !isnan(cell->number);
     }

@@ -132,8 +132,11 @@ enum err_code copy_study(const struct mlflow_import_config *config,
     AUTO_POINTS_FILE struct points_file file = { .study = NULL };
     const struct map_str known = { 0 };
     const struct study_choice choice = { name, config->warn, false };
+    AUTO_JSON json_t *experiments = ray_find_experiments(config->source);
     enum err_code code =
-        points_file_read(config->source, choice, &known, NULL, &file, err);
+        experiments != NULL
+            ? ray_read_study(experiments, name, &file.study, err)
+            : points_file_read(config->source, choice, &known, NULL, &file, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -168,6 +171,15 @@ json_t *list_studies(const char *path)
     struct db db = { .raw = NULL };
     struct stmt row;
     json_t *names = NULL;
+    AUTO_JSON json_t *experiments = ray_find_experiments(path);
+    if (experiments != NULL) {
+        names = json_array();
+        for (void *at = json_object_iter(experiments); at != NULL;
+             at = json_object_iter_next(experiments, at)) {
+            json_push(names, json_string(json_object_iter_key(at)));
+        }
+        return names;
+    }
     if (db_open(&db, path, true, NULL) == ERR_OK
         && db_exec(&db, "PRAGMA trusted_schema = OFF", NULL) == ERR_OK
         && stmt_open(&row, &db, sql, NULL) == ERR_OK) {

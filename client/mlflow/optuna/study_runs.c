@@ -134,6 +134,10 @@ static json_t *trial_histories(const json_t *study, const json_t *trial)
     {
         put_single(histories, name, cell);
     }
+    json_object_foreach(json_object_get(trial, "metrics"), name, cell)
+    {
+        put_single(histories, name, cell);
+    }
     return histories;
 }
 

@@ -67,6 +67,10 @@ struct members *members_of_runs(struct db *db,
                                 size_t len);
 void members_destroy(struct members *members);
 
+/* Whether they are logged runs of which none has finished or was pruned. Some programs
+ * never end their runs, so the running ones are ranked then. */
+bool members_never_end(const struct members *members);
+
 /* The key of the member with that number; 0: none. */
 uint64_t members_run(const struct members *members, uint64_t number);
 

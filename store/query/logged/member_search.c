@@ -309,11 +309,13 @@ size_t members_sort_best(struct subject *subject, row_list *rows)
     const struct columns *columns = subject_runs(subject);
     AUTO_FREE struct place *places = mem_alloc_array(rows->len + 1, sizeof *places);
     size_t sizes[3] = { 0 };
+    bool ranks_running = members_never_end(subject->members);
     for (size_t i = 0; i < rows->len; i++) {
         double value = columns->values[rows->ptr[i]];
         uint8_t state = columns->states[rows->ptr[i]];
         bool usable = !isnan(value) && !objective_diverged(objective, value)
-                      && (state == TRIAL_FINISHED || state == TRIAL_PRUNED);
+                      && (state == TRIAL_FINISHED || state == TRIAL_PRUNED
+                          || (ranks_running && state == TRIAL_RUNNING));
         bool final = state == TRIAL_FINISHED || objective_keeps_best(objective);
         places[i].value = usable ? objective_loss(objective, value) : 0;
         places[i].group = !usable ? 2 : final ? 0 : 1;

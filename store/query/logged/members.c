@@ -233,6 +233,21 @@ void members_destroy(struct members *members)
     }
 }
 
+bool members_never_end(const struct members *members)
+{
+    if (members == NULL || members->kind == SUBJECT_SWEEP) {
+        return false;
+    }
+    const struct columns *columns = &members->columns;
+    for (size_t i = 0; i < columns->rows; i++) {
+        if (columns->states[i] == TRIAL_FINISHED
+            || columns->states[i] == TRIAL_PRUNED) {
+            return false;
+        }
+    }
+    return true;
+}
+
 uint64_t members_run(const struct members *members, uint64_t number)
 {
     const struct columns *columns = &members->columns;

@@ -118,6 +118,11 @@ note_running(const struct subject *subject, const struct tally *tally, json_t *n
     if (tally->running == 0 || !subject_is_logged(subject)) {
         return;
     }
+    if (members_never_end(subject->members)) {
+        add_note(notes, mem_strdup("no run has finished, so the RUNNING ones are "
+                                   "ranked by their latest values"));
+        return;
+    }
     AUTO_FREE char *best =
         isnan(tally->best_running) || subject->choice.goal_source == CHOICE_UNKNOWN
             ? mem_strdup("")
@@ -190,6 +195,32 @@ static void note_autologging(const struct subject *subject, json_t *notes)
     }
 }
 
+/* Ray Tune ends the trials that it stops early as FINISHED. */
+static void note_lengths(const struct subject *subject, json_t *notes)
+{
+    const struct columns *columns = &subject->members->columns;
+    AUTO_FREE double *lengths = mem_alloc_array(columns->rows + 1, sizeof *lengths);
+    uint8_t ranked =
+        members_never_end(subject->members) ? TRIAL_RUNNING : TRIAL_FINISHED;
+    double longest = 0;
+    size_t shorter = 0;
+    metric_read_last(&subject->reader->db, columns, "training_iteration", lengths,
+                     NULL);
+    for (size_t i = 0; i < columns->rows; i++) {
+        longest = fmax(longest, lengths[i]);
+    }
+    for (size_t i = 0; i < columns->rows; i++) {
+        shorter += columns->states[i] == ranked && lengths[i] < longest ? 1 : 0;
+    }
+    if (shorter > 0) {
+        add_note(
+            notes,
+            mem_printf("%zu %s ranked with fewer than %g iterations; to leave out runs "
+                       "that stopped early, filter by metrics.training_iteration",
+                       shorter, runs_are(shorter), longest));
+    }
+}
+
 json_t *subject_notes(struct subject *subject, bool params)
 {
     json_t *notes = json_array();
@@ -209,6 +240,7 @@ json_t *subject_notes(struct subject *subject, bool params)
         return notes;
     }
     note_autologging(subject, notes);
+    note_lengths(subject, notes);
     const json_t *inferred =
         params ? members_param_notes(&subject->reader->db, subject->members) : NULL;
     for (size_t i = 0; i < json_array_size(inferred); i++) {

@@ -35,7 +35,7 @@ for domain in tune.randn(), tune.grid_search([1]), tune.sample_from(lambda _: 1)
     except ValueError as error:
         assert "'a.b'" in str(error), error
 
-ray.init(num_cpus=2, include_dashboard=False, object_store_memory=10**8)
+ray.init(address="local", num_cpus=2, include_dashboard=False, object_store_memory=10**8)
 if tune.Tuner.can_restore(PATH):
     tuner = tune.Tuner.restore(PATH, train, param_space=SPACE)
 else:
