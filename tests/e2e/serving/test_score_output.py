@@ -132,7 +132,8 @@ def terminal(lab):
     assert "a\x1b[2Jb" in score(lab).out
     master, slave = os.openpty()
     args = ("score", "./model", "rows.csv", "--http", "none", "--replicas", "1")
-    subprocess.run([program_for(args, 0), *args], stdout=slave, cwd=lab.folder, env=lab.env, check=True)
+    subprocess.run([program_for(args, 0), *args], stdout=slave, cwd=lab.folder, env=lab.env,
+                   check=True)
     shown = b""
     while shown.count(b"\n") < 2:
         shown += os.read(master, 4096)

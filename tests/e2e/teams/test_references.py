@@ -89,7 +89,8 @@ def check_tracking(home):
 def check_model_readers(home):
     """What get_model_info and copy_model_version send, for a model from a hidden run."""
     owner, run = home.owner, home.hidden_run
-    logged, other = (owner.track("LOGGED_MODEL_CREATE", experiment_id=home.hidden, source_run_id=run,
+    logged, other = (owner.track("LOGGED_MODEL_CREATE", experiment_id=home.hidden,
+                                 source_run_id=run,
                                  params=[{"key": "p", "value": "1"}])["model"]["info"]["model_id"]
                      for _ in range(2))
     source = f"{FILES}/1/models/{logged}/artifacts/f"
@@ -112,7 +113,8 @@ def check_model_readers(home):
         for path in source, f"{FILES}/1/{run}/artifacts/f":
             equal(Http(home.url, home.tokens[name]).send("GET", path).kind, MISSING)
     shown = home.alice.track("LOGGED_MODEL_GET", model_id=logged)["model"]
-    equal((sorted(shown["info"]), shown["data"]), (["artifact_uri", "model_id", "name", "status"], {}))
+    equal((sorted(shown["info"]), shown["data"]), (["artifact_uri", "model_id", "name", "status"],
+                                                   {}))
     pinned = FILES + shown["info"]["artifact_uri"].removeprefix("mlflow-artifacts:") + "/f"
     equal(Http(home.url, home.tokens["alice"]).send("GET", pinned), (OK, "weights"))
 
