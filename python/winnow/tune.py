@@ -66,7 +66,8 @@ class WinnowSearch(Searcher):
 
     def __init__(self, metric: str | None = None, mode: str | None = None, **options: Any) -> None:
         super().__init__(metric=metric, mode=mode)
-        self._options = {"name": "tune", "new": True, "stop": {"pruner": "auto"}, **options}
+        self._options: dict[str, Any] = {"name": "tune", "new": True, "stop": {"pruner": "auto"},
+                                         **options}
         if "connect" not in options:
             home = options.get("home") or os.environ.get("WINNOW_HOME") or ".winnow"
             self._options["home"] = os.path.abspath(home)

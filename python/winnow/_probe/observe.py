@@ -56,6 +56,6 @@ def load_next_sitecustomize() -> None:
 
 
 if __name__ == "sitecustomize":
-    argparse.ArgumentParser.parse_known_args = parse  # type: ignore[method-assign]
-    argparse.Namespace.__getattribute__ = read  # type: ignore[method-assign,assignment]
+    setattr(argparse.ArgumentParser, "parse_known_args", parse)
+    setattr(argparse.Namespace, "__getattribute__", read)
     load_next_sitecustomize()

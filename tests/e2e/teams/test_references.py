@@ -113,8 +113,8 @@ def check_model_readers(home):
         for path in source, f"{FILES}/1/{run}/artifacts/f":
             equal(Http(home.url, home.tokens[name]).send("GET", path).kind, MISSING)
     shown = home.alice.track("LOGGED_MODEL_GET", model_id=logged)["model"]
-    equal((sorted(shown["info"]), shown["data"]), (["artifact_uri", "model_id", "name", "status"],
-                                                   {}))
+    equal((sorted(shown["info"]), shown["data"]),
+          (["artifact_uri", "model_id", "name", "status"], {}))
     pinned = FILES + shown["info"]["artifact_uri"].removeprefix("mlflow-artifacts:") + "/f"
     equal(Http(home.url, home.tokens["alice"]).send("GET", pinned), (OK, "weights"))
 
