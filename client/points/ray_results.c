@@ -220,7 +220,23 @@ enum err_code ray_read_rows(json_t *experiments,
     return ERR_OK;
 }
 
-/* Tune keeps its objective only in a pickle, so the names have to decide. */
+/* The `metric` of TuneConfig, if it had one; owned. Its `mode` is only in a pickle. */
+static char *recorded_objective(const char *directory)
+{
+    AUTO_WALK struct walk walk = walk_open(directory);
+    while (walk_next(&walk)) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
+        walk_prune(&walk);
+        if (text_has_head(walk.name, "experiment_state", '-')
+            && fsx_read_text(walk.path, &text, NULL) == ERR_OK) {
+            AUTO_JSON json_t *state = parse_loosely(strbuf_str(&text));
+            return mem_strdup(
+                json_str(json_object_get(state, "runner_data"), "_metric"));
+        }
+    }
+    return NULL;
+}
+
 static const char *guess_objective(const json_t *trials)
 {
     const char *best = ITERATION;
@@ -252,20 +268,24 @@ ray_read_study(json_t *experiments, const char *name, json_t **out, struct err *
         return err->code;
     }
     bool known = false;
-    const char *metric = guess_objective(preview);
+    const char *trial =
+        json_string_value(json_array_get(json_object_get(experiments, name), 0));
+    AUTO_FREE char *directory =
+        mem_strndup(trial, (size_t)(text_base_name(trial) - trial));
+    AUTO_FREE char *recorded = recorded_objective(directory);
+    const char *metric = text_or(recorded, guess_objective(preview));
     const char *goal = metric_is_max(str_from(metric), &known) ? "max" : "min";
     if (read_trials(json_object_get(experiments, name), metric, trials, err)
         != ERR_OK) {
         return err->code;
     }
-    AUTO_FREE char *note = mem_printf("guessed the objective '%s' (%s); choose another "
-                                      "with --metric and --goal of `winnow best`",
-                                      metric, goal);
+    AUTO_FREE char *note =
+        mem_printf("assuming the objective '%s' (%s); choose another "
+                   "with --metric and --goal of `winnow best`",
+                   metric, goal);
     *out =
         json_pack("{sos[{ssss}]s[s]sO}", "optuna_study", json_utf8(name), "objectives",
                   "metric", metric, "goal", goal, "notes", note, "trials", trials);
-    const char *trial =
-        json_string_value(json_array_get(json_object_get(experiments, name), 0));
-    put_hash(*out, "id", str_from_n(trial, (size_t)(text_base_name(trial) - trial)));
+    put_hash(*out, "id", str_from(directory));
     return ERR_OK;
 }

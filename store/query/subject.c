@@ -191,8 +191,8 @@ static void use_results_of_trials(struct subject *subject)
     }
 }
 
-/* As in a sweep, only finished and pruned trials have a value. Returns whether any
- * member has the metric. */
+/* As in a sweep, only finished and pruned trials have a value, unless none ever ends.
+ * Returns whether any member has the metric. */
 static bool read_last_values(struct subject *subject)
 {
     struct columns *columns = &subject->columns;

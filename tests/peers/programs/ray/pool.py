@@ -64,6 +64,7 @@ for job in json.load(urllib.request.urlopen("http://127.0.0.1:8265/api/jobs/")):
 
 ray.init(address=cluster.address)
 results = tune.Tuner(lambda _: {"memory": usage()[1], "cpu": time.process_time()},
-                     tune_config=tune.TuneConfig(num_samples=4)).fit()
+                     tune_config=tune.TuneConfig(num_samples=1)).fit()
 print(f"each trial finished once; winnow with Ray: {ours}; Tune's trial process alone: "
       f"{results[-1].metrics['cpu']:.2f} s, with one node {results[-1].metrics['memory']} MiB")
+ray.shutdown()  # or the end of the cluster would kill this driver
