@@ -598,6 +598,7 @@ enum err_code local_make_coordinator(struct local *local, struct err *err)
     config.pools.unattended =
         local->config->serves_later_sweeps || local->config->keeps_pool;
     config.pools.job_lines = local->config->job_lines;
+    mem_free(local->pool.programs); /* a guest comes here again to take over */
     local->pool.programs = pool_programs();
     config.pools.programs = local->pool.programs;
     if (local->is_guest) {

@@ -69,7 +69,8 @@ class Tutorial:
 
     def __init__(self):
         self.text = (DOCS / "tutorial.md").read_text(encoding="utf-8")
-        self.commands = re.findall(r"^(?:\$ |\| `)(winnow [^`\n]+)", FENCE.sub(
+        # `winnow ui` runs until it is interrupted.
+        self.commands = re.findall(r"^(?:\$ |\| `)(winnow (?!ui)[^`\n]+)", FENCE.sub(
             lambda b: re.sub(r"(?m)^", "$ ", b["body"]) if b["language"] == "sh" else b["body"],
             self.text), re.M)
         self.done = 0
