@@ -54,7 +54,7 @@ enum err_code probe_run(const struct program *program,
      */
     if ((code == ERR_NOTFOUND && strcmp(argv.ptr[0], "python") == 0)
         || (code != ERR_OK && code != ERR_TIMEOUT
-            && strcmp(arguments[0], "describe") == 0)) {
+            && str_eq_c(str_from(arguments[0]), "describe"))) {
         argv.ptr[0] = "python3"; /* trials find it under both names too */
         code = command_run(&command, &output, err);
     }

@@ -611,7 +611,6 @@ static void on_tick(uv_timer_t *timer)
     struct version_manager *manager = timer->data;
     manager->ticks++;
     manager->poll_due = true;
-    report_outage(manager);
     if (manager->retry_at == manager->ticks) {
         manager->tried.version = -1;
     }
@@ -627,6 +626,7 @@ static void on_tick(uv_timer_t *timer)
                              || (works && manager->ticks % REPORT_TICKS == 0
                                  && has_new_stats(manager, served));
     }
+    report_outage(manager);
     next(manager);
 }
 
