@@ -14,8 +14,9 @@ from ray.tune.search import Searcher, sample
 from ray.tune.search.variant_generator import assign_value, parse_spec_vars
 from ray.tune.utils import flatten_dict
 
-from winnow import Study, StudyEnded, StudyWaiting, Trial
+from winnow import Study, StudyEnded, StudyWaiting, Trial, WinnowError
 from winnow._ranges import float_range, int_range
+from winnow._warn import warn
 
 
 def _name(path: tuple[Any, ...]) -> str:
@@ -127,15 +128,21 @@ class WinnowSearch(Searcher):
             trial.set_user_attr("tune_id", trial_id)
             state = "failed" if error else "pruned" if trial.should_prune() else None
             self.study.tell(trial, (result or {}).get(self.metric), state)
+        elif self.study._first_warning("repeated"):
+            warn("Tune repeated a trial that had ended before the restore; the study keeps the "
+                 "first result, so the two can differ if training is not deterministic")
 
     def save(self, checkpoint_path: str) -> None:
         with open(checkpoint_path, "w") as file:
-            json.dump(self._numbers, file)
+            json.dump([self.study._info["id"], self._numbers], file)
 
     def restore(self, checkpoint_path: str) -> None:
         with open(checkpoint_path) as file:
-            self._numbers = json.load(file)
+            study_id, self._numbers = json.load(file)
         self._options["new"] = False
+        if self.study._info["id"] != study_id:
+            raise WinnowError(f"cannot restore: the study '{self._options['name']}' is now another "
+                              "one; give each experiment its own WinnowSearch(name=…)")
         known = set(self._numbers.values())
         for trial in self.study.trials:
             if trial.state in ("queued", "running"):
