@@ -164,8 +164,9 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
 {
     struct joined *joined = attempt->trial->joined;
     attempt->started = true;
-    attempt->trial->resumed = started->resumed;
-    if (!started->resumed) {
+    /* Whatever its agent says, a trial without a checkpoint directory starts anew. */
+    attempt->trial->resumed = started->resumed && joined != NULL;
+    if (!attempt->trial->resumed) {
         trial_drop_curve(attempt->trial); /* of attempts before */
     }
     const struct agent *before = trial_holder(attempt->trial);

@@ -163,12 +163,35 @@ static void finished_trials_keep_their_whole_curve(void **state)
     }
 }
 
+static void nothing_resumes_without_a_checkpoint_directory(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init_with(&rig, &pruner_registry_all);
+    rig_submit(&rig, "sweep: 1\nname: s\ncommand: 'true {n}'\nspace: {n: [1, 2]}\n"
+                     "objective: {metric: acc, goal: max}\nbudget: {trials: 1}\n"
+                     "stop: {pruner: median}\n");
+    rig_hello(&rig, 1, "a", 1, 1);
+    starts(&rig, 1, key(0, 1), true);
+    point(&rig, 1, key(0, 1), 2, 1, 0.9);
+    struct report end = { .key = key(0, 1),
+                          .first_seq = 3,
+                          .has_ended = true,
+                          .ended = { .end = END_EXITED } };
+    rig_step(&rig, (struct event){ .kind = EV_REPORT, .peer = 1, .as.report = end });
+    struct sweep_summary summary;
+    engine_summary(rig.engine, 1, &summary);
+    assert_int_equal(summary.counts[TRIAL_FINISHED], 1);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(patience_counts_earlier_attempts),
         TEST(what_comes_late_counts_for_no_rule),
         TEST(finished_trials_keep_their_whole_curve),
+        TEST(nothing_resumes_without_a_checkpoint_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
