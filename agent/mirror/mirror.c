@@ -380,6 +380,7 @@ update(struct mirror_run *run, const json_t *args, struct mirror_answer *out)
     const json_t *status = json_object_get(args, "status");
     const json_t *end = json_object_get(args, "end_time");
     const char *name = json_text(args, "run_name");
+    out->fails = run->own && json_integer_value(status) == STATUS_FAILED;
     if (!run->own && status != NULL) {
         run->status = json_integer_value(status);
     }

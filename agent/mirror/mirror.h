@@ -66,6 +66,7 @@ struct mirror_answer {
     VEC(struct mirror_point) points;
     VEC(struct mirror_note) notes;
     VEC(struct mirror_note) relogged; /* parameters that the run had; also if refused */
+    bool fails;                       /* the program ended the trial's run as FAILED */
     char *request; /* owned: to be recorded as it is, for the store; NULL: nothing */
     enum endpoint_id recorded; /* … and what it is a request of */
 };

@@ -8,6 +8,7 @@
 
 /* Values of MLflow's RunStatus. */
 #define STATUS_RUNNING 1
+#define STATUS_FAILED  4
 
 struct mirror_run {
     struct mirror *mirror;

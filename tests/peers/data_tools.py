@@ -16,6 +16,7 @@ with(mlflow_start_run(), {
   mlflow_log_param("rate", rate)
   mlflow_log_metric("rmse", rate, step = 100000)
   mlflow_log_batch(metrics = data.frame(key = "mae", value = 2, step = 1e5, timestamp = 1e12))
+  if (rate == 0) stop("crashed")
   mlflow_set_tag("language", "R")
 })
 """
@@ -54,8 +55,11 @@ command: [Rscript, train.R, "{rate}"]
 space: {rate: {float: [0, 1]}}
 objective: {metric: rmse}
 budget: {trials: 2}
+enqueue: [{rate: 0}]
 """), "--http", "none")
-    for trial in lab.json("trials", "r"):
+    crashed, *others = lab.json("trials", "r")
+    equal(crashed["state"], "failed")
+    for trial in others:
         equal((trial["state"], trial["step"]), ("finished", 100000))
         assert math.isclose(trial["value"], trial["params"]["rate"], abs_tol=1e-4), trial
     subprocess.run(["Rscript", program, "0.25"], check=True,

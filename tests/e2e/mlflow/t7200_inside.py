@@ -158,5 +158,22 @@ def goes_on_alone(lab):
     equal(coordinator.end(), 0)
 
 
+def ended_as_failed(lab):
+    """R's client does so after an error that it catches, and Python's even at sys.exit(0)."""
+    lab.write("end.sh", """echo loss=1
+curl -sf -A "mlflow-$1-client/3.0" -H "Authorization: Bearer $MLFLOW_TRACKING_TOKEN" --json \\
+    '{"run_id": "'$MLFLOW_RUN_ID'", "status": "'$2'"}' $MLFLOW_TRACKING_URI/api/2.0/mlflow/runs/update
+""")
+    lab.winnow("run", lab.write("s.yaml", """sweep: 1
+name: s
+command: sh end.sh {client} {status}
+objective: {metric: loss}
+space: {client: [r, python], status: [FINISHED, FAILED]}
+search: {sampler: grid}
+"""), "--http", "none")
+    equal([(t["params"], t["state"]) for t in lab.json("trials", "s") if t["state"] != "finished"],
+          [({"client": "r", "status": "FAILED"}, "failed")])
+
+
 if __name__ == "__main__":
-    main(goes_on_alone, reads_back)
+    main(goes_on_alone, reads_back, ended_as_failed)
