@@ -39,10 +39,30 @@ static int64_t make_experiment(struct track *t)
     return id;
 }
 
+/* An earlier copy, if one side has renamed it since; the later name wins. -1: none. */
+static int64_t follow_rename(struct track *t)
+{
+    int64_t updated_ms = track_i64(t, "last_update_time");
+    struct stmt *row = stmt_use(t->db, SQL_EXPERIMENT_COPIED);
+    bind_text(row, track_text(t, "experiment_id"));
+    bind_i64(row, track_i64(t, "creation_time"));
+    int64_t id = stmt_next(row) ? col_i64(row, 0) : -1;
+    bool renames = id >= 0 && col_i64(row, 1) < updated_ms;
+    stmt_end(row);
+    if (renames) {
+        struct stmt *stmt = stmt_of(t->db, SQL_EXPERIMENT_RENAME, (uint64_t)id);
+        bind_text(stmt, track_text(t, "name"));
+        bind_i64(stmt, updated_ms);
+        stmt_do(stmt);
+    }
+    return id;
+}
+
 /* One whose name is here is the same. */
 static void import_experiment(struct track *t)
 {
     int64_t known = track_experiment_named(t->db, track_text(t, "name"));
+    known = known >= 0 ? known : follow_rename(t);
     int64_t id = known >= 0 ? known : make_experiment(t);
     track_put_experiment_tags(t, id);
     strbuf_addf(t->out, "{\"experiment_id\": \"%lld\"}", (long long)id);

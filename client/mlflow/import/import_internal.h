@@ -57,8 +57,10 @@ struct import {
     struct map_str failed; /* ids of runs, names of entries: told of already */
     struct map_str seen;   /* ids of runs and logged models that were read */
     /* import_registry.c */
-    json_t *models;         /* until their aliases are set */
-    json_t *past_versions;  /* model name → number → creation time, in this home */
+    json_t *models; /* until their aliases are set */
+    /* Model name → number → creation time: this home's versions, until they are read
+     * from the source. */
+    json_t *past_versions;
     json_t *tagged_highest; /* model name → highest version in tags of logged models */
     /* import_files.c */
     bool found_files;

@@ -251,6 +251,7 @@ take_version(struct import *import, const json_t *version, struct err *err)
     if (here == NULL && is_number_retired(import, version, what)) {
         return ERR_OK;
     }
+    json_object_del(json_object_get(import->past_versions, name), number);
     check_files(import, version, what);
     AUTO_JSON json_t *tags = import_pairs_new(json_object_get(version, "tags"),
                                               json_object_get(here, "tags"));
@@ -309,6 +310,37 @@ static bool is_protected(const json_t *model, const char *alias)
     return found;
 }
 
+/* An import deletes nothing, so a withdrawn model could stay in use unnoticed. */
+static void warn_of_kept(struct import *import, const json_t *model, const json_t *here)
+{
+    const char *name = json_text(model, "name");
+    const json_t *aliases = json_object_get(here, "aliases");
+    for (size_t i = 0; i < json_array_size(aliases); i++) {
+        const char *alias = json_text(json_array_get(aliases, i), "alias");
+        if (version_of_alias(model, alias) == NULL) {
+            import->config->warn(
+                "alias '%s' of model '%s' is not in the source, and was kept", alias,
+                name);
+        }
+    }
+    const char *number = NULL;
+    json_t *created = NULL;
+    json_object_foreach(json_object_get(import->past_versions, name), number, created)
+    {
+        AUTO_JSON json_t *version =
+            json_pack("{ssss}", "name", name, "version", number);
+        AUTO_JSON json_t *kept = version_here(import, version);
+        /* Deleting a version updates its model, so later ones are this home's own. */
+        if (kept != NULL
+            && json_integer_value(created)
+                   <= import_number(model, "last_updated_timestamp")) {
+            import->config->warn(
+                "version %s of model '%s' is not in the source, and was kept", number,
+                name);
+        }
+    }
+}
+
 static enum err_code
 set_aliases(struct import *import, const json_t *model, struct err *err)
 {
@@ -318,6 +350,7 @@ set_aliases(struct import *import, const json_t *model, struct err *err)
     const char *name = json_str(model, "name");
     AUTO_JSON json_t *here =
         find(import, EP_MODEL_GET, json_object_with("name", name), "registered_model");
+    warn_of_kept(import, model, here);
     json_array_foreach(json_object_get(model, "aliases"), i, entry)
     {
         const char *alias = json_str(entry, "alias");

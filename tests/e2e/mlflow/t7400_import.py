@@ -227,6 +227,28 @@ def old_schema(lab):
                               "size_bytes": 64, "models": 2, "model_versions": 3})
 
 
+def renamed_and_deleted_in_the_source(lab):
+    place = database(lab.path("mlflow"), 2)
+    bring(lab, place)
+    assert "not in the source" not in lab.winnow("import", "--mlflow", place).err
+    with sqlite3.connect(place) as db:
+        db.executescript(f"""
+            UPDATE experiments SET name = 'sight', last_update_time = last_update_time + 1
+                WHERE name = 'vision';
+            DELETE FROM registered_model_aliases;
+            UPDATE model_versions SET current_stage = 'Deleted_Internal' WHERE version = 3;
+            UPDATE registered_models SET last_updated_time = {int(time.time() * 1000)}""")
+    said = lab.winnow("import", "--mlflow", place).err
+    equal([line.split()[1:3] for line in said.splitlines() if "not in the source" in line],
+          [["alias", "'champion'"], ["version", "3"]])
+    client = Client(lab.tracking()[1])
+    experiment = runs_of(client, "sight")["parent"]["info"]["experiment_id"]
+    client.post("experiments/update", experiment_id=experiment, new_name="mine")
+    bring(lab, place)
+    names = {e["name"] for e in client.post("experiments/search", max_results=9)["experiments"]}
+    equal(names & {"vision", "sight", "mine"}, {"mine"})
+
+
 def files_in_the_cloud(lab):
     """They stay, and clients are told where, also in an experiment that is here already."""
     lab.home = lab.env["WINNOW_HOME"] = lab.path("cloud")
@@ -380,4 +402,4 @@ def wrong(lab):
 
 
 main(databases, old_schema, names_like_paths, folder, files_in_the_cloud, server, hostile_servers, broken, wrong,
-     trials)
+     renamed_and_deleted_in_the_source, trials)
