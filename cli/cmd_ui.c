@@ -161,9 +161,9 @@ const struct verb cli_ui = {
     .text = "Serves the page to your own account only. It opens a browser on a desktop, and\n"
             "prints the command that forwards the port in an SSH login. Sweeps can start and\n"
             "end meanwhile; this command runs no trials.\n\n"
-            "PATH is a home, an mlruns directory, or an SQLite database of MLflow or Optuna.\n"
-            "Other tools' results are shown read-only, as they are when the command starts,\n"
-            "and without artifacts.\n",
+            "PATH is a home, an mlruns or ray_results directory, or an SQLite database of\n"
+            "MLflow or Optuna. Other tools' results are shown read-only, as they are when the\n"
+            "command starts, and without artifacts.\n",
     .example = "  winnow ui\n  winnow ui last\n  winnow ui mlruns/\n",
 };
 /* clang-format on */

@@ -137,7 +137,8 @@ enum err_code ray_read_rows(json_t *experiments,
                             const char *name,
                             struct strbuf *out,
                             struct err *err);
-/* As a study (optuna_study.c), whose trials also have their latest "metrics". */
+/* As a study (optuna_study.c), whose trials also have their latest "metrics", and
+ * the "name" and "tags" of their runs. The goal may be missing. */
 MUST_USE
 enum err_code
 ray_read_study(json_t *experiments, const char *name, json_t **out, struct err *err);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ray_results.c – reads the directory of a Ray Tune experiment. Each trial has
- * params.json, result.json with a line per report, and error.txt if it failed. */
+ * params.json, result.json with a line per report, and error.txt if it failed. Beside
+ * them are Tune's snapshots, experiment_state-TIME.json, and the settings in tuner.pkl.
+ */
 #include "client/points/points.h"
 
 #include <stdlib.h>
@@ -10,10 +12,24 @@
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
 #include "core/metric_name.h"
+#include "metrics/metric_line.h"
 #include "package/blob.h"
 
 #define FILE_BYTES_MAX ((size_t)512 * 1024 * 1024)
 #define ITERATION      "training_iteration"
+
+/* Opcodes of Python's pickle protocol 4 and later. */
+#define PICKLE_MEMOIZE      "\x94"
+#define PICKLE_SHORT_STRING "\x8c"
+#define PICKLE_NONE         "N"
+
+struct experiment {
+    const json_t *trial_directories; /* borrowed */
+    char *directory;
+    json_t *snapshots;   /* by the name of a trial's directory */
+    char *metric, *mode; /* NULL: not recorded */
+    bool has_no_scheduler;
+};
 
 static bool has_file(const char *directory, const char *name)
 {
@@ -76,6 +92,114 @@ static json_t *parse_loosely(struct str text)
                                                                                 : NULL;
 }
 
+/* Empty if the file cannot be read. */
+static struct str
+read_optional(const char *directory, const char *name, struct strbuf *out)
+{
+    AUTO_FREE char *path = fsx_path_join(directory, name);
+    return fsx_read_file(path, out, NULL) == ERR_OK ? strbuf_str(out) : STR_LIT("");
+}
+
+/* ---- the experiment ---- */
+
+/* The first attribute whose name ends in `key` and whose value is a short string: that
+ * of TuneConfig, or else its scheduler's. Owned. Loading the pickle would run code. */
+static char *pickled_string(struct str pickle, const char *key)
+{
+    AUTO_FREE char *head = mem_printf("%s" PICKLE_MEMOIZE PICKLE_SHORT_STRING, key);
+    struct str rest =
+        str_sub(pickle, str_find(pickle, str_from(head)) + strlen(head), pickle.len);
+    struct str value = str_sub(rest, 1, rest.len > 0 ? (uint8_t)rest.ptr[0] : 0);
+    return metric_name_is_valid(value) ? mem_strndup(value.ptr, value.len) : NULL;
+}
+
+/* Each start of Tune writes a file of its own; a trial's latest entry counts. */
+static enum err_code
+read_snapshot(struct experiment *self, const char *file, struct err *err)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
+    AUTO_JSON json_t *state =
+        parse_loosely(read_optional(self->directory, file, &text));
+    if (!json_is_object(state)) {
+        return err_set(err, ERR_INVALID,
+                       "cannot read '%s/%s' as JSON: try again if Tune is writing it, "
+                       "or move it away",
+                       self->directory, file);
+    }
+    const json_t *trials = json_object_get(state, "trial_data");
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        const char *entry =
+            json_string_value(json_array_get(json_array_get(trials, i), 0));
+        AUTO_JSON json_t *trial = parse_loosely(str_from(text_or(entry, "")));
+        const char *name = json_str(trial, "relative_logdir");
+        if (name != NULL
+            && strcmp(json_text(json_object_get(self->snapshots, name), "file"), file)
+                   < 0) {
+            json_put(trial, "file", json_utf8(file));
+            json_put(self->snapshots, name, json_incref(trial));
+        }
+    }
+    if (self->metric == NULL) {
+        self->metric =
+            mem_strdup(json_str(json_object_get(state, "runner_data"), "_metric"));
+    }
+    return ERR_OK;
+}
+
+static void read_settings(struct experiment *self)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(FILE_BYTES_MAX);
+    struct str pickle = read_optional(self->directory, "tuner.pkl", &bytes);
+    self->metric =
+        self->metric != NULL ? self->metric : pickled_string(pickle, "metric");
+    AUTO_FREE char *mode = pickled_string(pickle, "mode");
+    if (self->metric != NULL && mode != NULL
+        && (strcmp(mode, "min") == 0 || strcmp(mode, "max") == 0)) {
+        self->mode = mem_take(&mode);
+    }
+    self->has_no_scheduler =
+        str_contains(pickle, "scheduler" PICKLE_MEMOIZE PICKLE_NONE);
+}
+
+static enum err_code experiment_read(json_t *experiments,
+                                     const char *name,
+                                     struct experiment *out,
+                                     struct err *err)
+{
+    const char *first = json_object_iter_key(json_object_iter(experiments));
+    name = name == NULL && json_object_size(experiments) == 1 ? first : name;
+    out->trial_directories = name != NULL ? json_object_get(experiments, name) : NULL;
+    if (out->trial_directories == NULL) {
+        return err_set(err, ERR_INVALID,
+                       "choose one of Tune's experiments by its directory or with "
+                       "--study, such as '%s'",
+                       first);
+    }
+    const char *trial = json_string_value(json_array_get(out->trial_directories, 0));
+    out->directory = mem_strndup(trial, (size_t)(text_base_name(trial) - trial) - 1);
+    out->snapshots = json_object();
+    AUTO_WALK struct walk walk = walk_open(out->directory);
+    while (walk_next(&walk)) {
+        walk_prune(&walk);
+        if (text_has_head(walk.name, "experiment_state", '-')
+            && read_snapshot(out, walk.name, err) != ERR_OK) {
+            return err->code;
+        }
+    }
+    read_settings(out);
+    return ERR_OK;
+}
+
+static void experiment_fini(struct experiment *self)
+{
+    mem_free(self->directory);
+    json_decref(self->snapshots);
+    mem_free(self->metric);
+    mem_free(self->mode);
+}
+
+/* ---- its trials ---- */
+
 /* Keeps the latest value of each metric, and the curve of one. */
 static void read_reports(struct str text, const char *metric, json_t *trial)
 {
@@ -134,31 +258,50 @@ read_trial(const char *directory, const char *metric, json_t *trials, struct err
     json_put_i64(trial, "start_time",
                  end_ms - (int64_t)(json_num(latest, "time_total_s") * 1000));
     json_put_i64(trial, "step", json_int(latest, ITERATION));
-    json_put_str(trial, "state",
-                 has_file(directory, "error.txt") ? "failed"
-                 : json_object_size(latest) > 0   ? "finished"
-                                                  : "waiting");
-    put_hash(trial, "id", str_from(text_base_name(directory)));
+    json_put_str(trial, "directory", directory);
+    put_hash(trial, "id", str_from(directory));
     put_hash(trial, "digest", strbuf_str(&reports));
     return ERR_OK;
 }
 
-/* Tune sets `done` in the report at which it stops a trial, also at the longest length.
- */
-static void mark_pruned(const json_t *trials)
+/* Whether a metric has reached its value in RunConfig's `stop`. */
+static bool reached_target(const json_t *snapshot, const json_t *latest)
 {
-    json_int_t longest = 0;
-    for (size_t i = 0; i < json_array_size(trials); i++) {
-        json_int_t step = json_int(json_array_get(trials, i), "step");
-        longest = step > longest ? step : longest;
-    }
-    for (size_t i = 0; i < json_array_size(trials); i++) {
-        json_t *trial = json_array_get(trials, i);
-        if (json_flag(json_object_get(trial, "metrics"), "done")) {
-            json_put_str(trial, "state",
-                         json_int(trial, "step") < longest ? "pruned" : "finished");
+    const char *metric = NULL;
+    json_t *target = NULL;
+    json_object_foreach(json_object_get(snapshot, "stopping_criterion"), metric, target)
+    {
+        const json_t *value = json_object_get(latest, metric);
+        if (json_is_number(value)
+            && json_number_value(value) >= json_number_value(target)) {
+            return true;
         }
     }
+    return false;
+}
+
+/* Tune sets `done` in the report at which it stops a trial, for whatever reason. If the
+ * function returns instead, only the snapshot tells it from an interrupted one. */
+static const char *
+state_of(const struct experiment *self, const json_t *trial, json_int_t longest)
+{
+    const char *directory = json_text(trial, "directory");
+    const json_t *latest = json_object_get(trial, "metrics");
+    const json_t *snapshot =
+        json_object_get(self->snapshots, text_base_name(directory));
+    if (json_flag(latest, "done")) {
+        bool is_complete = json_int(trial, "step") == longest || self->has_no_scheduler
+                           || reached_target(snapshot, latest);
+        return is_complete ? "finished" : "pruned";
+    }
+    const char *status = json_object_size(self->snapshots) > 0
+                             ? json_text(snapshot, "status")
+                         : has_file(directory, "error.txt") ? "ERROR"
+                                                            : "TERMINATED";
+    return strcmp(status, "ERROR") == 0        ? "failed"
+           : json_object_size(latest) == 0     ? "waiting"
+           : strcmp(status, "TERMINATED") == 0 ? "finished"
+                                               : "running";
 }
 
 static int compare_starts(const void *left, const void *right)
@@ -170,9 +313,13 @@ static int compare_starts(const void *left, const void *right)
 }
 
 /* In the order of their starts. */
-static enum err_code
-read_trials(const json_t *directories, const char *metric, json_t *out, struct err *err)
+static enum err_code read_trials(const struct experiment *self,
+                                 const char *metric,
+                                 json_t *out,
+                                 struct err *err)
 {
+    const json_t *directories = self->trial_directories;
+    json_int_t longest = 0;
     AUTO_JSON json_t *trials = json_array();
     size_t len = json_array_size(directories);
     AUTO_FREE void **sorted = mem_alloc_array(len, sizeof *sorted);
@@ -183,27 +330,16 @@ read_trials(const json_t *directories, const char *metric, json_t *out, struct e
             return err->code;
         }
         sorted[i] = json_array_get(trials, i);
+        json_int_t step = json_int(sorted[i], "step");
+        longest = step > longest ? step : longest;
     }
-    mark_pruned(trials);
     qsort(sorted, len, sizeof *sorted, compare_starts);
     for (size_t i = 0; i < len; i++) {
         json_put_i64(sorted[i], "number", (int64_t)i);
+        json_put_str(sorted[i], "state", state_of(self, sorted[i], longest));
         json_push(out, json_incref(sorted[i]));
     }
     return ERR_OK;
-}
-
-static enum err_code
-choose_experiment(json_t *experiments, const char **name, struct err *err)
-{
-    const char *first = json_object_iter_key(json_object_iter(experiments));
-    *name = *name == NULL && json_object_size(experiments) == 1 ? first : *name;
-    return *name != NULL && json_object_get(experiments, *name) != NULL
-               ? ERR_OK
-               : err_set(err, ERR_INVALID,
-                         "choose one of Tune's experiments by its directory or with "
-                         "--study, such as '%s'",
-                         first);
 }
 
 enum err_code ray_read_rows(json_t *experiments,
@@ -212,29 +348,47 @@ enum err_code ray_read_rows(json_t *experiments,
                             struct err *err)
 {
     AUTO_JSON json_t *trials = json_array();
-    if (choose_experiment(experiments, &name, err) != ERR_OK
-        || read_trials(json_object_get(experiments, name), "", trials, err) != ERR_OK) {
+    CLEANUP(experiment_fini) struct experiment experiment = { .directory = NULL };
+    if (experiment_read(experiments, name, &experiment, err) != ERR_OK
+        || read_trials(&experiment, "", trials, err) != ERR_OK) {
         return err->code;
     }
     json_emit(trials, out, false);
     return ERR_OK;
 }
 
-/* The `metric` of TuneConfig, if it had one; owned. Its `mode` is only in a pickle. */
-static char *recorded_objective(const char *directory)
+/* ---- as a study ---- */
+
+/* Replaces what Tune adds to every report with the run's name, tags and error. */
+static void describe_run(const struct experiment *self, json_t *trial)
 {
-    AUTO_WALK struct walk walk = walk_open(directory);
-    while (walk_next(&walk)) {
-        AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
-        walk_prune(&walk);
-        if (text_has_head(walk.name, "experiment_state", '-')
-            && fsx_read_text(walk.path, &text, NULL) == ERR_OK) {
-            AUTO_JSON json_t *state = parse_loosely(strbuf_str(&text));
-            return mem_strdup(
-                json_str(json_object_get(state, "runner_data"), "_metric"));
-        }
+    static const char *const added[] = { ITERATION,
+                                         "iterations_since_restore",
+                                         "pid",
+                                         "time_since_restore",
+                                         "time_this_iter_s",
+                                         "timestamp",
+                                         "trial_id" };
+    const char *directory = json_text(trial, "directory");
+    const json_t *snapshot =
+        json_object_get(self->snapshots, text_base_name(directory));
+    json_t *latest = json_object_get(trial, "metrics");
+    json_t *tags = json_object_with("tune.directory", directory);
+    json_put_optional(tags, "tune.checkpoint", json_str(latest, "checkpoint_dir_name"));
+    json_copy_member(trial, "state", tags, "trial.state");
+    json_put(trial, "tags", tags);
+    json_put_str(trial, "name",
+                 text_or(json_str(snapshot, "trial_id"), text_base_name(directory)));
+    for (size_t i = 0; i < ARRAY_LEN(added); i++) {
+        json_object_del(latest, added[i]);
     }
-    return NULL;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(FILE_BYTES_MAX);
+    struct str traceback = str_trim(read_optional(directory, "error.txt", &text));
+    for (struct str line;
+         traceback.len > 0 && str_split_next(&traceback, '\n', &line);) {
+        AUTO_FREE char *last = mem_strndup(line.ptr, line.len);
+        json_put(trial, "error", json_utf8(last));
+    }
 }
 
 static const char *guess_objective(const json_t *trials)
@@ -262,30 +416,28 @@ ray_read_study(json_t *experiments, const char *name, json_t **out, struct err *
 {
     AUTO_JSON json_t *preview = json_array();
     AUTO_JSON json_t *trials = json_array();
-    if (choose_experiment(experiments, &name, err) != ERR_OK
-        || read_trials(json_object_get(experiments, name), "", preview, err)
-               != ERR_OK) {
+    CLEANUP(experiment_fini) struct experiment experiment = { .directory = NULL };
+    if (experiment_read(experiments, name, &experiment, err) != ERR_OK
+        || (experiment.metric == NULL
+            && read_trials(&experiment, "", preview, err) != ERR_OK)) {
         return err->code;
     }
-    bool known = false;
-    const char *trial =
-        json_string_value(json_array_get(json_object_get(experiments, name), 0));
-    AUTO_FREE char *directory =
-        mem_strndup(trial, (size_t)(text_base_name(trial) - trial));
-    AUTO_FREE char *recorded = recorded_objective(directory);
-    const char *metric = text_or(recorded, guess_objective(preview));
-    const char *goal = metric_is_max(str_from(metric), &known) ? "max" : "min";
-    if (read_trials(json_object_get(experiments, name), metric, trials, err)
-        != ERR_OK) {
+    const char *metric = text_or(experiment.metric, guess_objective(preview));
+    if (read_trials(&experiment, metric, trials, err) != ERR_OK) {
         return err->code;
     }
-    AUTO_FREE char *note =
-        mem_printf("assuming the objective '%s' (%s); choose another "
-                   "with --metric and --goal of `winnow best`",
-                   metric, goal);
-    *out =
-        json_pack("{sos[{ssss}]s[s]sO}", "optuna_study", json_utf8(name), "objectives",
-                  "metric", metric, "goal", goal, "notes", note, "trials", trials);
-    put_hash(*out, "id", str_from(directory));
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        describe_run(&experiment, json_array_get(trials, i));
+    }
+    *out = json_pack("{sss[{ssss*}]s[]sO}", "optuna_study",
+                     text_base_name(experiment.directory), "objectives", "metric",
+                     metric, "goal", experiment.mode, "notes", "trials", trials);
+    put_hash(*out, "id", str_from(experiment.directory));
+    if (experiment.metric == NULL) {
+        import_report_note(*out,
+                           "Tune recorded no objective, so '%s' is assumed; choose "
+                           "another with --metric of `winnow best`",
+                           metric);
+    }
     return ERR_OK;
 }

@@ -104,7 +104,7 @@ static void note_trials(const json_t *study, json_t *summary)
                            "results are in the metrics " STUDY_INFEASIBLE_PREFIX "NAME",
                            infeasible, infeasible == 1 ? " violates" : "s violate");
     }
-    if (renumbered) {
+    if (renumbered && json_str(json_array_get(trials, 0), "name") == NULL) {
         import_report_note(summary,
                            "the runs are numbered by start time; Optuna's "
                            "numbers are in their names and the tag optuna.number");

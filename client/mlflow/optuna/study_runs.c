@@ -247,14 +247,18 @@ static json_t *trial_run(struct study_source *self, const json_t *trial)
     AUTO_FREE char *name =
         mem_printf("trial-%lld", (long long)json_int(trial, "number"));
     bool pruned = has_state(trial, "pruned");
-    json_t *info = json_object_with("run_name", name);
+    json_t *info = json_object_with("run_name", text_or(json_str(trial, "name"), name));
     json_put_str(info, "status", has_state(trial, "failed") ? "FAILED" : "FINISHED");
     json_copy_member(trial, "start_time", info, "start_time");
     json_copy_member(trial, "end_time", info, "end_time");
 
     json_t *tags = json_object_with(PARENT_TAG, json_text(self->study, "id"));
-    json_copy_member(trial, "number", tags, "optuna.number");
-    json_put_optional(tags, "optuna.state", pruned ? "PRUNED" : NULL);
+    if (json_object_get(trial, "tags") != NULL) {
+        json_object_update(tags, json_object_get(trial, "tags"));
+    } else {
+        json_copy_member(trial, "number", tags, "optuna.number");
+        json_put_optional(tags, "optuna.state", pruned ? "PRUNED" : NULL);
+    }
     json_copy_member(trial, "digest", tags, STUDY_DIGEST_TAG);
     json_copy_member(trial, "error", tags, "error");
 

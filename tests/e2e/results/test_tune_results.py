@@ -2,6 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Results of Ray Tune: its directories, and the runs that it logs with MLflow."""
 import json
+import pickle
+import shutil
+from types import SimpleNamespace
 
 from lab import equal, main
 from mlflow_http import Client
@@ -18,7 +21,7 @@ def directory(lab):
             for step, loss in enumerate(curve, 1)) + '{"val": {"lo')
     lab.write("ray_results/e/t2/error.txt", "")
     for _ in range(2):
-        assert "'val/loss' (min)" in lab.winnow("import", "ray_results").err
+        assert "'val/loss' is assumed" in lab.winnow("import", "ray_results").err
     equal([t["state"] for t in sorted(lab.json("trials", "e"), key=lambda t: t["number"])],
           ["finished", "pruned", "failed", "finished"])
     equal(lab.json("best", "e")["value"], 1.5)
@@ -37,6 +40,39 @@ import: {{file: {source}}}
         assert count in plan.out + plan.err, str(plan)
 
 
+def recorded_states_and_objective(lab):
+    def snapshot(time, statuses):
+        lab.write(f"e/experiment_state-{time}.json", json.dumps({"trial_data": [
+            [json.dumps({"relative_logdir": f"t{i}", "trial_id": f"id{i}", "status": status,
+                         "stopping_criterion": {"loss": 8}}), "{}"]
+            for i, status in enumerate(statuses)]}))
+
+    # Retried after an error, pruned, stopped at the target, failed, interrupted, not yet saved.
+    for i, curve in enumerate([[1, 2], [3], [8], [4], [9], [9]]):
+        lab.write(f"e/t{i}/params.json", json.dumps({"x": i}))
+        lab.write(f"e/t{i}/result.json", "".join(
+            json.dumps({"loss": loss, "training_iteration": step, "done": i in (1, 2), "pid": 1,
+                        "timestamp": 1000 + i}) + "\n" for step, loss in enumerate(curve, 1)))
+    for i in 0, 3:
+        lab.write(f"e/t{i}/error.txt", "Traceback\nValueError: too large\n\n")
+    snapshot(2, ["TERMINATED"] * 3 + ["ERROR", "RUNNING"])
+    snapshot(1, ["RUNNING"] * 2)
+    shutil.copytree(lab.path("e"), lab.path("unscheduled"))
+    for name, scheduler in ("e", object()), ("unscheduled", None):
+        with open(lab.path(name, "tuner.pkl"), "wb") as file:
+            pickle.dump(SimpleNamespace(mode="max", metric="loss", scheduler=scheduler), file, 5)
+        said = lab.winnow("import", name).err
+        assert "skipped 2 running" in said and "assumed" not in said, said
+    for name, second in ("e", "pruned"), ("unscheduled", "finished"):
+        equal({t["name"]: t["state"] for t in lab.json("trials", name)},
+              {"id0": "finished", "id1": second, "id2": "finished", "id3": "failed"})
+    best = lab.json("show", lab.json("best", "e")["run_id"])
+    equal((best["metrics"], best["tags"]["tune.directory"]), ({"loss": 8}, lab.path("e", "t2")))
+    assert "ValueError: too large" in lab.winnow("failures", "e").out
+    lab.write("e/experiment_state-3.json", '{"trial_da')
+    lab.fails("import", "e", says="experiment_state-3.json")
+
+
 def unended_runs_of_different_lengths(lab):
     client = Client(lab.tracking()[1])
     runs = [client.new_run(experiment_id="0") for _ in range(3)]
@@ -52,4 +88,4 @@ def unended_runs_of_different_lengths(lab):
     equal(lab.json(*best)["run_id"], runs[2])
 
 
-main(directory, unended_runs_of_different_lengths)
+main(directory, recorded_states_and_objective, unended_runs_of_different_lengths)
