@@ -259,9 +259,9 @@ check_postgres(const struct opts *opts, const struct where *where, struct err *e
                        "--to takes no sweep or run: select with --experiment");
     }
     if (where->connect != NULL) {
-        return err_set(err, ERR_USAGE,
-                       "--to cannot export through a coordinator: run it as the home's "
-                       "owner, with --home");
+        return err_set(
+            err, ERR_USAGE,
+            "--to reads the home's files: run it as the home's owner, with --home");
     }
     return refuse_others(opts, OPT_TO, others, ARRAY_LEN(others), err);
 }

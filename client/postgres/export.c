@@ -126,6 +126,10 @@ static enum err_code run_pass(struct exporter *self, struct err *err)
     }
     send_changes(pg, &changes);
     pg_run(pg, "UPDATE " SCHEMA ".export_state SET exported_at = now(); COMMIT");
+    if (pg_ok(pg) && !self->config->points
+        && changes.groups[GROUP_POINTS].ranges.len > 0) {
+        self->config->warn("v_metrics was emptied, because --points was not given");
+    }
     self->rows = changes.rows;
     pg_changes_fini(&changes);
     return pg_close(pg, err);

@@ -76,7 +76,8 @@ def each_change(lab):
     client.post("runs/delete-tag", key="k", **run)
     assert 0 < export(lab, "--points") < everything
 
-    export(lab)
+    equal(["emptied" in lab.winnow("export", "--to", server.url).err for _ in range(2)],
+          [True, False])
     equal(differing(lab), ["v_metrics"])
     equal(server.rows("winnow.v_metrics"), [[]])
     export(lab, "--points", "--experiment", "fraud")
