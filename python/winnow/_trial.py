@@ -134,13 +134,15 @@ class Trial(Mapping[str, Any]):
             return
         if step is not None and step != int(step):
             raise WinnowError(f"the step is {step!r}, expected an integer")
-        response = self.study._request({"report": self.number, "value": float(value),
-                                        "step": None if step is None else int(step)})
-        self._stop = self._stop or bool(response["stop"])
+        self._send_report({"value": float(value), "step": None if step is None else int(step)})
         self._stop_seen = False
         if self._stop and self._pruning and not (self._pruning.polled or _caller_polls()):
             self._stop_seen = True
             raise TrialPruned(f"trial {self.number} was pruned at step {step}")
+
+    def _send_report(self, fields: dict[str, Any]) -> None:
+        response = self.study._request({"report": self.number, **fields})
+        self._stop = self._stop or bool(response["stop"])
 
     def should_prune(self) -> bool:
         """Returns whether the pruner has decided to stop this trial."""

@@ -4,19 +4,26 @@
 from __future__ import annotations
 
 import copy
-import json
 import math
+import numbers
 import os
+import secrets
+import sys
 from typing import Any
 
+from ray import cloudpickle
+from ray.tune.result import AUTO_RESULT_KEYS
 from ray.tune.schedulers import FIFOScheduler
 from ray.tune.search import Searcher, sample
 from ray.tune.search.variant_generator import assign_value, parse_spec_vars
 from ray.tune.utils import flatten_dict
 
 from winnow import Study, StudyEnded, StudyWaiting, Trial, WinnowError
+from winnow._program import ask
 from winnow._ranges import float_range, int_range
 from winnow._warn import warn
+
+Result = dict[str, Any]  # with flat keys, such as "val/loss" and "config/net/layers"
 
 
 def _name(path: tuple[Any, ...]) -> str:
@@ -28,12 +35,26 @@ def _inexpressible(name: str, what: str) -> ValueError:
                       "use tune.choice() or a bounded range")
 
 
+def _has_objects(domain: Any) -> bool:
+    """Tune hands a searcher placeholders instead of objects, including NumPy's integers."""
+    return "'__ref_ph'" in repr(getattr(domain, "categories", ()))
+
+
+def _choices(name: str, domain: Any) -> list[Any]:
+    _, domains, grids = parse_spec_vars({"": list(domain.categories)})
+    if domains or grids:
+        raise _inexpressible(name, "a distribution inside a choice")
+    if _has_objects(domain):
+        return [f"choice {index}" for index in range(len(domain.categories))]
+    return list(domain.categories)
+
+
 def _parameter(name: str, domain: Any) -> Any:
     sampler, step = domain.get_sampler(), None
     if isinstance(sampler, sample.Quantized):
         sampler, step = sampler.get_sampler(), sampler.q
     if isinstance(domain, sample.Categorical):
-        return list(domain.categories)
+        return _choices(name, domain)
     log = isinstance(sampler, sample.LogUniform)
     if not log and not isinstance(sampler, sample.Uniform):
         raise _inexpressible(name, "an unbounded distribution or a function")
@@ -58,6 +79,13 @@ def _search_space(config: dict[str, Any]) -> dict[str, Any]:
     return {_name(path): _parameter(_name(path), domain) for path, domain in domains}
 
 
+def _metrics(result: Result) -> dict[str, float]:
+    """The numbers that the trial itself reported."""
+    return {name: float(value) for name, value in result.items()
+            if isinstance(value, numbers.Real) and not isinstance(value, bool)
+            and name.split("/")[0] not in AUTO_RESULT_KEYS}
+
+
 class WinnowSearch(Searcher):
     """Suggests Tune's trials. Further arguments are those of winnow.Study.
 
@@ -67,8 +95,8 @@ class WinnowSearch(Searcher):
 
     def __init__(self, metric: str | None = None, mode: str | None = None, **options: Any) -> None:
         super().__init__(metric=metric, mode=mode)
-        self._options: dict[str, Any] = {"name": "tune", "new": True, "stop": {"pruner": "auto"},
-                                         **options}
+        self._options: dict[str, Any] = {"name": f"tune-{secrets.token_hex(3)}", "new": True,
+                                         "stop": {"pruner": "auto"}, **options}
         if "connect" not in options:
             home = options.get("home") or os.environ.get("WINNOW_HOME") or ".winnow"
             self._options["home"] = os.path.abspath(home)
@@ -77,16 +105,24 @@ class WinnowSearch(Searcher):
         self._numbers: dict[str, int] = {}  # by Tune's id
         self._running: dict[int, Trial] = {}
         self._forgotten: list[Trial] = []  # by Tune
+        self._failed: dict[int, Trial] = {}  # before a restore, and not run again since
         self._pruned_at: dict[int, int] = {}  # steps, of trials that ended before a restore
+        self._steps: dict[int, int] = {}  # the latest of each trial
+        self._completed: set[str] = set()  # Tune's ids
+        self._stopped_at: set[int] = set()  # steps at which Tune itself stopped trials
+        self._prunes = False  # a WinnowScheduler asks
 
     def __getstate__(self) -> dict[str, Any]:
-        return dict(self.__dict__, _study=None, _running={}, _forgotten=[])
+        return dict(self.__dict__, _study=None, _running={}, _forgotten=[], _failed={}, _steps={},
+                    _completed=set())
 
     def set_search_properties(self, metric: str | None, mode: str | None,
                               config: dict[str, Any], **spec: Any) -> bool:
         _search_space(config)  # refuses before any trial starts
         self._config = config
         self._metric, self._mode = metric or self.metric, mode or self.mode
+        if spec.get("num_samples", -1) not in (-1, sys.maxsize):  # these mean no limit
+            self._options.setdefault("budget", {"trials": spec["num_samples"]})
         return True
 
     @property
@@ -94,7 +130,8 @@ class WinnowSearch(Searcher):
         if self._study is None:
             if not self.metric or not self.mode:
                 raise ValueError("pass metric and mode to TuneConfig or WinnowSearch")
-            self._study = Study(_search_space(self._config), goal=self.mode, **self._options)
+            self._study = Study(_search_space(self._config), goal={self.metric: self.mode},
+                                **self._options)
         return self._study
 
     def suggest(self, trial_id: str) -> Any:
@@ -107,59 +144,146 @@ class WinnowSearch(Searcher):
         self._numbers[trial_id] = trial.number
         if trial.state == "running":
             self._running[trial.number] = trial
+        return self._config_of(trial)
+
+    def _config_of(self, trial: Trial) -> dict[str, Any]:
         config = copy.deepcopy(self._config)
-        for path, _ in parse_spec_vars(self._config)[1]:
-            assign_value(config, path, trial[_name(path)])
+        for path, domain in parse_spec_vars(self._config)[1]:
+            value = trial[_name(path)]
+            if _has_objects(domain):
+                value = domain.categories[_choices(_name(path), domain).index(value)]
+            assign_value(config, path, value)
         return config
 
-    def should_stop(self, trial_id: str, result: dict[str, Any]) -> bool:
-        """Reports an intermediate result to the pruner."""
-        number, step = self._numbers[trial_id], int(result["training_iteration"])
-        if number not in self._running:
-            return step >= self._pruned_at.get(number, math.inf)
-        if self.metric in result:
-            self._running[number].report(result[self.metric], step)
-        return self._running[number].should_prune()
+    def _running_trial(self, trial_id: str, result: Result) -> Trial | None:
+        """None if it ended before a restore. A failed trial that runs again becomes a new one."""
+        def agreement(number: int) -> int:
+            config = flatten_dict({"config": self._config_of(self._failed[number])})
+            return sum(repr(result.get(key)) == repr(value) for key, value in config.items())
 
-    def on_trial_complete(self, trial_id: str, result: dict[str, Any] | None = None,
-                          error: bool = False) -> None:
-        trial = self._running.pop(self._numbers[trial_id], None)
+        number = self._numbers.get(trial_id, -1)
+        if number < 0 and result and self._failed:  # restart_errored gives it a new id
+            number = max(self._failed, key=agreement)
+        if number in self._failed and result:
+            self.study.enqueue(self._failed.pop(number).params)
+            trial = self.study.ask()
+            number = self._numbers[trial_id] = trial.number
+            self._running[number] = trial
+        return self._running.get(number)
+
+    def _report(self, trial: Trial, result: Result) -> bool:
+        """Returns whether the result is new; Tune passes most of them twice."""
+        step = int(result["training_iteration"])
+        if self._steps.get(trial.number) == step:
+            return False
+        self._steps[trial.number] = step
+        for name, value in _metrics(result).items():
+            try:
+                trial._send_report({"metric": name, "value": value, "step": step})
+            except WinnowError as error:
+                if name == self.metric:
+                    raise
+                self._warn_once("metric", f"the metric '{name}' is not stored: {error}")
+        return True
+
+    def _warn_once(self, subject: str, text: str) -> None:
+        if self.study._first_warning(subject):
+            warn(text)
+
+    def on_trial_result(self, trial_id: str, result: Result) -> None:
+        trial = self._running_trial(trial_id, result)
         if trial is not None:
-            trial.set_user_attr("tune_id", trial_id)
-            state = "failed" if error else "pruned" if trial.should_prune() else None
-            self.study.tell(trial, (result or {}).get(self.metric), state)
-        elif self.study._first_warning("repeated"):
-            warn("Tune repeated a trial that had ended before the restore; the study keeps the "
-                 "first result, so the two can differ if training is not deterministic")
+            self._report(trial, result)
+
+    def should_stop(self, trial_id: str, result: Result) -> bool:
+        """Reports an intermediate result to the pruner."""
+        self._prunes = True
+        self.on_trial_result(trial_id, result)
+        number = self._numbers[trial_id]
+        if number in self._running:
+            return self._running[number].should_prune()
+        return bool(result["training_iteration"] >= self._pruned_at.get(number, math.inf))
+
+    def on_trial_complete(self, trial_id: str, result: Result | None = None,
+                          error: bool = False) -> None:
+        if trial_id in self._completed:
+            return
+        self._completed.add(trial_id)
+        result = result or {}
+        trial = self._running_trial(trial_id, result)
+        if trial is None:
+            if not error:
+                self._warn_once("repeated", "Tune repeated a trial that had ended before the "
+                                "restore; the study keeps the first result, so the two can differ "
+                                "if training is not deterministic")
+            return
+        del self._running[trial.number]
+        trial.set_user_attr("tune_id", trial_id)
+        if error:
+            self.study._end(trial, "failed", {}, "it raised an error: see Tune's error.txt", {})
+        else:
+            self._finish(trial, result)
+
+    def _finish(self, trial: Trial, result: Result) -> None:
+        for path, domain in parse_spec_vars(self._config)[1]:
+            key = "/".join(map(str, ("config", *path)))
+            if _has_objects(domain) and key in result:
+                trial.set_user_attr(_name(path), str(getattr(result[key], "__name__", result[key])))
+        state = "pruned" if self._prunes and trial.should_prune() else "finished"
+        if "training_iteration" in result and self._report(trial, result) and not self._prunes:
+            self._stopped_at.add(self._steps[trial.number])
+        if len(self._stopped_at) > 1:
+            self._warn_once("stopped", "trials that Tune stops early count as finished in the "
+                            "study; to prune trials, use scheduler=WinnowScheduler()")
+        self.study.tell(trial, result.get(self.metric, math.nan), state)
 
     def save(self, checkpoint_path: str) -> None:
-        with open(checkpoint_path, "w") as file:
-            json.dump([self.study._info["id"], self._numbers], file)
+        with open(checkpoint_path, "wb") as file:
+            cloudpickle.dump((self.study._info["id"], self.study._where, self.__getstate__()), file)
 
     def restore(self, checkpoint_path: str) -> None:
-        with open(checkpoint_path) as file:
-            study_id, self._numbers = json.load(file)
+        with open(checkpoint_path, "rb") as file:
+            study_id, where, state = cloudpickle.load(file)
+        self.__dict__.update(state)
         self._options["new"] = False
-        if self.study._info["id"] != study_id:
-            raise WinnowError(f"cannot restore: the study '{self._options['name']}' is now another "
-                              "one; give each experiment its own WinnowSearch(name=…)")
-        known = set(self._numbers.values())
+        name = self._options["name"]
+        try:
+            if [row["id"] for row in ask("ls", *where) if row["name"] == name][:1] != [study_id]:
+                raise WinnowError("it was removed, or a later study has its name")
+            self._reclaim()
+        except WinnowError as error:
+            # After an Exception, Tune would start again and overwrite its record of the trials.
+            raise SystemExit(f"winnow: cannot restore the study '{name}': {error}") from error
+
+    def _reclaim(self) -> None:
+        last_known = max(self._numbers.values(), default=-1)
         for trial in self.study.trials:
             if trial.state in ("queued", "running"):
                 trial = self._running[trial.number] = self.study.claim(trial.number)
-            if trial.number not in known:
+            if trial.state == "failed":
+                self._failed[trial.number] = trial
+            if trial.number > last_known:
                 self._forgotten.append(trial)
         self._pruned_at = {row["number"]: row.get("step", 0) for row in self.study._all_rows()
                            if row["state"] == "pruned"}
 
 
+def _searcher_of(tune_controller: Any) -> WinnowSearch:
+    searcher = tune_controller.search_alg
+    while hasattr(searcher, "searcher"):  # Tune wraps it, for example to limit concurrency
+        searcher = searcher.searcher
+    if not isinstance(searcher, WinnowSearch):
+        raise ValueError("WinnowScheduler needs search_alg=WinnowSearch()")
+    return searcher
+
+
 class WinnowScheduler(FIFOScheduler):
     """Stops the trials that the pruner of the WinnowSearch rejects."""
 
-    def on_trial_result(self, tune_controller: Any, trial: Any, result: dict[str, Any]) -> Any:
-        searcher = tune_controller.search_alg
-        while hasattr(searcher, "searcher"):  # Tune wraps it, for example to limit concurrency
-            searcher = searcher.searcher
-        if not isinstance(searcher, WinnowSearch):
-            raise ValueError("WinnowScheduler needs search_alg=WinnowSearch()")
-        return self.STOP if searcher.should_stop(trial.trial_id, result) else self.CONTINUE
+    def on_trial_result(self, tune_controller: Any, trial: Any, result: Result) -> Any:
+        stops = _searcher_of(tune_controller).should_stop(trial.trial_id, result)
+        return self.STOP if stops else self.CONTINUE
+
+    def on_trial_complete(self, tune_controller: Any, trial: Any, result: Result) -> None:
+        # Tune's concurrency limiter does not pass this on for a failed trial that ran again.
+        _searcher_of(tune_controller).on_trial_complete(trial.trial_id, result)

@@ -30,5 +30,6 @@ def check_pool(lab):
 
 
 def check_tune(lab):
+    run(lab, "tune_cases.py")
     run(lab, "tune_script.py", status=137)
     return run(lab, "tune_script.py")

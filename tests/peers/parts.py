@@ -44,7 +44,7 @@ SWEEPS = {
 # jsonargparse, and that needs typeshed-client 2.8.2. These versions work with any typeshed-client.
 LIGHTNING = "pytorch-cpu lightning<2.5.2 jsonargparse=4.37 docstring_parser typeshed-client"
 HYDRA = "pytorch-cpu hydra-core"
-RAY = "ray-default pandas pyarrow tensorboardx fsspec"
+RAY = "ray-default>=2.43 pandas pyarrow tensorboardx fsspec"  # for tune.report and tune.RunConfig
 TRAINER = "pytorch-cpu transformers accelerate"
 
 
