@@ -113,7 +113,9 @@ def trials_by_number(lab):
         assert out, before
         if before[0] != "explain":  # its output depends on the time
             equal(out, lab.winnow(*before, run, *after).out, before)
-    compared = {row["name"]: row.get("s/1") for row in lab.json("compare", "s/0", "s/1")}
+    # Only a trial that runs long enough to be sampled has system metrics.
+    compared = {row["name"]: row["s/1"] for row in lab.json("compare", "s/0", "s/1")
+                if not row["name"].startswith("system/")}
     equal((compared["x"], compared["loss"]), (2, 2), "the trials, not their best folds")
     tree = lab.json("runs", "--tree", "last/1")
     equal([(r["name"], [c["name"] for c in r["children"]]) for r in tree],
