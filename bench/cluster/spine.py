@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the spine beside its peers, both in one run; see README.md.
+"""Measures throughput, start-up and memory, alternating between builds; see README.md.
 
-usage: bench/cluster/spine.py [BUILD_DIR] [--only NAME,...] [--rounds N] [--folder DIR]
+usage: bench/cluster/spine.py BUILD_DIR... [--only NAME,...] [--rounds N] [--folder DIR]
+
+Prints the median of each build. The programs that generate load come from the first.
 """
 import argparse
+import collections
 import json
 import os
 import re
@@ -76,22 +79,22 @@ search: {{sampler: {sampler}}}
 
 class Bench:
     def __init__(self, build, rounds, folder):
-        self.build = os.path.abspath(build)
+        self.build = self.tools = os.path.abspath(build)
         self.rounds = rounds
         self.folder = tempfile.mkdtemp(prefix="winnow-bench-", dir=folder)
         self.serial = 0
         self.live = []
 
     def program(self, name):
-        return os.path.join(self.build, name)
+        return os.path.join(self.tools if name.startswith("bench_") else self.build, name)
 
     def new(self, stem):
         self.serial += 1
         return os.path.join(self.folder, "%s%d" % (stem, self.serial))
 
     @staticmethod
-    def row(what, ours, peer="", ratio="", goal=""):
-        print("| %s | %s | %s | %s | %s |" % (what, ours, peer, ratio, goal), flush=True)
+    def row(*cells):
+        print("| %s |" % " | ".join(map(str, cells)), flush=True)
 
     # ---- processes ----
 
@@ -148,7 +151,7 @@ class Bench:
                              stdout=subprocess.PIPE, text=True).stdout
         return json.loads(out)
 
-    # ---- measurements ----
+    # ---- measurements: each yields the names and values of one round ----
 
     def trials_a_second(self, in_flight, total, sweep):
         proc, home, endpoint = self.coordinator()
@@ -164,77 +167,44 @@ class Bench:
         return 1000 * total / (end - begin)
 
     def trials(self):
-        """Trivial programs through everything, beside posix_spawn and wait of the same."""
+        """A trivial program through everything, beside posix_spawn and wait of the same."""
         total = 4000
-        nothing = self.program("bench_nothing")
-        kinds = (("nothing, like `true`", [nothing, "64"],
-                  GRID.format(command=json.dumps([nothing, "{n}"]), last=total - 1)),
-                 ("`echo` with a metric", ["/bin/echo", "acc=0.123456"],
-                  SWEEP.format(command=json.dumps(["/bin/echo", "acc={x}"]),
-                               trials=total)))
-        for what, bare_command, text in kinds:
-            sweep = self.write_sweep(text)
-            for in_flight in (2, 8, 64):
-                pairs = []
-                for _ in range(self.rounds):
-                    bare = self.peer("bench_bare", in_flight, total, *bare_command)
-                    ours = self.trials_a_second(in_flight, total, sweep)
-                    pairs.append((ours, bare["per_second"]))
-                ratio = statistics.median(ours / bare for ours, bare in pairs)
-                self.row("trials/s of %s, %d at once" % (what, in_flight),
-                         "%.0f" % statistics.median(p[0] for p in pairs),
-                         "posix_spawn+wait %.0f" % statistics.median(
-                             p[1] for p in pairs),
-                         "%.0f %%" % (100 * ratio), "70 %")
+        sweep = self.sweep_file(total, ["/bin/echo", "acc={x}"])
+        for in_flight in (2, 8, 64):
+            bare = self.peer("bench_bare", in_flight, total, "/bin/echo", "acc=0.123456")
+            ours = self.trials_a_second(in_flight, total, sweep)
+            yield "`echo` trials/s, %d at a time" % in_flight, ours
+            yield "%% of `posix_spawn`, %d at a time" % in_flight, 100 * ours / bare["per_second"]
 
     def helper(self):
         out = subprocess.run([self.program("bench_spawn"), self.program("winnow-trial")],
                              check=True, stdout=subprocess.PIPE, text=True).stdout
-        ratio = re.search(r"ratio\s+([\d.]+)", out).group(1)
-        log = re.search(r"winnow log\s+([\d.]+) ms", out).group(1)
-        self.row("helper alone, `true`", "", "posix_spawn+wait", ratio, "")
-        self.row("start of `winnow log` in a trial", log + " ms", "", "", "1.5 ms")
+        yield "`winnow log` in a trial, ms", float(re.search(r"winnow log\s+([\d.]+) ms", out)[1])
 
     def coordinator_cpu(self):
-        for total in (1024, 16384, 65536):
-            proc, home, endpoint = self.coordinator()
-            self.winnow("submit", "--home", home,
-                        self.sweep_file(total, ["true", "{x}"]))
-            before = cpu_ns(proc.pid)
-            load = self.peer("bench_generator", endpoint, 64, 1, 1, 1, total)
-            used = cpu_ns(proc.pid) - before
-            self.row("coordinator CPU a trial, 64 at once, %d trials" % total,
-                     "%.1f us (%.0f trials/s)" % (used / 1e3 / total,
-                                                  total / load["seconds"]),
-                     "", "", "50 us")
-            self.stop(proc)
+        total = 65536
+        proc, home, endpoint = self.coordinator()
+        self.winnow("submit", "--home", home, self.sweep_file(total, ["true", "{x}"]))
+        before = cpu_ns(proc.pid)
+        self.peer("bench_generator", endpoint, 64, 1, 1, 1, total)
+        yield "Coordinator CPU per trial, µs", (cpu_ns(proc.pid) - before) / 1e3 / total
+        self.stop(proc)
 
     def ingest(self):
         slots, points, batch, window = 8, 100000, 500, 16
-        pairs = []
-        for _ in range(self.rounds):
-            proc, home, endpoint = self.coordinator()
-            self.winnow("submit", "--home", home,
-                        self.sweep_file(slots, ["true", "{x}"]))
-            load = self.peer("bench_generator", endpoint, slots, points, batch, window,
-                             slots)
-            self.stop(proc)
-            commits = int(re.search(r"commits=(\d+)", open(proc.log).read()).group(1))
-            rows = slots * points // commits
-            bare = self.peer("bench_insert", self.new("bare"), slots, rows, commits)
-            pairs.append((load["points"] / load["seconds"],
-                          bare["points"] / bare["seconds"], rows))
-        ratio = statistics.median(ours / bare for ours, bare, _ in pairs)
-        self.row("metric points/s into the committed store",
-                 "%.0f" % statistics.median(p[0] for p in pairs),
-                 "bare SQLite, %d a commit: %.0f" % (
-                     statistics.median(p[2] for p in pairs),
-                     statistics.median(p[1] for p in pairs)),
-                 "%.0f %%" % (100 * ratio), "50 %")
+        proc, home, endpoint = self.coordinator()
+        self.winnow("submit", "--home", home, self.sweep_file(slots, ["true", "{x}"]))
+        load = self.peer("bench_generator", endpoint, slots, points, batch, window, slots)
+        self.stop(proc)
+        commits = int(re.search(r"commits=(\d+)", open(proc.log).read()).group(1))
+        bare = self.peer("bench_insert", self.new("bare"), slots, slots * points // commits,
+                         commits)
+        ours = load["points"] / load["seconds"]
+        yield "Metric points/s", ours
+        yield "% of bare SQLite", 100 * ours / (bare["points"] / bare["seconds"])
 
     def start_up(self):
-        times = []
-        for _ in range(max(5, self.rounds)):
+        for _ in range(5):
             home = self.new("home")
             sweep = self.sweep_file(1, ["date", "+acc=%s.%N x={x}"])
             begin = time.time()
@@ -242,9 +212,7 @@ class Bench:
                            check=True, stdout=subprocess.DEVNULL,
                            stderr=subprocess.DEVNULL)
             best = json.loads(self.winnow("best", "last", "--home", home, "-o", "json"))
-            times.append(1000 * (best["value"] - begin))
-        self.row("start of `winnow run` to first trial", "%.0f ms" %
-                 statistics.median(times), "", "", "100 ms")
+            yield "`winnow run` to the first trial, ms", 1000 * (best["value"] - begin)
 
     def first_after(self, home, begin):
         """Until a trial ran whose value is a later time; that time."""
@@ -266,33 +234,28 @@ class Bench:
             text = RESUME.format(sampler=sampler, last=2 * total, bound=bound)
             self.winnow("submit", "--home", home, self.write_sweep(text))
             self.peer("bench_generator", endpoint, 64, 1, 1, 1, total)
-            times = []
-            for _ in range(self.rounds):
-                self.kill(proc)
-                agent = self.agent(endpoint, 1)
-                time.sleep(0.5)
-                begin = time.time()
-                proc = self.start("coordinator", "--home", home, "--listen", endpoint,
-                                  stdout=subprocess.DEVNULL)
-                times.append(self.first_after(home, begin) - begin)
-                self.kill(agent)
+            self.kill(proc)
+            agent = self.agent(endpoint, 1)
+            time.sleep(0.5)
+            begin = time.time()
+            proc = self.start("coordinator", "--home", home, "--listen", endpoint,
+                              stdout=subprocess.DEVNULL)
+            yield ("Resuming 100,000 trials of `%s`, s" % sampler,
+                   self.first_after(home, begin) - begin)
+            self.kill(agent)
             self.stop(proc)
-            self.row("resume of %d trials (%s) to the first one executed" % (total, sampler),
-                     "%.2f s" % statistics.median(times), "", "", "2 s")
 
     def idle(self):
         proc, _, endpoint = self.coordinator()
         agent = self.agent(endpoint, 2)
+        pids = {"coordinator": proc.pid, "agent": agent.pid}
+        seconds = 10
         time.sleep(3)
-        before = cpu_ns(proc.pid), cpu_ns(agent.pid)
-        time.sleep(20)
-        after = cpu_ns(proc.pid), cpu_ns(agent.pid)
-        for name, pid, used, goal in (
-                ("coordinator", proc.pid, after[0] - before[0], "12 MiB, 0.1 %"),
-                ("agent", agent.pid, after[1] - before[1], "4 MiB, 0.1 %")):
-            anonymous, pss = memory_kib(pid)
-            self.row("idle %s, anonymous memory" % name, "%.1f MiB (PSS %.1f), CPU %.3f %%"
-                     % (anonymous / 1024, pss / 1024, used / 20e9 * 100), "", "", goal)
+        before = {name: cpu_ns(pid) for name, pid in pids.items()}
+        time.sleep(seconds)
+        for name, pid in pids.items():
+            yield "Idle %s, anonymous MiB" % name, memory_kib(pid)[0] / 1024
+            yield "Idle %s, %% of a core" % name, (cpu_ns(pid) - before[name]) / 1e7 / seconds
         self.stop(agent, proc)
 
 
@@ -308,9 +271,20 @@ def forget_locale():
             del os.environ[name]
 
 
+def compare(benches, measurement):
+    values = collections.defaultdict(lambda: {bench: [] for bench in benches})
+    for turn in range(benches[0].rounds):
+        for bench in benches[::-1] if turn % 2 else benches:
+            for name, value in getattr(bench, measurement)():
+                values[name][bench].append(value)
+    for name, by_build in values.items():
+        Bench.row(name, *(format(median, ",.0f" if median >= 100 else ".3g")
+                          for median in map(statistics.median, by_build.values())))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("build", nargs="?", default="build")
+    parser.add_argument("builds", nargs="*", default=["build"])
     parser.add_argument("--only", default=",".join(MEASUREMENTS))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--folder", help="where homes are made (default: TMPDIR)")
@@ -321,14 +295,17 @@ def main():
         parser.error("unknown measurement '%s' (known: %s)"
                      % (unknown[0], ", ".join(MEASUREMENTS)))
     forget_locale()
-    bench = Bench(args.build, args.rounds, args.folder)
+    benches = [Bench(build, args.rounds, args.folder) for build in args.builds]
+    for bench in benches:
+        bench.tools = benches[0].build
     try:
-        bench.row("what", "winnow", "beside it", "ratio", "to reach")
-        bench.row("---", "---", "---", "---", "---")
+        Bench.row("Measurement", *args.builds)
+        Bench.row(*["---"] * (len(benches) + 1))
         for name in chosen:
-            getattr(bench, name)()
+            compare(benches, name)
     finally:
-        bench.close()
+        for bench in benches:
+            bench.close()
 
 
 if __name__ == "__main__":
