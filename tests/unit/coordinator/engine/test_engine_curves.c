@@ -10,10 +10,10 @@
 #include "pruners/registry.h"
 #include "tests/lib/test.h"
 
-#define HEAD                                                                           \
+#define WITHOUT_CHECKPOINTS                                                            \
     "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: max}\n"    \
-    "space:\n  n: {int: [0, 100000]}\nbudget: {trials: 9}\n"                           \
-    "run: {checkpoint: {path: /shared}, parallel: 1}\n"
+    "space:\n  n: {int: [0, 100000]}\nbudget: {trials: 9}\n"
+#define HEAD WITHOUT_CHECKPOINTS "run: {checkpoint: {path: /shared}, parallel: 1}\n"
 
 static struct attempt_key key(uint32_t trial, uint32_t attempt)
 {
@@ -168,17 +168,11 @@ static void nothing_resumes_without_a_checkpoint_directory(void **state)
     UNUSED(state);
     struct rig rig;
     rig_init_with(&rig, &pruner_registry_all);
-    rig_submit(&rig, "sweep: 1\nname: s\ncommand: 'true {n}'\nspace: {n: [1, 2]}\n"
-                     "objective: {metric: acc, goal: max}\nbudget: {trials: 1}\n"
-                     "stop: {pruner: median}\n");
+    rig_submit(&rig, WITHOUT_CHECKPOINTS "stop: {pruner: median}\n");
     rig_hello(&rig, 1, "a", 1, 1);
     starts(&rig, 1, key(0, 1), true);
     point(&rig, 1, key(0, 1), 2, 1, 0.9);
-    struct report end = { .key = key(0, 1),
-                          .first_seq = 3,
-                          .has_ended = true,
-                          .ended = { .end = END_EXITED } };
-    rig_step(&rig, (struct event){ .kind = EV_REPORT, .peer = 1, .as.report = end });
+    rig_ended(&rig, 1, key(0, 1), 3, END_EXITED);
     struct sweep_summary summary;
     engine_summary(rig.engine, 1, &summary);
     assert_int_equal(summary.counts[TRIAL_FINISHED], 1);
