@@ -242,18 +242,22 @@ class WinnowSearch(Searcher):
             cloudpickle.dump((self.study._info["id"], self.study._where, self.__getstate__()), file)
 
     def restore(self, checkpoint_path: str) -> None:
+        try:
+            self._load(checkpoint_path)
+            self._reclaim()
+        except Exception as error:
+            # After an Exception, Tune would start again and overwrite its record of the trials.
+            raise SystemExit(f"winnow: cannot restore the study '{self._options['name']}' from "
+                             f"{os.path.basename(checkpoint_path)}: {error}") from error
+
+    def _load(self, checkpoint_path: str) -> None:
         with open(checkpoint_path, "rb") as file:
             study_id, where, state = cloudpickle.load(file)
         self.__dict__.update(state)
         self._options["new"] = False
-        name = self._options["name"]
-        try:
-            if [row["id"] for row in ask("ls", *where) if row["name"] == name][:1] != [study_id]:
-                raise WinnowError("it was removed, or a later study has its name")
-            self._reclaim()
-        except WinnowError as error:
-            # After an Exception, Tune would start again and overwrite its record of the trials.
-            raise SystemExit(f"winnow: cannot restore the study '{name}': {error}") from error
+        named = [row["id"] for row in ask("ls", *where) if row["name"] == self._options["name"]]
+        if named[:1] != [study_id]:
+            raise WinnowError("it was removed, or a later study has its name")
 
     def _reclaim(self) -> None:
         last_known = max(self._numbers.values(), default=-1)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares winnow's studies, and its copies of Tune's directories, with Tune's own results."""
+import glob
 import os
 import subprocess
 
@@ -74,16 +75,18 @@ def objects_without_a_scheduler():
     assert winnow.best("same")["params"]["n"] == f"choice {n - 7}"
 
 
-def replaced_study():
+def refused_restores():
     fit("later", search_alg=WinnowSearch(name="same"), num_samples=1)
-    try:
-        tune.Tuner.restore(f"{ROOT}/objects", train).fit()
-        raise AssertionError("it was restored into another study")
-    except SystemExit as refusal:
-        assert "a later study has its name" in str(refusal), refusal
+    os.truncate(*glob.glob(f"{ROOT}/later/searcher-state-*"), 0)
+    for name, says in ("objects", "a later study has its name"), ("later", "searcher-state"):
+        try:
+            tune.Tuner.restore(f"{ROOT}/{name}", train).fit()
+            raise AssertionError(f"{name} was restored")
+        except SystemExit as refusal:
+            assert says in str(refusal), refusal
     assert len(tune.ExperimentAnalysis(f"{ROOT}/objects").trials) == 6
 
 
 ray.init(address="local", num_cpus=2, include_dashboard=False, object_store_memory=10**8)
-for case in directories, failed_trials_run_again, objects_without_a_scheduler, replaced_study:
+for case in directories, failed_trials_run_again, objects_without_a_scheduler, refused_restores:
     case()

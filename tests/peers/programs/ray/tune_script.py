@@ -34,6 +34,7 @@ class Kill(tune.Callback):
         late = len(trials) > 8 and result["training_iteration"] == 5
         if late and not os.path.exists(PATH + ".killed"):
             open(PATH + ".killed", "w").close()
+            time.sleep(2)  # a kill while Tune's thread copies a snapshot truncates its files
             os.kill(os.getpid(), signal.SIGKILL)
 
 
