@@ -421,16 +421,18 @@ static void close_folder(struct mlflow_source *source)
     mem_free(self);
 }
 
-/* People name the folder in which a store lies. */
+/* People name the folder in which a store lies, or the mlruns beside a database, which
+ * has only its artifacts. */
 static enum err_code refuse(const char *place, struct err *err)
 {
-    static const char *const inside[] = { "mlflow.db", "mlruns" };
-    for (size_t i = 0; i < ARRAY_LEN(inside); i++) {
-        AUTO_FREE char *path = fsx_path_join(place, inside[i]);
-        if (fsx_exists(path)) {
+    static const char *const nearby[] = { "mlflow.db", "mlruns", "../mlflow.db" };
+    for (size_t i = 0; i < ARRAY_LEN(nearby); i++) {
+        AUTO_FREE char *path = fsx_path_join(place, nearby[i]);
+        AUTO_FREE char *real = NULL;
+        if (fsx_real_path(path, &real, NULL) == ERR_OK) {
             return err_set(err, ERR_INVALID,
                            "'%s' is not an MLflow directory, did you mean '%s'?", place,
-                           path);
+                           real);
         }
     }
     return err_set(err, ERR_INVALID,

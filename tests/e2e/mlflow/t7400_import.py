@@ -190,6 +190,7 @@ def wrong_places(lab, db):
     os.makedirs(lab.path("empty"))
     fails(lab.path("empty"), says="not an MLflow directory")
     fails(os.path.dirname(db), says=f"did you mean '{db}'?")
+    fails(os.path.dirname(db) + "/mlruns", says=f"did you mean '{db}'?")
     fails(lab.write("text", "hello" * 1000), status=1, says="not an MLflow database")
     sqlite3.connect(lab.path("other.db")).execute("CREATE TABLE t (x)")
     fails(lab.path("other.db"), says="not an MLflow database")
