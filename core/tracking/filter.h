@@ -68,6 +68,7 @@ enum filter_field {
     FIELD_ATTEMPTS,
     FIELD_AGENT,
     FIELD_CAUSE,
+    FIELD_STATE_OR_STATUS, /* the page's column, which logged runs have too */
     /* datasets */
     FIELD_DATASET_NAME,
     FIELD_DATASET_DIGEST,

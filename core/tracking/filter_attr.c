@@ -245,6 +245,7 @@ bool filter_field_is_number(enum filter_field field)
     case FIELD_PHASE:
     case FIELD_AGENT:
     case FIELD_CAUSE:
+    case FIELD_STATE_OR_STATUS:
     case FIELD_DATASET_NAME:
     case FIELD_DATASET_DIGEST:
     case FIELD_DATASET_CONTEXT:

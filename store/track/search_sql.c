@@ -291,6 +291,8 @@ static const char *field_sql(enum filter_field field)
         return SQL_KIND;
     case FIELD_STATE:
         return SQL_STATE;
+    case FIELD_STATE_OR_STATUS:
+        return "coalesce(" SQL_STATE ", lower(" SQL_STATUS "))";
     case FIELD_PHASE:
         return SQL_PHASE;
     case FIELD_NUMBER:

@@ -69,6 +69,10 @@ struct selection selection_read(struct store_reader *reader, struct json_reader 
     const char *parent = NULL;
     struct selection selection = selection_read_view(reader, args);
     search_read_filter(args, &selection.search);
+    for (size_t i = 0; i < selection.search.filter.clauses.len; i++) {
+        struct filter_key *key = &selection.search.filter.clauses.ptr[i].key;
+        key->field = key->field == FIELD_STATE ? FIELD_STATE_OR_STATUS : key->field;
+    }
     json_read_opt_str(args, "parent", &parent);
     read_experiments(&selection, args);
     AUTO_REF struct ref ref = ref_find(reader, parent);

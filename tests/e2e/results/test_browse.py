@@ -345,6 +345,7 @@ def best_children(api):
     other = api.post("experiments/create", name="other")["experiment_id"]
     study = api.child("study")
     api.child("failed", study, loss=0.1, status="FAILED")
+    equal(api.names(filter="state = 'failed'"), ["failed"])
     api.child("pruned", study, loss=0.2, state="PRUNED")
     api.child("diverged", study, loss="NaN")
     api.post("runs/delete", run_id=api.child("deleted", study, loss=0.0))

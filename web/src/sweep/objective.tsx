@@ -5,6 +5,7 @@ import type { JSX } from "preact";
 import { address, choose } from "../address";
 import { change } from "../api";
 import { ZOOM_PREFIX } from "../plots/plot";
+import { whyUnavailable } from "../session";
 import { MetricPicker } from "./metric_picker";
 import { RANGE_PREFIX, VALUE } from "./selection";
 import type { Subject } from "./subject";
@@ -35,7 +36,8 @@ function chooseObjective(subject: Subject, metric: string, goal: string): void {
   const outdated = [...address.value.fields.keys()].filter((field) => metric !== subject.metric &&
     (field === RANGE_PREFIX + VALUE || field.startsWith(ZOOM_PREFIX)));
   choose({ ...Object.fromEntries(outdated.map((field) => [field, ""])), metric, goal });
-  if (subject.logged) { // without permission to write, the choice is only in the URL
+  // Without permission to write, the choice is only in the URL.
+  if (subject.logged && whyUnavailable("track") === undefined) {
     writing = writing.then(() => remember(subject, metric, goal)).catch(() => undefined);
   }
 }
@@ -61,6 +63,7 @@ function guessNote({ metric_source: metric, goal_source: goal }: Subject): strin
 export function Objective({ subject }: { subject: Subject }): JSX.Element | null {
   const { metric, goal, logged, ranked, metric_source: source } = subject;
   const guess = guessNote(subject);
+  const remembers = logged && whyUnavailable("track") === undefined;
   const fromFile = subject.goal_source === "file";
   const direction = goal === "min" ? "Minimize" : "Maximize";
   if (metric === "") {
@@ -71,7 +74,7 @@ export function Objective({ subject }: { subject: Subject }): JSX.Element | null
       {guess === undefined ? null : <span class="badge warn">{guess}</span>}
       {window.winnowReport !== undefined ? <span>{ranked ? direction : ""} {metric}</span> : (
         <>
-          {guess === undefined || !logged || !ranked ? null
+          {guess === undefined || !remembers || !ranked ? null
             : <button class="plain" title="Remember this metric and goal" onClick={() => {
                 chooseObjective(subject, metric, goal);
               }}>Confirm</button>}
