@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the named parts, in the environment that scripts/peers.sh has prepared."""
 import importlib
+import os
 import sys
 import time
 import traceback
+from unittest import mock
 
 import lab
 import parts
@@ -18,7 +20,8 @@ def run_part(part):
     sandbox.env = {name: value for name, value in sandbox.env.items()
                    if not name.startswith(("WANDB_", "PYTHON"))}
     sandbox.env.update(HF_HUB_OFFLINE="1", WANDB_ERROR_REPORTING="false")
-    report = getattr(importlib.import_module(module), function)(sandbox, *part.arguments)
+    with mock.patch.dict(os.environ):  # MLflow's client exports its settings
+        report = getattr(importlib.import_module(module), function)(sandbox, *part.arguments)
     sandbox.check_replay()
     return report
 
