@@ -190,6 +190,7 @@ def load(server, name, connections, seconds):
         server.notes.append(f"{name}, {connections} connections: only {good} of {done} requests "
                             "were answered with 200")
     if good < connections:
+        assert 4 * seconds < 60, f"{server.name} cannot keep up with '{name}': omit it with --only"
         return load(server, name, connections, 4 * seconds)
     return good / float(elapsed), cpu / (int(done) + connections)
 
