@@ -17,6 +17,7 @@
 
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
+#include "base/sys/kernel_numbers.h"
 #include "client/connection/client.h"
 #include "store/sweep_experiments.h"
 
