@@ -51,7 +51,7 @@ class Crowd(Bench):
         self.endpoint = found.group(0)
         path = os.path.join(self.folder, "sweep.yaml")
         with open(path, "w") as out:
-            out.write(GRID.format(command="[true]", last=trials - 1))
+            out.write(GRID.format(command="true {n}", last=trials - 1))
         self.winnow("submit", "--home", self.home, path)
 
     def connect(self, count: int, processes: int) -> float:

@@ -128,7 +128,8 @@ class Scale(Bench):
                      "%.0f ms, %.0f MiB" % (1000 * seconds, memory))
 
 
-MEASUREMENTS = ("sweeps", "answers", "points", "trial")
+# A child's peak memory starts at that of this process, which `answers` inflates.
+MEASUREMENTS = ("sweeps", "points", "trial", "answers")
 
 
 def main() -> None:

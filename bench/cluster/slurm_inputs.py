@@ -39,13 +39,15 @@ run: {{resources: {{cpus: 0}}}}
 """
 
 # Trials wait until every agent has one, so that all agents need the inputs.
-TRIAL = """touch "$STARTED/$SLURMD_NODENAME-$SLURM_PROCID"
-until [ "$(ls "$STARTED" | wc -l)" -eq "$SLURM_NTASKS" ]; do sleep 0.2; done
+TRIAL = """touch "$STARTED/$AGENT"
+until [ "$(ls "$STARTED" | wc -l)" -eq "$AGENTS" ]; do sleep 0.2; done
 echo "read on $SLURMD_NODENAME $(cat "$1" "$2"/* | sha256sum)"
 winnow log metric n "$3"
 """
 
-AGENT = """exec {winnow} agent --connect {endpoint} --key {key} --slots 1 \\
+# Trials do not inherit Slurm's task variables.
+AGENT = """export AGENT=$SLURM_PROCID AGENTS=$SLURM_NTASKS
+exec {winnow} agent --connect {endpoint} --key {key} --slots 1 \\
     --cache cache-"$SLURMD_NODENAME" --work-dir agent-"$SLURM_PROCID"
 """
 INPUTS = ("table", "images")

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/vec.h"
+#include "core/record.h"
 #include "proto/codec.h"
 
 #define ENTRIES      3u
@@ -177,6 +178,8 @@ static void send_hello(struct fake_agent *agent)
     hello.n_held = len;
     hello.held = pointers;
     hello.home_id = agent->home_id[0] != '\0' ? agent->home_id : NULL;
+    hello.has_rules = 1;
+    hello.rules = SWEEP_RULES;
     hello.has_pid = 1;
     hello.pid = 1;
     agent_send(agent, &env);
