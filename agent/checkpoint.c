@@ -20,6 +20,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "base/sys/network_fs.h"
 #include "base/sys/remove_later.h"
 
 #define LOCAL_NAME "checkpoints"
@@ -105,6 +106,9 @@ enum err_code checkpoint_take(struct agent *agent,
         return err_set(err, ERR_INVALID, "the sweep has no valid id");
     }
     AUTO_FREE char *dir = trial_dir(root, sweep->sweep_id, key.trial);
+    if (shared && key.attempt > 1) {
+        network_fs_refresh(dir); /* another node may have saved a checkpoint */
+    }
     if (fresh) {
         /* With the time, because a restored home uses attempt numbers again. */
         AUTO_FREE char *as = mem_printf("%s-%u-%u-%lld", sweep->sweep_id, key.trial,
