@@ -170,7 +170,8 @@ class Site:
         whole = 1000000 * n + steps * (steps + 1) // 2
         ends = [each.get("end") for each in self.query("show", f"days/{number}")["attempts_list"]]
         if (trial["state"], trial.get("value"), ends.count("exited")) != ("finished", whole, 1):
-            return [f"trial {number}: {trial['state']} {trial.get('value')}, attempts {ends}"]
+            return [f"trial {number}: {trial['state']} {trial.get('value')}, attempts {ends}, "
+                    f"cause: {trial.get('cause')}"]
         wrong = [f"trial {number}: step {step} ran {ran[f'{number} {step}']} times"
                  for step in range(1, steps + 1) if ran[f"{number} {step}"] != 1]
         model = self.login("artifacts", f"days/{number}", "model", "--to", "-")

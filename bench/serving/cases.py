@@ -123,7 +123,8 @@ def cells() -> list[Case]:
         cell("l_o", -(2**63)), cell("l_o", 7),
         cell("s_o", "zwölf"), cell("s_o", 5), cell("s_o", None), cell("s_o", True),
         cell("b_o", True), cell("b_o", "yes"), cell("b_o", 1), cell("b_o", 0),
-        cell("t_o", "2026-01-02T03:04:05"), cell("t_o", 1750000000000), cell("t_o", "2026-01-02"),
+        cell("t_o", "2026-01-02T03:04:05"), cell("t_o", "2026-01-02"),
+        cell("t_o", 1750000000000, meant="the unit is unknown"),
         cell("t_o", "yesterday"),
         cell("y_o", "YWI="), cell("y_o", "YWI=", "instances"),
         cell("y_o", "YWI=", "inputs", meant="bytes are of one type in every form"),
@@ -162,7 +163,7 @@ def params() -> list[Case]:
     return [
         ask("adds", "without params", rows),
         ask("adds", "params", {**rows, "params": {"add": 10}}),
-        ask("adds", "unknown name", {**rows, "params": {"sub": 10}}),
+        ask("adds", "unknown name", {**rows, "params": {"sub": 10}}, meant="a typo is refused"),
         ask("adds", "text as param", {**rows, "params": {"add": "ten"}}),
         ask("adds", "params are a list", {**rows, "params": [1]}),
         ask("adds", "params are null", {**rows, "params": None}),
