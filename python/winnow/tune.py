@@ -177,7 +177,10 @@ class WinnowSearch(Searcher):
         if self._steps.get(trial.number) == step:
             return False
         self._steps[trial.number] = step
-        for name, value in _metrics(result).items():
+        metrics = _metrics(result)
+        if result.get(self.metric) is not None:  # it may be a tensor, or one of Tune's own
+            metrics[self.metric] = float(result[self.metric])
+        for name, value in metrics.items():
             try:
                 trial._send_report({"metric": name, "value": value, "step": step})
             except WinnowError as error:

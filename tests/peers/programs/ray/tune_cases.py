@@ -87,6 +87,16 @@ def refused_restores():
     assert len(tune.ExperimentAnalysis(f"{ROOT}/objects").trials) == 6
 
 
+def objective_like_a_tensor():
+    search = WinnowSearch(name="tensor")
+    search.set_search_properties("loss", "min", {"x": tune.uniform(0, 1)})
+    search.suggest("id")
+    search.should_stop("id", {"loss": numpy.array(0.5), "training_iteration": 1})
+    search.study.close()
+    assert [point["value"] for point in winnow.curves("tensor", frame=False)] == [0.5]
+
+
+objective_like_a_tensor()
 ray.init(address="local", num_cpus=2, include_dashboard=False, object_store_memory=10**8)
 for case in directories, failed_trials_run_again, objects_without_a_scheduler, refused_restores:
     case()
