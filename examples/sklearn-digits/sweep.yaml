@@ -6,7 +6,7 @@ inputs:
   train: ../xgboost-digits/digits.train
   test: ../xgboost-digits/digits.test
 command: >-
-  /usr/bin/python3 train.py {train} {test} --lr {lr} --hidden {hidden} --layers {layers}
+  python3 train.py {train} {test} --lr {lr} --hidden {hidden} --layers {layers}
   --alpha {alpha} --batch {batch}
 objective: {metric: validation_score, goal: max, read: best}
 space:

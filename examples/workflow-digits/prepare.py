@@ -22,7 +22,7 @@ def main(path: str) -> None:
     for row in rows:
         (train, train, train, val, test)[seen[row[0]] % 5].append(row)
         seen[row[0]] += 1
-    # xgboost reads no header, and the check needs one.
+    # The training scripts read no header, and the check needs one.
     write("train.csv", train)
     write("val.csv", val)
     write("refit.csv", train + val)

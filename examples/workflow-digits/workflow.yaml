@@ -1,4 +1,4 @@
-# From raw data to a promoted model, with the xgboost command line of Debian.
+# From raw data to a promoted model, with XGBoost.
 # winnow run examples/workflow-digits/workflow.yaml
 sweep: 1
 name: digits
@@ -14,10 +14,9 @@ steps:
     code: [baseline.py]
   search:
     command: >-
-      xgboost xgboost.conf eta={eta} max_depth={max_depth} colsample_bytree={colsample}
-      "data={prepare/train.csv}?format=csv&label_column=0"
-      "eval[val]={prepare/val.csv}?format=csv&label_column=0" model_out=/dev/null
-    code: [xgboost.conf]
+      python3 train.py {prepare/train.csv} --val {prepare/val.csv}
+      --eta {eta} --max-depth {max_depth} --colsample {colsample}
+    code: [train.py]
     objective: {metric: val-mlogloss, goal: min}
     metrics: [{preset: xgboost}]
     space:
@@ -29,9 +28,9 @@ steps:
   refit:                         # the best parameters, on the training and validation rows
     params: search
     command: >-
-      xgboost xgboost.conf eta={eta} max_depth={max_depth} colsample_bytree={colsample}
-      "data={prepare/refit.csv}?format=csv&label_column=0" model_out=model.json
-    code: [xgboost.conf]
+      python3 train.py {prepare/refit.csv} --save model.json
+      --eta {eta} --max-depth {max_depth} --colsample {colsample}
+    code: [train.py]
     model: {path: model.json, register: digits}
   promote:
     check:

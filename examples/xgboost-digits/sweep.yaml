@@ -1,10 +1,10 @@
-# Boosted trees on the UCI handwritten digits, with the xgboost command line of Debian.
+# Boosted trees on the UCI handwritten digits, with an unmodified XGBoost script.
 # winnow run examples/xgboost-digits/sweep.yaml
 sweep: 1
 name: xgboost-digits
 command: >-
-  xgboost digits.conf eta={eta} max_depth={max_depth} min_child_weight={min_child_weight}
-  subsample={subsample} colsample_bytree={colsample_bytree} lambda={lambda}
+  python3 train.py --eta {eta} --max_depth {max_depth} --min_child_weight {min_child_weight}
+  --subsample {subsample} --colsample_bytree {colsample_bytree} --reg_lambda {lambda}
 objective: {metric: val-mlogloss, goal: min, read: best}
 space:                         # the guesses are XGBoost's defaults
   eta:              {float: [0.02, 1], scale: log, guess: 0.3}

@@ -2,6 +2,7 @@
 """examples/first-sweep: from somebody's own script through `winnow init` to the best trial,
 whose place is known. PyTorch, Keras and R are played by play.py where they are missing."""
 
+import importlib.util
 import os
 import shutil
 import subprocess
@@ -66,11 +67,11 @@ def cpp(lab):
 
 
 def xgboost(lab):
-    """The program alone reaches 0.125, sweeps with 50 trials 0.084 to 0.101."""
-    if not shutil.which("xgboost"):
-        print("skipped: xgboost is not installed")
+    """The program alone reaches 0.125."""
+    if importlib.util.find_spec("xgboost") is None:
+        print("skipped: python3-xgboost is not installed")
         sys.exit(0)
-    best = sweep(lab, "xgboost-digits", "xgboost", "digits.conf", trials=50)
+    best = sweep(lab, "xgboost-digits", sys.executable, "train.py", trials=50)
     assert best["value"] < 0.11, best
 
 

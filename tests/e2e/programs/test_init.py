@@ -491,6 +491,17 @@ def hugging_face(lab):
     equal(Draft(lab, "a.json").searched, ["learning_rate", "per_device_train_batch_size"])
 
 
+def xgboost_command_line(lab):
+    """XGBoost before 3.2 has a program, whose settings are in a file."""
+    os.chmod(lab.write("bin/xgboost", "#!/bin/sh\nexit 1\n"), 0o755)
+    lab.env["PATH"] = lab.path("bin") + os.pathsep + lab.env["PATH"]
+    lab.write("a.conf", 'eval_metric = mlogloss\neval[val] = "val.txt"\nmax_depth = 4  # deep\n')
+    lab.winnow("init", "xgboost", "a.conf")
+    assert "{metric: val-mlogloss, goal: min" in lab.read("sweep.yaml")
+    first = lab.json("plan", "sweep.yaml")["samples"][0]["argv"]
+    assert first[:2] == ["xgboost", "a.conf"] and {"max_depth=4", "eta=0.3"} <= set(first), first
+
+
 def mlproject_names(lab):
     lab.write("MLproject", """entry_points:
   main:
@@ -512,4 +523,4 @@ main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_sh
      declarations_without_help, config_files, config_with_anchors, files_that_are_read_back,
      unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
      objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
-     mlproject_names, real_parsers, output_without_a_default)
+     xgboost_command_line, mlproject_names, real_parsers, output_without_a_default)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """examples/workflow-digits, and the examples whose data is outside their project."""
 
+import importlib.util
 import json
 import os
 import shutil
@@ -14,8 +15,8 @@ def copy(lab, *names):
 
 
 def workflow(lab):
-    if not shutil.which("xgboost"):
-        return print("skipped: xgboost is not installed")
+    if importlib.util.find_spec("xgboost") is None:
+        return print("skipped: python3-xgboost is not installed")
     copy(lab, "workflow-digits")
     run = ("run", "workflow-digits/workflow.yaml", "--http", "none", "--set",
            "steps.search.budget.trials=1")
