@@ -13,6 +13,7 @@
 #include "cli/cli.h"
 #include "cli/io/output.h"
 #include "client/ui/ui.h"
+#include "coordinator/http/http.h"
 
 #define POLL_MS          500
 #define BROWSER_START_MS 5000
@@ -86,6 +87,10 @@ static int announce(const struct viewer *viewer)
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     if (where_check_home(&viewer->config.where, NULL) == ERR_NOTFOUND) {
         output_say("no results in '%s' yet", viewer->config.where.home);
+    }
+    if (!page_is_built()) {
+        output_say("this winnow was built without its web page, and serves only the "
+                   "API: rebuild it without WINNOW_WEB=OFF");
     }
     strbuf_addf(&out, "serving %s (Ctrl-C to stop)\n", url);
     if (is_ssh) {

@@ -264,8 +264,8 @@ static enum err_code add_file(const char *name,
     AUTO_FREE char *bytes = page_file(name, &len);
     if (bytes == NULL) {
         return err_set(err, ERR_UNSUPPORTED,
-                       "this winnow was built without its web page: rebuild it with "
-                       "node and npm, or install a release package");
+                       "this winnow was built without its web page: rebuild it "
+                       "without WINNOW_WEB=OFF, or install a release package");
     }
     strbuf_adds(out, before);
     if (strcmp(after, "</script>\n") == 0) {

@@ -42,6 +42,9 @@ bool page_has_route(const char *method, const char *path);
 bool page_is_asked(const struct http_request *request);
 void page_answer(struct http_thread *http, struct http_request *request);
 
+/* False in a program that was built with WINNOW_WEB=OFF. */
+bool page_is_built(void);
+
 /* A file of the page as it is, owned; NULL: this program was built without the page. */
 char *page_file(const char *name, size_t *len_out);
 

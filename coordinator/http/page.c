@@ -47,8 +47,7 @@ static const struct file {
 
 static const char missing[] =
     "<!doctype html><title>winnow</title><p>This winnow was built without its web "
-    "page, because node and npm were missing. Install them and rebuild, or use a "
-    "release package.";
+    "page. Rebuild it without WINNOW_WEB=OFF, or install a release package.";
 
 static const struct file *find(const char *path)
 {
@@ -128,6 +127,11 @@ void page_answer(struct http_thread *http, struct http_request *request)
         answer.body = inflated(file, &answer.body_len);
     }
     http_answer(http->server, http_request_id(request), &answer);
+}
+
+bool page_is_built(void)
+{
+    return web_page_len > 0;
 }
 
 char *page_file(const char *name, size_t *len_out)
