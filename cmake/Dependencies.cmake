@@ -52,6 +52,8 @@ if(NOT PROTOC_C)
   list(APPEND winnow_missing_packages protobuf-c-compiler)
 endif()
 if(WINNOW_TESTS)
+  # The one that has the packages of scripts/packages, whichever is first on the PATH.
+  find_program(Python3_EXECUTABLE python3 HINTS /usr/bin)
   find_package(Python3 COMPONENTS Interpreter QUIET)
   if(NOT Python3_FOUND)
     list(APPEND winnow_missing "  python3 not found: apt-get install python3-minimal")

@@ -48,7 +48,6 @@ look) for name; do
 back) for name; do kill -- "-$(<"jobs/$name.pid")" 2>/dev/null; done; true ;;
 esac
 """
-OPTUNA_PYTHON = "/usr/bin/python3"  # which has the packages of scripts/packages
 LOCAL = ["--http", "none", "--slots", "1"]
 POOL = ["--http", "none", "--pool", "./site", "--max-jobs", "1"]
 KINDS = {
@@ -60,7 +59,7 @@ KINDS = {
     "resume": lambda name: ["resume", name, "--http", "none"],
     "confirm": lambda name: ["confirm", name, "-k", "1", "--repeats", "2", "--http", "none"],
     "workflow": lambda name: ["run", f"{name}-flow.yaml", *LOCAL],
-    "optuna": lambda name: ["optuna", *LOCAL, OPTUNA_PYTHON, f"{name}.py"],
+    "optuna": lambda name: ["optuna", *LOCAL, sys.executable, f"{name}.py"],
     "server": lambda name: ["coordinator", "--listen", "tcp://127.0.0.1:*", "--http", "none"],
 }
 

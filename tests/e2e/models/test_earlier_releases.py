@@ -4,6 +4,7 @@
 import json
 import socket
 import subprocess
+import sys
 import threading
 
 from lab import equal, main, wait_for
@@ -74,7 +75,7 @@ def check_on_an_old_agent(lab):
 
 def output_tag(lab):
     """The migration that sets the tag is tested with v4-tracked.db."""
-    trained = subprocess.run(["/usr/bin/python3", "-c", TRAIN], cwd=lab.folder,
+    trained = subprocess.run([sys.executable, "-c", TRAIN], cwd=lab.folder,
                              capture_output=True, text=True)
     if "ModuleNotFoundError" in trained.stderr:
         print("skipped: python3-xgboost or python3-sklearn is not installed")

@@ -8,7 +8,7 @@ import sys
 
 from lab import equal, main, repo
 
-if subprocess.run(["/usr/bin/python3", "-c", "import sklearn"], capture_output=True).returncode:
+if subprocess.run(["python3", "-c", "import sklearn"], capture_output=True).returncode:
     print("skipped: python3-sklearn is not installed")
     sys.exit(0)
 

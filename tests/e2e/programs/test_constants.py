@@ -3,10 +3,11 @@
 
 import json
 import re
+import sys
 
 from lab import equal, main
 
-PYTHON = "/usr/bin/python3"  # has the packages of scripts/packages
+PYTHON = sys.executable
 CHILDREN = """\
 import multiprocessing, sys
 SIZES = (1,

@@ -6,7 +6,7 @@ import sys
 
 from lab import main, repo
 
-PYTHON = "/usr/bin/python3"
+PYTHON = sys.executable
 FIND = "import importlib.util, sys; sys.exit(importlib.util.find_spec('optuna') is None)"
 RELOADS = """import optuna, pathlib
 def objective(trial):
@@ -22,7 +22,7 @@ def shared_file(lab):
     assert "'best.pt' was overwritten" in said and "--slots 1" in said, said
 
 
-if not os.path.exists(PYTHON) or subprocess.run([PYTHON, "-c", FIND], check=False).returncode:
+if subprocess.run([PYTHON, "-c", FIND], check=False).returncode:
     print("skipped: python3-optuna is not installed")
 else:
     os.environ["OPTUNA_PYTHON"] = PYTHON

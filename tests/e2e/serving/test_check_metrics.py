@@ -8,7 +8,6 @@ import csv
 import importlib.util
 import json
 import math
-import os
 import random
 import sys
 import warnings
@@ -16,8 +15,6 @@ import warnings
 from lab import equal, main
 
 if importlib.util.find_spec("sklearn") is None:
-    if sys.executable != "/usr/bin/python3" and os.path.exists("/usr/bin/python3"):
-        os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
     print("skipped: python3-sklearn is not installed")
     sys.exit(0)
 

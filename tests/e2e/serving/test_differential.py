@@ -1,14 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The part `models` of scripts/peers.sh, on a few models of Debian's XGBoost and scikit-learn."""
 
-import os
 import sys
 
 from lab import equal, repo
-
-PYTHON = "/usr/bin/python3"
-if sys.executable != PYTHON and os.path.exists(PYTHON):
-    os.execv(PYTHON, [PYTHON, __file__])
 
 try:
     import pandas, sklearn, xgboost  # noqa: E401, F401

@@ -14,10 +14,7 @@ import types
 import unittest
 import warnings
 
-SYSTEM_PYTHON = "/usr/bin/python3"
 if not all(map(importlib.util.find_spec, ("xgboost", "sklearn", "pandas"))):
-    if sys.executable != SYSTEM_PYTHON:
-        os.execv(SYSTEM_PYTHON, [SYSTEM_PYTHON, *sys.argv])
     print("skipped: python3-xgboost, python3-sklearn or python3-pandas is not installed")
     sys.exit(0)
 os.environ["OMP_NUM_THREADS"] = os.environ["OPENBLAS_NUM_THREADS"] = "1"

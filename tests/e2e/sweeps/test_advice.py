@@ -8,7 +8,7 @@ import signal
 import subprocess
 import sys
 
-from commands import OPTUNA_PYTHON, Command, Project
+from commands import Command, Project
 from lab import equal, grid, main, wait_for
 
 TRIALS = 2
@@ -168,7 +168,7 @@ def pool_is_absent(lab):
     assert "its trials run here" in lab.winnow("resume", "s", "--http", "none").err
 
 
-if subprocess.run([OPTUNA_PYTHON, "-c", "import optuna"], capture_output=True).returncode != 0:
+if subprocess.run([sys.executable, "-c", "import optuna"], capture_output=True).returncode != 0:
     print("skipped: python3-optuna is not installed")
     del KINDS["optuna"]
 TESTS = [*(case(kind, state) for kind in KINDS for state in STATES), edited_file,

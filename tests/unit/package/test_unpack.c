@@ -104,7 +104,7 @@ static int read_only(const char *folder)
     AUTO_FREE char *out = fsx_path_join(folder, "out");
     AUTO_FREE char *run = fsx_path_join(out, "run");
     AUTO_FREE char *fresh = fsx_path_join(out, "a/new");
-    if (package_unpack(ARCHIVES "/plain.tar", out, NULL, &err) != ERR_OK) {
+    if (package_unpack("plain.tar", out, NULL, &err) != ERR_OK) {
         return 1;
     }
     if (access(run, W_OK) == 0 || access(run, X_OK) != 0 || mkdir(fresh, 0700) == 0
@@ -115,7 +115,7 @@ static int read_only(const char *folder)
         return 3;
     }
     /* Folders that hold nothing but folders. */
-    return package_unpack(ARCHIVES "/folders.tar", out, NULL, &err) == ERR_OK
+    return package_unpack("folders.tar", out, NULL, &err) == ERR_OK
                    && package_remove(out, &err) == ERR_OK && !fsx_exists(out)
                ? 0
                : 4;
@@ -126,6 +126,8 @@ static void test_read_only(void **state)
     UNUSED(state);
     AUTO_TMPDIR struct tmpdir dir;
     tmpdir_init(&dir);
+    /* That user may be unable to reach the checkout by its full path. */
+    assert_int_equal(chdir(ARCHIVES), 0);
     assert_int_equal(as_nobody(dir.path, read_only), 0);
 }
 

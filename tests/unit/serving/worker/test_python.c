@@ -48,8 +48,8 @@ struct folder {
 /* False: there is no such python. */
 static bool find_python(void)
 {
-    /* the one of Debian's packages. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    assert_int_equal(setenv("PATH", "/usr/bin:/bin", 1), 0);
+    /* the one with the packages. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    assert_int_equal(setenv("PATH", PYTHON_DIRECTORY ":/usr/bin:/bin", 1), 0);
     const char *const words[] = { "python3", "-c", "import pandas", NULL };
     struct command command = { .argv = words, .timeout_ms = 60000 };
     return command_run(&command, NULL, NULL) == ERR_OK;
