@@ -34,7 +34,7 @@ endfunction()
 # Declares a need of tests of the calling directory. scripts/test.sh selects tests by these labels,
 # which docs/internals/development.md describes.
 function(label_tests label)
-  if(NOT label MATCHES "^(root|system|no_sanitizers|both_builds|disk)$")
+  if(NOT label MATCHES "^(root|system|web|sanitized|no_sanitizers|both_builds|disk)$")
     message(FATAL_ERROR "label_tests: unknown label ${label}")
   endif()
   set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${label})

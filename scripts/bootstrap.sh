@@ -1,50 +1,116 @@
 #!/bin/sh
-# Installs the Debian packages of the named groups of scripts/packages, those that are
-# missing, and says before how much that is. Needs root or sudo only if something is missing.
-#   scripts/bootstrap.sh build [demo|test|system|lint]
+# Installs the missing packages of the named groups of scripts/packages: Debian's if the user may
+# and apt has them, and otherwise those of conda-forge, into build-tools/.
+#   scripts/bootstrap.sh GROUP…
 set -eu
-here=$(cd "$(dirname "$0")" && pwd)
+cd "$(dirname "$0")/.."
+. scripts/environment.sh
+set -f # some names have a `*`
+groups=$*
+micromamba=${MAMBA_EXE:-micromamba}
 
 say() { printf '== %s\n' "$*"; }
+has() { command -v "$1" >/dev/null 2>&1; }
 
-installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' 2>/dev/null || true)
-missing=
-for group in "$@"; do
-    for package in $(sed -n "s/^$group //p" "$here/packages"); do
+packages() { # COLUMN
+    for group in $groups; do
+        [ "$group" != web ] || [ "${WINNOW_WEB-}" != OFF ] || continue
+        awk -v group="$group" -v n="$1" '$1 == group && $n != "-" { print $n }' scripts/packages
+    done | sort -u
+}
+
+# ---- Debian ----
+
+missing_in_debian() {
+    installed=
+    if has dpkg-query; then
+        installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n')
+    fi
+    for package in $(packages 2); do
         # Node.js from another source includes npm, and conflicts with Debian's package.
-        if [ "$package" = npm ] && command -v npm >/dev/null 2>&1; then
+        if [ "$package" = npm ] && has npm; then
             continue
         fi
-        echo "$installed" | grep -qxF "installed $package" || missing="$missing $package"
+        echo "$installed" | grep -qxF "installed $package" || printf ' %s' "$package"
     done
-done
-if [ -z "$missing" ]; then
-    say "packages are installed: $*"
-    exit 0
-fi
-
-sudo=
-if [ "$(id -u)" != 0 ]; then
-    if ! command -v sudo >/dev/null 2>&1; then
-        say "packages are missing and this is not root, nor is there sudo; as root:" >&2
-        say "apt-get install --no-install-recommends$missing" >&2
-        exit 1
-    fi
-    sudo=sudo
-fi
-say "missing:$missing"
-$sudo apt-get update -q
-# shellcheck disable=SC2086 # one word a package
-apt_install() {
-    $sudo env DEBIAN_FRONTEND=noninteractive LC_ALL=C \
-        apt-get install "$@" --no-install-recommends $missing
 }
-say "$(apt_install --assume-no 2>/dev/null |
-    sed -n 's/.* \([0-9]*\) newly installed.*/\1 packages/p
-        s/^Need to get \([^ ]* [kMG]B\).*/, \1 to fetch/p
-        s/^After this operation, \([^ ]* [kMG]B\).*/, \1 on disk/p' | tr -d '\n')"
-if [ -t 1 ]; then
-    apt_install -y # with its own progress
-else
-    apt_install -q -y
+
+# Clusters have sudo too. An attempt without the right to it asks for a password, and is reported.
+may_sudo() {
+    has sudo && { id -nG | grep -qwE 'sudo|admin|wheel' || sudo -n -l apt-get >/dev/null 2>&1; }
+}
+
+apt_is_locked() {
+    for lock in /var/lib/apt/lists/lock /var/cache/apt/archives/lock /var/lib/dpkg/lock-frontend; do
+        if [ -e "$lock" ] && grep -qs ":$(stat -c %i "$lock") " /proc/locks; then
+            return 0
+        fi
+    done
+    return 1
+}
+
+# apt can wait for only one of its locks.
+apt_get() {
+    while :; do
+        if apt_is_locked; then
+            say "waiting for another apt to finish"
+            while apt_is_locked; do sleep 1; done
+        fi
+        # shellcheck disable=SC2086 # nothing or one word
+        $sudo env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=-1 "$@" && return
+        apt_is_locked || return 1
+    done
+}
+
+# shellcheck disable=SC2086 # one word a package
+install_from_debian() {
+    sudo=
+    [ "$(id -u)" = 0 ] || sudo=sudo
+    say "missing:$missing"
+    apt_get update -q || say "some of apt's sources failed; trying the others"
+    # Another distribution's apt may not have these names.
+    apt-get install --simulate --no-install-recommends $missing >/dev/null || return 1
+    quiet=-q
+    [ ! -t 1 ] || quiet=
+    apt_get install $quiet -y --no-install-recommends $missing || exit
+}
+
+# ---- conda-forge ----
+
+install_from_conda() {
+    action=create before=
+    if [ -e "$tools/requested" ]; then
+        action=install before=$(cat "$tools/requested")
+    fi
+    # shellcheck disable=SC2046,SC2086 # one word a package
+    wanted=$(printf '%s\n' $before $(packages 3) | sort -u)
+    if [ "$wanted" = "$before" ]; then
+        say "packages are installed in $tools: $groups"
+        return
+    fi
+    has "$micromamba" || explain_both_ways
+    say "installing packages from conda-forge into $tools"
+    # shellcheck disable=SC2086
+    "$micromamba" "$action" -y -q -p "$tools" --override-channels -c conda-forge $wanted
+    echo "$wanted" >"$tools/requested"
+}
+
+explain_both_ways() {
+    cat >&2 <<END
+Packages are missing, and could not be installed. Do one of these, then run this script again:
+- On Debian 12 or 13, as root:
+    apt-get update && apt-get install --no-install-recommends$missing
+- On any Linux, without root: put micromamba on the PATH (see https://mamba.readthedocs.io).
+  The packages then come from conda-forge, and stay in $tools.
+END
+    exit 1
+}
+
+missing=$(missing_in_debian)
+if [ "$prefix" = "$tools" ]; then
+    install_from_conda
+elif [ -z "$missing" ]; then
+    say "packages are installed: $groups"
+elif ! { has apt-get && { [ "$(id -u)" = 0 ] || may_sudo; } && install_from_debian; }; then
+    install_from_conda
 fi

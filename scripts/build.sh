@@ -2,9 +2,11 @@
 # Configures and builds one preset of CMakePresets.json, with ccache if it is there.
 #   scripts/build.sh release|dev|tsan|… [TARGET…]      without targets: everything
 # WINNOW_TESTS=OFF leaves out the tests and what only they need, and WINNOW_UNBUILT_TESTS=A;B
-# the programs of these tests. WINNOW_WERROR=ON treats warnings as errors.
+# the programs of these tests. WINNOW_WERROR=ON treats warnings as errors, and WINNOW_WEB=OFF
+# leaves out the web page.
 set -eu
 cd "$(dirname "$0")/.."
+. scripts/environment.sh
 preset=$1
 shift
 # Adding ccache to an existing build would compile everything again.
@@ -19,7 +21,7 @@ export GLIBC_TUNABLES="${GLIBC_TUNABLES-glibc.malloc.hugetlb=1}"
 printf '== building %s\n' "$preset"
 # shellcheck disable=SC2086 # nothing or one word
 cmake --preset "$preset" -DWINNOW_TESTS="${WINNOW_TESTS:-ON}" \
-    -DWINNOW_UNBUILT_TESTS="${WINNOW_UNBUILT_TESTS-}" \
+    -DWINNOW_UNBUILT_TESTS="${WINNOW_UNBUILT_TESTS-}" -DWINNOW_WEB="${WINNOW_WEB:-ON}" \
     ${WINNOW_WERROR:+"-DWINNOW_WERROR=$WINNOW_WERROR"} $launcher >/dev/null
 if [ $# -gt 0 ]; then
     set -- --target "$@"

@@ -4,9 +4,10 @@
 # Needs micromamba. The toolchain and the build are in ~/.cache/winnow-wheel, which you can delete.
 set -eu
 cd "$(dirname "$0")/.."
-scripts/bootstrap.sh wheel
-# Debian's Python is new enough for build_wheel.py, and bootstrap.sh has installed its venv.
-python=/usr/bin/python3
+scripts/bootstrap.sh wheel web
+. scripts/environment.sh
+# This Python is new enough for build_wheel.py, and bootstrap.sh has installed its venv.
+python=$prefix/bin/python3
 
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/winnow-wheel
 mkdir -p "$cache"

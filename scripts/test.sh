@@ -5,7 +5,8 @@ set -eu
 cd "$(dirname "$0")/.."
 
 usage="usage: scripts/test.sh            run the unit tests and end-to-end tests of every feature
-       scripts/test.sh --all      add the sanitizers, fault injection and the slow tests
+       scripts/test.sh --all      add sanitizers, fault injection and the slow tests; installs a
+                                  browser and PostgreSQL
        scripts/test.sh --system   as root: install sshd and Slurm, and run the tests that need
                                   them or root"
 
@@ -18,24 +19,27 @@ as_root='^(root|system)$'
 case "$*" in
 '')
     select_by=--label-exclude labels='^(system|slow|fault|sim|fuzz|tidy|web|install)$'
-    scripts/bootstrap.sh build test
+    scripts/bootstrap.sh build web test
     ;;
 --all)
     select_by=--label-exclude labels='^system$'
-    scripts/bootstrap.sh build test
+    scripts/bootstrap.sh build web test all
     ;;
 --system)
     [ "$(id -u)" = 0 ] || fail "scripts/test.sh --system must run as root"
     select_by=--label-regex labels=$as_root
-    scripts/bootstrap.sh build test system
+    scripts/bootstrap.sh build web test all system
     ;;
 -h | --help) exec echo "$usage" ;;
 *) fail "$usage" ;;
 esac
 
+. scripts/environment.sh
+PATH=$prefix/bin:$PATH # for the python3 that has the packages
 export XDG_CACHE_HOME="${XDG_CACHE_HOME:-$HOME/.cache}"
 export NPM_CONFIG_CACHE="${NPM_CONFIG_CACHE:-$XDG_CACHE_HOME/npm}" # instead of ~/.npm
 
+# ctest complains about each program that is not built yet.
 list_tests() { ctest -N --preset "$@" 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'; }
 joined() { echo "$2" | paste -s -d "$1"; }
 
@@ -93,10 +97,11 @@ if [ $# = 0 ]; then
     exit "$status"
 fi
 
-# Without a label, a test runs only with sanitizers, if that build has it.
+# The unit tests, the simulation and one script per feature run only with sanitizers.
 scripts/build.sh dev winnow-trial
-release_only=$(list_tests dev --label-regex '^no_sanitizers$')
-sanitized_only=$(list_tests dev --label-exclude '^(no_sanitizers|both_builds)$')
+sanitized='^(unit|sim|fuzz|sanitized)$'
+sanitized_only=$(list_tests dev -L "$sanitized" -LE '^(no_sanitizers|both_builds)$')
+release_only=$(list_tests dev -LE "$sanitized" && list_tests dev -L '^no_sanitizers$')
 
 # The sanitized build uses the CPU time that the release build and its tests leave.
 nice -n 19 scripts/build.sh dev >"$scratch/build.log" 2>&1 &

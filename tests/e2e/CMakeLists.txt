@@ -3,9 +3,6 @@
 # and ports (tests/lib/lab.py), so all can run concurrently.
 set(here "${CMAKE_CURRENT_SOURCE_DIR}")
 
-# The packages of scripts/packages, such as pandas, belong to the system's Python.
-find_program(WINNOW_SYSTEM_PYTHON python3 HINTS /usr/bin)
-add_program_test(python_results "${WINNOW_SYSTEM_PYTHON}" "${here}/python/test_results.py")
 add_python_tests("${here}/python")
 set_property(TEST python_module python_results APPEND PROPERTY
   ENVIRONMENT_MODIFICATION "PYTHONPATH=path_list_prepend:${PROJECT_SOURCE_DIR}/python")
@@ -42,6 +39,10 @@ label_tests(no_sanitizers monitoring_image monitoring_retraining pools_pool_prog
   t3900_fixtures t4115_tables t4116_round_trip t4120_samplers t6010_python_env t6030_containers
   t6210_git t6530_sklearn t7110_history t7130_web_pages teams_hidden teams_matrix workflows_examples
   workflows_reruns)
+label_tests(sanitized t2000_cluster_curve commands_top t7100_api t7000_tracking t7500_models
+  monitoring_drift pools_pool_jobs programs_init_try t6200_packages t2010_kill t3000_chaos
+  results_corrections t5000_stop serving_serve storage_backup t1100_run teams_users workflows_run)
+label_tests(web t7130_web_pages)
 label_tests(root cluster_join_far serving_remote_workers t2050_other_users t3800_full_disk
   t6110_projects t6210_git t6400_resources t7140_other_users teams_identity teams_matrix)
 label_tests(system pools_coordinator_job pools_detached_command pools_pool_slurm pools_pool_ssh

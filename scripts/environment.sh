@@ -1,0 +1,13 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: Apache-2.0
+# Sourced at the top of the checkout. Sets $prefix to the directory below which
+# scripts/bootstrap.sh has installed the packages, and makes builds use them.
+tools=$PWD/build-tools
+prefix=/usr
+if [ -d "$tools/conda-meta" ]; then
+    prefix=$tools
+    export PATH="$tools/bin:$PATH" CC="$tools/bin/gcc" CMAKE_PREFIX_PATH="$tools"
+    export PKG_CONFIG_LIBDIR="$tools/lib/pkgconfig:$tools/share/pkgconfig"
+    # Modules and other environments set these for their own compilers, libraries and Python.
+    unset PKG_CONFIG_PATH LD_LIBRARY_PATH CPATH LIBRARY_PATH CFLAGS LDFLAGS PYTHONHOME
+fi
