@@ -26,6 +26,7 @@
 #include "base/sys/cache_root.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/lazy.h"
 #include "base/sys/log.h"
 #include "core/internal_sweep.h"
 #include "core/spec/sweep_spec.h"
@@ -720,6 +721,11 @@ enum err_code agent_create(const struct agent_config *config,
                            struct agent **agent_out,
                            struct err *err)
 {
+    /* On first use, a missing library would terminate an agent that has trials. */
+    enum err_code code = lazy_load_all(err);
+    if (code != ERR_OK) {
+        return code;
+    }
     struct agent *agent = mem_alloc(sizeof *agent);
     agent->loop = config->loop;
     agent->samplers = config->samplers;
@@ -750,7 +756,7 @@ enum err_code agent_create(const struct agent_config *config,
     agent->later.data = agent;
     agent->follower = follower_create(agent->loop);
     prepare_link(agent);
-    enum err_code code = resources_settle(agent, config, err);
+    code = resources_settle(agent, config, err);
     if (code == ERR_OK) {
         code = agent_open(agent, config, err);
     }

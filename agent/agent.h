@@ -99,7 +99,8 @@ struct agent_config {
 };
 
 /* Opens the work-dir, restores the spool, starts the helper. ERR_NOTFOUND: no helper
- * program. After an error the loop must run once more to let go of what was begun. */
+ * program. ERR_IO: a library cannot be loaded. After an error the loop must run once
+ * more to let go of what was begun. */
 enum err_code agent_create(const struct agent_config *config,
                            struct agent **agent_out,
                            struct err *err) MUST_USE;

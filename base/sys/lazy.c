@@ -31,6 +31,25 @@ void lazy_preload(enum lazy_library library)
     (void)load(library);
 }
 
+/* Call immediately after dlopen or dlsym has failed. */
+static enum err_code load_error(enum lazy_library library, struct err *err)
+{
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps the text per thread */
+    const char *cause = dlerror();
+    return err_set(err, ERR_IO, "cannot load %s (Debian package %s): %s",
+                   lazy_file(library), libraries[library].package, cause);
+}
+
+enum err_code lazy_load_all(struct err *err)
+{
+    for (enum lazy_library library = 0; library < LAZY_NR; library++) {
+        if (load(library) == NULL) {
+            return load_error(library, err);
+        }
+    }
+    return ERR_OK;
+}
+
 lazy_fn lazy_find(_Atomic lazy_fn *cache, enum lazy_library library, const char *name)
 {
     lazy_fn function = atomic_load(cache);
@@ -41,10 +60,9 @@ lazy_fn lazy_find(_Atomic lazy_fn *cache, enum lazy_library library, const char 
     void *handle = load(library);
     void *address = handle != NULL ? dlsym(handle, name) : NULL;
     if (address == NULL) {
-        /* NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps the text per thread */
-        const char *cause = dlerror();
-        (void)fprintf(stderr, "winnow: cannot load %s (Debian package %s): %s\n",
-                      lazy_file(library), libraries[library].package, cause);
+        struct err err = { 0 };
+        load_error(library, &err);
+        (void)fprintf(stderr, "winnow: %s\n", err.msg);
         _exit(1);
     }
     memcpy(&function, &address, sizeof function);

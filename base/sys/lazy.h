@@ -11,6 +11,9 @@
 
 #include <stdatomic.h>
 
+#include "base/compiler.h"
+#include "base/err.h"
+
 enum lazy_library {
 #define X(name, file, package) LAZY_##name,
 #include "base/sys/lazy.def"
@@ -26,8 +29,12 @@ const char *lazy_file(enum lazy_library library);
 /* Loads the library now, while there is time to spare. An error is left to its use. */
 void lazy_preload(enum lazy_library library);
 
+/* Loads all libraries now, for a process that must not fail halfway through its work.
+ * ERR_IO: one cannot be loaded; the message names it and its package. */
+enum err_code lazy_load_all(struct err *err) MUST_USE;
+
 /* Looks the function up, unless *cache has it. Any thread. If the library is missing,
- * exits with status 1 and a message that names its package. */
+ * exits with status 1 and the same message. */
 lazy_fn lazy_find(_Atomic lazy_fn *cache, enum lazy_library library, const char *name);
 
 #define LAZY(library, name)                                                            \

@@ -129,7 +129,9 @@ enum err_code coordinator_process_start(const struct attachment_config *config,
     if (code != ERR_OK) {
         return code;
     }
-    lazy_preload(LAZY_MICROHTTPD); /* most commands start an agent next */
+    /* Most commands start an agent next. */
+    lazy_preload(LAZY_MICROHTTPD);
+    lazy_preload(LAZY_ARCHIVE);
     read_to_end(input, is_cancelled, &output);
     const char *text = strbuf_cstr(&output);
     size_t len = strlen(text);
