@@ -33,9 +33,9 @@ static int cmd_doctor(const struct opts *opts)
 const struct verb cli_doctor = {
     .name = "doctor", .fn = cmd_doctor, .options = OPTS(OPT_HOME, OPT_OUTPUT),
     .summary = "Check this machine and the home for problems",
-    .text = "Checks resource limits, free space and the database, and verifies the hashes of\n"
-            "all artifacts and packages. Artifacts in a bucket are checked for up to 10\n"
-            "seconds.\n\n"
+    .text = "Checks libraries, resource limits, free space and the database, and verifies the\n"
+            "hashes of all artifacts and packages. Artifacts in a bucket are checked for up\n"
+            "to 10 seconds.\n\n"
             "Exit status: 0 if no check failed, 1 otherwise.\n",
     .example = "  winnow doctor --home lab\n",
 };

@@ -7,6 +7,7 @@
 
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/sys/lazy.h"
 #include "cli/io/output.h"
 #include "proto/codec.h"
 
@@ -21,7 +22,9 @@ static int cmd_version(const struct opts *opts)
         mem_printf("%u.%u", CODEC_VERSION_MAJOR, CODEC_VERSION_MINOR);
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
-    if (output_format_get(opts, &format, &err) != ERR_OK) {
+    bool checks = opt_given(opts, OPT_CHECK);
+    if (output_format_get(opts, &format, &err) != ERR_OK
+        || (checks && lazy_load_all(&err) != ERR_OK)) {
         return output_fail(&err);
     }
     json_put_str(version, "winnow", WINNOW_VERSION);
@@ -33,6 +36,9 @@ static int cmd_version(const struct opts *opts)
     json_put_str(version, "sqlite", WINNOW_SQLITE_VERSION);
     json_put_str(version, "protobuf-c", WINNOW_PROTOBUF_C_VERSION);
     json_put_str(version, "libsodium", WINNOW_SODIUM_VERSION);
+    if (checks) {
+        json_put_str(version, "libraries", "ok");
+    }
     if (build_commit[0] != '\0') {
         json_put_str(version, "commit", build_commit);
     }
@@ -42,7 +48,8 @@ static int cmd_version(const struct opts *opts)
 
 /* clang-format off */
 const struct verb cli_version = {
-    .name = "version", .fn = cmd_version, .options = OPTS(OPT_OUTPUT),
+    .name = "version", .fn = cmd_version, .options = OPTS(OPT_OUTPUT, OPT_CHECK),
+    .says = { { OPT_CHECK, "load all required libraries, and fail if one is missing" } },
     .summary = "Print the versions of winnow, its protocol, store and libraries",
     .example = "  winnow version -o json\n",
 };

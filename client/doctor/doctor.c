@@ -16,6 +16,7 @@
 #include "base/sys/cache_root.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/lazy.h"
 #include "base/sys/network_fs.h"
 #include "client/connection/where.h"
 #include "coordinator/collector.h"
@@ -51,6 +52,7 @@ struct doctor {
     const char *home;
     json_t *checks; /* [{check, status, detail}] */
     struct bucket_checker bucket;
+    bool has_libraries;
     bool failed;
 };
 
@@ -85,6 +87,17 @@ static void check_helper(struct doctor *doctor)
         report(doctor, "helper", LEVEL_OK, "%s", path);
     } else {
         report(doctor, "helper", LEVEL_FAIL, "%s", err.msg);
+    }
+}
+
+static void check_libraries(struct doctor *doctor)
+{
+    struct err err = { 0 };
+    doctor->has_libraries = lazy_load_all(&err) == ERR_OK;
+    if (doctor->has_libraries) {
+        report(doctor, "libraries", LEVEL_OK, "all required libraries can be loaded");
+    } else {
+        report(doctor, "libraries", LEVEL_FAIL, "%s", err.msg);
     }
 }
 
@@ -450,7 +463,9 @@ static void check_home(struct doctor *doctor)
            writable ? "" : " is not writable");
     check_space(doctor);
     check_filesystem(doctor);
-    check_keys(doctor);
+    if (doctor->has_libraries) { /* ZeroMQ decodes the keys */
+        check_keys(doctor);
+    }
     if (where_check_home(&where, &err) != ERR_OK) {
         check_absent_store(doctor, &err);
         return;
@@ -469,6 +484,7 @@ bool doctor_check(const char *home, json_t *checks)
                              .bucket = { .source.home = home,
                                          .left_ms = BUCKET_CHECK_MS } };
     check_helper(&doctor);
+    check_libraries(&doctor);
     check_clock(&doctor);
     check_limit(&doctor, "open files", RLIMIT_NOFILE, NOFILE_WARN);
     check_limit(&doctor, "processes", RLIMIT_NPROC, NPROC_WARN);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """keygen, version and doctor."""
 
+import json
 import os
 import stat
 
@@ -29,9 +30,7 @@ def version(lab):
     loaded = lab.winnow("version", env={"LD_TRACE_LOADED_OBJECTS": "1"}).out
     assert "libsqlite3" in loaded, loaded
     equal([name for name in ("zmq", "archive", "microhttpd", "gnutls") if name in loaded], [])
-    lab.write("broken/libzmq.so.5", "")
-    failed = lab.winnow("keygen", "a", env={"LD_LIBRARY_PATH": lab.path("broken")}, status=1)
-    assert "libzmq5" in failed.err, failed
+    equal(lab.json("version", "--check")["libraries"], "ok")
     if "commit" in found:
         equal(list(found)[-1], "commit")
         equal(len(bytes.fromhex(found["commit"])), 20)
@@ -40,6 +39,7 @@ def version(lab):
 def doctor(lab):
     checks = {c["check"]: c["status"] for c in lab.json("doctor")}
     equal(checks["helper"], "ok")
+    equal(checks["libraries"], "ok")
     equal(checks["home"], "warn")
     lab.winnow("run", lab.write("sweep.yaml", grid("g", 1, 2)))
     checks = {c["check"]: c for c in lab.json("doctor")}
@@ -52,4 +52,22 @@ def doctor(lab):
     lab.winnow("doctor", status=1)
 
 
-main(keygen, version, doctor)
+def missing_library(lab):
+    lab.winnow("keygen", "a")
+    for file, package in (("libarchive.so.13", "libarchive13"), ("libzmq.so.5", "libzmq5")):
+        lab.write(f"{package}/{file}", "")
+        env = {"LD_LIBRARY_PATH": lab.path(package)}
+        message = f"cannot load {file} (Debian package {package}): "
+        lab.winnow("version", env=env)
+        # No coordinator listens there, so an agent that tried to connect would keep retrying.
+        agent = ["agent", "--connect", "ipc://" + lab.path("absent"), "--idle-exit", "5s"]
+        for words in (agent, ["version", "--check"]):
+            failed = lab.winnow(*words, env=env, status=1)
+            assert message in failed.err.splitlines()[-1], failed
+        rows = json.loads(lab.winnow("doctor", "-o", "json", env=env, status=1).out)
+        [row] = [row for row in rows if row["status"] == "fail"]
+        assert row["check"] == "libraries" and message in row["detail"], row
+    assert message in lab.winnow("keygen", "b", env=env, status=1).err, "on first use"
+
+
+main(keygen, version, doctor, missing_library)

@@ -19,7 +19,7 @@ POLICY = ("Batch job submission failed: Job violates accounting/QOS policy (job 
 # An agent that says how it was started, and lives until the test lets it end.
 AGENT = r"""#!/bin/sh
 case $1 in
---version) exit ;;
+version) ! cat FOLDER/missing 2>/dev/null; exit ;;
 agents) test -e FOLDER/direct; exit ;;
 esac
 printf '%s\n' "$PWD" "$WINNOW_JOB" "$WINNOW_CONNECT" "$TOLD" "$@" >FOLDER/started
@@ -369,6 +369,11 @@ def ssh(lab):
     lab.write("told", told)
     pool.env.update(WINNOW_POOL_HOSTS="dead,a:2,b",
                     WINNOW_BEFORE=f"TOLD=$(cat {lab.path('told')})\nexport TOLD")
+    lab.write("missing", "cannot load libarchive.so.13\n")
+    assert pool.refused(1, WINNOW_POOL_HOSTS="bare").endswith(": cannot load libarchive.so.13")
+    equal(os.listdir(lab.path("site/hosts/bare")), [])
+    os.unlink(lab.path("missing"))
+    site.forget_calls()
     lab.write("share/winnow/lib/LICENCES", "")  # where a wheel has its libraries
     ids = [pool.ask(number, "-p", "2222") for number in (1, 2, 3)]
     assert glob.glob(lab.path("site/hosts/a/*/program-*/lib/LICENCES")), "no libraries copied"

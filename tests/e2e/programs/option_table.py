@@ -255,6 +255,7 @@ RESULTS = [
     Effect("artifacts g/0 [--to out]", "files:.* out ", then=files),
     Effect("project g [--to out]", "files:.* out ", then=files),
     Effect("replay g [--check]", "differen"),
+    Effect("version [--check]", "libraries"),
 ]
 
 # ---- clusters ----
