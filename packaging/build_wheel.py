@@ -123,7 +123,7 @@ def write_wheel(wheel: Path, members: dict[str, Member]) -> None:
 
 def assemble(folder: Path) -> Path:
     version = project_version()
-    tree = folder / f"winnow-{version}-linux-x86_64"
+    tree = folder / f"winnow-{version}-linux-{manylinux.MACHINE}"
     wheel = folder / f"winnow-{version}-py3-none-{'.'.join(manylinux.TAGS)}.whl"
     wheel.unlink(missing_ok=True)  # an earlier one must not be taken for the result
     files = program_files(tree)
@@ -144,6 +144,9 @@ def main() -> None:
                         help="use the program that packaging/portable.sh has built there")
     args = parser.parse_args()
     folder = args.folder.resolve()
+    if manylinux.MACHINE not in manylinux.ELF_MACHINES:
+        sys.exit(f"cannot build a wheel on {manylinux.MACHINE}: "
+                 f"use {' or '.join(manylinux.ELF_MACHINES)}")
     if shutil.which("readelf") is None:
         sys.exit("readelf is missing: install binutils")
     if not args.no_build:

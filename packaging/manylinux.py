@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import os
+import platform
 import posixpath
 import re
 import subprocess
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
-TAGS = ("manylinux_2_17_x86_64", "manylinux2014_x86_64")
+MACHINE = platform.machine()
+# The supported architectures, and their names in readelf's output.
+ELF_MACHINES = {"x86_64": "X86-64", "aarch64": "AArch64"}
+TAGS = (f"manylinux_2_17_{MACHINE}", f"manylinux2014_{MACHINE}")
 SYSTEM_LIBRARIES = frozenset("""
     ld-linux-x86-64.so.2 libc.so.6 libm.so.6 libdl.so.2 librt.so.1 libnsl.so.1 libutil.so.1
     libpthread.so.0 libresolv.so.2 libgcc_s.so.1 libstdc++.so.6 libX11.so.6 libXext.so.6
     libXrender.so.1 libICE.so.6 libSM.so.6 libGL.so.1 libgobject-2.0.so.0 libgthread-2.0.so.0
-    libglib-2.0.so.0""".split())
+    libglib-2.0.so.0 ld-linux-aarch64.so.1""".split())
 NEWEST_VERSIONS = {"GLIBC": (2, 17), "CXXABI": (1, 3, 7), "GLIBCXX": (3, 4, 19), "GCC": (4, 8, 0)}
 
 
@@ -44,8 +48,8 @@ def needed_versions(report: str) -> Iterator[tuple[str, str]]:
 def file_violations(place: str, file: Path, places: Collection[str]) -> Iterator[str]:
     report = subprocess.run(["readelf", "-hdVW", file], env={**os.environ, "LC_ALL": "C"},
                             stdout=subprocess.PIPE, text=True, check=True).stdout
-    if not re.search(r"Machine:.*X86-64", report):
-        yield "is not built for x86-64"
+    if not re.search(f"Machine:.*{ELF_MACHINES[MACHINE]}", report):
+        yield f"is not built for {MACHINE}"
     directories = []
     for entries in re.findall(r"\((?:RPATH|RUNPATH)\).*\[(.*)\]", report):
         for entry in entries.split(":"):

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Makes winnow-VERSION-linux-x86_64.tar.gz: the two programs with their libraries beside
+# Makes winnow-VERSION-linux-ARCH.tar.gz: the two programs with their libraries beside
 # them, for systems with glibc 2.17 (2012) or newer. Compiler, old C library and libraries
 # are packages of conda-forge, which micromamba puts into FOLDER.
 #   packaging/portable.sh [FOLDER]          (default: build-portable)
@@ -8,14 +8,16 @@ set -eu
 cd "$(dirname "$0")/.."
 folder=$(mkdir -p "${1:-build-portable}" && cd "${1:-build-portable}" && pwd)
 tools=$folder/tools
-triplet=x86_64-conda-linux-gnu
+machine=$(uname -m)
+triplet=$machine-conda-linux-gnu
+platform=linux-${machine#x86_} # conda's name: linux-64 or linux-aarch64
 
 if ! command -v micromamba >/dev/null 2>&1; then
     echo "micromamba is missing: see https://mamba.readthedocs.io to install it" >&2
     exit 1
 fi
 # The default build of libarchive links LZO, which is under the GPL.
-packages="gcc_linux-64 sysroot_linux-64=2.17 cmake ninja pkg-config protobuf-c libmicrohttpd \
+packages="gcc_$platform sysroot_$platform=2.17 cmake ninja pkg-config protobuf-c libmicrohttpd \
 gnutls libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 yaml zlib ncurses \
 libpq" # for its header only: the system's libpq is loaded on first use
 if [ "$(cat "$tools/requested" 2>/dev/null)" != "$packages" ]; then
@@ -37,8 +39,6 @@ flags="-Wl,-rpath-link,$tools/lib -Wl,--disable-new-dtags -Wl,-rpath,\\\$ORIGIN/
 flags="$flags -Wl,-rpath,\\\$ORIGIN/../share/winnow/lib -specs=$folder/specs"
 # This compiler would add its own directory, from which users must not load libraries.
 sed 's/%{!static:-rpath [^}]*}//' "$("$triplet-gcc" -print-file-name=specs)" >"$folder/specs"
-# An earlier build without npm has left empty files in place of the web page.
-[ -s "$folder/build/web/page.html.gz" ] || rm -f "$folder/build/web/page.html.gz"
 cmake --fresh -S . -B "$folder/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DWINNOW_TESTS=OFF \
     -DCMAKE_C_COMPILER="$tools/bin/$triplet-gcc" -DCMAKE_PREFIX_PATH="$tools" \
     -DCMAKE_SKIP_RPATH=ON -DCMAKE_EXE_LINKER_FLAGS="$flags" >"$folder/configure.log"
@@ -46,7 +46,7 @@ cmake --fresh -S . -B "$folder/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DWINN
 LD_LIBRARY_PATH=$tools/lib cmake --build "$folder/build" --target winnow
 
 version=$(sed -n 's/^project(winnow VERSION \([0-9.]*\).*/\1/p' CMakeLists.txt)
-name=winnow-$version-linux-x86_64
+name=winnow-$version-linux-$machine
 tree=$folder/$name
 rm -rf "$tree"
 mkdir -p "$tree/lib"

@@ -7,7 +7,7 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 folder=$(cd "${1:-$here/../../../build-portable}" && pwd)
-sysroot=$folder/tools/x86_64-conda-linux-gnu/sysroot
+sysroot=$folder/tools/$(uname -m)-conda-linux-gnu/sysroot
 set -- "$folder"/winnow-*.whl
 if [ $# != 1 ] || [ ! -f "$1" ]; then
     echo "expected exactly one wheel in '$folder': run packaging/build_wheel.py" >&2
@@ -20,9 +20,10 @@ python=$folder/bare-root/python sandbox=$folder/bare-root/sandbox
 export CONDA_OVERRIDE_GLIBC=2.17
 [ -x "$python/bin/python" ] || create "$python" python=3.9 pip bash coreutils sed
 
+# The dynamic loader is in /lib64 on x86-64, and in /lib on Arm.
 exec "$sandbox/bin/bwrap" --unshare-all --unshare-user --uid 1000 --gid 1000 --cap-drop ALL \
     --die-with-parent --proc /proc --dev /dev --tmpfs /tmp --tmpfs /user --chdir /user \
-    --ro-bind "$sysroot/lib64" /lib64 --ro-bind "$python" "$python" \
+    --ro-bind "$sysroot/lib64" /lib64 --symlink lib64 /lib --ro-bind "$python" "$python" \
     --symlink "$python/bin/bash" /bin/sh --ro-bind "$here/bare_root.py" /bare_root.py \
     --ro-bind "$1" "/${1##*/}" --remount-ro / --clearenv --setenv HOME /user \
     --setenv PATH "$python/bin" "$python/bin/python" /bare_root.py "/${1##*/}"

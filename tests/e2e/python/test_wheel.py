@@ -21,8 +21,10 @@ from lab import equal, main, repo
 
 with open(repo("CMakeLists.txt")) as cmake:
     VERSION = re.search(r"project\(winnow VERSION (\S+)", cmake.read())[1]
-TREE = f"winnow-{VERSION}-linux-x86_64"
-WHEEL = f"winnow-{VERSION}-py3-none-manylinux_2_17_x86_64.manylinux2014_x86_64.whl"
+MACHINE = platform.machine()
+TREE = f"winnow-{VERSION}-linux-{MACHINE}"
+TAGS = [f"manylinux_2_17_{MACHINE}", f"manylinux2014_{MACHINE}"]
+WHEEL = f"winnow-{VERSION}-py3-none-{'.'.join(TAGS)}.whl"
 RPATH = "$ORIGIN/lib:$ORIGIN/../share/winnow/lib"
 PAGE_FILES = ("page.html.gz", "app.js.gz", "plots.js.gz", "style.css.gz")
 # Without the start files, which need a recent glibc.
@@ -80,7 +82,7 @@ def check_contents(lab):
            for name, digest, size in rows},
           {name: (hashlib.sha256(data).digest(), len(data)) for name, data in members.items()})
     equal(email.message_from_bytes(members[info + "WHEEL"]).get_all("Tag"),
-          ["py3-none-manylinux_2_17_x86_64", "py3-none-manylinux2014_x86_64"])
+          [f"py3-none-{tag}" for tag in TAGS])
     metadata = email.message_from_bytes(members[info + "METADATA"])
     equal([metadata[key] for key in ("Name", "Version", "Requires-Python", "Requires-Dist")],
           ["winnow", VERSION, ">=3.9", None])
@@ -126,7 +128,7 @@ def wheel(lab):
     check_refusals(lab)
 
 
-if platform.machine() != "x86_64" or sys.version_info < (3, 11):
-    print("skipped: the wheel is built on x86-64, with Python 3.11 or newer")
+if sys.version_info < (3, 11):
+    print("skipped: the wheel is built with Python 3.11 or newer")
 else:
     main(wheel)
