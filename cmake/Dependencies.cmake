@@ -45,7 +45,10 @@ if(WINNOW_TESTS)
   winnow_dependency(cmocka cmocka libcmocka-dev)
 endif()
 
-find_program(PROTOC_C protoc-c)
+# Since protobuf-c 1.5.1, protoc-c is deprecated or missing, and protoc runs the plugin.
+find_program(PROTOC_GEN_C protoc-gen-c)
+get_filename_component(protoc_directory "${PROTOC_GEN_C}" DIRECTORY)
+find_program(PROTOC_C NAMES protoc protoc-c PATHS "${protoc_directory}" NO_DEFAULT_PATH)
 if(NOT PROTOC_C)
   list(APPEND winnow_missing
     "  protoc-c not found: apt-get install protobuf-c-compiler")

@@ -67,12 +67,12 @@ def cpp(lab):
 
 
 def xgboost(lab):
-    """The program alone reaches 0.125."""
+    """Trial 0 has the script's defaults, whose result depends on XGBoost's version."""
     if importlib.util.find_spec("xgboost") is None:
         print("skipped: python3-xgboost is not installed")
         sys.exit(0)
     best = sweep(lab, "xgboost-digits", sys.executable, "train.py", trials=50)
-    assert best["value"] < 0.11, best
+    assert best["value"] < 0.88 * lab.json("show", "last/0")["value"], best
 
 
 main({"pytorch": pytorch, "keras": keras, "r": r, "cpp": cpp, "xgboost": xgboost}[sys.argv[1]])
