@@ -324,6 +324,23 @@ report_files(const struct where *where, const char *name, const json_t *best)
     }
 }
 
+/* If this command is to run the repeats, it reserves the sweep. Otherwise an agent that
+ * joins before the command holds the sweep would start them. */
+static enum err_code queue_repeats(const struct where *where,
+                                   struct ev_steer steer,
+                                   bool runs_here,
+                                   json_t **out,
+                                   struct err *err)
+{
+    steer.reserve = runs_here;
+    enum err_code code = where_steer(where, &steer, NULL, out, err);
+    if (code == ERR_USAGE && steer.reserve) { /* an earlier release's coordinator */
+        steer.reserve = false;
+        code = where_steer(where, &steer, NULL, out, err);
+    }
+    return code;
+}
+
 static int cmd_confirm(const struct opts *opts)
 {
     uint32_t numbers[RUNS_MAX];
@@ -365,7 +382,7 @@ static int cmd_confirm(const struct opts *opts)
     }
     if (code == ERR_OK) {
         held = !where_needs_workers(&where, steer.sweep);
-        code = where_steer(&where, &steer, NULL, &response, &err);
+        code = queue_repeats(&where, steer, !held, &response, &err);
     }
     if (code == ERR_OK && held) {
         offer_warn_unused(opts, OPT_HTTP);

@@ -162,7 +162,7 @@ struct ev_steer {
     enum steer_verb verb;
     const char *sweep; /* id, unique prefix, name (the newest) or "last" */
     bool drain;        /* stop: let running attempts end */
-    bool reserve;      /* resume: as in ev_submit */
+    bool reserve;      /* resume, confirm: as in ev_submit */
     const char *cause; /* "by user", for the record */
     struct steer_trials trials;
     struct steer_exclude exclude;

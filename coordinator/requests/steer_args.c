@@ -157,6 +157,7 @@ void steer_args_read(struct json_reader *r,
         json_read_opt_str(r, "reason", &ev->exclude.reason);
     } else if (ev->verb == STEER_CONFIRM) {
         read_confirm(r, out);
+        json_read_opt_bool(r, "reserve", &ev->reserve);
     } else if (ev->verb == STEER_ENQUEUE || ev->verb == STEER_IMPORT) {
         read_points(r, out);
     } else if (ev->verb == STEER_EDIT) {

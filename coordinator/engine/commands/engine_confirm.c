@@ -9,6 +9,7 @@
 #include "base/base.h"
 #include "coordinator/engine/commands/commands.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* The number of repeats that have finished or may still finish. */
 static uint32_t further_runs(const struct trial *trial)
@@ -127,6 +128,10 @@ void engine_on_confirm(struct engine *engine,
             engine_reopen_sweep(engine, sweep, steer->cause, effects);
         }
         engine_run_again(engine, best[i], lacks, true, effects);
+    }
+    /* The client runs only a running sweep, so any other keeps its holder. */
+    if (steer->reserve && sweep->state == SWEEP_RUNNING) {
+        sweep_reserve(engine, sweep);
     }
     engine_reply(effects, event->token, ERR_OK, print_reply(sweep, best, len));
 }

@@ -91,6 +91,11 @@ void engine_reserve(struct engine *engine, uint32_t sweep)
     found->holder = holder_id(found->run_id.hex);
 }
 
+void sweep_reserve(struct engine *engine, struct sweep *sweep)
+{
+    give_sweep(engine, sweep, holder_id(sweep->run_id.hex));
+}
+
 void sweep_hold_submitted(struct engine *engine,
                           struct sweep *sweep,
                           const struct ev_submit *submit)
@@ -113,7 +118,7 @@ void sweep_hold_steered(struct engine *engine,
     bool adds_work = verb == STEER_RETRY || verb == STEER_ENQUEUE || verb == STEER_EDIT
                      || verb == STEER_CONFIRM || verb == STEER_EXCLUDE;
     if (verb == STEER_RESUME && steer->reserve) {
-        give_sweep(engine, sweep, holder_id(sweep->run_id.hex));
+        sweep_reserve(engine, sweep);
     } else if (verb == STEER_RESUME
                || (adds_work && !engine->is_on_demand
                    && sweep_state_is_final(sweep->state))) {

@@ -154,6 +154,8 @@ bool holder_find(const struct engine *engine, uint64_t holder, struct ev_hold *o
 /* An agent in a job works for the holder of its pool. */
 void agent_find_group(const struct engine *engine, struct agent *agent);
 
+/* Keeps the sweep for the command that is about to hold it, unless another one does. */
+void sweep_reserve(struct engine *engine, struct sweep *sweep);
 void sweep_hold_submitted(struct engine *engine,
                           struct sweep *sweep,
                           const struct ev_submit *submit);

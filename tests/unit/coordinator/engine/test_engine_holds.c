@@ -120,12 +120,51 @@ static void test_time_counts_only_while_it_is_held(void **state)
     rig_fini(&rig);
 }
 
+static void confirm_and_reserve(struct rig *rig)
+{
+    rig_step(rig,
+             (struct event){ .kind = EV_STEER,
+                             .token = 1,
+                             .as.steer = { .verb = STEER_CONFIRM,
+                                           .sweep = "a",
+                                           .reserve = true,
+                                           .cause = "confirmed",
+                                           .confirm = { .best = 1, .runs = 2 } } });
+}
+
+static void test_confirm_reserves_against_a_joining_agent(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_submit(&rig, SWEEP("a", "{trials: 1}"));
+    confirm_and_reserve(&rig);
+    assert_int_equal(rig.reply_code, ERR_STATE); /* no trial has finished */
+    assert_false(rig_summary(&rig, "a").is_unheld);
+
+    rig_hello(&rig, SECOND_AGENT, "shared", 1, 1);
+    rig_whole(&rig, SECOND_AGENT, (struct attempt_key){ 1, 0, 1 }, "acc", 1);
+    rig_step(&rig, (struct event){ .kind = EV_PEER_LOST, .peer = SECOND_AGENT });
+    confirm_and_reserve(&rig);
+    rig_hello(&rig, SECOND_AGENT, "shared", 2, 1);
+    struct sweep_summary a = rig_summary(&rig, "a");
+    assert_int_equal(a.state, SWEEP_RUNNING);
+    assert_int_equal(a.live, 0);
+    assert_int_equal(engine_service(rig.engine, a.sweep), SERVICE_NONE);
+
+    hold(&rig, FIRST, hold_of(&a, 1));
+    bring_agent(&rig, FIRST_AGENT, &a);
+    assert_true(rig_summary(&rig, "a").live > 0);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_holder_has_its_own_agents),
         cmocka_unit_test(test_only_an_adopter_gives_way),
         cmocka_unit_test(test_time_counts_only_while_it_is_held),
+        cmocka_unit_test(test_confirm_reserves_against_a_joining_agent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
