@@ -422,6 +422,10 @@ void engine_step(struct engine *engine,
     engine_watch_agents(engine, effects);
     engine_reconcile_sweeps(engine, effects);
     engine_dispatch(engine, effects);
+    if (engine->dispatch_ended_trial) {
+        engine->dispatch_ended_trial = false;
+        engine_reconcile_sweeps(engine, effects);
+    }
     engine_run_pools(engine, effects);
     engine_push_limits(engine, effects);
     engine_settle_posted(engine, effects);

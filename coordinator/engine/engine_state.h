@@ -517,6 +517,7 @@ struct engine {
     bool draining, drained_notified;
     struct mono patience; /* sched.c: the first wait for a checkpoint's agent to end */
     bool waits;           /* … there is one */
+    bool dispatch_ended_trial; /* sched.c: in this step, so its sweep may be over */
     VEC(struct posted) posted;
     uint64_t last_ticket;
     /* active_sweeps.c: */

@@ -208,11 +208,13 @@ static void assign(struct engine *engine,
         engine_lose(engine, trial->live, trial->live->started,
                     "its agent did not come back in time", effects);
         if (trial->state != TRIAL_QUEUED) {
+            engine->dispatch_ended_trial = true;
             return;
         }
     }
     if (trial->attempts >= ATTEMPTS_MAX) {
         give_up(engine, trial, effects);
+        engine->dispatch_ended_trial = true;
         return;
     }
     const struct revision *revision = trial_file(trial);

@@ -158,6 +158,31 @@ static void test_confirm_reserves_against_a_joining_agent(void **state)
     rig_fini(&rig);
 }
 
+/* The agent of the killed command never returns, so no later event concerns the sweep.
+ */
+static void test_a_sweep_finishes_when_its_last_trial_is_lost(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig.points = 1;
+    struct sweep_summary a =
+        reserve(&rig, SWEEP("a", "{trials: 9}") "run: {retry: {lost: 0}}\n", "a");
+    hold(&rig, FIRST, hold_of(&a, 1));
+    bring_agent(&rig, FIRST_AGENT, &a);
+    rig_started(&rig, FIRST_AGENT, (struct attempt_key){ 1, 0, 1 }, 1);
+    rig_step(&rig, (struct event){ .kind = EV_PEER_LOST, .peer = FIRST_AGENT });
+    rig_step(&rig, (struct event){ .kind = EV_PEER_LOST, .peer = FIRST });
+    rig_advance(&rig, 60000);
+
+    a.name = "another-agent";
+    hold(&rig, SECOND, hold_of(&a, 2));
+    bring_agent(&rig, SECOND_AGENT, &a);
+    assert_int_equal(rig_summary(&rig, "a").counts[TRIAL_FAILED], 1);
+    assert_int_equal(rig_summary(&rig, "a").state, SWEEP_FINISHED);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,6 +190,7 @@ int main(void)
         cmocka_unit_test(test_only_an_adopter_gives_way),
         cmocka_unit_test(test_time_counts_only_while_it_is_held),
         cmocka_unit_test(test_confirm_reserves_against_a_joining_agent),
+        cmocka_unit_test(test_a_sweep_finishes_when_its_last_trial_is_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
