@@ -334,6 +334,10 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
          * that ran when patience ended may be better yet; then the sweep goes on. */
         bool drain = end == SWEEP_END_TRIALS || end == SWEEP_END_PATIENCE;
         wind_down(engine, sweep, sweep_end_text(end), drain, effects);
+        /* Cancelling the queued trials may have made a promotion the last resort. */
+        if (!sweep_is_used_up(engine, sweep, &end)) {
+            return;
+        }
     } else if (sweep_wants(engine, sweep) == 0 && sweep->exhausted
                && !sweep_goes_on(sweep)) {
         end = SWEEP_END_TRIED;

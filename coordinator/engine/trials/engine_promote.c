@@ -341,7 +341,10 @@ void engine_let_go(struct engine *engine, struct sweep *sweep, struct effects *e
     if (stopping->standby.len > 0) {
         const struct promotions *found = sweep_promotions(sweep);
         for (size_t i = 0; i < found->never.len; i++) {
-            trial_leave_files(sweep->trials.ptr[found->never.ptr[i]]);
+            struct trial *trial = sweep->trials.ptr[found->never.ptr[i]];
+            if (!trial_is_promotable(trial)) { /* as the last resort */
+                trial_leave_files(trial);
+            }
         }
     }
     while (stopping->let_go.len > 0

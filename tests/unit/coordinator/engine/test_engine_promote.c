@@ -15,6 +15,7 @@
     "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: max}\n"    \
     "space:\n  n: {int: [0, 100000]}\n"
 #define PROMOTE "stop: {pruner: asha, min: 1, eta: 2, mode: promote}\n"
+#define RETRIES "run: {checkpoint: local, retry: {failed: 1, backoff: 1h}}\n"
 
 static struct attempt_key key(uint32_t trial, uint32_t attempt)
 {
@@ -321,6 +322,47 @@ static void what_it_needs_is_said(void **state)
     rig_fini(&rig);
 }
 
+static void the_last_resort_keeps_its_checkpoint(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, "local", 1);
+    run_to(&rig, 1, key(0, 1), 1, 0.9);
+    rig_ended(&rig, 1, key(0, 1), 3, END_PRUNED);
+    rig_started(&rig, 1, key(0, 2), 1);
+    rig_ended(&rig, 1, key(0, 2), 2, END_FAILED);
+    rig_clear(&rig);
+    run_to(&rig, 1, key(1, 1), 1, 0.5); /* it can never be among the best */
+    rig_ended(&rig, 1, key(1, 1), 3, END_PRUNED);
+    assert_true(attempt_key_eq(last_assigned(&rig)->key, key(1, 2)));
+    assert_int_equal(rig_count(&rig, TO_AGENT_DROP), 0);
+    rig_fini(&rig);
+}
+
+static void the_last_resort_follows_a_cancelled_retry(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init_with(&rig, &pruner_registry_all);
+    rig_submit(&rig, HEAD PROMOTE RETRIES "budget: {trials: 2}\n");
+    rig_hello(&rig, 1, "a", 1, 1);
+    rig_started(&rig, 1, key(0, 1), 1);
+    rig_ended(&rig, 1, key(0, 1), 2, END_FAILED);
+    const struct ev_steer edit = { .verb = STEER_EDIT,
+                                   .sweep = "s",
+                                   .cause = "by user",
+                                   .edit = { .text = HEAD PROMOTE RETRIES
+                                             "budget: {trials: 1}\n",
+                                             .source = "sweep.yaml" } };
+    rig_step(&rig, (struct event){ .kind = EV_STEER, .token = 1, .as.steer = edit });
+    run_to(&rig, 1, key(1, 1), 1, 0.9);
+    rig_ended(&rig, 1, key(1, 1), 3, END_PRUNED);
+    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_CANCELLED], 1);
+    assert_int_equal(rig_summary(&rig, "s").state, SWEEP_RUNNING);
+    assert_true(attempt_key_eq(last_assigned(&rig)->key, key(1, 2)));
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +377,8 @@ int main(void)
         TEST(checkpoints_of_trials_that_are_over_are_dropped),
         TEST(explain_says_what_it_takes),
         TEST(what_it_needs_is_said),
+        TEST(the_last_resort_keeps_its_checkpoint),
+        TEST(the_last_resort_follows_a_cancelled_retry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
