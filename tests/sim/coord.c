@@ -18,6 +18,7 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 #include "tests/sim/bundles.h"
+#include "tests/sim/commands.h"
 #include "tests/sim/derive.h"
 #include "tests/sim/digest.h"
 #include "tests/sim/frames.h"
@@ -68,6 +69,7 @@ static struct engine *make_engine(const struct sim *sim, const struct coord *coo
 {
     struct engine_config config = { .lease_ms = SIM_LEASE_MS,
                                     .user_slots = sim->plan.user_slots,
+                                    .is_on_demand = sim->plan.on_demand,
                                     .samplers = &sampler_registry_all,
                                     .pruners = &pruner_registry_all,
                                     .home_id = SIM_HOME_ID,
@@ -276,6 +278,8 @@ static void reply(struct sim *sim, const struct fx_reply *fx)
 {
     if (posted_is_asker(fx->token)) {
         posted_reply(sim, fx->token, fx->code);
+    } else if ((fx->token & COMMAND_BIT) != 0) {
+        commands_reply(sim, fx);
     } else {
         workload_reply(sim, fx->token, fx->code, fx->text);
     }
@@ -357,6 +361,7 @@ static void step(struct sim *sim, const struct event *event)
     struct effects effects = { 0 };
     engine_step(coord->engine, event, &effects);
     engine_check(coord->engine);
+    oracle_holds_step(sim, event, &effects);
     sim->totals.steps++;
     outbox_add(coord->outbox, &effects);
     effects_fini(&effects);
@@ -530,6 +535,7 @@ void coord_start(struct sim *sim)
     SIM_CHECK(sim, code == ERR_OK, "replay: %s", err.msg);
     storage_curves(coord->storage, coord->engine);
     compare_shadow(sim, "the restarted engine");
+    commands_coord_starts(sim, coord->engine);
     coord->up = true;
     coord->well_since_ns = sim->now_ns;
     struct event event = event_now(sim, EV_START);
@@ -550,6 +556,7 @@ event_hello(const struct sim *sim, size_t node, const struct packet *packet)
                                          .boot = packet->as.hello.boot,
                                          .pid = 1,
                                          .job = packet->as.hello.job,
+                                         .holder = packet->as.hello.holder,
                                          .slots = agent->slots,
                                          .cpus = 64,
                                          .nodes = agent->nodes,

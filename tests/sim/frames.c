@@ -96,6 +96,7 @@ static enum err_code frame_of(const struct agent_core_config *identity,
     case PACKET_HELLO:
         hello = agent_hello(identity, packet->as.hello.held, packet->as.hello.held_len);
         hello.job = packet->as.hello.job;
+        hello.holder = packet->as.hello.holder;
         return wire_pack_hello(&hello, data_out, len_out, err);
     case PACKET_REPORT:
         return wire_pack_report(&packet->as.report->report->said, data_out, len_out,

@@ -8,6 +8,7 @@
  *     --wire                             messages as bytes for every seed
  *     --jobs                             agents in jobs of a batch system for every
  * seed
+ *     --commands                       sweeps held by commands for every seed
  *     --expect-caught                    succeed if one of the seeds fails
  *     --seconds S                        stop early after S seconds
  *
@@ -23,7 +24,7 @@
 
 struct options {
     uint64_t first, last;
-    uint32_t mask;
+    uint64_t mask;
     bool verbose, expect_caught, one;
     int64_t seconds;
 };
@@ -37,11 +38,9 @@ struct results {
 
 static int usage(void)
 {
-    fprintf(
-        stderr,
-        "usage: winnow-sim [--seed N | --seeds A..B] [--verbose] "
-        "[--without FAULT] [--store] [--wire] [--jobs] [--expect-caught] [--seconds "
-        "S]\nfaults:");
+    fprintf(stderr, "usage: winnow-sim [--seed N | --seeds A..B] [--verbose] "
+                    "[--without FAULT] [--store] [--wire] [--jobs] [--commands] "
+                    "[--expect-caught] [--seconds S]\nfaults:");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         fprintf(stderr, " %s", fault_name((enum fault)fault));
     }
@@ -66,7 +65,7 @@ static bool leave_out(const char *name, struct options *options)
 {
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         if (strcmp(name, fault_name((enum fault)fault)) == 0) {
-            options->mask &= ~(UINT32_C(1) << fault);
+            options->mask &= ~(UINT64_C(1) << fault);
             return true;
         }
     }
@@ -111,6 +110,8 @@ static bool parse(int argc, char **argv, struct options *options)
             options->mask |= PLAN_WIRE;
         } else if (strcmp(argv[i], "--jobs") == 0) {
             options->mask |= PLAN_JOBS;
+        } else if (strcmp(argv[i], "--commands") == 0) {
+            options->mask |= PLAN_COMMANDS;
         } else if (strcmp(argv[i], "--expect-caught") == 0) {
             options->expect_caught = true;
         } else if (parse_valued(argv[i], i + 1 < argc ? argv[i + 1] : NULL, options)) {
@@ -141,10 +142,10 @@ static void totals_add(struct sim_totals *sum, const struct sim_totals *add)
 }
 
 /* Leaves out one kind of fault after the other while the seed still fails. */
-static uint32_t shrink(uint64_t seed, uint32_t mask)
+static uint64_t shrink(uint64_t seed, uint64_t mask)
 {
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
-        uint32_t fewer = mask & ~(UINT32_C(1) << fault);
+        uint64_t fewer = mask & ~(UINT64_C(1) << fault);
         struct sim sim = { 0 };
         if (fewer != mask && !sim_run(&sim, seed, fewer, NULL)) {
             mask = fewer;
@@ -153,7 +154,7 @@ static uint32_t shrink(uint64_t seed, uint32_t mask)
     return mask;
 }
 
-static void explain(uint64_t seed, uint32_t mask, const char *failure)
+static void explain(uint64_t seed, uint64_t mask, const char *failure)
 {
     mask = shrink(seed, mask);
     struct sim sim = { 0 };
@@ -169,10 +170,11 @@ static void explain(uint64_t seed, uint32_t mask, const char *failure)
             printf(" %s", fault_name((enum fault)fault));
         }
     }
-    printf("\n  again: winnow-sim --seed %llu%s%s%s", (unsigned long long)seed,
+    printf("\n  again: winnow-sim --seed %llu%s%s%s%s", (unsigned long long)seed,
            (mask & PLAN_STORE) != 0 ? " --store" : "",
            (mask & PLAN_WIRE) != 0 ? " --wire" : "",
-           (mask & PLAN_JOBS) != 0 ? " --jobs" : "");
+           (mask & PLAN_JOBS) != 0 ? " --jobs" : "",
+           (mask & PLAN_COMMANDS) != 0 ? " --commands" : "");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         if ((mask >> fault & 1) == 0) {
             printf(" --without %s", fault_name((enum fault)fault));

@@ -378,3 +378,19 @@ mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (false) {
         adopt(engine, attempt, false,]==]
   --seeds 30..1029)
+
+mutant(held_twice coordinator/engine/schedule/holds.c
+  [==[other->command != hold->command]==]
+  [==[false]==] --commands)
+
+mutant(agents_of_any_holder coordinator/engine/schedule/holds.c
+  [==[return holder == engine->primary ? 0 : holder;]==]
+  [==[return 0;]==] --commands)
+
+mutant(adopter_keeps_sweep coordinator/engine/schedule/holds.c
+  [==[sweep->holder != 0 && !sweep->is_adopted &&]==]
+  [==[sweep->holder != 0 &&]==] --commands)
+
+mutant(confirm_not_reserved coordinator/engine/commands/engine_confirm.c
+  [==[steer->reserve &&]==]
+  [==[false &&]==] --commands)

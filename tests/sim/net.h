@@ -40,7 +40,8 @@ struct packet {
             struct held_attempt *held; /* owned */
             size_t held_len;
             uint64_t boot;
-            const char *job; /* the site's (site.h); NULL: none */
+            const char *job;    /* the site's (site.h); NULL: none */
+            const char *holder; /* of commands.h; NULL: none */
         } hello;
         bool leaving;                 /* PACKET_HEARTBEAT */
         struct shared_report *report; /* one reference */

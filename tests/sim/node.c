@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "tests/sim/bundles.h"
+#include "tests/sim/commands.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
@@ -239,6 +240,10 @@ static void node_die(struct sim *sim, struct node *node)
         sim_site_agent_died(sim, node->index, power);
         return;
     }
+    if (commands_own_node(sim, node->index)) {
+        commands_agent_died(sim, node->index);
+        return;
+    }
     int64_t away_ms = rng_chance(&node->rng, 0.3)
                           ? rng_between(&node->rng, 20000, 90000)
                           : rng_between(&node->rng, 100, 5000);
@@ -277,6 +282,7 @@ send_hello(struct sim *sim, const struct node *node, const struct agent_effect *
                          .as.hello = { .held = held,
                                        .held_len = len,
                                        .boot = node->boot,
+                                       .holder = commands_holder_at(sim, node->index),
                                        .job = sim_site_job_at(sim, node->index) } });
 }
 
@@ -598,7 +604,7 @@ void nodes_create(struct sim *sim)
         ASSERT(len > 0);
         node->spool = sim_spool_create();
         vec_push(&sim->nodes, node);
-        if (!sim_site_has(sim, i)) {
+        if (!sim_site_has(sim, i) && !commands_own_node(sim, i)) {
             sim_in_ms(sim, rng_between(&node->rng, 0, 3000), on_boot, i, 0);
         }
     }

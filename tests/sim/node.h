@@ -53,8 +53,8 @@ void node_freeze(struct sim *sim, size_t node, int64_t ms);
 void node_clock_jump(struct sim *sim, size_t node, int64_t ms);
 void nodes_mend(struct sim *sim);
 
-/* For machines of a site (site.h): its agent begins; has no trial; left something when
- * it ended: reports, or checkpoints that nobody needs. */
+/* For machines of a site (site.h) and commands: its agent begins; has no trial; left
+ * something when it ended: reports, or checkpoints that nobody needs. */
 void node_start(struct sim *sim, size_t node);
 bool node_is_idle(const struct sim *sim, size_t node);
 bool node_has_left(struct sim *sim, size_t node);

@@ -33,6 +33,8 @@ void oracle_destroy(struct oracle *oracle)
     map_u64_fini(&oracle->attempts);
     vec_fini(&oracle->pools);
     vec_fini(&oracle->jobs);
+    vec_fini(&oracle->holds.commands);
+    vec_fini(&oracle->holds.agents);
     for (size_t i = 0; i < oracle->sweeps.len; i++) {
         struct o_sweep *sweep = oracle->sweeps.ptr[i];
         for (size_t n = 0; n < sweep->specs.len; n++) {
@@ -229,12 +231,14 @@ void oracle_dropped(struct sim *sim, size_t node, struct attempt_key key)
     if (key.attempt != 0 && (attempt == NULL || attempt->agent == 0)) {
         return; /* nobody knows it */
     }
-    const struct o_trial *trial = oracle_trial(sim, key);
+    struct o_trial *trial = oracle_trial(sim, key);
     bool stands_by = oracle_may_go_on(oracle_sweep(sim, key), trial);
+    /* A drop may be repeated after better trials have lost their values at the rung. */
+    trial->was_hopeless =
+        trial->was_hopeless || (stands_by && oracle_is_hopeless(sim, key));
     bool moved = oracle_checkpoint(sim, key) == CHECKPOINT_LOCAL && trial->holder != 0
                  && trial->holder != sim->oracle->agents[node];
-    SIM_CHECK(sim,
-              moved || (stands_by ? oracle_is_hopeless(sim, key) : trial->was_over),
+    SIM_CHECK(sim, moved || (stands_by ? trial->was_hopeless : trial->was_over),
               "checkpoint: agent %zu drops that of %llx, which may go on", node,
               (unsigned long long)key_pack(key));
 }
@@ -373,7 +377,8 @@ void oracle_check_not_stranded(struct sim *sim, const struct o_attempt *attempt)
 
 bool oracle_excludes(struct sim *sim, uint32_t sweep)
 {
-    return oracle_sweep(sim, (struct attempt_key){ .sweep = sweep })->excluded.len > 0;
+    return sweep <= sim->oracle->sweeps.len
+           && sim->oracle->sweeps.ptr[sweep - 1]->excluded.len > 0;
 }
 
 bool oracle_has_point(struct sim *sim, struct attempt_key key, int64_t step)

@@ -10,6 +10,7 @@
 
 #include "agent/engine/agent_core.h"
 #include "coordinator/engine/effect.h"
+#include "coordinator/engine/event.h"
 #include "coordinator/pool/pool.h"
 #include "core/record.h"
 #include "core/spec/sweep_spec.h"
@@ -69,6 +70,20 @@ bool oracle_has_pool(const struct sim *sim);
 /* Every job has ended, by the records, and pools in files have gone with their sweeps.
  */
 bool oracle_jobs_at_rest(const struct sim *sim);
+
+/* oracle_holds.c: a coordinator starts, so all holds have ended. */
+void oracle_holds_reset(struct sim *sim);
+/* The sweep is kept for a command, and loses its adopter. */
+void oracle_holds_reserved(struct sim *sim, uint32_t sweep);
+/* The coordinator has received the event, and decided on these effects. */
+void oracle_holds_step(struct sim *sim,
+                       const struct event *event,
+                       const struct effects *effects);
+/* The command gets "already running", for its hold or for the query before that. */
+void oracle_holds_refused(struct sim *sim,
+                          uint64_t command,
+                          uint32_t sweep,
+                          bool is_query);
 
 /* A point of that step, of any metric, is on disk. */
 bool oracle_has_point(struct sim *sim, struct attempt_key key, int64_t step);

@@ -74,6 +74,7 @@ struct o_trial {
     double value;
     double results[RESULTS_MAX]; /* by the file then */
     int32_t standby_rung;        /* pruned there, and may go on; -1: not */
+    bool was_hopeless;           /* at that rung, when its checkpoint was dropped */
     uint32_t generation;         /* of the rules then */
     int64_t not_before_ms;       /* its back-off, by the coordinator's clock */
 };
@@ -93,6 +94,7 @@ struct o_sweep {
     struct map_str rungs;       /* reached: revision, rung and trial in words */
     uint32_t counts[TRIAL_STATE_NR];
     uint64_t resumed_at;    /* number of the committed record */
+    bool is_confirmed;      /* its ranking follows the repeats of `winnow confirm` */
     bool must_pause;        /* a trial failed because it could not be prepared */
     bool must_fail;         /* a rule of `on_log` said so */
     VEC(uint32_t) excluded; /* agents that another one did */
@@ -128,6 +130,20 @@ struct o_job {
     bool asked, ended;
 };
 
+/* The last accepted poll of a connected command. */
+struct o_hold {
+    uint64_t peer, command;
+    uint64_t name;  /* holder_id */
+    uint32_t sweep; /* its own */
+    bool is_primary, is_draining;
+};
+
+struct o_holds {
+    VEC(struct o_hold) commands;
+    VEC(struct o_hold) agents;     /* peer and name of each hello that names a holder */
+    uint64_t adopters[SWEEPS_MAX]; /* names, by key - 1; 0: none */
+};
+
 struct oracle {
     uint64_t records;                      /* committed so far */
     uint32_t agents[SIM_AGENTS_MAX];       /* keys the engine gave them; 0: none */
@@ -136,6 +152,7 @@ struct oracle {
     VEC(struct o_sweep *) sweeps;          /* key - 1 */
     VEC(struct o_pool) pools;              /* key - 1 */
     VEC(struct o_job) jobs;                /* number - 1 */
+    struct o_holds holds;
 };
 
 struct o_attempt *oracle_attempt(struct oracle *oracle, struct attempt_key key);

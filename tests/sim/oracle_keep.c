@@ -54,7 +54,7 @@ void oracle_patient(struct sim *sim, const struct o_sweep *sweep)
     const struct patience *patience = &sweep->spec->budget.patience;
     const struct o_trial *best = NULL;
     uint32_t since = 0;
-    if (sweep->spec->more_len > 0
+    if (sweep->spec->more_len > 0 || sweep->is_confirmed
         || (sweep->spec->constraints_len > 0 && sweep->specs.len > 1)) {
         return; /* it is the front that must not change, or another one was best then */
     }
@@ -88,6 +88,9 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep)
     bool goes_on = sweep->spec->run.checkpoint != CHECKPOINT_NONE;
     bool judged_anew = sweep->specs.len > 1 && sweep->spec->constraints_len > 0;
     bool front = sweep->spec->more_len > 0;
+    if (sweep->is_confirmed) {
+        return; /* confirming changes the ranking, but deletes no files */
+    }
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];
         most += may_be_best(sweep, trial) && most < rule->keep_len;
@@ -129,7 +132,7 @@ void oracle_model_at_end(struct sim *sim, const struct o_sweep *sweep)
               "liveness: '%s' is over and its best model is not registered",
               sweep->spec->name);
     if (!wanted || sweep->model_trial == MODEL_NO_TRIAL || sweep->specs.len > 1
-        || sweep->spec->more_len > 0) {
+        || sweep->spec->more_len > 0 || sweep->is_confirmed) {
         return;
     }
     const struct o_trial *trial = &sweep->trials.ptr[sweep->model_trial];

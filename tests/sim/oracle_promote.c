@@ -102,6 +102,7 @@ void oracle_stands_by(struct sim *sim,
               "promotion: %llx stands by: %d, by its stop %d", named(attempt->key),
               (int)ended->standby, (int)expected);
     trial->standby_rung = ended->standby ? attempt->stop_rung : -1;
+    trial->was_hopeless = false;
     trial->generation = sweep->generation;
 }
 

@@ -29,6 +29,7 @@ void oracle_run_created(struct sim *sim, const struct record *record)
     struct o_trial *run = mem_alloc(sizeof *run);
     run->state = TRIAL_QUEUED;
     run->again = created->by_user;
+    sweep->is_confirmed = sweep->is_confirmed || created->by_user;
     run->revision = trial->revision;
     run->x = mem_dup(created->x, created->x_len * sizeof *created->x);
     void *before = map_u64_set(&sweep->runs, record->key.trial, run);

@@ -34,10 +34,10 @@ static void plan_agents(struct plan *plan, struct rng *rng)
 
 /* Places at agents are handed on while programs of an agent that was given up still end
  * there: only then does it matter whose place it was. */
-static void hand_on(struct plan *plan, uint32_t faults_mask)
+static void hand_on(struct plan *plan, uint64_t faults_mask)
 {
     plan->sweeps = 1;
-    plan->faults |= (UINT32_C(1) << FAULT_PARTITION) & faults_mask;
+    plan->faults |= (UINT32_C(1) << FAULT_PARTITION) & (uint32_t)faults_mask;
     plan->faults &= ~(UINT32_C(1) << FAULT_UNTIDY);
     plan->agents_len = plan->agents_len < 3 ? 3 : plan->agents_len;
     for (size_t i = 0; i < plan->agents_len; i++) {
@@ -45,7 +45,7 @@ static void hand_on(struct plan *plan, uint32_t faults_mask)
     }
 }
 
-static void take_machines(struct sim *sim, uint32_t faults_mask)
+static void take_machines(struct sim *sim, uint64_t faults_mask)
 {
     struct plan *plan = &sim->plan;
     struct rng own = sim_stream(sim, "jobs", 0);
@@ -64,7 +64,27 @@ static void take_machines(struct sim *sim, uint32_t faults_mask)
     }
 }
 
-void plan_make(struct sim *sim, uint32_t faults_mask)
+static void plan_commands(struct sim *sim, uint64_t faults_mask)
+{
+    struct plan *plan = &sim->plan;
+    struct rng own = sim_stream(sim, "commands", 0);
+    bool drawn = rng_chance(&own, 0.1);
+    plan->commands = !plan->handed_on && !plan->jobs
+                     && (drawn || (faults_mask & PLAN_COMMANDS) != 0);
+    if (!plan->commands) {
+        return;
+    }
+    plan->on_demand = rng_chance(&own, 0.6);
+    plan->agents_len = plan->agents_len < 4 ? 4 : plan->agents_len;
+    /* A command's agent may be the only one of its sweep, so it must be able to run it.
+     */
+    plan->faults &= ~(UINT32_C(1) << FAULT_BAD_AGENT);
+    for (size_t i = 1; i < plan->agents_len; i++) {
+        plan->agents[i] = plan->agents[0];
+    }
+}
+
+void plan_make(struct sim *sim, uint64_t faults_mask)
 {
     struct plan *plan = &sim->plan;
     struct rng rng = sim_stream(sim, "plan", 0);
@@ -78,10 +98,10 @@ void plan_make(struct sim *sim, uint32_t faults_mask)
     plan->store = (faults_mask & PLAN_STORE) != 0 || rng_chance(&own, 0.1);
     own = sim_stream(sim, "wire", 0);
     plan->wire = (faults_mask & PLAN_WIRE) != 0 || rng_chance(&own, 0.1);
-    plan->faults &= faults_mask;
+    plan->faults &= (uint32_t)faults_mask;
     plan->pace_percent = rng_between(&rng, 30, 200);
     plan->faults_ms = rng_between(&rng, 120, 900) * MS_PER_S;
-    plan->sweeps = (uint32_t)rng_between(&rng, 1, 3);
+    plan->sweeps = (uint32_t)rng_between(&rng, 1, SWEEPS_MAX);
     plan->batch_max = rng_chance(&rng, 0.3) ? (size_t)rng_between(&rng, 1, 5) : 512;
     plan->commit_ms_max = rng_chance(&rng, 0.3) ? 200 : 15;
     plan_agents(plan, &rng);
@@ -97,6 +117,7 @@ void plan_make(struct sim *sim, uint32_t faults_mask)
     for (size_t i = 0; i < plan->agents_len; i++) {
         plan->agents[i].nodes = i == 0 || rng_chance(&own, 0.4) ? 2 : 1;
     }
+    plan_commands(sim, faults_mask);
     /* Not the first, where every sweep fits. */
     bool bad = plan_has(plan, FAULT_BAD_AGENT) && plan->agents_len > 1;
     plan->bad_agent = bad ? plan->agents_len - 1 : plan->agents_len;

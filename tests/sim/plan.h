@@ -11,6 +11,7 @@
 #include "base/assert.h"
 
 #define SIM_AGENTS_MAX 6u
+#define SWEEPS_MAX     3u
 
 /* X(SUFFIX, "name", shortest, longest time between two in ms) */
 #define FAULTS(X)                                                                      \
@@ -56,6 +57,8 @@ enum fault {
 #define PLAN_WIRE (UINT32_C(1) << 30)
 /* Agents live in jobs of a batch system in every run, not only in some. */
 #define PLAN_JOBS (UINT32_C(1) << 29)
+/* Sweeps are held by commands in every run, not only in some. */
+#define PLAN_COMMANDS (UINT64_C(1) << 32)
 static_assert(FAULT_NR <= 29, "faults and plans share the bits of a mask");
 
 struct plan_agent {
@@ -75,9 +78,11 @@ struct plan {
     uint32_t sweeps;
     bool handed_on; /* one sweep, held by `parallel`, of trials longer than a lease */
     bool jobs;      /* all agents but the first live in jobs (site.h) … */
-    uint32_t job_slots;  /* … of so many slots */
-    bool store;          /* the coordinator has a real SQLite store (home.h) */
-    bool wire;           /* messages cross the network as bytes (frames.h) */
+    uint32_t job_slots; /* … of so many slots */
+    bool commands;  /* all agents but the first belong to commands (commands.h) … */
+    bool on_demand; /* … which also start the coordinator */
+    bool store;     /* the coordinator has a real SQLite store (home.h) */
+    bool wire;      /* messages cross the network as bytes (frames.h) */
     uint32_t user_slots; /* of the coordinator; 0: any number */
     size_t batch_max;    /* most records of one commit */
     int64_t commit_ms_max;
@@ -87,7 +92,7 @@ struct sim;
 
 /* Decides everything from sim->seed; kinds of faults outside the mask never happen, and
  * leaving one out does not change when the others do. */
-void plan_make(struct sim *sim, uint32_t faults_mask);
+void plan_make(struct sim *sim, uint64_t faults_mask);
 bool plan_has(const struct plan *plan, enum fault fault);
 const char *fault_name(enum fault fault);
 

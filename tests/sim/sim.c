@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "tests/sim/bundles.h"
+#include "tests/sim/commands.h"
 #include "tests/sim/coord.h"
 #include "tests/sim/frames.h"
 #include "tests/sim/net.h"
@@ -169,6 +170,7 @@ static void sim_fini(struct sim *sim)
     net_destroy(sim->net);
     frames_destroy(sim->frames);
     sim_site_destroy(sim->site);
+    mem_free(sim->commands);
     workload_destroy(sim->workload);
     vec_fini(&sim->posted);
     oracle_destroy(sim->oracle);
@@ -186,6 +188,7 @@ static void sim_start(struct sim *sim)
     sim->bundles = bundles_create(sim);
     preps_create(sim);
     nodes_create(sim);
+    commands_start(sim);
     coord_start(sim);
     workload_start(sim);
     sim_site_start(sim);
@@ -232,7 +235,7 @@ static void sim_loop(struct sim *sim)
     }
 }
 
-bool sim_run(struct sim *sim, uint64_t seed, uint32_t faults_mask, FILE *verbose)
+bool sim_run(struct sim *sim, uint64_t seed, uint64_t faults_mask, FILE *verbose)
 {
     sim->seed = seed;
     sim->trace.verbose = verbose;

@@ -28,6 +28,7 @@
 #include "tests/sim/plan.h"
 
 struct bundles;
+struct commands;
 struct coord;
 struct frames;
 struct net;
@@ -99,11 +100,12 @@ struct sim {
     struct net *net;
     struct frames *frames; /* NULL: messages are handed over as they are */
     VEC(struct node *) nodes;
-    VEC(struct proc *) procs; /* of all nodes, ever */
-    struct preps *preps;      /* of all nodes */
-    struct folders shared;    /* checkpoints that every node sees */
-    struct sim_site *site;    /* NULL: there are no jobs */
-    struct bundles *bundles;  /* NULL: there is no shared directory */
+    VEC(struct proc *) procs;  /* of all nodes, ever */
+    struct preps *preps;       /* of all nodes */
+    struct folders shared;     /* checkpoints that every node sees */
+    struct sim_site *site;     /* NULL: there are no jobs */
+    struct bundles *bundles;   /* NULL: there is no shared directory */
+    struct commands *commands; /* NULL: the coordinator holds all sweeps */
     struct workload *workload;
     VEC(struct sim_posted) posted;
     struct oracle *oracle;
@@ -116,7 +118,7 @@ struct sim {
 
 /* Runs one seed. False when an invariant did not hold: sim->failure says which. The sim
  * must be zeroed; what a failed run allocated is not freed. */
-bool sim_run(struct sim *sim, uint64_t seed, uint32_t faults_mask, FILE *verbose);
+bool sim_run(struct sim *sim, uint64_t seed, uint64_t faults_mask, FILE *verbose);
 void sim_print_trace(const struct sim *sim, FILE *file, size_t lines);
 
 /* fn is called delay_ms from now. */

@@ -15,7 +15,6 @@
 #include "tests/sim/oracle.h"
 #include "tests/sim/site.h"
 
-#define SWEEPS_MAX 3u
 /* A submitter that hears nothing sends again. */
 #define SUBMIT_AGAIN_MS 10000
 /* A sweep that pauses itself is resumed so often before that counts as rest. */
@@ -405,8 +404,14 @@ void workload_start(struct sim *sim)
 {
     struct rng rng = sim_stream(sim, "submit", 0);
     for (size_t i = 0; i < sim->workload->len; i++) {
+        sim->workload->files[i].answered = sim->plan.commands; /* they submit it */
         sim_in_ms(sim, rng_between(&rng, 0, i == 0 ? 2000 : 60000), on_submit, i, 0);
     }
+}
+
+const char *workload_text(const struct sim *sim, size_t index)
+{
+    return sim->workload->files[index].text;
 }
 
 void workload_reply(struct sim *sim,
@@ -505,7 +510,7 @@ void workload_steer(struct sim *sim, struct rng *rng)
     }
 }
 
-static bool find(const struct sim *sim, size_t index, struct sweep_summary *summary)
+bool workload_find(const struct sim *sim, size_t index, struct sweep_summary *summary)
 {
     const struct engine *engine = coord_engine(sim->coord);
     uint32_t key = 0;
@@ -520,12 +525,14 @@ static bool find(const struct sim *sim, size_t index, struct sweep_summary *summ
 
 /* Its rules have excluded every agent that fits, or all but the bad one. Whatever else
  * keeps a sweep from its end is a fault of the engine's. Where others may only come in
- * jobs, nothing need be queued: the pool has stopped when they got nothing. */
+ * jobs, nothing need be queued: the pool has stopped when they got nothing. Neither
+ * need it be for a command, whose agent may be the only one. */
 static bool needs_agents(struct sim *sim, const struct sweep_summary *summary)
 {
     /* A trial that awaits its further runs counts as running. */
-    bool stands = engine_sweep(coord_engine(sim->coord), summary->sweep)->live == 0
-                  && (summary->counts[TRIAL_QUEUED] > 0 || sim->plan.jobs);
+    bool stands =
+        engine_sweep(coord_engine(sim->coord), summary->sweep)->live == 0
+        && (summary->counts[TRIAL_QUEUED] > 0 || sim->plan.jobs || sim->plan.commands);
     return summary->state == SWEEP_RUNNING && oracle_excludes(sim, summary->sweep)
            && (stands || summary->counts[TRIAL_FAILED] > FAILED_MANY);
 }
@@ -540,11 +547,11 @@ static void on_calm_look(struct sim *sim, uint64_t a, uint64_t b)
     for (size_t i = 0; i < sim->workload->len; i++) {
         struct sweep_file *file = &sim->workload->files[i];
         struct sweep_summary summary;
-        if (find(sim, i, &summary) && summary.state == SWEEP_PAUSED
+        if (workload_find(sim, i, &summary) && summary.state == SWEEP_PAUSED
             && file->resumes < RESUMES_MAX) {
             file->resumes++;
             coord_steer(sim, STEER_RESUME, file->name, false);
-        } else if (find(sim, i, &summary) && needs_agents(sim, &summary)) {
+        } else if (workload_find(sim, i, &summary) && needs_agents(sim, &summary)) {
             coord_steer(sim, STEER_PAUSE, file->name, false);
             coord_steer(sim, STEER_RESUME, file->name, false);
         }
@@ -562,7 +569,7 @@ bool workload_at_rest(struct sim *sim)
     for (size_t i = 0; i < sim->workload->len; i++) {
         const struct sweep_file *file = &sim->workload->files[i];
         struct sweep_summary summary;
-        if (!file->answered || !find(sim, i, &summary)) {
+        if (!file->answered || !workload_find(sim, i, &summary)) {
             return false;
         }
         bool given_up = summary.state == SWEEP_PAUSED && file->resumes == RESUMES_MAX;
@@ -591,7 +598,7 @@ void workload_explain(struct sim *sim)
 {
     for (size_t i = 0; i < sim->workload->len; i++) {
         struct sweep_summary summary;
-        if (!find(sim, i, &summary)) {
+        if (!workload_find(sim, i, &summary)) {
             fprintf(stderr, "%s: unknown\n", sim->workload->files[i].name);
             continue;
         }

@@ -6,12 +6,17 @@
 
 #include "agent/engine/agent_core.h"
 #include "base/err.h"
-#include "coordinator/engine/effect.h"
+#include "coordinator/engine/engine.h"
 #include "tests/sim/sim.h"
 
 struct workload *workload_create(struct sim *sim);
 void workload_destroy(struct workload *workload);
 void workload_start(struct sim *sim);
+
+/* The current text of a sweep file; valid until its next edit. */
+const char *workload_text(const struct sim *sim, size_t index);
+/* The file's sweep. False if there is none, or the coordinator is down. */
+bool workload_find(const struct sim *sim, size_t index, struct sweep_summary *summary);
 
 /* The coordinator's answer to a request. */
 void workload_reply(struct sim *sim,
