@@ -370,7 +370,7 @@ mutant(runs_judged_by_first coordinator/engine/trials/repeats.c
 mutant(assigned_while_collecting coordinator/engine/engine.c
   [==[engine->collecting = event->as.collecting;]==]
   [==[engine->collecting = false;]==]
-  --seeds 46..1045)
+  --seeds 504..1503)
 
 mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (attempt->suspect) {

@@ -231,14 +231,14 @@ void oracle_dropped(struct sim *sim, size_t node, struct attempt_key key)
     if (key.attempt != 0 && (attempt == NULL || attempt->agent == 0)) {
         return; /* nobody knows it */
     }
-    struct o_trial *trial = oracle_trial(sim, key);
+    const struct o_trial *trial = oracle_trial(sim, key);
     bool stands_by = oracle_may_go_on(oracle_sweep(sim, key), trial);
-    /* A drop may be repeated after better trials have lost their values at the rung. */
-    trial->was_hopeless =
-        trial->was_hopeless || (stands_by && oracle_is_hopeless(sim, key));
     bool moved = oracle_checkpoint(sim, key) == CHECKPOINT_LOCAL && trial->holder != 0
                  && trial->holder != sim->oracle->agents[node];
-    SIM_CHECK(sim, moved || (stands_by ? trial->was_hopeless : trial->was_over),
+    SIM_CHECK(sim,
+              moved
+                  || (stands_by ? trial->was_hopeless || oracle_is_hopeless(sim, key)
+                                : trial->was_over),
               "checkpoint: agent %zu drops that of %llx, which may go on", node,
               (unsigned long long)key_pack(key));
 }

@@ -74,7 +74,7 @@ struct o_trial {
     double value;
     double results[RESULTS_MAX]; /* by the file then */
     int32_t standby_rung;        /* pruned there, and may go on; -1: not */
-    bool was_hopeless;           /* at that rung, when its checkpoint was dropped */
+    bool was_hopeless;           /* there, before a better trial left that rung */
     uint32_t generation;         /* of the rules then */
     int64_t not_before_ms;       /* its back-off, by the coordinator's clock */
 };

@@ -155,6 +155,18 @@ static char *rung_name(const struct o_sweep *sweep, struct rung_key key, uint32_
                       key.number, trial);
 }
 
+/* A drop that was decided while a trial was hopeless may reach the agent later. */
+static void note_hopeless(struct sim *sim, struct attempt_key key)
+{
+    struct o_sweep *sweep = oracle_sweep(sim, key);
+    for (key.trial = 0; key.trial < sweep->trials.len; key.trial++) {
+        struct o_trial *trial = oracle_trial(sim, key);
+        if (oracle_may_go_on(sweep, trial) && oracle_is_hopeless(sim, key)) {
+            trial->was_hopeless = true;
+        }
+    }
+}
+
 /* The trial will be judged again where its attempt was stopped. */
 static void leave_rungs(struct o_sweep *sweep, const struct o_attempt *attempt)
 {
@@ -220,6 +232,7 @@ void oracle_judge_end(struct sim *sim,
               named(attempt));
     if (attempt->stop == STOP_PRUNED
         && (ended->state == TRIAL_QUEUED || ended->state == TRIAL_FAILED)) {
+        note_hopeless(sim, attempt->key);
         leave_rungs(oracle_sweep(sim, attempt->key), attempt);
     }
 }
