@@ -219,3 +219,15 @@ enum err_code glob_check(struct str pattern, struct err *err)
     }
     return code;
 }
+
+bool glob_match_any(const char *patterns, const char *path)
+{
+    struct str rest = str_from(patterns);
+    struct str pattern;
+    while (str_split_next(&rest, ' ', &pattern)) {
+        if (glob_match(pattern, str_from(path))) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -24,6 +24,9 @@ enum err_code glob_check(struct str pattern, struct err *err) MUST_USE;
 /* The path, relative and without `.` and `..`, matches as a whole. */
 bool glob_match(struct str pattern, struct str path);
 
+/* The same for one of several patterns, which spaces separate. */
+bool glob_match_any(const char *patterns, const char *path);
+
 /* A name without slashes matches one part; a dot at its beginning is as any other
  * character. Takes at most pattern times name, whatever they are. */
 bool glob_part_match(struct str pattern, struct str name);

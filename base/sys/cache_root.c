@@ -17,6 +17,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
+#include "base/sys/owner.h"
 
 #define DONE_SUFFIX    ".done"
 #define DONE_BYTES_MAX 64
@@ -41,6 +42,9 @@ enum err_code cache_root_check(const char *root, struct err *err)
 {
     struct stat status;
     AUTO_FREE char *part = existing_part(root);
+    if (owner_check(part, "", OWNER_SEARCH_QUICK, err) != ERR_OK) {
+        return ERR_DENIED;
+    }
     if (stat(root, &status) == 0 && status.st_uid != geteuid()) {
         return err_set(err, ERR_DENIED,
                        "the cache '%s' belongs to another user (uid %u, not %u): give "

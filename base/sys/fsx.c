@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/plain_text.h"
+#include "base/sys/anchor.h"
 #include "base/sys/clock.h"
 
 #include <errno.h>
@@ -84,8 +85,9 @@ bool fsx_is_dir(const char *path)
 
 static enum err_code make_dir(const char *path, mode_t mode, struct err *err)
 {
-    if (mkdir(path, mode) == 0) {
-        return ERR_OK;
+    enum err_code code = anchor_check_path(path, err);
+    if (code != ERR_OK || mkdir(path, mode) == 0) {
+        return code;
     }
     int why = errno;
     if (why == EEXIST && fsx_is_dir(path)) {

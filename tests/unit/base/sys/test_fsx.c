@@ -3,6 +3,7 @@
 #include "base/sys/fsx.h"
 
 #include "base/mem.h"
+#include "base/sys/anchor.h"
 #include "tests/lib/test.h"
 
 #include <dirent.h>
@@ -317,11 +318,41 @@ static void free_space_is_known(void **state)
     assert_code(fsx_free_bytes("/no/such/place", &bytes, &err), ERR_NOTFOUND);
 }
 
+static void never_recreates_an_anchored_directory(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    tmpdir_init(&dir);
+    struct err err = { 0 };
+    AUTO_FREE char *project = mem_strdup(tmpdir_path(&dir, "project"));
+    AUTO_FREE char *home = fsx_path_join(project, "home");
+    assert_ok(fsx_mkdirs(tmpdir_path(&dir, "project/home/mark"), 0700, &err), &err);
+    struct anchor *anchor = anchor_create("home", home, "mark", NULL);
+    assert_ok(fsx_mkdirs(tmpdir_path(&dir, "project/home/logs"), 0700, &err), &err);
+    assert_int_equal(rename(project, tmpdir_path(&dir, "renamed")), 0);
+    assert_code(fsx_mkdirs(tmpdir_path(&dir, "project/out"), 0700, &err), ERR_NOTFOUND);
+    assert_false(fsx_exists(project));
+    assert_ok(fsx_mkdirs(tmpdir_path(&dir, "project-2"), 0700, &err), &err);
+
+    /* A loop of links stands for an error other than a deletion, such as ESTALE. */
+    assert_int_equal(symlink("project", project), 0);
+    assert_ok(anchor_check(anchor, &err), &err);
+    assert_int_equal(unlink(project), 0);
+
+    assert_int_equal(mkdir(project, 0700) | mkdir(home, 0700), 0);
+    assert_int_equal(mkdir(tmpdir_path(&dir, "project/home/mark"), 0700), 0);
+    assert_int_equal(symlink(home, tmpdir_path(&dir, "link")), 0);
+    assert_code(fsx_mkdirs(tmpdir_path(&dir, "link/logs"), 0700, &err), ERR_NOTFOUND);
+    anchor_destroy(anchor);
+    assert_ok(fsx_mkdirs(tmpdir_path(&dir, "link/logs"), 0700, &err), &err);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(joins_paths),
         TEST(makes_folders_and_says_what_is_in_the_way),
+        TEST(never_recreates_an_anchored_directory),
         TEST(writes_atomically_with_mode),
         TEST(output_replaces_files_only),
         TEST(reads_with_a_limit),
