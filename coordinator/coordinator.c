@@ -32,6 +32,7 @@
 #include "coordinator/suggest.h"
 #include "coordinator/webhooks/registry_webhooks.h"
 #include "coordinator/wiring.h"
+#include "store/home_files.h"
 #include "store/home_place.h"
 #include "store/offloaded.h"
 #include "store/s3/s3.h"
@@ -308,22 +309,21 @@ static void on_disk(void *ctx, bool full, const struct err *err)
     coordinator_wake(c);
 }
 
-void coordinator_fail(struct coordinator *c, const struct err *err)
+/* Nothing more can be stored: the owner and the commands are notified. */
+static void on_failed(void *ctx, const struct err *cause)
 {
+    struct coordinator *c = ctx;
+    struct err err = *cause;
+    char quoted[ERR_MSG_SIZE * 2];
+    owner_explain(c->home, HOME_NAMES, err.code, &err);
+    COORDINATOR_LOG(c, LOG_LEVEL_ERROR, "store_failed", "reason=%s",
+                    log_quote(str_from(err.msg), quoted, sizeof quoted));
     c->failed = true;
-    holds_fail(c, err);
+    holds_fail(c, &err);
     coordinator_wake(c);
     if (c->cb.on_fatal != NULL && c->phase == PHASE_RUN) {
-        c->cb.on_fatal(c->ctx, err);
+        c->cb.on_fatal(c->ctx, &err);
     }
-}
-
-static void on_failed(void *ctx, const struct err *err)
-{
-    char quoted[ERR_MSG_SIZE * 2];
-    COORDINATOR_LOG(ctx, LOG_LEVEL_ERROR, "store_failed", "reason=%s",
-                    log_quote(str_from(err->msg), quoted, sizeof quoted));
-    coordinator_fail(ctx, err);
 }
 
 static void on_trouble(void *ctx, const struct err *err)
@@ -682,7 +682,6 @@ enum err_code coordinator_create(const struct coordinator_config *config,
         return code;
     }
     struct coordinator *c = coordinator_new(config, home);
-    c->is_shared = store_holder_dir(store) != NULL;
     coordinator_policy_open(c, store);
     code = open_engine(c, config, store, err);
     if (code == ERR_OK && config->artifacts != NULL) {

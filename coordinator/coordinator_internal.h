@@ -112,7 +112,6 @@ struct coordinator {
     char *ipc_endpoint;
     char *keys_dir;
     char *home_id;
-    bool is_shared; /* the home */
     enum log_level log_level_max;
     struct coordinator_callbacks cb;
     void *ctx;
@@ -195,9 +194,6 @@ coordinator_event(const struct coordinator *c, enum event_kind kind, uint64_t pe
 
 /* Steps the engine; its effects join those of the round. */
 void coordinator_step(struct coordinator *c, const struct event *event);
-
-/* Nothing more can be stored: the owner and the commands are notified, once. */
-void coordinator_fail(struct coordinator *c, const struct err *err);
 
 /* ---- pages.c ---- */
 

@@ -226,17 +226,6 @@ static void end_silent_holds(struct coordinator *c)
     }
 }
 
-/* The lease of a shared home notices that itself. */
-static void check_home(struct coordinator *c)
-{
-    AUTO_FREE char *lock = fsx_path_join(c->home, "lock");
-    struct err err = { 0 };
-    if (!c->is_shared && !fsx_exists(lock)) {
-        err_set(&err, ERR_NOTFOUND, "the home '%s' was moved or deleted", c->home);
-        coordinator_fail(c, &err);
-    }
-}
-
 static void on_tick(uv_timer_t *timer)
 {
     struct coordinator *c = timer->data;
@@ -251,8 +240,6 @@ static void on_tick(uv_timer_t *timer)
         uv_timer_stop(timer);
     } else if (c->holds.list.len == 0 && mono_before(c->holds.idle_at, c->now)) {
         holds_give_up_home(c);
-    } else if (c->holds.is_on_demand) {
-        check_home(c);
     }
 }
 

@@ -9,8 +9,8 @@
  * The thread has a queue of jobs and sleeps in it; results come back through another
  * queue and a uv_async. Batches and checkpoints are jobs of the same thread, so they
  * never overlap. Waiting is done by timers of the loop, so that the thread never sleeps
- * outside its queue and ends at once when that closes. An idle coordinator of a local
- * home has no timer running here. */
+ * outside its queue and ends at once when that closes. An idle coordinator has one
+ * timer running here, which checks that the home is still its own. */
 #include "coordinator/store_thread.h"
 
 #include <uv.h>
@@ -22,8 +22,8 @@
 
 /* One batch and one checkpoint may be out, so no queue is ever full. */
 #define QUEUE_CAP 4
-/* An idle coordinator of a shared home notices a takeover within this time. */
-#define LEASE_CHECK_MS 1000
+/* An idle coordinator notices within this time that it has lost its home. */
+#define HOME_CHECK_MS 1000
 
 enum job_kind {
     JOB_WRITE,
@@ -48,7 +48,7 @@ struct store_thread {
     bool writer_runs;
     struct mpsc *jobs, *results;
     uv_async_t async;
-    uv_timer_t retry, idle, lease;
+    uv_timer_t retry, idle, home;
     struct job batch; /* lent to the writer while batch_out */
     bool batch_out, full, failed;
     struct job checkpoint; /* lent to the writer while checkpoint_out */
@@ -66,7 +66,10 @@ static void job_do(struct store *store, struct job *job)
 {
     switch (job->kind) {
     case JOB_WRITE:
-        job->code = store_write(store, &job->batch, &job->err);
+        job->code = store_check_held(store, &job->err);
+        if (job->code == ERR_OK) {
+            job->code = store_write(store, &job->batch, &job->err);
+        }
         job->due = store_checkpoint_due(store);
         return;
     case JOB_CHECKPOINT:
@@ -137,13 +140,17 @@ static void fail(struct store_thread *st, const struct err *err)
     }
 }
 
-static void on_lease(uv_timer_t *timer)
+void store_thread_check_home(struct store_thread *st)
 {
-    struct store_thread *st = timer->data;
     struct err err = { 0 };
-    if (!st->batch_out && store_check_held(st->store, &err) != ERR_OK) {
+    if (store_check_held(st->store, &err) != ERR_OK) {
         fail(st, &err);
     }
+}
+
+static void on_home_timer(uv_timer_t *timer)
+{
+    store_thread_check_home(timer->data);
 }
 
 static void applied(struct store_thread *st)
@@ -242,12 +249,10 @@ static void handles_init(struct store_thread *st)
     rc = uv_timer_init(st->loop, &st->idle);
     ASSERT(rc == 0);
     handle_add(st, (uv_handle_t *)&st->idle);
-    rc = uv_timer_init(st->loop, &st->lease);
+    rc = uv_timer_init(st->loop, &st->home);
     ASSERT(rc == 0);
-    handle_add(st, (uv_handle_t *)&st->lease);
-    if (store_holder_dir(st->store) != NULL) {
-        uv_timer_start(&st->lease, on_lease, LEASE_CHECK_MS, LEASE_CHECK_MS);
-    }
+    handle_add(st, (uv_handle_t *)&st->home);
+    uv_timer_start(&st->home, on_home_timer, HOME_CHECK_MS, HOME_CHECK_MS);
 }
 
 enum err_code store_thread_start(const struct store_thread_config *config,
@@ -311,5 +316,5 @@ void store_thread_close(struct store_thread *st, void (*closed)(void *ctx), void
     uv_close((uv_handle_t *)&st->async, on_handle_closed);
     uv_close((uv_handle_t *)&st->retry, on_handle_closed);
     uv_close((uv_handle_t *)&st->idle, on_handle_closed);
-    uv_close((uv_handle_t *)&st->lease, on_handle_closed);
+    uv_close((uv_handle_t *)&st->home, on_handle_closed);
 }

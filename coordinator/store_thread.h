@@ -48,6 +48,10 @@ enum err_code store_thread_start(const struct store_thread_config *config,
  * may be out (asserted). */
 void store_thread_commit(struct store_thread *st, const struct store_batch *batch);
 
+/* Calls `failed` at once if store_check_held fails. That is also checked before each
+ * batch, and every second. */
+void store_thread_check_home(struct store_thread *st);
+
 /* Ends the thread (waits for what it does now; a batch waiting for space is given up),
  * closes the store, then calls closed from the loop. No other callback comes. */
 void store_thread_close(struct store_thread *st, void (*closed)(void *ctx), void *ctx);

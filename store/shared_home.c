@@ -12,11 +12,12 @@
 
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
+#include "store/copy.h"
 #include "store/home_place.h"
 #include "store/stmt.h"
 
-#define SQLITE_MAGIC "SQLite format 3"
-#define COPY_BYTES   ((size_t)1024 * 1024)
+/* The smallest page, and so the smallest database. */
+#define SQLITE_BYTES_MIN 512
 
 /* Takes the place of the database, so that earlier releases and SQL shells fail instead
  * of creating an empty one. */
@@ -32,48 +33,28 @@ bool home_is_shared(const char *home)
 
 /* ---- creating ---- */
 
-/* A file that does not exist is an error only if `required`. */
-static enum err_code
-copy_file(const char *from, const char *to, bool required, struct err *err)
+/* The original may be on a file system without locks or shared memory. Closing the copy
+ * leaves it without a write-ahead log. */
+static enum err_code copy_database(const char *path, const char *copy, struct err *err)
 {
-    AUTO_FREE char *chunk = mem_alloc(COPY_BYTES);
-    AUTO_FD int source = open(from, O_RDONLY | O_CLOEXEC);
-    if (source < 0) {
-        return errno == ENOENT && !required
-                   ? ERR_OK
-                   : err_set_errno(err, errno, "cannot open '%s'", from);
-    }
-    AUTO_FD int target = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    enum err_code code =
-        target >= 0 ? ERR_OK : err_set_errno(err, errno, "cannot create '%s'", to);
-    for (ssize_t n = 1; code == ERR_OK && n > 0;) {
-        n = read(source, chunk, COPY_BYTES);
-        code = n >= 0 ? fsx_write_all(target, chunk, (size_t)n, err)
-                      : err_set_errno(err, errno, "cannot read '%s'", from);
-    }
-    return code;
-}
-
-/* Closing the only connection moves the write-ahead log into the database. */
-static enum err_code flatten(const char *copy, const char *original, struct err *err)
-{
-    struct db db = { .raw = NULL };
+    struct db from = { .raw = NULL };
+    struct db to = { .raw = NULL };
     int64_t page_bytes = 0;
-    enum err_code code = db_open(&db, copy, false, err);
-    code = code == ERR_OK ? db_exec(&db, "PRAGMA wal_checkpoint(TRUNCATE)", err) : code;
-    code = code == ERR_OK ? db_number(&db, "PRAGMA page_size", &page_bytes, err) : code;
-    db_close(&db);
-    if (code == ERR_CORRUPT) {
-        return err_set(err, code, "'%s' is damaged or not a winnow store", original);
-    }
+    enum err_code code = db_open_unshared(&from, path, err);
+    code = code == ERR_OK ? db_exec(&from, "PRAGMA user_version", err) : code;
+    code =
+        code == ERR_OK ? db_number(&from, "PRAGMA page_size", &page_bytes, err) : code;
+    code = code == ERR_OK ? db_open(&to, copy, false, err) : code;
+    code = code == ERR_OK ? store_copy_pages(&from, &to, err) : code;
+    db_close(&from);
+    db_close(&to);
     return code == ERR_OK && page_bytes != DB_PAGE_BYTES
                ? err_set(err, ERR_UNSUPPORTED,
-                         "'%s' has pages of %lld bytes, not of %u", original,
+                         "'%s' has pages of %lld bytes, not of %u", path,
                          (long long)page_bytes, DB_PAGE_BYTES)
                : code;
 }
 
-/* SQLite only ever opens the local copy. */
 static enum err_code write_first_snapshot(const char *journal,
                                           const char *db_path,
                                           const struct work_dir *work,
@@ -81,20 +62,12 @@ static enum err_code write_first_snapshot(const char *journal,
 {
     AUTO_FREE char *copy = fsx_path_join(work->path, "first.db");
     AUTO_FREE char *snapshot = snapshot_path(journal, (struct segment_id){ 0, 0 });
-    enum err_code code = ERR_OK;
-    if (db_path != NULL) {
-        AUTO_FREE char *wal = mem_printf("%s-wal", db_path);
-        AUTO_FREE char *wal_copy = mem_printf("%s-wal", copy);
-        code = copy_file(db_path, copy, true, err);
-        code = code == ERR_OK ? copy_file(wal, wal_copy, false, err) : code;
-        code = code == ERR_OK ? flatten(copy, db_path, err) : code;
+    AUTO_FD int fd = open(copy, O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot create '%s'", copy);
     }
-    if (code != ERR_OK) {
-        return code;
-    }
-    AUTO_FD int fd = open(copy, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
-    code = fd >= 0 ? page_file_snapshot(fd, snapshot, err)
-                   : err_set_errno(err, errno, "cannot open '%s'", copy);
+    enum err_code code = db_path != NULL ? copy_database(db_path, copy, err) : ERR_OK;
+    code = code == ERR_OK ? page_file_snapshot(fd, snapshot, err) : code;
     return code == ERR_OK ? fsx_sync_parent(snapshot, err) : code;
 }
 
@@ -147,26 +120,20 @@ enum err_code home_make_shared(const char *home, const char *db_path, struct err
     return write_placeholder(home, err);
 }
 
-static bool is_sqlite_file(const char *path)
-{
-    char magic[sizeof SQLITE_MAGIC] = "";
-    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-    return fd >= 0 && read(fd, magic, sizeof magic) == (ssize_t)sizeof magic
-           && memcmp(magic, SQLITE_MAGIC, sizeof magic) == 0;
-}
-
 /* The creation of the journal may have been interrupted. */
 static enum err_code
 check_placeholder(const char *home, const char *db, struct err *err)
 {
-    if (is_sqlite_file(db)) {
+    struct stat status;
+    bool exists = stat(db, &status) == 0;
+    if (exists && status.st_size >= SQLITE_BYTES_MIN) {
         return err_set(
             err, ERR_STATE,
             "'%s' has two databases, store.db and journal: move away the one "
             "that you do not want",
             home);
     }
-    return fsx_exists(db) ? ERR_OK : write_placeholder(home, err);
+    return exists ? ERR_OK : write_placeholder(home, err);
 }
 
 enum err_code home_prepare(const char *home, struct err *err)

@@ -73,8 +73,11 @@ enum err_code db_error(struct db *db, int rc, const char *doing, struct err *err
     const char *text = db->raw == NULL ? sqlite3_errstr(rc) : sqlite3_errmsg(db->raw);
     enum err_code code = code_of(db->raw, rc);
     if (code == ERR_CORRUPT) {
-        return err_set(err, code, "'%s' is damaged or not a winnow store: %s", db->path,
-                       text);
+        return err_set(
+            err, code,
+            "'%s' is damaged or not a winnow store: %s; move the home aside, "
+            "then put a winnow backup in its place or start again",
+            db->path, text);
     }
     return err_set(err, code, "cannot %s '%s': %s", doing, db->path, text);
 }

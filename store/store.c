@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/ascii.h"
@@ -17,6 +18,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "store/access/access.h"
+#include "store/home_files.h"
 #include "store/home_place.h"
 #include "store/journal/journal.h"
 #include "store/migrated_copy.h"
@@ -54,15 +56,22 @@ bool col_uuid(struct stmt *row, int column, char hex[33])
     return good;
 }
 
-/* SQLite gives -wal and -shm the mode of the main file, so that is made first. */
+/* SQLite gives -wal and -shm the mode of the main file, so that is made first. An
+ * existing file must not be opened: closing it would drop the locks of all SQLite
+ * connections of this process, and another process would then delete their WAL. */
 static enum err_code make_file(const char *path, struct err *err)
 {
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) {
-        return err_set_errno(err, errno, "cannot open '%s'", path);
+    struct stat status;
+    AUTO_FD int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+        return ERR_OK;
     }
-    fsx_fd_cleanup(&fd);
-    return ERR_OK;
+    /* SQLite would follow a link, and open a read-only file without an error. */
+    int error = errno != EEXIST || lstat(path, &status) != 0 ? errno
+                : S_ISLNK(status.st_mode)                    ? ELOOP
+                : access(path, R_OK | W_OK) != 0             ? errno
+                                                             : 0;
+    return error == 0 ? ERR_OK : err_set_errno(err, error, "cannot open '%s'", path);
 }
 
 /* For SQL_EVENTS_OF_TRIAL. What happens to trials is not in it, so it costs them
@@ -146,31 +155,13 @@ static enum err_code read_home_id(struct store *store, struct err *err)
     return db_end(&store->db, err);
 }
 
-/* Whether winnow creates this name at the top of a home. */
-static bool is_own_name(const char *name)
-{
-    struct str patterns = STR_LIT(
-        "access agent agent-[0-9]* artifacts blobs bucket call-* chaos chaos-ballast "
-        "command coordinator.err coordinator.log environments home-on-host jobs keys "
-        "journal journal.[0-9]* launch.d launch.json launches lock logs optuna shared "
-        "place.json store.db store.db-* undelivered winnow.sock .nfs* .probe-* "
-        "*.*.tmp");
-    struct str pattern;
-    while (str_split_next(&patterns, ' ', &pattern)) {
-        if (glob_match(pattern, str_from(name))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* `git clean -fd` deletes what is not ignored. A home that holds anything else, such as
  * a project or a .gitignore, is left as it is: git must still see the user's files. */
 static void hide_from_git(const char *home)
 {
     AUTO_DIR struct dir dir = dir_open(home);
     while (dir_next(&dir)) {
-        if (!is_own_name(dir.name)) {
+        if (!glob_match_any(HOME_NAMES, dir.name)) {
             return;
         }
     }
@@ -185,6 +176,9 @@ static enum err_code open_home(struct store *store, struct err *err)
 {
     enum err_code code = fsx_mkdirs(store->home, 0700, err);
     if (code == ERR_OK) {
+        code = home_check_owner(store->home, err);
+    }
+    if (code == ERR_OK) {
         code = home_prepare(store->home, err);
     }
     if (code == ERR_OK) {
@@ -192,6 +186,7 @@ static enum err_code open_home(struct store *store, struct err *err)
                                            : open_local(store, err);
     }
     if (code == ERR_OK) {
+        store->anchor = home_anchor(store->home);
         store->marks = sweep_marks_open(text_or(store_local_dir(store), store->home));
         sweep_mark_interrupted(store->marks, SWEEP_MARKS_ALL, true);
         code = prepare_db(store, err);
@@ -243,7 +238,7 @@ enum err_code store_open_for(const char *home,
     enum err_code code = dry_run ? open_for_dry_run(store, err) : open_home(store, err);
     if (code != ERR_OK) {
         store_close(store);
-        return code;
+        return owner_explain(home, HOME_NAMES, code, err);
     }
     if (!dry_run) {
         hide_from_git(home);
@@ -257,7 +252,13 @@ void store_close(struct store *store)
     if (store == NULL) {
         return;
     }
-    /* The last connection checkpoints the WAL and removes it. */
+    /* The last connection checkpoints the WAL and removes it. If the database has
+     * moved, SQLite does neither, and would apply that WAL to a restored store.db. */
+    if (anchor_check(store->anchor, NULL) != ERR_OK) {
+        IGNORE_ERR(db_exec(&store->db, "PRAGMA wal_checkpoint(TRUNCATE)", NULL),
+                   "it may be gone as well");
+    }
+    anchor_destroy(store->anchor);
     db_close(&store->db);
     wal_room_close(&store->wal);
     logs_fini(&store->logs);
@@ -276,10 +277,11 @@ void store_close(struct store *store)
 
 enum err_code store_check_held(const struct store *store, struct err *err)
 {
-    if (store->shared == NULL) {
-        return ERR_OK;
+    enum err_code code = anchor_check(store->anchor, err);
+    if (code != ERR_OK || store->shared == NULL) {
+        return code;
     }
-    enum err_code code = lease_check(store->shared->lease, err);
+    code = lease_check(store->shared->lease, err);
     return code == ERR_OK ? work_dir_touch(&store->shared->work, err) : code;
 }
 

@@ -56,9 +56,9 @@ enum err_code store_open_for(const char *home,
  */
 void store_report_changes(warn_fn *warn);
 
-/* An error once a shared home was taken over, or its working copy deleted. Writes fail
- * then anyway; this is for a writer that is idle. Call it every few seconds; any
- * thread. */
+/* An error once the home was deleted, moved or replaced, or a shared home was taken
+ * over or has lost its working copy. A writer that lasts calls it before each write,
+ * and every few seconds; any thread. */
 enum err_code store_check_held(const struct store *store, struct err *err) MUST_USE;
 /* Of a shared home, else NULL; borrowed. The first is on this machine and the second in
  * the home; other processes find both by home_holder. They last as long as the lease.

@@ -458,6 +458,7 @@ struct store {
     struct db db;
     char *home;
     struct shared_store *shared; /* NULL: a local home */
+    struct anchor *anchor;       /* NULL: a dry run on a copy */
     int lock_fd;                 /* -1: not locked */
     int marks;                   /* see store_marks */
     bool full;                   /* the last batch found no space; the lock says so */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/sys/anchor.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator_internal.h"
@@ -43,10 +44,15 @@ static struct session *add_session(struct link *link, uint64_t transport_peer)
                         link->transport, transport_peer);
 }
 
-/* Only the home's owner reaches winnow.sock and the transport inside the process. */
+/* Only the home's owner reaches winnow.sock and the transport inside the process.
+ * A command also finds this coordinator through a home that was emptied or moved. It
+ * gets no session then, and starts its own. */
 static void on_peer_up(void *ctx, uint64_t transport_peer)
 {
     struct link *link = ctx;
+    if (link->owner->phase == PHASE_RUN) {
+        store_thread_check_home(link->owner->store);
+    }
     if (link->owner->phase == PHASE_RUN) {
         add_session(link, transport_peer)->who = link->owner->owner;
     }
@@ -418,8 +424,11 @@ static void links_end(struct coordinator *c, void (*closed)(void *))
     }
     zmq_hub_unref(c->hub);
     c->hub = NULL;
-    if (c->ipc_endpoint != NULL) { /* while we still hold the home's lock */
-        unlink(c->ipc_endpoint + strlen("ipc://"));
+    /* While we still hold the home's lock. In a new home, the socket is not ours. */
+    const char *path =
+        c->ipc_endpoint != NULL ? c->ipc_endpoint + strlen("ipc://") : NULL;
+    if (path != NULL && anchor_check_path(path, NULL) == ERR_OK) {
+        unlink(path);
     }
 }
 

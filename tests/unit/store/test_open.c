@@ -288,6 +288,20 @@ static void test_new_store_equals_a_migrated_one(void **state)
     assert_string_equal(created, migrated);
 }
 
+static void test_linked_database_is_refused(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    tmpdir_init(&dir);
+    struct err err = { 0 };
+    struct store *store = NULL;
+    assert_int_equal(mkdir(tmpdir_path(&dir, "home"), 0700), 0);
+    assert_int_equal(symlink("../other", tmpdir_path(&dir, "home/store.db")), 0);
+    assert_code(store_open(tmpdir_path(&dir, "home"), &store, &err), ERR_IO);
+    put_file(tmpdir_path(&dir, "other"), "", 0);
+    assert_code(store_open(tmpdir_path(&dir, "home"), &store, &err), ERR_IO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +314,7 @@ int main(void)
         TEST(test_truncated_is_corrupt),
         TEST(test_damaged_page_is_found_by_the_audit),
         TEST(test_missing_home),
+        TEST(test_linked_database_is_refused),
         TEST(test_new_store_equals_a_migrated_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
