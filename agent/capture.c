@@ -31,6 +31,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/entry.h"
+#include "package/package.h"
 
 #define CHUNK_BYTES ((size_t)256 * 1024)
 /* A file that changes while it is copied is copied again so often. */
@@ -51,6 +52,7 @@ enum {
 struct tree {
     struct capture *capture;
     int root;                            /* open folder */
+    const char *path;                    /* of the root, if there is a filter */
     const char *as;                      /* its name among the artifacts, "" for none */
     bool own;                            /* files may be moved out of it */
     const struct capture_filter *filter; /* NULL: everything counts */
@@ -331,9 +333,13 @@ static bool filter_takes(const struct capture_filter *filter,
 static bool
 entry_counts(const struct tree *tree, const char *below, const struct stat *status)
 {
-    return tree->filter == NULL
-           || (S_ISDIR(status->st_mode) ? filter_reaches(tree->filter, below)
-                                        : filter_takes(tree->filter, below, status));
+    if (tree->filter == NULL) {
+        return true;
+    }
+    AUTO_FREE char *path = path_below(tree->path, below);
+    return S_ISDIR(status->st_mode)
+               ? filter_reaches(tree->filter, below) && !entry_is_home(path)
+               : filter_takes(tree->filter, below, status) && !entry_is_database(path);
 }
 
 static void
@@ -439,7 +445,9 @@ void capture_matching(struct capture *capture,
                       const struct capture_filter *filter)
 {
     AUTO_FD int root = open(folder, OPEN_DIR);
-    struct tree tree = { .capture = capture, .root = root, .as = "", .filter = filter };
+    struct tree tree = {
+        .capture = capture, .root = root, .path = folder, .as = "", .filter = filter
+    };
     if (root >= 0) {
         take_tree(&tree);
         finish(capture);

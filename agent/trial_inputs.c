@@ -38,9 +38,11 @@ static bool holds(const char *dir, const char *path)
            && (text_has_head(inner, outer, '/') || strcmp(inner, outer) == 0);
 }
 
-static bool is_home(const struct agent *agent, const char *dir)
+/* The project's own directory may be the home. */
+static bool is_home(const struct agent *agent, const char *path)
 {
-    return entry_is_home(dir) || holds(dir, agent->work_dir);
+    return entry_is_home(path) || entry_is_database(path)
+           || holds(path, agent->work_dir);
 }
 
 static struct ignore *read_ignore(const char *project)

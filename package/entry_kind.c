@@ -22,6 +22,16 @@ bool entry_is_home(const char *dir)
                : has(dir, "journal/lease") && has(dir, "store.db");
 }
 
+bool entry_is_database(const char *path)
+{
+    const char *name = text_base_name(path);
+    if (!str_list_has(STR_LIT("store.db store.db-shm store.db-wal"), ' ', name)) {
+        return false;
+    }
+    AUTO_FREE char *dir = mem_strndup(path, (size_t)(name - path));
+    return entry_is_home(dir);
+}
+
 bool entry_is_incidental(const char *path, bool is_dir)
 {
     const char *name = text_base_name(path);

@@ -17,6 +17,8 @@
 bool entry_is_environment(const char *dir);
 /* A home or an agent's work directory, under any name. */
 bool entry_is_home(const char *dir);
+/* A home's database. Only SQLite may open it: closing it drops the process's locks. */
+bool entry_is_database(const char *path);
 /* Hidden files, caches, environments and homes, which are never a trial's results. */
 bool entry_is_incidental(const char *path, bool is_dir);
 /* Judged by the path alone, which is relative to the project. */

@@ -215,7 +215,9 @@ static enum err_code add_entry(struct scanner *s, char *path)
                              : err_set_errno(s->err, why, "cannot look at a file");
     }
     bool is_ignored = ignore_matches(s->ignore, path, S_ISDIR(entry.stat.st_mode));
+    AUTO_FREE char *full = fsx_path_join(s->ignored.root, path);
     if (!filter_passes(s->filter, path, S_ISDIR(entry.stat.st_mode))
+        || entry_is_database(full)
         || (s->sharing != SHARE_NOTHING && leave_out(s, &entry, is_ignored))
         || is_ignored) {
         mem_free(entry.target);

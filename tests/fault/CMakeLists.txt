@@ -10,7 +10,10 @@ target_link_libraries(winnow-fault PRIVATE ${CMAKE_DL_LIBS})
 add_library(winnow-nfs MODULE network.c)
 target_compile_options(winnow-nfs PRIVATE -fPIC)
 target_link_libraries(winnow-nfs PRIVATE ${CMAKE_DL_LIBS})
-set_target_properties(winnow-fault winnow-nfs PROPERTIES
+add_library(winnow-locks MODULE database_locks.c)
+target_compile_options(winnow-locks PRIVATE -fPIC)
+target_link_libraries(winnow-locks PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(winnow-fault winnow-nfs winnow-locks PROPERTIES
   LIBRARY_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin")
 
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
@@ -19,7 +22,7 @@ function(add_fault_test name script)
     "${CMAKE_CURRENT_SOURCE_DIR}/${script}.py" ${ARGN})
   set_tests_properties(fault_${name} PROPERTIES
     TIMEOUT 240 LABELS fault
-    ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;WINNOW_FAULT_PRELOAD=$<TARGET_FILE:winnow-fault>;WINNOW_NFS_PRELOAD=$<TARGET_FILE:winnow-nfs>;PYTHONDONTWRITEBYTECODE=1")
+    ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;WINNOW_FAULT_PRELOAD=$<TARGET_FILE:winnow-fault>;WINNOW_NFS_PRELOAD=$<TARGET_FILE:winnow-nfs>;WINNOW_LOCKS_PRELOAD=$<TARGET_FILE:winnow-locks>;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
 add_fault_test(write run_faults write EIO ENOSPC short)
@@ -30,6 +33,7 @@ add_fault_test(mkdir run_faults mkdir ENOSPC EACCES)
 add_fault_test(truncate run_faults truncate EIO)
 add_fault_test(unlink run_faults unlink EACCES)
 add_fault_test(full full)
+add_fault_test(database_locks database_locks)
 add_fault_test(keygen keygen_faults)
 add_fault_test(network_home network_home)
 add_fault_test(takeover takeover)
