@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* main.c – the program `winnow`.
  * Owns the overview and the choice of the verb. Does not know what any of them does. */
+#include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
@@ -131,8 +133,19 @@ static int verb_run(const struct verb *verb, int argc, char **argv)
     return verb->fn(&opts);
 }
 
+/* Otherwise other files would get their numbers, and libuv aborts on closing those. */
+static void open_standard_files(void)
+{
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+        if (fcntl(fd, F_GETFD) < 0) {
+            IGNORE_ERR(open("/dev/null", O_RDWR), "it gets the lowest free number");
+        }
+    }
+}
+
 int main(int argc, char **argv)
 {
+    open_standard_files();
     const char *name = argc > 1 ? argv[1] : "--help";
     if (strcmp(name, "--version") == 0) {
         name = "version";

@@ -123,4 +123,12 @@ def where(lab):
     equal(len(lab.json("ls")), 1)
 
 
-main(run_and_look, runs, formats, no_such_things, quiet, where)
+def closed_standard_files(lab):
+    sweep = lab.write("sweep.yaml", grid("g", 1, 2))
+    for closed in "<&-", "<&- >&- 2>&-":
+        run = lab.start("run", sweep, "--new", "--http", "none",
+                        within=("sh", "-c", f'exec "$@" {closed}', "sh"))
+        equal((run.wait(), lab.state()), (0, "finished"), closed)
+
+
+main(run_and_look, runs, formats, no_such_things, quiet, where, closed_standard_files)
