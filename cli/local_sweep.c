@@ -59,6 +59,7 @@ static enum err_code check_earlier(const struct local_run_config *config,
 /* A response that was lost must not make --new start two sweeps. */
 static enum err_code submit(const struct local_run_config *config,
                             struct attachment *attachment,
+                            bool reserve,
                             json_t **out,
                             struct err *err)
 {
@@ -75,7 +76,7 @@ static enum err_code submit(const struct local_run_config *config,
     }
     struct ev_submit event = spec_file_submit(config->file, config->force_new);
     event.origin = config->origin != NULL ? *config->origin : sent.origin;
-    event.reserve = true;
+    event.reserve = reserve;
     event.edits = !attachment_state(attachment).is_older;
     AUTO_JSON json_t *args = where_submit_args(&event);
     return config->force_new
@@ -136,7 +137,7 @@ enum err_code local_sweep_open(const struct local_run_config *config,
         || (!has_pool && command_workers_start_agent(command, id, err) != ERR_OK)) {
         return err->code;
     }
-    if (config->file != NULL && submit(config, attachment, out, err) != ERR_OK) {
+    if (config->file != NULL && submit(config, attachment, true, out, err) != ERR_OK) {
         return err->code;
     }
     id = config->file != NULL ? json_text(*out, "id") : id;
@@ -168,11 +169,12 @@ local_sweep_record(const struct local_run_config *config, json_t **out, struct e
     };
     struct attachment *attachment = attachment_create(&setup);
     enum err_code code = attachment_connect(attachment, err);
+    /* An earlier release would keep the sweep for an agent that this command lacks. */
+    bool reserve = !attachment_state(attachment).is_older;
     if (code == ERR_OK) {
         code = config->file != NULL
-                   ? submit(config, attachment, out, err)
-                   : resume(attachment, config->sweep,
-                            !attachment_state(attachment).is_older, out, err);
+                   ? submit(config, attachment, reserve, out, err)
+                   : resume(attachment, config->sweep, reserve, out, err);
     }
     if (code == ERR_OK && config->pool != NULL
         && strcmp(json_text(*out, "state"), "running") == 0) {

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Combines processes of both versions. The expected result is that of the release alone."""
+import fcntl
 import sys
 
 from compare import parse_json
-from harness import free_port, wait_for
+from harness import TIMEOUT_S, free_port, wait_for
 from homes import FILES, LOSS, RUN, X, request, sweep_file, write_home
 
 V1 = "api/winnow/v1/"
@@ -129,22 +130,26 @@ def python(space):
     space.compare("study.py", *results, same_data=False)
 
 
-def takeover(space):
-    """The new program watches and edits a sweep of the release, and finishes it after a crash."""
+def write_held_sweep(space):
     body = LOSS + X.replace("train.sh", "hold.sh") + "space: {x: [1, 2, 3, 4]}\n"
     space.write({"hold.sh": HOLD, "held.yaml": sweep_file("held", body), "started": ""})
 
-    def states(program):
-        trials = parse_json(space.require(program, "trials held -o json"))
-        return [trial["state"] for trial in trials]
 
-    def started():
-        return (space.work / "started").read_text().split()
+def states(space, program):
+    return [trial["state"] for trial in parse_json(space.require(program, "trials held -o json"))]
 
+
+def started(space):
+    return (space.work / "started").read_text().split()
+
+
+def takeover(space):
+    """The new program watches and edits a sweep of the release, and finishes it after a crash."""
+    write_held_sweep(space)
     with space.background(space.old, f"run held.yaml {RUN}") as process:
         try:
-            wait_for(lambda: "3" in started() and states(space.old)[:2] == ["finished"] * 2,
-                     "two finished trials")
+            wait_for(lambda: "3" in started(space)
+                     and states(space, space.old)[:2] == ["finished"] * 2, "two finished trials")
             for command in ("best held -o json", "logs held/0 # exact", "ls", "trials held",
                             "explain held", "pause held", "resume held"):
                 space.compare(f"while the release runs: {command}",
@@ -156,5 +161,34 @@ def takeover(space):
             space.write({"released": ""})
     space.require(space.new, f"run held.yaml {RUN}")
     space.require(space.new, "replay held --check")
-    space.compare("states", ["finished"] * 4, states(space.new))
-    space.compare("starts", ["1", "2", "4"], [x for x in started() if x != "3"])
+    space.compare("states", ["finished"] * 4, states(space, space.new))
+    space.compare("starts", ["1", "2", "4"], [x for x in started(space) if x != "3"])
+
+
+def is_unlocked(path):
+    with open(path) as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return False
+    return True
+
+
+def detached(space):
+    """The new program attaches to a sweep that the release has detached, and sees it finish."""
+    if "--detach" not in space.require(space.old, "run --help"):
+        return
+    write_held_sweep(space)
+    space.require(space.old, f"run held.yaml --detach {RUN}")
+    try:
+        wait_for(lambda: "3" in started(space), "the third trial")
+        with space.background(space.new, f"run held.yaml {RUN}") as process:
+            wait_for(lambda: "following it" in (space.root / "background.log").read_text(),
+                     "the new program to attach")
+            space.write({"released": ""})
+            space.compare("status", 0, process.wait(TIMEOUT_S))
+        space.compare("states", ["finished"] * 4, states(space, space.new))
+        space.compare("starts", ["1", "2", "3", "4"], started(space))
+    finally:
+        space.call(space.old, "stop held")
+        wait_for(lambda: is_unlocked(space.work / ".winnow/lock"), "the release to exit")

@@ -18,7 +18,7 @@ from compare import apply_corrections
 from harness import Workspace
 
 SUBJECTS = [commands.writes, commands.reads, mixed.cluster, trial_inputs.values, mixed.http,
-            trial_inputs.examples, commands.options, mixed.python, mixed.takeover]
+            trial_inputs.examples, commands.options, mixed.python, mixed.takeover, mixed.detached]
 
 
 def load_corrections(commit, names):
