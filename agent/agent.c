@@ -100,8 +100,18 @@ static void on_later(uv_idle_t *idle)
 {
     struct agent *agent = idle->data;
     uv_idle_stop(idle);
-    if (agent->notice != NULL) {
-        agent->notice(agent->notice_ctx, AGENT_NOTICE_EXITED, "");
+    agent_tell(agent,
+               agent->failure.code == ERR_OK ? AGENT_NOTICE_EXITED
+                                             : AGENT_NOTICE_FAILED,
+               agent->failure.msg);
+}
+
+void agent_fail(struct agent *agent, const struct err *err)
+{
+    if (!agent->exit_told && !agent->closing) {
+        agent->exit_told = true;
+        agent->failure = *err;
+        uv_idle_start(&agent->later, on_later);
     }
 }
 

@@ -42,6 +42,7 @@ enum agent_notice {
     AGENT_NOTICE_TROUBLE,      /* no connection; text says why; may repeat */
     AGENT_NOTICE_TRIALS,       /* what users should know of their programs; once */
     AGENT_NOTICE_EXITED, /* a shutdown is complete: call agent_close now or later */
+    AGENT_NOTICE_FAILED, /* it cannot continue; text says why. Call agent_close */
     AGENT_NOTICE_NR
 };
 

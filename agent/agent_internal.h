@@ -169,7 +169,8 @@ struct agent {
     const char *tools_dir; /* of links for trials: work_dir or socket_dir */
     int lock_fd;
     struct mono dir_checked_at, claims_refreshed_at;
-    bool dir_broken; /* it cannot be made again, and that was logged */
+    bool dir_broken;    /* it cannot be made again, and that was logged */
+    struct err failure; /* see agent_fail */
     uint32_t slots;
     struct write_watches write_watches;
     int64_t trial_ms;            /* the longest trial that ended by itself */
@@ -255,6 +256,8 @@ void agent_feed(struct agent *agent, struct agent_event *event);
 void agent_feed_one(struct agent *agent, struct agent_event *event);
 /* For the user, if somebody listens. */
 void agent_tell(struct agent *agent, enum agent_notice notice, const char *text);
+/* Sends AGENT_NOTICE_FAILED soon, unless the agent is ending anyway. */
+void agent_fail(struct agent *agent, const struct err *err);
 /* Folder or file of an attempt under the work-dir (mem_free). */
 char *
 agent_path(const struct agent *agent, const char *folder, const char *name) MUST_USE;

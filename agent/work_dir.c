@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work_dir.c – recreates a work-dir that was removed while its agent runs, as happens
- * when scratch file systems are purged of old files. */
+ * when scratch file systems are purged of old files. The agent fails instead if the
+ * home or project around it is gone, or if the work-dir was replaced. */
 #include "agent/agent_internal.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 #include "agent/identity.h"
 #include "agent/prepare/environment.h"
 #include "agent/prepare/programs.h"
+#include "base/sys/anchor.h"
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -137,11 +139,33 @@ static void restore_trials(struct agent *agent)
     }
 }
 
-/* True if something was missing and has been made again. */
+/* Fails the agent if the path no longer leads to its own work-dir, or a place for it.
+ */
+static bool fail_if_displaced(struct agent *agent)
+{
+    AUTO_FREE char *lock = fsx_path_join(agent->work_dir, "lock");
+    struct err err = { 0 };
+    struct stat held;
+    struct stat now;
+    if (anchor_check_path(agent->work_dir, &err) == ERR_OK && stat(lock, &now) == 0
+        && fstat(agent->lock_fd, &held) == 0 && now.st_ino != held.st_ino) {
+        err_set(&err, ERR_NOTFOUND, "the work directory '%s' was replaced",
+                agent->work_dir);
+    }
+    if (err.code != ERR_OK) {
+        agent_fail(agent, &err);
+    }
+    return err.code != ERR_OK;
+}
+
+/* True if something was missing and has been made again, or the agent has failed. */
 static bool repair(struct agent *agent)
 {
     struct err err = { 0 };
     agent->dir_checked_at = clock_mono();
+    if (fail_if_displaced(agent)) {
+        return true;
+    }
     if (is_intact(agent)) {
         return false;
     }
@@ -180,6 +204,8 @@ void work_dir_upkeep(struct agent *agent)
     struct mono now = clock_mono();
     if (map_u64_len(&agent->trials) > 0) {
         work_dir_repair(agent);
+    } else {
+        fail_if_displaced(agent);
     }
     if (mono_diff_ms(now, agent->claims_refreshed_at) >= CLAIM_REFRESH_MS) {
         agent->claims_refreshed_at = now;
@@ -215,7 +241,8 @@ bool work_dir_spoils_end(struct trial *trial)
         repair(trial->agent);
     }
     if (!exited_well) {
-        return trial->saw_loss || cache_was_lost(trial->prepared);
+        return trial->saw_loss || trial->agent->failure.code != ERR_OK
+               || cache_was_lost(trial->prepared);
     }
     return trial->lost_files
            && (trial->follow != NULL || trial->sweep->spec->artifacts_len > 0);

@@ -16,10 +16,12 @@
 #include "agent/identity.h"
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/sys/anchor.h"
 #include "base/sys/clock.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
+#include "base/sys/owner.h"
 #include "base/walltime.h"
 #include "cli/cli.h"
 #include "cli/io/output.h"
@@ -66,6 +68,7 @@ struct work {
     struct mono told_at;
     int64_t tell_ms; /* until it is told again */
     bool closing;
+    int status;
     struct lifetime lifetime;
     enum lifetime_verdict judged; /* what was said and done already */
     uv_timer_t lifetime_timer;
@@ -241,6 +244,11 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
     case AGENT_NOTICE_TRIALS:
         output_say("%s", text);
         break;
+    case AGENT_NOTICE_FAILED:
+        output_say("%s; exiting", text);
+        work->status = 1;
+        close_once(work);
+        break;
     case AGENT_NOTICE_EXITED:
         close_once(work);
         break;
@@ -333,7 +341,7 @@ make_agent(struct work *work, const struct opts *opts, struct err *err)
         work->used_dir = mem_strdup(status.work_dir);
         offer_say_shortage(&offer, &status, NULL);
     }
-    return code;
+    return owner_explain(config.work_dir, "*", code, err);
 }
 
 static enum err_code transport_open(const struct work *work,
@@ -433,14 +441,13 @@ static void work_init(struct work *work)
 static int work_run(struct work *work, const struct opts *opts)
 {
     struct err err = { 0 };
-    int status = 0;
     work_init(work);
     if (lifetime_begin(work, opts, &err) != ERR_OK
         || make_agent(work, opts, &err) != ERR_OK) {
-        status = output_fail(&err);
+        work->status = output_fail(&err);
         on_closed(work);
     } else if (connect_agent(work, &err) != ERR_OK) {
-        status = output_fail(&err);
+        work->status = output_fail(&err);
         close_once(work);
     }
     int open = uv_run(&work->loop, UV_RUN_DEFAULT);
@@ -448,7 +455,7 @@ static int work_run(struct work *work, const struct opts *opts)
     int closed = uv_loop_close(&work->loop);
     ASSERT(closed == 0);
     say_results(work);
-    return status;
+    return work->status;
 }
 
 /* ---- which coordinator ---- */
@@ -497,7 +504,7 @@ join(struct work *work, const struct opts *opts, const char *token, struct err *
         work->keys = work->joined.keys;
         work->has_keys = true;
     }
-    return code;
+    return owner_explain(work->work_dir, "*", code, err);
 }
 
 static void use_shared(struct work *work, const char *path)
@@ -604,6 +611,7 @@ static int cmd_agent(const struct opts *opts)
     AUTO_FREE char *token = mem_strdup(token_given(opts));
     erase_token_variable();
     struct standby standby = standby_start();
+    struct anchor *project = anchor_create("directory", ".", ".", NULL);
     work.work_dir =
         folder != NULL ? mem_strdup(folder) : task_work_dir(network_fs_of(".") != NULL);
     enum err_code code = token != NULL ? join(&work, opts, token, &err)
@@ -616,6 +624,7 @@ static int cmd_agent(const struct opts *opts)
         retire_work_dir(&work);
     }
     standby_finish(&standby);
+    anchor_destroy(project);
     keys_wipe_agent(&work.keys);
     joined_fini(&work.joined);
     access_fini(&access);

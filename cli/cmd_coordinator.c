@@ -30,6 +30,7 @@
 #include "coordinator/http/http.h"
 #include "proto/invites.h"
 #include "proto/keys.h"
+#include "store/home_files.h"
 
 #define LISTEN_DEFAULT  "tcp://127.0.0.1:5570"
 #define LISTEN_INVITE   "tcp://*:5570"
@@ -344,6 +345,7 @@ static int cmd_coordinator(const struct opts *opts)
         || where_prepare_home(&where, &err) != ERR_OK
         || prepare_keys(&serve, where.home, &err) != ERR_OK
         || open_when_free(&serve, opts, where.home, &err) != ERR_OK) {
+        owner_explain(where.home, HOME_NAMES, err.code, &err);
         serve.status = serve.closing ? 0 : output_fail(&err);
         on_closed(&serve);
     } else {

@@ -24,6 +24,7 @@
 #include "proto/transport.h"
 #include "proto/transport_unix.h"
 #include "proto/transport_zmq.h"
+#include "store/home_files.h"
 
 #define TIMEOUT_MS_DEFAULT 10000
 /* An answer in parts; equal to what a coordinator sends at most. */
@@ -422,11 +423,11 @@ connect_as_account(struct client *client, const char *home, struct err *err)
         return ERR_OK;
     }
     AUTO_FREE char *owner_name = user_name(owner);
-    return err_set(
-        err, ERR_DENIED,
-        "the home '%s' belongs to user %s, and no coordinator with users runs "
-        "there: ask for a key (winnow keygen NAME), then use --connect and --key",
-        home, owner_name);
+    err_set(err, ERR_DENIED,
+            "the home '%s' belongs to user %s, and no coordinator with users runs "
+            "there: ask for a key (winnow keygen NAME), then use --connect and --key",
+            home, owner_name);
+    return owner_explain(home, HOME_NAMES, ERR_DENIED, err);
 }
 
 static enum err_code client_connect(struct client *client,

@@ -24,6 +24,7 @@
 #include "coordinator/requests/requests.h"
 #include "package/blob.h"
 #include "store/access/access.h"
+#include "store/home_files.h"
 #include "store/s3/s3.h"
 #include "store/shared_home.h"
 #include "store/store.h"
@@ -90,7 +91,8 @@ enum err_code where_prepare_home(const struct where *where, struct err *err)
             old);
     }
     warn_of_second_home(where);
-    return check_other_host(where, err);
+    enum err_code code = check_other_host(where, err);
+    return code == ERR_OK ? home_check_owner(where->home, err) : code;
 }
 
 /* ERR_DENIED where another user's home does not let us at its file `name`. */
@@ -103,10 +105,11 @@ home_lets(const struct where *where, const char *name, int how, struct err *err)
         return ERR_OK;
     }
     AUTO_FREE char *owner = user_name(home.st_uid);
-    return err_set(err, ERR_DENIED,
-                   "the home '%s' belongs to user %s: ask for a key (winnow keygen "
-                   "NAME), then use --connect and --key",
-                   where->home, owner);
+    err_set(err, ERR_DENIED,
+            "the home '%s' belongs to user %s: ask for a key (winnow keygen "
+            "NAME), then use --connect and --key",
+            where->home, owner);
+    return owner_explain(where->home, HOME_NAMES, ERR_DENIED, err);
 }
 
 enum err_code where_check_home(const struct where *where, struct err *err)

@@ -23,6 +23,7 @@
 #include "coordinator/engine/engine.h"
 #include "coordinator/wiring.h"
 #include "proto/keys.h"
+#include "store/home_files.h"
 #include "store/offloaded.h"
 #include "store/s3/s3.h"
 #include "store/shared_home.h"
@@ -459,8 +460,12 @@ static void check_home(struct doctor *doctor)
         return;
     }
     bool writable = access(doctor->home, W_OK) == 0;
-    report(doctor, "home", writable ? LEVEL_OK : LEVEL_FAIL, "%s%s", doctor->home,
-           writable ? "" : " is not writable");
+    if (owner_check(doctor->home, HOME_NAMES, OWNER_SEARCH_ALL, &err) != ERR_OK) {
+        report(doctor, "home", LEVEL_FAIL, "%s", err.msg);
+    } else {
+        report(doctor, "home", writable ? LEVEL_OK : LEVEL_FAIL, "%s%s", doctor->home,
+               writable ? "" : " is not writable");
+    }
     check_space(doctor);
     check_filesystem(doctor);
     if (doctor->has_libraries) { /* ZeroMQ decodes the keys */

@@ -20,6 +20,7 @@
 #include "client/connection/client.h"
 #include "client/launch/launch.h"
 #include "coordinator/peers/peers.h"
+#include "store/home_files.h"
 #include "store/shared_home.h"
 
 #define RETRY_MS_MIN 2
@@ -37,9 +38,10 @@ struct attachment {
     struct attachment_state state;
     uv_mutex_t mutex; /* guards changes of `client` against attachment_interrupt */
     struct client *client;
-    json_t *response; /* to `attach` */
-    pid_t child;      /* the last coordinator that it started; 0: none is left */
-    bool has_tried;   /* to start one */
+    struct anchor *home; /* that it first connected to; NULL: none yet */
+    json_t *response;    /* to `attach` */
+    pid_t child;         /* the last coordinator that it started; 0: none is left */
+    bool has_tried;      /* to start one */
     unsigned crashes;
     atomic_bool is_cancelled;
 };
@@ -168,6 +170,9 @@ attach(struct attachment *self, struct client *client, struct err *err)
         return code;
     }
     set_client(self, client);
+    if (self->home == NULL) {
+        self->home = home_anchor(self->config.home);
+    }
     state->connections++;
     state->has_started =
         self->child != 0 && self->child == json_int(self->response, "pid");
@@ -198,9 +203,6 @@ static void note_exit(struct attachment *self, int options)
 static enum err_code start_coordinator(struct attachment *self, struct err *err)
 {
     const char *home = self->config.home;
-    if (!fsx_is_dir(home)) {
-        return err_set(err, ERR_NOTFOUND, "the home '%s' was moved or deleted", home);
-    }
     /* Start a coordinator at least once, since only it can report why locking fails. */
     if (self->has_tried && is_locked(home)) {
         return err_set(err, ERR_LOCKED,
@@ -235,15 +237,20 @@ enum err_code attachment_connect(struct attachment *self, struct err *err)
     struct mono begun = clock_mono();
     int64_t note_ms = LOCKED_NOTE_MS;
     int64_t pause_ms = RETRY_MS_MIN;
-    while (self->client == NULL) {
+    while (anchor_check(self->home, err) == ERR_OK) {
+        if (self->client != NULL) {
+            return ERR_OK;
+        }
         if (self->is_cancelled) {
             return err_set(err, ERR_STATE, "interrupted");
         }
         enum err_code code = try_connect(self, err);
         int64_t waited_ms = mono_diff_ms(clock_mono(), begun);
-        if (!is_transient(code)
-            || (self->state.connections == 0 && waited_ms > LOCKED_MS_MAX)) {
-            return is_transient(code) ? err_set(err, ERR_LOCKED, "%s", err->msg) : code;
+        if (!is_transient(code)) {
+            return owner_explain(self->config.home, HOME_NAMES, code, err);
+        }
+        if (self->state.connections == 0 && waited_ms > LOCKED_MS_MAX) {
+            return err_set(err, ERR_LOCKED, "%s", err->msg);
         }
         if (waited_ms >= note_ms) {
             self->config.warn("%s; trying again", err->msg);
@@ -252,7 +259,7 @@ enum err_code attachment_connect(struct attachment *self, struct err *err)
         clock_sleep_ms(pause_ms);
         pause_ms = 2 * pause_ms < RETRY_MS_MAX ? 2 * pause_ms : RETRY_MS_MAX;
     }
-    return ERR_OK;
+    return err->code;
 }
 
 /* ---- requests ---- */
@@ -282,11 +289,11 @@ enum err_code attachment_send(struct attachment *self,
     while (code == ERR_TIMEOUT && is_still_coordinator(self)) {
         code = client_keep_waiting(self->client, out, err);
     }
-    if (code != ERR_CLOSED && code != ERR_TIMEOUT) {
-        return code;
+    if (code == ERR_CLOSED || code == ERR_TIMEOUT) {
+        set_client(self, NULL);
+        code = err_set(err, ERR_CLOSED, "%s", err->msg);
     }
-    set_client(self, NULL);
-    return err_set(err, ERR_CLOSED, "%s", err->msg);
+    return code != ERR_OK && anchor_check(self->home, err) != ERR_OK ? err->code : code;
 }
 
 enum err_code attachment_request(struct attachment *self,
@@ -354,6 +361,10 @@ bool attachment_close(struct attachment *self)
     set_client(self, NULL);
     if (is_last) {
         await_exit(self);
+    }
+    /* Otherwise it stays, so that the rest of the command does not create the home. */
+    if (anchor_check(self->home, NULL) == ERR_OK) {
+        anchor_destroy(self->home);
     }
     uv_mutex_destroy(&self->mutex);
     json_decref(self->response);

@@ -6,6 +6,7 @@
 #include "client/connection/client.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
+#include "store/home_files.h"
 
 /* For its goodbye to be sent. */
 #define LINGER_MS 500
@@ -44,6 +45,10 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
         local_workers_say(self, text);
     } else if (notice == AGENT_NOTICE_EXITED) {
         close_agent(self);
+    } else if (notice == AGENT_NOTICE_FAILED) {
+        struct err err;
+        err_set(&err, ERR_NOTFOUND, "%s", text);
+        local_workers_fail(self, &err, LOCAL_END_LEAVE);
     } else {
         self->is_agent_lost = notice != AGENT_NOTICE_READY;
     }
@@ -55,9 +60,9 @@ enum err_code local_workers_start_agent(struct local_workers *self,
                                         struct err *err)
 {
     const struct local_workers_config *config = &self->config;
-    if (agent_dir_choose(config->attachment.home, sweep_id, adopts, &self->dir, err)
-        != ERR_OK) {
-        return err->code;
+    const char *home = config->attachment.home;
+    if (agent_dir_choose(home, sweep_id, adopts, &self->dir, err) != ERR_OK) {
+        return owner_explain(home, HOME_NAMES, err->code, err);
     }
     const struct agent_config agent = {
         .loop = &self->loop,
@@ -79,7 +84,8 @@ enum err_code local_workers_start_agent(struct local_workers *self,
         .notice_ctx = self,
         .observer = config->observer,
     };
-    return agent_create(&agent, &self->agent, err);
+    return owner_explain(home, HOME_NAMES, agent_create(&agent, &self->agent, err),
+                         err);
 }
 
 enum err_code local_agent_connect(struct local_workers *self, struct err *err)

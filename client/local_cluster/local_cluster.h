@@ -139,6 +139,10 @@ bool local_workers_close(struct local_workers *self);
 enum err_code local_agent_connect(struct local_workers *self, struct err *err) MUST_USE;
 /* Follows self->end. Once it has closed, self->agent is NULL and `wake` is sent. */
 void local_agent_end(struct local_workers *self);
+/* Prints the first error, and ends them. */
+void local_workers_fail(struct local_workers *self,
+                        const struct err *err,
+                        enum local_end how);
 void local_workers_say(const struct local_workers *self, const char *text);
 
 #endif

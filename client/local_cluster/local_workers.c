@@ -207,7 +207,9 @@ void local_workers_end(struct local_workers *self, enum local_end how)
     uv_async_send(&self->wake);
 }
 
-static void fail(struct local_workers *self, const struct err *err, enum local_end how)
+void local_workers_fail(struct local_workers *self,
+                        const struct err *err,
+                        enum local_end how)
 {
     if (self->failure.code == ERR_OK) {
         self->failure = *err;
@@ -226,7 +228,7 @@ static void check_status(struct local_workers *self)
     if (stuck != NULL && self->config.attachment.has_pool
         && self->end < LOCAL_END_FINISH) {
         err_set(&err, ERR_STATE, "the pool cannot start any job: %s", stuck);
-        fail(self, &err, LOCAL_END_STOP);
+        local_workers_fail(self, &err, LOCAL_END_STOP);
     }
     if (self->config.on_status != NULL) {
         self->config.on_status(self->config.ctx);
@@ -252,7 +254,7 @@ static void on_polled(struct thread_pool_job *job)
     struct err err = { 0 };
     if (!self->is_closed && !must_repeat_poll(self)) {
         if (take_response(self, &err) != ERR_OK) {
-            fail(self, &err, LOCAL_END_LEAVE);
+            local_workers_fail(self, &err, LOCAL_END_LEAVE);
             return;
         }
         check_status(self);

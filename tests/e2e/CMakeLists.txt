@@ -43,8 +43,8 @@ label_tests(sanitized t2000_cluster_curve commands_top t7100_api t7000_tracking 
   monitoring_drift pools_pool_jobs programs_init_try t6200_packages t2010_kill t3000_chaos
   results_corrections t5000_stop serving_serve storage_backup t1100_run teams_users workflows_run)
 label_tests(web t7130_web_pages)
-label_tests(root cluster_join_far serving_remote_workers t2050_other_users t3800_full_disk
-  t6110_projects t6210_git t6400_resources t7140_other_users teams_identity teams_matrix)
+label_tests(root cluster_join_far serving_remote_workers storage_home_owner t2050_other_users
+  t3800_full_disk t6110_projects t6210_git t6400_resources t7140_other_users teams_identity teams_matrix)
 label_tests(system pools_coordinator_job pools_detached_command pools_pool_slurm pools_pool_ssh
   pools_together_on_slurm)
 label_tests(disk t1110_resume t2010_kill t3000_chaos t3600_restarts t7010_tracking_kill
