@@ -139,8 +139,7 @@ static void restore_trials(struct agent *agent)
     }
 }
 
-/* Fails the agent if the path no longer leads to its own work-dir, or a place for it.
- */
+/* Another agent may have the work-dir now, or the directory around it may be gone. */
 static bool fail_if_displaced(struct agent *agent)
 {
     AUTO_FREE char *lock = fsx_path_join(agent->work_dir, "lock");

@@ -602,6 +602,16 @@ static void retire_work_dir(const struct work *work)
     }
 }
 
+/* A purged work-dir is rebuilt, but not the current directory around it. NULL: the
+ * work-dir is elsewhere. */
+static struct anchor *anchor_project(const char *work_dir)
+{
+    AUTO_FREE char *here = NULL;
+    bool is_inside = fsx_real_path(".", &here, NULL) == ERR_OK
+                     && (work_dir[0] != '/' || text_has_head(work_dir, here, '/'));
+    return is_inside ? anchor_create("directory", here, ".", NULL) : NULL;
+}
+
 static int cmd_agent(const struct opts *opts)
 {
     struct work work = { .hub = NULL };
@@ -611,9 +621,9 @@ static int cmd_agent(const struct opts *opts)
     AUTO_FREE char *token = mem_strdup(token_given(opts));
     erase_token_variable();
     struct standby standby = standby_start();
-    struct anchor *project = anchor_create("directory", ".", ".", NULL);
     work.work_dir =
         folder != NULL ? mem_strdup(folder) : task_work_dir(network_fs_of(".") != NULL);
+    struct anchor *project = anchor_project(work.work_dir);
     enum err_code code = token != NULL ? join(&work, opts, token, &err)
                                        : find_coordinator(&work, opts, &access, &err);
     int status = code == ERR_OK ? work_run(&work, opts) : output_fail(&err);

@@ -38,7 +38,7 @@ struct attachment {
     struct attachment_state state;
     uv_mutex_t mutex; /* guards changes of `client` against attachment_interrupt */
     struct client *client;
-    struct anchor *home; /* that it first connected to; NULL: none yet */
+    struct anchor *home; /* the directory; from the first connection on, its store */
     json_t *response;    /* to `attach` */
     pid_t child;         /* the last coordinator that it started; 0: none is left */
     bool has_tried;      /* to start one */
@@ -52,6 +52,7 @@ struct attachment *attachment_create(const struct attachment_config *config)
     int rc = uv_mutex_init(&self->mutex);
     ASSERT(rc == 0);
     self->config = *config;
+    self->home = anchor_create("home", config->home, ".", NULL);
     clock_entropy(&self->state.command, sizeof self->state.command);
     self->state.command =
         self->state.command >> 16 | 1; /* positive, and exact in JSON */
@@ -170,7 +171,8 @@ attach(struct attachment *self, struct client *client, struct err *err)
         return code;
     }
     set_client(self, client);
-    if (self->home == NULL) {
+    if (state->connections == 0) {
+        anchor_destroy(self->home);
         self->home = home_anchor(self->config.home);
     }
     state->connections++;

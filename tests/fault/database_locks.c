@@ -83,7 +83,7 @@ int close(int fd)
     pid_t self = getpid();
     if (fd >= 0 && fd < FILES_MAX && files[fd].opener == self) {
         files[fd].opener = 0;
-    } else if (fstat(fd, &status) == 0) {
+    } else if (fd >= 0 && fstat(fd, &status) == 0) {
         for (size_t i = 0; i < FILES_MAX; i++) {
             if (files[i].opener == self && files[i].device == status.st_dev
                 && files[i].inode == status.st_ino) {
