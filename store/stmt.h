@@ -86,7 +86,8 @@ db_open(struct db *db, const char *path, bool readonly, struct err *err) MUST_US
 /* The same for writing, through the VFS of that name. */
 enum err_code
 db_open_vfs(struct db *db, const char *path, const char *vfs, struct err *err) MUST_USE;
-#define DB_VFS_NO_LOCKS "unix-none"
+#define DB_VFS_NO_LOCKS no_locks_vfs()
+const char *no_locks_vfs(void);
 /* Opens the file read-only, without locks and without creating files beside it. Nobody
  * may write it meanwhile. */
 enum err_code

@@ -302,6 +302,62 @@ static void test_linked_database_is_refused(void **state)
     assert_code(store_open(tmpdir_path(&dir, "home"), &store, &err), ERR_IO);
 }
 
+static bool is_locked_for_others(const char *path)
+{
+    pid_t child = fork();
+    if (child == 0) {
+        struct flock lock = { .l_type = F_WRLCK };
+        _exit(fcntl(open(path, O_RDWR), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK);
+    }
+    int status = 0;
+    assert_int_equal(waitpid(child, &status, 0), child);
+    return status == 0;
+}
+
+static void test_a_reader_keeps_its_locks(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    tmpdir_init(&dir);
+    struct err err = { 0 };
+    struct store *store = NULL;
+    struct store_reader *reader = NULL;
+    struct db unshared;
+    AUTO_FREE char *home = mem_strdup(tmpdir_path(&dir, "home"));
+    AUTO_FREE char *path = fsx_path_join(home, "store.db");
+    make_store(home);
+    assert_ok(db_open_unshared(&unshared, path, &err), &err);
+    assert_ok(db_exec(&unshared, "PRAGMA user_version", &err), &err);
+    assert_false(is_locked_for_others(path));
+    assert_ok(store_reader_open(home, &reader, &err), &err);
+    db_close(&unshared);
+    assert_true(is_locked_for_others(path));
+    assert_ok(store_open(home, &store, &err), &err);
+    store_close(store);
+    assert_true(is_locked_for_others(path));
+    store_reader_close(reader);
+}
+
+/* On a full disk, a reader can create the empty WAL but not the shared memory. */
+static void test_an_unshared_reader_leaves_the_wal(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    tmpdir_init(&dir);
+    struct err err = { 0 };
+    struct store *store = NULL;
+    struct db unshared;
+    make_store(tmpdir_path(&dir, "home"));
+    put_file(tmpdir_path(&dir, "home/store.db-wal"), "", 0);
+    assert_ok(db_open_unshared(&unshared, tmpdir_path(&dir, "home/store.db"), &err),
+              &err);
+    assert_ok(db_exec(&unshared, "PRAGMA user_version", &err), &err);
+    assert_ok(store_open(tmpdir_path(&dir, "home"), &store, &err), &err);
+    db_close(&unshared);
+    assert_true(fsx_exists(tmpdir_path(&dir, "home/store.db-wal")));
+    store_close(store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -314,6 +370,8 @@ int main(void)
         TEST(test_truncated_is_corrupt),
         TEST(test_damaged_page_is_found_by_the_audit),
         TEST(test_missing_home),
+        TEST(test_an_unshared_reader_leaves_the_wal),
+        TEST(test_a_reader_keeps_its_locks),
         TEST(test_linked_database_is_refused),
         TEST(test_new_store_equals_a_migrated_one),
     };
