@@ -130,8 +130,8 @@ def python(space):
     space.compare("study.py", *results, same_data=False)
 
 
-def write_held_sweep(space):
-    body = LOSS + X.replace("train.sh", "hold.sh") + "space: {x: [1, 2, 3, 4]}\n"
+def write_held_sweep(space, trials):
+    body = LOSS + X.replace("train.sh", "hold.sh") + f"space: {{x: {{int: [1, {trials}]}}}}\n"
     space.write({"hold.sh": HOLD, "held.yaml": sweep_file("held", body), "started": ""})
 
 
@@ -145,7 +145,7 @@ def started(space):
 
 def takeover(space):
     """The new program watches and edits a sweep of the release, and finishes it after a crash."""
-    write_held_sweep(space)
+    write_held_sweep(space, 4)
     with space.background(space.old, f"run held.yaml {RUN}") as process:
         try:
             wait_for(lambda: "3" in started(space)
@@ -178,7 +178,7 @@ def detached(space):
     """The new program attaches to a sweep that the release has detached, and sees it finish."""
     if "--detach" not in space.require(space.old, "run --help"):
         return
-    write_held_sweep(space)
+    write_held_sweep(space, 40)  # more than its agent is sent in advance
     space.require(space.old, f"run held.yaml --detach {RUN}")
     try:
         wait_for(lambda: "3" in started(space), "the third trial")
@@ -187,8 +187,8 @@ def detached(space):
                      "the new program to attach")
             space.write({"released": ""})
             space.compare("status", 0, process.wait(TIMEOUT_S))
-        space.compare("states", ["finished"] * 4, states(space, space.new))
-        space.compare("starts", ["1", "2", "3", "4"], started(space))
+        space.compare("states", ["finished"] * 40, states(space, space.new))
+        space.compare("starts", 40, len(started(space)))
     finally:
         space.call(space.old, "stop held")
         wait_for(lambda: is_unlocked(space.work / ".winnow/lock"), "the release to exit")
