@@ -144,6 +144,7 @@ static void on_trouble(void *ctx, enum err_code code, const char *text)
 {
     struct client *client = ctx;
     client->is_lost = true;
+    client->was_missed = client->was_missed || client->frame != NULL; /* never sent */
     finish(client, code, text);
 }
 
