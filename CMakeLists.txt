@@ -40,11 +40,13 @@ add_compile_definitions(_POSIX_C_SOURCE=200809L)
 add_compile_options(
   -ffp-contract=off -fstack-protector-strong -fPIE -fno-common
   "-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
+# Not for libraries, where either would override -shared.
+set(is_program "$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>")
 if(WINNOW_SANITIZE)
   # Relocating the sanitizers' tables would take a fifth of a short command's time.
-  add_link_options(-no-pie)
+  add_link_options("$<${is_program}:-no-pie>")
 else()
-  add_link_options(-pie -Wl,-z,relro,-z,now)
+  add_link_options("$<${is_program}:-pie>" -Wl,-z,relro,-z,now)
 endif()
 # The libraries of base/sys/lazy.def are named to the linker, but must not be loaded at the start.
 add_link_options(-Wl,--as-needed)

@@ -11,7 +11,7 @@ endforeach()
 add_library(winnow_shared SHARED exports.c study.c)
 target_compile_options(winnow_shared PRIVATE -fPIC)
 target_link_libraries(winnow_shared PRIVATE samplers)
-target_link_options(winnow_shared PRIVATE -no-pie
+target_link_options(winnow_shared PRIVATE
   "-Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/library.map" -Wl,--no-undefined)
 set_target_properties(winnow_shared PROPERTIES OUTPUT_NAME winnow
   VERSION "${PROJECT_VERSION}" SOVERSION "${PROJECT_VERSION_MAJOR}"
