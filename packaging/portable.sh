@@ -25,7 +25,7 @@ if [ "$(cat "$tools/requested" 2>/dev/null)" != "$packages" ]; then
     action=create
     [ ! -d "$tools/conda-meta" ] || action=install
     # Nothing here needs ICU, which would double the size.
-    printf '%s\n' "$packages" | MAMBA_PINNED_PACKAGES=icu=0 xargs micromamba "$action" -y -q \
+    printf '%s\n' "$packages" | MAMBA_PINNED_PACKAGES=icu=0 xargs micromamba "$action" -y \
         -p "$tools" --override-channels -c conda-forge
     printf '%s\n' "$packages" >"$tools/requested"
 fi

@@ -91,7 +91,7 @@ install_from_conda() {
     has "$micromamba" || explain_both_ways
     say "installing packages from conda-forge into $tools"
     # shellcheck disable=SC2086
-    "$micromamba" "$action" -y -q -p "$tools" --override-channels -c conda-forge $wanted
+    "$micromamba" "$action" -y -p "$tools" --override-channels -c conda-forge $wanted
     echo "$wanted" >"$tools/requested"
 }
 
