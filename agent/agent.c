@@ -613,6 +613,7 @@ static enum err_code core_make(struct agent *agent,
         .spool_bytes_max =
             config->spool_bytes_max > 0 ? config->spool_bytes_max : SPOOL_BYTES_DEFAULT,
         .publishes = config->access_dir != NULL,
+        .waits_for_space = config->in_place, /* no other agent would do better */
         .shutdown_ms =
             config->shutdown_ms > 0 ? config->shutdown_ms : SHUTDOWN_MS_DEFAULT
     };

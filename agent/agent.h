@@ -159,4 +159,12 @@ struct agent_status {
 void agent_status(const struct agent *agent, struct agent_status *status_out);
 enum agent_results agent_results(const struct agent *agent);
 
+/* What the coordinator does not have, for an agent that is about to close. */
+struct agent_undelivered {
+    size_t results, files; /* stay in the work-dir, for its next agent */
+    size_t lost_results;   /* are only in memory */
+    size_t lost_logs;      /* of attempts whose results were delivered */
+};
+struct agent_undelivered agent_undelivered(struct agent *agent);
+
 #endif

@@ -190,7 +190,7 @@ size_t artifacts_deposit(struct agent *agent,
     for (size_t i = 0; i < capture->files.len; i++) {
         struct captured *file = &capture->files.ptr[i];
         if (depot_add(agent->depot, &file->hash, file->kept, &err) != ERR_OK) {
-            strbuf_addf(&capture->said, "artifact '%s' %s\n", file->path, err.msg);
+            capture_fail(capture, file->path, &err);
             continue;
         }
         mem_free(mem_take(&file->kept));
@@ -220,6 +220,12 @@ static void hand_over(struct taking *taking)
         event.as.files =
             (struct agent_ev_files){ .files = files, .len = len, .run = taking->run };
         agent_feed(trial->agent, &event);
+    }
+    if (capture->no_space.code != ERR_OK) {
+        AUTO_FREE char *text =
+            mem_printf("trial %u: artifact %s", run_of_number(trial->key.trial).trial,
+                       capture->no_space.msg);
+        agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
     }
     struct str said = strbuf_str(&capture->said);
     bool told = taking->waiter.taken != NULL && capture->left_out > 0;

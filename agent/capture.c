@@ -32,6 +32,7 @@
 #include "base/sys/fsx.h"
 #include "core/entry.h"
 #include "package/package.h"
+#include "package/show.h"
 
 #define CHUNK_BYTES ((size_t)256 * 1024)
 /* A file that changes while it is copied is copied again so often. */
@@ -78,6 +79,15 @@ static void leave_out(struct capture *c, const char *path, const char *why)
 {
     if (c->left_out++ < SAID_MAX) {
         say(c, path, why);
+    }
+}
+
+void capture_fail(struct capture *capture, const char *path, const struct err *err)
+{
+    leave_out(capture, path, err->msg);
+    if (err->code == ERR_FULL && capture->no_space.code == ERR_OK) {
+        err_set(&capture->no_space, ERR_FULL, "'%s' is not stored: %s",
+                show_path(path).text, err->msg);
     }
 }
 
@@ -205,7 +215,7 @@ static void file_add(struct capture *c,
                      const struct err *err)
 {
     if (code != ERR_OK) {
-        leave_out(c, file->path, err->msg);
+        capture_fail(c, file->path, err);
         captured_fini(file);
         return;
     }

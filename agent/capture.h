@@ -35,7 +35,8 @@ struct capture {
     struct map_str names;         /* their paths */
     struct strbuf said;           /* lines for people: what was left out, and why */
     size_t left_out;
-    size_t made; /* files begun in dir */
+    struct err no_space; /* names the first file that was left out for lack of space */
+    size_t made;         /* files begun in dir */
 };
 
 /* Which files of a folder count. */
@@ -51,6 +52,8 @@ void capture_init(struct capture *capture,
                   uint64_t id,
                   uint64_t room,
                   const atomic_bool *cancelled);
+/* Notes why the file with that path is not stored. */
+void capture_fail(struct capture *capture, const char *path, const struct err *err);
 /* Removes what nobody took over. */
 void capture_fini(struct capture *capture);
 

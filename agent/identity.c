@@ -384,7 +384,8 @@ enum err_code identity_open(const char *work_dir,
     enum err_code code = open_now(work_dir, key_name, host, in_home, identity, err);
     for (int i = 0; code == ERR_FULL && i < FULL_WAIT_S; i++) {
         if (i == 0) {
-            log_warn("identity.waits", "for_space=%s", work_dir);
+            log_warn("identity.waits", "for_space=%s seconds=%d reason=\"%s\"",
+                     work_dir, FULL_WAIT_S, err->msg);
         }
         IGNORE_ERR(nanosleep(&pause, NULL), "looked at again");
         code = open_now(work_dir, key_name, host, in_home, identity, err);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* restore.c – loads the spool, logs and depot that an earlier agent process left in the
- * work-dir into the core. */
+ * work-dir into the core, and counts what this one leaves. */
 #include "agent/agent_internal.h"
 
 #include <sys/stat.h>
@@ -140,4 +140,16 @@ agent_restore(struct agent *agent, uint64_t depot_bytes_max, struct err *err)
 {
     enum err_code code = spool_restore(agent, err);
     return code == ERR_OK ? depot_restore(agent, depot_bytes_max, err) : code;
+}
+
+struct agent_undelivered agent_undelivered(struct agent *agent)
+{
+    struct agent_core_counts counts;
+    agent_core_counts(agent->core, &counts);
+    struct spool_ends ends = spool_flush(agent->spool);
+    return (struct agent_undelivered){ .results = ends.in_file,
+                                       .files = counts.blobs,
+                                       .lost_results = ends.in_memory,
+                                       .lost_logs =
+                                           agent_core_unsent_logs(agent->core) };
 }

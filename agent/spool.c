@@ -55,8 +55,8 @@ static_assert(sizeof(struct header) == 88, "no padding");
 struct record {
     uint64_t offset; /* of the header */
     size_t len;
-    struct header header; /* with memory only */
-    uint8_t *memory;      /* the report itself when it could not be written */
+    struct header header;
+    uint8_t *memory; /* the report itself when it could not be written */
 };
 
 struct spool {
@@ -79,13 +79,15 @@ static uint32_t record_crc(const struct header *header, const void *data)
 /* ---- reading at start -------------------------------------------------------------
  */
 
-static void record_add(struct spool *spool, uint64_t id, uint64_t offset, size_t len)
+/* It has been written at the end of the file. */
+static void record_add(struct spool *spool, uint64_t id, const struct header *header)
 {
     struct record *record = mem_alloc(sizeof *record);
-    record->offset = offset;
-    record->len = len;
+    record->offset = spool->size;
+    record->len = header->len;
+    record->header = *header;
     map_u64_set(&spool->records, id, record);
-    spool->live += sizeof(struct header) + len;
+    spool->live += sizeof *header + header->len;
 }
 
 /* Reads the record at `offset` into *data; false when it is damaged or not there. */
@@ -133,7 +135,7 @@ static void spool_scan(struct spool *spool, spool_found_fn found, void *ctx)
     while (record_load(spool, spool->size, &header, &data)) {
         mem_free(data);
         struct spool_meta meta = meta_of(&header);
-        record_add(spool, ++id, spool->size, header.len);
+        record_add(spool, ++id, &header);
         found(ctx, id, &meta, header.len);
         spool->size += sizeof header + header.len;
     }
@@ -271,7 +273,7 @@ enum err_code spool_append(struct spool *spool,
         code = record_write(spool->fd, spool->size, &header, data, err);
     }
     if (code == ERR_OK) {
-        record_add(spool, id, spool->size, len);
+        record_add(spool, id, &header);
         spool->size += sizeof header + len;
         return ERR_OK;
     }
@@ -421,6 +423,21 @@ uint64_t spool_newest(const struct spool *spool)
     uint64_t newest = 0;
     spool_each(spool, 0, keep_id, &newest);
     return newest;
+}
+
+struct spool_ends spool_flush(struct spool *spool)
+{
+    struct spool_ends ends = { 0 };
+    size_t pos = 0;
+    void *value = NULL;
+    IGNORE_ERR(memory_write(spool, NULL), "the rest is counted");
+    while (map_u64_next(&spool->records, &pos, NULL, &value)) {
+        const struct record *record = value;
+        bool is_end = (record->header.flags & RECORD_ENDED) != 0;
+        ends.in_file += is_end && record->memory == NULL;
+        ends.in_memory += is_end && record->memory != NULL;
+    }
+    return ends;
 }
 
 uint64_t spool_file_bytes(const struct spool *spool)

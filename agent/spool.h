@@ -72,6 +72,13 @@ void spool_each(const struct spool *spool,
 /* The id of the newest live record; 0: there is none. */
 uint64_t spool_newest(const struct spool *spool);
 
+/* Live records that end an attempt. */
+struct spool_ends {
+    size_t in_file, in_memory;
+};
+/* Tries again to write what is in memory. */
+struct spool_ends spool_flush(struct spool *spool);
+
 /* Bytes of the file, and how many of them are of live records. */
 uint64_t spool_file_bytes(const struct spool *spool);
 uint64_t spool_live_bytes(const struct spool *spool);

@@ -141,7 +141,7 @@ static bool is_over(const struct local *local)
     const json_t *sweep = own_sweep(local);
     bool is_attended = !config->is_detached && !config->keeps_pool;
     if (has_state(sweep, "running") || json_flag(sweep, "registers")
-        || json_int(sweep, "live") > 0
+        || json_int(sweep, "live") > 0 || json_flag(status, "unsaved")
         || (is_attended && has_state(sweep, "paused") && json_flag(sweep, "by_user"))) {
         return false;
     }
@@ -161,9 +161,7 @@ static void announce_end(const struct local *local, const char *failure)
 static void finish(struct local *local)
 {
     struct local_workers *workers = &local->command.workers;
-    if (!has_state(own_sweep(local), "paused")) {
-        agent_dir_keep_for(&workers->dir, NULL);
-    }
+    workers->dir.has_sweep_ended = !has_state(own_sweep(local), "paused");
     progress_clear(&local->progress);
     local_workers_end(workers, LOCAL_END_FINISH);
     announce_end(local, NULL);

@@ -529,7 +529,8 @@ static void on_timer(uv_timer_t *timer)
 
 bool collector_finish(struct collector *collector)
 {
-    if (collector == NULL || collector->c->failed || collector->c->disk_full) {
+    if (collector == NULL || collector->c->failed
+        || collector->c->disk == DISK_BLOCKED) {
         return true;
     }
     collector->finishing = true;

@@ -35,6 +35,7 @@
 #include "store/home_files.h"
 #include "store/home_place.h"
 #include "store/offloaded.h"
+#include "store/reserve.h"
 #include "store/s3/s3.h"
 #include "store/store.h"
 
@@ -204,6 +205,7 @@ static void commit_start(struct coordinator *c)
     struct store_batch batch = { .created = &c->new_experiments,
                                  .policy = &c->policy.written };
     if (c->failed || c->committing) {
+        removals_unblock(c);
         return;
     }
     c->outbox_sealed = outbox_seal(c->outbox, COORDINATOR_BATCH_MAX, &batch.records,
@@ -294,17 +296,23 @@ static void on_committed(void *ctx)
     coordinator_wake(c);
 }
 
-static void on_disk(void *ctx, bool full, const struct err *err)
+static void on_disk(void *ctx, enum disk_state state, const struct err *err)
 {
     struct coordinator *c = ctx;
-    c->disk_full = full;
-    if (full) {
-        char quoted[ERR_MSG_SIZE * 2];
-        COORDINATOR_LOG(c, LOG_LEVEL_ERROR, "disk_full", "reason=%s",
-                        log_quote(str_from(err->msg), quoted, sizeof quoted));
-    } else {
-        COORDINATOR_LOG(c, LOG_LEVEL_WARN, "disk_ok", "home=%s", c->home);
+    bool full = state != DISK_OK;
+    /* Commands print the state that their polls return. */
+    enum log_level level = c->holds.is_on_demand ? LOG_LEVEL_INFO
+                           : full                ? LOG_LEVEL_ERROR
+                                                 : LOG_LEVEL_WARN;
+    char quoted[ERR_MSG_SIZE * 2];
+    const char *reason = state == DISK_BLOCKED ? err->msg : FULL_CAUSE "; " FULL_REMEDY;
+    if (state > c->disk) {
+        COORDINATOR_LOG(c, level, "disk_full", "home=%s reason=%s", c->home,
+                        log_quote(str_from(reason), quoted, sizeof quoted));
+    } else if (!full) {
+        COORDINATOR_LOG(c, level, "disk_ok", "home=%s", c->home);
     }
+    c->disk = state;
     inbox_add(&c->inbox, (struct item){ .kind = ITEM_DISK, .flag = full });
     coordinator_wake(c);
 }
@@ -508,7 +516,7 @@ static bool is_flushed(const struct coordinator *c)
 {
     bool written =
         outbox_open_len(c->outbox) == 0 && !c->committing && c->tracking.open.len == 0;
-    return c->inbox.items.len == 0 && (c->failed || c->disk_full || written);
+    return c->inbox.items.len == 0 && (c->failed || c->disk == DISK_BLOCKED || written);
 }
 
 /* Moves closing on as far as it goes now. */

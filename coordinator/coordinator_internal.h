@@ -135,8 +135,8 @@ struct coordinator {
     bool committing;    /* a batch is with the writer … */
     bool outbox_sealed; /* … and holds records of the outbox */
     struct store_thread *store;
+    enum disk_state disk;
     bool failed;               /* the store failed: nothing moves any more */
-    bool disk_full;            /* the batch in flight waits for space */
     bool join_request_running; /* some of `guests` are being admitted */
 
     struct zmq_hub *hub; /* of LINK_IPC and LINK_TCP */
@@ -254,7 +254,7 @@ enum err_code requests_submit_check(const struct coordinator *c,
 uint64_t requests_token(struct coordinator *c, const struct pending *pending);
 
 /* Whoever reads the store next must find there what the response says; but not while
- * the disk is full, which is what people may be asking about. */
+ * writes wait for space, which is what people may be asking about. */
 void requests_reply_when_written(struct coordinator *c,
                                  const struct pending *pending,
                                  const json_t *value);

@@ -218,7 +218,10 @@ void coordinator_log(const struct coordinator *c,
 static void end_silent_holds(struct coordinator *c)
 {
     for (size_t i = c->holds.list.len; i-- > 0;) {
-        const struct hold *hold = c->holds.list.ptr[i];
+        struct hold *hold = c->holds.list.ptr[i];
+        if (c->disk == DISK_BLOCKED) { /* it may be waiting for a response */
+            hold->heard = c->now;
+        }
         if (mono_diff_ms(c->now, hold->heard) > c->wire.lease_ms) {
             holds_end(c, hold->peer);
             coordinator_wake(c);

@@ -18,16 +18,18 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/mpsc.h"
+#include "store/reserve.h"
 #include "store/store.h"
 
-/* One batch and one checkpoint may be out, so no queue is ever full. */
+/* One job of each kind may be out, so no queue is ever full. */
 #define QUEUE_CAP 4
 /* An idle coordinator notices within this time that it has lost its home. */
 #define HOME_CHECK_MS 1000
 
 enum job_kind {
     JOB_WRITE,
-    JOB_CHECKPOINT
+    JOB_CHECKPOINT,
+    JOB_CHECK_SPACE
 };
 
 /* What the thread was asked and what came of it. */
@@ -35,6 +37,7 @@ struct job {
     enum job_kind kind;
     struct store_batch batch;
     enum store_due due; /* after a batch */
+    bool is_full;       /* the store, afterwards */
     enum err_code code;
     struct err err;
 };
@@ -50,7 +53,10 @@ struct store_thread {
     uv_async_t async;
     uv_timer_t retry, idle, home;
     struct job batch; /* lent to the writer while batch_out */
-    bool batch_out, full, failed;
+    bool batch_out, failed;
+    enum disk_state disk;
+    struct job space_check; /* lent to the writer while space_check_out */
+    bool space_check_out;
     struct job checkpoint; /* lent to the writer while checkpoint_out */
     bool checkpoint_out;
     bool checkpoint_yields; /* to a batch */
@@ -71,6 +77,11 @@ static void job_do(struct store *store, struct job *job)
             job->code = store_write(store, &job->batch, &job->err);
         }
         job->due = store_checkpoint_due(store);
+        job->is_full = store_is_full(store);
+        return;
+    case JOB_CHECK_SPACE:
+        store_check_space(store);
+        job->is_full = store_is_full(store);
         return;
     case JOB_CHECKPOINT:
         job->code = store_checkpoint(store, &job->err);
@@ -118,8 +129,30 @@ static void on_idle(uv_timer_t *timer)
 static void on_retry(uv_timer_t *timer)
 {
     struct store_thread *st = timer->data;
-    checkpoint_push(st, false);
-    job_push(st, &st->batch);
+    if (st->disk == DISK_BLOCKED) {
+        checkpoint_push(st, false);
+        job_push(st, &st->batch);
+    } else if (!st->space_check_out) {
+        st->space_check_out = true;
+        job_push(st, &st->space_check);
+    }
+}
+
+static void note_disk(struct store_thread *st, const struct job *job)
+{
+    enum disk_state state = job->code == ERR_FULL ? DISK_BLOCKED
+                            : job->is_full        ? DISK_FULL
+                                                  : DISK_OK;
+    if (state != st->disk) {
+        st->disk = state;
+        st->cb.disk(st->ctx, state, &job->err);
+    }
+    /* Commits reuse the WAL's space, so they notice a full disk long after trials do.
+     */
+    bool needs_check = state != DISK_OK || job->kind == JOB_WRITE;
+    if (needs_check && !st->closing && !uv_is_active((uv_handle_t *)&st->retry)) {
+        uv_timer_start(&st->retry, on_retry, STORE_THREAD_RETRY_MS, 0);
+    }
 }
 
 static void checkpoint_plan(struct store_thread *st, enum store_due due)
@@ -157,13 +190,7 @@ static void applied(struct store_thread *st)
 {
     const struct job *job = &st->batch;
     if (job->code == ERR_FULL) {
-        if (!st->full) {
-            st->full = true;
-            st->cb.disk(st->ctx, true, &job->err);
-        }
-        if (!st->closing) {
-            uv_timer_start(&st->retry, on_retry, STORE_THREAD_RETRY_MS, 0);
-        }
+        note_disk(st, job);
         return;
     }
     st->batch_out = false;
@@ -171,10 +198,7 @@ static void applied(struct store_thread *st)
         fail(st, &job->err);
         return;
     }
-    if (st->full) {
-        st->full = false;
-        st->cb.disk(st->ctx, false, NULL);
-    }
+    note_disk(st, job);
     checkpoint_plan(st, job->due);
     st->cb.committed(st->ctx);
 }
@@ -182,8 +206,16 @@ static void applied(struct store_thread *st)
 static void checkpointed(struct store_thread *st)
 {
     st->checkpoint_out = false;
-    if (st->checkpoint.code != ERR_OK && !st->full) {
+    if (st->checkpoint.code != ERR_OK && st->disk == DISK_OK) {
         st->cb.trouble(st->ctx, &st->checkpoint.err);
+    }
+}
+
+static void space_checked(struct store_thread *st)
+{
+    st->space_check_out = false;
+    if (st->disk != DISK_BLOCKED && !st->failed) { /* else the batch decides */
+        note_disk(st, &st->space_check);
     }
 }
 
@@ -199,6 +231,9 @@ static void on_async(uv_async_t *async)
             break;
         case JOB_CHECKPOINT:
             checkpointed(st);
+            break;
+        case JOB_CHECK_SPACE:
+            space_checked(st);
             break;
         }
     }
@@ -267,6 +302,7 @@ enum err_code store_thread_start(const struct store_thread_config *config,
     st->ctx = config->ctx;
     st->batch.kind = JOB_WRITE;
     st->checkpoint.kind = JOB_CHECKPOINT;
+    st->space_check.kind = JOB_CHECK_SPACE;
     st->jobs = mpsc_create(QUEUE_CAP);
     st->results = mpsc_create(QUEUE_CAP);
     handles_init(st);

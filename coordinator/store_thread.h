@@ -15,17 +15,22 @@ struct store_batch;
 struct store_thread;
 struct uv_loop_s;
 
-/* Pause between tries while the disk is full, and between the last commit and a
+/* Pause between checks for free space, and between the last commit and a
  * checkpoint that can wait. */
 #define STORE_THREAD_RETRY_MS 1000
 #define STORE_THREAD_IDLE_MS  100
 
+enum disk_state {
+    DISK_OK,
+    DISK_FULL, /* or over quota; batches are written to the space of store/reserve.h */
+    DISK_BLOCKED /* that is used up: the batch is kept, and tried again every second */
+};
+
 struct store_thread_callbacks {
     /* The batch is on disk; the next may be given at once. */
     void (*committed)(void *ctx);
-    /* No space (full, with the reason): the batch is kept and tried again every second.
-     * Comes again with full false, before `committed`, when there is space. */
-    void (*disk)(void *ctx, bool full, const struct err *err);
+    /* The state has changed; comes before `committed`. `err` is for DISK_BLOCKED. */
+    void (*disk)(void *ctx, enum disk_state state, const struct err *err);
     /* The store failed: nothing more can be written. Comes once. */
     void (*failed)(void *ctx, const struct err *err);
     /* A checkpoint failed; it is tried again when more has been written. */

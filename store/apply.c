@@ -15,6 +15,7 @@
 #include "core/work_files.h"
 #include "store/access/access.h"
 #include "store/journal/journal.h"
+#include "store/reserve.h"
 #include "store/store_internal.h"
 
 /* Data of one event; a sweep file of YAML_BYTES_MAX with its MLproject fits. */
@@ -303,7 +304,7 @@ apply_all(struct store *store, const struct store_batch *batch, struct err *err)
                : code;
 }
 
-/* Readers learn from the lock that nothing can be written. */
+/* Readers learn from the lock that the disk is full. */
 static void note_space(struct store *store, bool full)
 {
     if (full != store->full) {
@@ -314,16 +315,31 @@ static void note_space(struct store *store, bool full)
     }
 }
 
-enum err_code
-store_write(struct store *store, const struct store_batch *batch, struct err *err)
+bool store_is_full(const struct store *store)
+{
+    return store->full;
+}
+
+void store_check_space(struct store *store)
+{
+    note_space(store, !reserve_restore(store->home));
+}
+
+enum err_code store_conclude(enum err_code code, const struct err *why, struct err *err)
+{
+    return code == ERR_OK ? code
+                          : err_set(err, code, "%s%s", why->msg,
+                                    code == ERR_FULL ? "; " FULL_REMEDY : "");
+}
+
+static enum err_code
+write_once(struct store *store, const struct store_batch *batch, struct err *err)
 {
     if (batch->records_len + batch->ops_len == 0 && batch->removal == NULL) {
         return ERR_OK;
     }
-    struct err local = { 0 };
-    struct err *to = err != NULL ? err : &local;
     batch_reset(&store->batch);
-    enum err_code code = apply_all(store, batch, to);
+    enum err_code code = apply_all(store, batch, err);
     if (code == ERR_OK) {
         wal_room_make(&store->wal);
         artifacts_committed(store);
@@ -336,8 +352,37 @@ store_write(struct store *store, const struct store_batch *batch, struct err *er
     } else {
         roll_back(store);
     }
-    note_space(store, code == ERR_FULL);
     return code;
+}
+
+/* A removal that is too large for the reserve must not hold up all other writes. */
+static enum err_code write_without_removal(struct store *store,
+                                           const struct store_batch *batch,
+                                           struct err *err)
+{
+    struct store_batch rest = *batch;
+    rest.removal = NULL;
+    batch->removal->code =
+        err_set(&batch->removal->err, ERR_FULL,
+                "%s; delete other files or a smaller sweep first", err->msg);
+    return write_once(store, &rest, err);
+}
+
+enum err_code
+store_write(struct store *store, const struct store_batch *batch, struct err *err)
+{
+    struct err why = { 0 };
+    enum reserve_use use =
+        batch->removal != NULL ? RESERVE_FOR_REMOVAL : RESERVE_FOR_WRITES;
+    enum err_code code = write_once(store, batch, &why);
+    note_space(store, store->full || code == ERR_FULL);
+    while (code == ERR_FULL && reserve_release(store->home, use)) {
+        code = write_once(store, batch, &why);
+    }
+    if (code == ERR_FULL && batch->removal != NULL) {
+        code = write_without_removal(store, batch, &why);
+    }
+    return store_conclude(code, &why, err);
 }
 
 enum err_code store_apply(struct store *store,

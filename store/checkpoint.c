@@ -30,6 +30,9 @@
 enum store_due store_checkpoint_due(const struct store *store)
 {
     int fresh = store->wal.pages - store->wal.seen;
+    if (store->full && fresh > 0) {
+        return STORE_DUE_NOW; /* so that the next commit reuses the WAL's space */
+    }
     if (fresh < WAL_PAGES_WORTH) {
         return STORE_DUE_NOT;
     }

@@ -26,6 +26,9 @@ enum err_code store_copy_pages(struct db *from, struct db *to, struct err *err)
     sqlite3_backup *backup = sqlite3_backup_init(to->raw, "main", from->raw, "main");
     int rc = backup != NULL ? sqlite3_backup_step(backup, -1) : SQLITE_ERROR;
     IGNORE_ERR(sqlite3_backup_finish(backup), "repeats the step's error");
+    if (rc != SQLITE_DONE && db_error(to, rc, "write", err) == ERR_FULL) {
+        return ERR_FULL;
+    }
     return rc == SQLITE_DONE ? ERR_OK
                              : err_set(err, ERR_IO, "cannot copy '%s': %s", from->path,
                                        sqlite3_errstr(rc));

@@ -103,7 +103,6 @@ static enum err_code publish(const char *part, const char *home, struct err *err
 enum err_code home_make_shared(const char *home, const char *db_path, struct err *err)
 {
     struct work_dir work = { .path = NULL };
-    db_setup();
     enum err_code code = work_dir_create(&work, err);
     if (code != ERR_OK) {
         return code;

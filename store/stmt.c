@@ -7,11 +7,14 @@
 #include "store/stmt.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <math.h>
+#include <pthread.h>
 #include <sqlite3.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/mem.h"
@@ -21,6 +24,7 @@
 #include "core/tracking/tracking.h"
 #include "core/vocabulary.h"
 #include "store/internal_sweep.h"
+#include "store/reserve.h"
 
 static const char *const sql_texts[SQL_NR] = {
 #define X(name, text) [SQL_##name] = (text),
@@ -28,15 +32,58 @@ static const char *const sql_texts[SQL_NR] = {
 #undef X
 };
 
+/* ---- a full disk ---- */
+
+/* SQLite reports EDQUOT, and ENOSPC of some calls, as plain I/O errors, and its errno
+ * may be that of a later call. So the calls themselves set this; db_error clears it. */
+static _Thread_local bool call_lacked_space;
+
+static bool is_lack_of_space(int error)
+{
+    return error == ENOSPC || error == EDQUOT;
+}
+
+static int watched_open(const char *path, int flags, int mode)
+{
+    int fd = open(path, flags, mode);
+    call_lacked_space |= fd < 0 && is_lack_of_space(errno);
+    return fd;
+}
+
+static ssize_t watched_pwrite(int fd, const void *bytes, size_t len, off_t offset)
+{
+    ssize_t n = pwrite(fd, bytes, len, offset);
+    call_lacked_space |= n < 0 && is_lack_of_space(errno);
+    return n;
+}
+
+/* SQLite does not let fsync be replaced, but each file has its last errno. */
+static int sync_errno(struct sqlite3 *raw)
+{
+    sqlite3_file *log = NULL;
+    int error = 0;
+    sqlite3_file_control(raw, NULL, SQLITE_FCNTL_JOURNAL_POINTER, (void *)&log);
+    if (log != NULL && log->pMethods != NULL) {
+        log->pMethods->xFileControl(log, SQLITE_FCNTL_LAST_ERRNO, &error);
+    }
+    if (error == 0) {
+        sqlite3_file_control(raw, NULL, SQLITE_FCNTL_LAST_ERRNO, &error);
+    }
+    return error;
+}
+
 static bool is_disk_full(struct sqlite3 *raw, int rc)
 {
-    if ((rc & 0xff) == SQLITE_FULL) {
-        return true;
+    bool lacked_space = call_lacked_space;
+    call_lacked_space = false;
+    if (rc == SQLITE_IOERR_FSYNC) {
+        return is_lack_of_space(sync_errno(raw));
     }
-    int os = raw == NULL ? 0 : sqlite3_system_errno(raw);
     bool is_io = (rc & 0xff) == SQLITE_IOERR || (rc & 0xff) == SQLITE_CANTOPEN;
-    return is_io && (os == ENOSPC || os == EDQUOT);
+    return (rc & 0xff) == SQLITE_FULL || (is_io && lacked_space);
 }
+
+/* ---- connections ---- */
 
 static enum err_code code_of(struct sqlite3 *raw, int rc)
 {
@@ -79,7 +126,8 @@ enum err_code db_error(struct db *db, int rc, const char *doing, struct err *err
             "then put a winnow backup in its place or start again",
             db->path, text);
     }
-    return err_set(err, code, "cannot %s '%s': %s", doing, db->path, text);
+    return err_set(err, code, "cannot %s '%s': %s", doing, db->path,
+                   code == ERR_FULL ? FULL_CAUSE : text);
 }
 
 void db_fail(struct db *db, enum err_code code, const char *fmt, ...)
@@ -116,9 +164,19 @@ enum err_code db_end(struct db *db, struct err *err)
 
 /* SQLite would count the memory it uses, under a lock for which reading threads wait at
  * every allocation: a tenth of the time of a search. Nobody asks for that count. */
-void db_setup(void)
+static void configure_sqlite(void)
 {
     IGNORE_ERR(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0), "SQLite is in use already");
+    sqlite3_vfs *vfs = sqlite3_vfs_find("unix");
+    vfs->xSetSystemCall(vfs, "open", (sqlite3_syscall_ptr)watched_open);
+    vfs->xSetSystemCall(vfs, "pwrite", (sqlite3_syscall_ptr)watched_pwrite);
+    vfs->xSetSystemCall(vfs, "pwrite64", (sqlite3_syscall_ptr)watched_pwrite);
+}
+
+void db_setup(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, configure_sqlite);
 }
 
 /* text_number(TEXT): the number that it is, else NULL. */
@@ -212,6 +270,7 @@ static enum err_code open_file(struct db *db,
                                const char *vfs,
                                struct err *err)
 {
+    db_setup();
     memset(db, 0, sizeof *db);
     db->path = mem_strdup(path);
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;

@@ -22,6 +22,7 @@
 #include "store/home_place.h"
 #include "store/journal/journal.h"
 #include "store/migrated_copy.h"
+#include "store/reserve.h"
 #include "store/shared_home.h"
 #include "store/source.h"
 #include "store/store_internal.h"
@@ -220,10 +221,8 @@ enum err_code store_open(const char *home, struct store **store_out, struct err 
     return store_open_for(home, false, store_out, err);
 }
 
-enum err_code store_open_for(const char *home,
-                             bool dry_run,
-                             struct store **store_out,
-                             struct err *err)
+static enum err_code
+open_once(const char *home, bool dry_run, struct store **store_out, struct err *err)
 {
     struct store *store = mem_alloc(sizeof *store);
     db_setup();
@@ -242,9 +241,23 @@ enum err_code store_open_for(const char *home,
     }
     if (!dry_run) {
         hide_from_git(home);
+        store_check_space(store);
     }
     *store_out = store;
     return ERR_OK;
+}
+
+enum err_code store_open_for(const char *home,
+                             bool dry_run,
+                             struct store **store_out,
+                             struct err *err)
+{
+    struct err why = { 0 };
+    enum err_code code = open_once(home, dry_run, store_out, &why);
+    while (code == ERR_FULL && reserve_release(home, RESERVE_FOR_WRITES)) {
+        code = open_once(home, dry_run, store_out, &why);
+    }
+    return store_conclude(code, &why, err);
 }
 
 void store_close(struct store *store)
@@ -257,12 +270,16 @@ void store_close(struct store *store)
     if (anchor_check(store->anchor, NULL) != ERR_OK) {
         IGNORE_ERR(db_exec(&store->db, "PRAGMA wal_checkpoint(TRUNCATE)", NULL),
                    "it may be gone as well");
+        store->full = false; /* the path no longer leads to its reserve */
     }
     anchor_destroy(store->anchor);
     db_close(&store->db);
     wal_room_close(&store->wal);
     logs_fini(&store->logs);
     shared_store_close(store->shared);
+    if (store->full) {
+        reserve_refill(store->home);
+    }
     dir_close(&store->log_clean.dir);
     batch_fini(&store->batch);
     vec_fini(&store->released);

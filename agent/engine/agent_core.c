@@ -317,7 +317,8 @@ static void shutdown_stop(struct agent_core *core, bool now)
     void *value = NULL;
     while (map_u64_next(&core->by_key, &pos, NULL, &value)) {
         struct attempt *attempt = value;
-        if (attempt->state == ATTEMPT_ASSIGNED || attempt->state == ATTEMPT_PREPARING) {
+        if (attempt->state == ATTEMPT_ASSIGNED || attempt->state == ATTEMPT_PREPARING
+            || (attempt->start_until != 0 && attempt->start_at != NEVER)) {
             attempt_stop(core, attempt, ATTEMPT_STOP_SHUTDOWN,
                          "the agent shut down before it started");
         } else if (now) {
@@ -331,6 +332,7 @@ static void on_shutdown(struct agent_core *core, bool now)
     shutdown_begin(core, now);
     leaving_say(core);
     shutdown_stop(core, now);
+    blobs_retry(core);
 }
 
 static void on_ack(struct agent_core *core, const struct msg_ack *ev)

@@ -114,8 +114,9 @@ struct agent_core_config {
     const struct cpu_place *places; /* CPUs that attempts are bound to … */
     size_t places_len;              /* … as many as cpus, or 0: they are not bound */
     uint64_t spool_bytes_max;       /* above it points are thinned */
-    bool publishes;      /* what is unacknowledged at the end is collected later */
-    int64_t shutdown_ms; /* longest wait for acknowledgements at the end */
+    bool publishes;       /* what is unacknowledged at the end is collected later */
+    bool waits_for_space; /* to start an attempt, beyond AGENT_START_WAIT_MS */
+    int64_t shutdown_ms;  /* longest wait for acknowledgements at the end */
 };
 
 /* ---- reports ----------------------------------------------------------------------
@@ -479,6 +480,8 @@ struct agent_core_counts {
     int64_t lease_ms; /* of the last welcome */
 };
 void agent_core_counts(const struct agent_core *core, struct agent_core_counts *out);
+/* Attempts that have ended, and of which only some of the log is unacknowledged. */
+size_t agent_core_unsent_logs(const struct agent_core *core);
 
 /* The log of an attempt, of which the coordinator has the first `acked` bytes. */
 struct agent_log {

@@ -519,6 +519,8 @@ void files_refuse(struct agent_core *core, const struct agent_event *event);
 void blobs_step(struct agent_core *core, const struct agent_event *event);
 /* The session is over: all are to be offered again. */
 void blobs_unsent(struct agent_core *core);
+/* Those that found no space are to be offered again. */
+void blobs_retry(struct agent_core *core);
 /* Sends what the window allows, once no report waits. */
 void blobs_pump(struct agent_core *core);
 void blobs_on_timer(struct agent_core *core);

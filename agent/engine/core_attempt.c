@@ -419,7 +419,7 @@ static bool start_again(struct agent_core *core,
     if (attempt->start_until == 0) {
         attempt->start_until = core_in(core, AGENT_START_WAIT_MS);
     }
-    if (core->now.ns >= attempt->start_until) {
+    if (core->now.ns >= attempt->start_until && !core->config.waits_for_space) {
         return false;
     }
     attempt->start_at = core_in(core, AGENT_START_RETRY_MS);

@@ -4,7 +4,8 @@
  *   waiting ──offer──▶ open ──all of it is there, or nobody wants it──▶ gone
  *      ▲                │ │
  *      │  session over, │ └──no room──▶ held
- *      │  or silence    │                │ next session, or AGENT_BLOB_HELD_MS
+ *      │  or silence    │                │ next session, shutdown,
+ *      │                │                │ or AGENT_BLOB_HELD_MS
  *      └────────────────┴────────────────┘
  *
  * Owns: which file is offered, which piece is out, when it is tried again.
@@ -251,6 +252,15 @@ void blobs_pump(struct agent_core *core)
 /* ---- time -------------------------------------------------------------------------
  */
 
+void blobs_retry(struct agent_core *core)
+{
+    core->held_until = NEVER;
+    for (struct list_node *node = list_pop_head(&core->blobs_held); node != NULL;
+         node = list_pop_head(&core->blobs_held)) {
+        list_add_tail(&core->blobs_waiting, node);
+    }
+}
+
 void blobs_on_timer(struct agent_core *core)
 {
     LIST_FOREACH (node, &core->blobs_open) {
@@ -262,11 +272,7 @@ void blobs_on_timer(struct agent_core *core)
         }
     }
     if (core->held_until <= core->now.ns) {
-        core->held_until = NEVER;
-        for (struct list_node *node = list_pop_head(&core->blobs_held); node != NULL;
-             node = list_pop_head(&core->blobs_held)) {
-            list_add_tail(&core->blobs_waiting, node);
-        }
+        blobs_retry(core);
     }
 }
 

@@ -579,6 +579,18 @@ void log_ack(struct agent_core *core, struct attempt *attempt, uint64_t offset)
     resend_arm(core, attempt, true);
 }
 
+size_t agent_core_unsent_logs(const struct agent_core *core)
+{
+    size_t count = 0;
+    size_t pos = 0;
+    void *value = NULL;
+    while (map_u64_next(&core->by_key, &pos, NULL, &value)) {
+        const struct attempt *attempt = value;
+        count += attempt->state == ATTEMPT_ENDED && list_is_empty(&attempt->reports);
+    }
+    return count;
+}
+
 void log_rewind(struct agent_core *core, struct attempt *attempt)
 {
     core->log_inflight_bytes -= attempt->log_sent - attempt->log_acked;

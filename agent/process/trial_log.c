@@ -22,6 +22,8 @@
 #include "base/sys/read_at.h"
 
 #define HEAD_BYTES ((size_t)16 * 1024)
+/* More than a home releases at once. */
+#define RESUME_FREE_BYTES ((uint64_t)2 * 1024 * 1024)
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): it is kept */
 void trial_log_init(struct trial_log *log, char *path)
@@ -34,8 +36,20 @@ static void say_failed(struct trial_log *log, const char *reason)
 {
     if (!log->failed) {
         log->failed = true;
-        log_warn("log.write_failed", "path=%s reason=\"%s\"", log->path, reason);
+        log_warn("log.write_failed",
+                 "path=%s reason=\"%s\" action=\"output is lost until there is space\"",
+                 log->path, reason);
     }
+}
+
+static bool file_create(struct trial_log *log)
+{
+    log->fd = open(log->path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    if (log->fd < 0) {
+        say_failed(log,
+                   strerror(errno)); /* NOLINT(concurrency-mt-unsafe): one thread */
+    }
+    return log->fd >= 0;
 }
 
 /* Appends to the file; a piece that could be written in part only is taken back. */
@@ -56,10 +70,7 @@ void trial_log_spill(struct trial_log *log)
     if (log->fd >= 0 || log->path == NULL || log->size == 0) {
         return;
     }
-    log->fd = open(log->path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (log->fd < 0) {
-        say_failed(log,
-                   strerror(errno)); /* NOLINT(concurrency-mt-unsafe): one thread */
+    if (!file_create(log)) {
         return;
     }
     if (file_append(log, log->head.ptr, log->head.len, 0)) {
@@ -76,9 +87,17 @@ int trial_log_dup(struct trial_log *log)
     return log->fd >= 0 ? fcntl(log->fd, F_DUPFD_CLOEXEC, 0) : -1;
 }
 
+/* A log that has filled the disk must not also take the reserve of a home on it. */
+static bool waits_for_space(const struct trial_log *log)
+{
+    uint64_t free_bytes = 0;
+    return log->failed && fsx_free_bytes(log->path, &free_bytes, NULL) == ERR_OK
+           && free_bytes < RESUME_FREE_BYTES;
+}
+
 void trial_log_append(struct trial_log *log, const char *bytes, size_t n, bool keep)
 {
-    if (n == 0) {
+    if (n == 0 || (log->size + n > HEAD_BYTES && waits_for_space(log))) {
         return;
     }
     if (log->fd < 0 && log->size + n <= HEAD_BYTES) {
@@ -90,7 +109,7 @@ void trial_log_append(struct trial_log *log, const char *bytes, size_t n, bool k
         return;
     }
     if (log->fd < 0 && log->size == 0) {
-        log->fd = open(log->path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+        file_create(log);
     } else {
         trial_log_spill(log);
     }

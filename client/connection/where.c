@@ -25,6 +25,7 @@
 #include "package/blob.h"
 #include "store/access/access.h"
 #include "store/home_files.h"
+#include "store/reserve.h"
 #include "store/s3/s3.h"
 #include "store/shared_home.h"
 #include "store/store.h"
@@ -528,6 +529,14 @@ static enum err_code dispatch_once(const struct where *where,
     }
     if (is_offline && coordinator_has_offline(verb)) {
         return coordinator_offline(where->home, verb, args, out, err);
+    }
+    if (code == ERR_TIMEOUT && where->connect == NULL
+        && reserve_is_in_use(where->home)) {
+        return err_set(
+            err, ERR_FULL,
+            "the request waits in the coordinator of '%s', because " FULL_CAUSE
+            "; " FULL_REMEDY,
+            where->home);
     }
     return code == ERR_OK ? code : err_set(err, code, "%s", why.msg);
 }

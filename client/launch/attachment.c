@@ -21,6 +21,7 @@
 #include "client/launch/launch.h"
 #include "coordinator/peers/peers.h"
 #include "store/home_files.h"
+#include "store/reserve.h"
 #include "store/shared_home.h"
 
 #define RETRY_MS_MIN 2
@@ -94,6 +95,18 @@ void attachment_print_warnings(const json_t *lines)
     for (size_t i = 0; i < json_array_size(lines); i++) {
         log_warn(json_string_value(json_array_get(lines, i)), "%s", "");
     }
+}
+
+void attachment_report_disk(struct attachment *self, bool is_full)
+{
+    if (is_full && !self->state.is_disk_full) {
+        self->config.warn("no new trials start in the home '%s', because " FULL_CAUSE
+                          "; to continue, " FULL_REMEDY,
+                          self->config.home);
+    } else if (!is_full && self->state.is_disk_full) {
+        self->config.warn("the disk has free space again; continuing");
+    }
+    self->state.is_disk_full = is_full;
 }
 
 /* ---- connecting ---- */
@@ -289,6 +302,9 @@ enum err_code attachment_send(struct attachment *self,
     }
     enum err_code code = client_send_piece(self->client, verb, args, data, out, err);
     while (code == ERR_TIMEOUT && is_still_coordinator(self)) {
+        if (reserve_is_in_use(self->config.home)) {
+            attachment_report_disk(self, true);
+        }
         code = client_keep_waiting(self->client, out, err);
     }
     if (code == ERR_CLOSED || code == ERR_TIMEOUT) {

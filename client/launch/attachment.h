@@ -64,6 +64,9 @@ enum err_code attachment_request(struct attachment *self,
                                  json_t **out,
                                  struct err *err) MUST_USE;
 
+/* Prints a line when the home's disk has become full, or has free space again. */
+void attachment_report_disk(struct attachment *self, bool is_full);
+
 /* The next two are for any thread. Ends the wait for the current or next response. */
 void attachment_interrupt(struct attachment *self);
 /* No further coordinator is started or waited for. */
@@ -73,6 +76,7 @@ void attachment_cancel(struct attachment *self);
 struct attachment_state {
     uint64_t command;     /* see struct ev_hold */
     uint32_t connections; /* made so far */
+    bool is_disk_full;    /* as last reported */
     bool has_started;     /* this command started the coordinator */
     bool is_on_demand;
     bool is_older;    /* an earlier release, which has only the `guest` request */

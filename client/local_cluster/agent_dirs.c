@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* agent_dirs.c – chooses among HOME/agent, HOME/agent-2, … The file `sweep` in each
- * names the unfinished sweep whose spool and checkpoints it holds. */
+ * names the sweep whose undelivered results, files or checkpoints it holds. */
 #include "client/local_cluster/local_cluster.h"
 
 #include "agent/identity.h"

@@ -7,6 +7,7 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 #include "store/home_files.h"
+#include "store/reserve.h"
 
 /* For its goodbye to be sent. */
 #define LINGER_MS 500
@@ -26,12 +27,48 @@ static void on_agent_closed(void *ctx)
     local_workers_end(self, LOCAL_END_FINISH);
 }
 
+/* Returns whether something remains for the next command to deliver. */
+static bool report_undelivered(const struct local_workers *self)
+{
+    struct agent_undelivered left = agent_undelivered(self->agent);
+    if (left.lost_results > 0) {
+        AUTO_FREE char *line =
+            mem_printf("the results of %zu trial%s are lost, because " FULL_CAUSE
+                       "; they will run again",
+                       left.lost_results, left.lost_results == 1 ? "" : "s");
+        local_workers_say(self, line);
+    }
+    if (left.lost_logs > 0) {
+        AUTO_FREE char *line =
+            mem_printf("the end of %zu log%s was not delivered in time, and is lost",
+                       left.lost_logs, left.lost_logs == 1 ? "" : "s");
+        local_workers_say(self, line);
+    }
+    if (left.results + left.files > 0) {
+        AUTO_FREE char *line = mem_printf(
+            "some %s are not stored yet, and wait in '%s'; to store them, run the same "
+            "command again once there is space",
+            left.results == 0 ? "files"
+            : left.files == 0 ? "results"
+                              : "results and files",
+            self->dir.path);
+        local_workers_say(self, line);
+    }
+    return left.results + left.files > 0;
+}
+
 static void close_agent(struct local_workers *self)
 {
-    if (!self->is_agent_closing) {
-        self->is_agent_closing = true;
-        agent_close(self->agent, on_agent_closed, self);
+    if (self->is_agent_closing) {
+        return;
     }
+    self->is_agent_closing = true;
+    bool has_home = anchor_check_path(self->dir.path, NULL) == ERR_OK;
+    if (has_home && self->is_agent_started && !report_undelivered(self)
+        && self->dir.has_sweep_ended) {
+        agent_dir_keep_for(&self->dir, NULL);
+    }
+    agent_close(self->agent, on_agent_closed, self);
 }
 
 /* A coordinator that is gone is replaced, and needs no message. */
@@ -41,6 +78,7 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
     if (notice == AGENT_NOTICE_REFUSED) {
         AUTO_FREE char *line = mem_printf("agent: %s", text);
         local_workers_say(self, line);
+        self->is_agent_refused = true;
     } else if (notice == AGENT_NOTICE_TRIALS) {
         local_workers_say(self, text);
     } else if (notice == AGENT_NOTICE_EXITED) {
@@ -51,6 +89,9 @@ static void on_notice(void *ctx, enum agent_notice notice, const char *text)
         local_workers_fail(self, &err, LOCAL_END_LEAVE);
     } else {
         self->is_agent_lost = notice != AGENT_NOTICE_READY;
+    }
+    if (notice == AGENT_NOTICE_READY || notice == AGENT_NOTICE_REFUSED) {
+        uv_async_send(&self->wake); /* see awaits_session */
     }
 }
 
@@ -113,10 +154,21 @@ enum err_code local_agent_connect(struct local_workers *self, struct err *err)
     return ERR_OK;
 }
 
+/* An agent without a session would exit at once, and deliver nothing. */
+static bool awaits_session(const struct local_workers *self)
+{
+    struct agent_status status;
+    agent_status(self->agent, &status);
+    return self->end == LOCAL_END_FINISH && self->is_agent_started
+           && !self->is_agent_refused && !status.ready
+           && status.held + status.files > 0;
+}
+
 void local_agent_end(struct local_workers *self)
 {
     enum local_end end = self->end;
-    if (self->agent == NULL || self->is_agent_closing || end == self->agent_end) {
+    if (self->agent == NULL || self->is_agent_closing || end == self->agent_end
+        || awaits_session(self)) {
         return;
     }
     self->agent_end = end;

@@ -24,8 +24,9 @@ struct offer {
 /* ---- agent_dirs.c: gives each command in a home its own agent work directory. */
 
 struct agent_dir {
-    char *path;  /* owned; NULL: none was chosen */
-    int lock_fd; /* passes to the agent */
+    char *path;           /* owned; NULL: none was chosen */
+    int lock_fd;          /* passes to the agent */
+    bool has_sweep_ended; /* so it is freed, unless results or files remain in it */
 };
 
 /* Locks the one that is kept for the sweep (NULL: none), or else a free one. `adopts`:
@@ -92,7 +93,7 @@ struct local_workers {
     char *holder;
     const char *pool;     /* that is still to be added */
     uint32_t connections; /* of the attachment, at the last response */
-    bool is_agent_started, is_agent_lost, is_agent_closing;
+    bool is_agent_started, is_agent_lost, is_agent_refused, is_agent_closing;
     enum local_end agent_end;                   /* last passed to the agent */
     struct mono ending_since, cancelling_since; /* zero: not yet */
     uv_async_t wake;

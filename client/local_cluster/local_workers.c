@@ -119,11 +119,14 @@ static enum err_code take_response(struct local_workers *self, struct err *err)
     self->status = mem_take(&self->poll.response);
     self->pool = NULL;
     const json_t *warnings = json_object_get(self->status, "warnings");
-    if (json_array_size(warnings) > 0 && self->config.before_output != NULL) {
+    struct attachment_state state = attachment_state(self->attachment);
+    bool is_disk_full = json_flag(self->status, "disk_full");
+    if ((json_array_size(warnings) > 0 || is_disk_full != state.is_disk_full)
+        && self->config.before_output != NULL) {
         self->config.before_output(self->config.ctx);
     }
     attachment_print_warnings(warnings);
-    struct attachment_state state = attachment_state(self->attachment);
+    attachment_report_disk(self->attachment, is_disk_full);
     if (state.connections == self->connections) {
         /* Unlike ZeroMQ, a local socket does not reconnect by itself. */
         return self->is_agent_lost && state.address->socket_name != NULL
@@ -233,7 +236,8 @@ static void check_status(struct local_workers *self)
     if (self->config.on_status != NULL) {
         self->config.on_status(self->config.ctx);
     }
-    if (json_flag(self->poll.args, "draining") && json_int(self->status, "live") == 0) {
+    if (json_flag(self->poll.args, "draining") && json_int(self->status, "live") == 0
+        && !json_flag(self->status, "unsaved")) {
         local_workers_end(self, LOCAL_END_FINISH);
     }
     continue_ending(self, json_flag(self->poll.args, "cancel"));

@@ -18,6 +18,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
 #include "store/offloaded.h"
+#include "store/reserve.h"
 #include "store/shared_home.h"
 #include "store/store.h"
 
@@ -163,7 +164,7 @@ enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *e
     uint64_t free = (uint64_t)disk.f_bavail * disk.f_frsize;
     uint64_t spare =
         total / SPARE_PART < SPARE_BYTES ? total / SPARE_PART : SPARE_BYTES;
-    return free > spare && bytes <= free - spare
+    return free > spare && bytes <= free - spare && !reserve_is_in_use(home)
                ? ERR_OK
                : err_set(err, ERR_FULL,
                          "the home's disk has no free space for artifacts");

@@ -234,7 +234,7 @@ void requests_reply_when_written(struct coordinator *c,
 {
     struct session *session = sessions_find(&c->sessions, pending->peer);
     char *text = json_dump_line(value);
-    if (c->disk_full && session != NULL) {
+    if (c->disk == DISK_BLOCKED && session != NULL) {
         session->requests_open--;
         replies_add(session, pending->id, ERR_OK, text, strlen(text));
         return;

@@ -178,6 +178,8 @@ void hold_respond(struct coordinator *c, struct hold *hold)
     json_put(response, "warnings", take_warnings(hold));
     json_put_i64(response, "commands", (int64_t)c->holds.list.len);
     json_put_bool(response, "receiving", uploads_are_active(c->uploads, clock_mono()));
+    json_put_bool(response, "disk_full", c->disk != DISK_OK);
+    json_put_bool(response, "unsaved", c->disk == DISK_BLOCKED);
     const struct pending pending = { .peer = hold->peer, .id = hold->request };
     hold->is_waiting = false;
     requests_reply_when_written(c, &pending, response);

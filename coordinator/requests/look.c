@@ -159,7 +159,7 @@ json_t *look_gauges(const struct coordinator *c, const struct principal *who)
         json_put_i64(gauges, "commits_total", (int64_t)c->commits);
         json_put_i64(gauges, "records_total", (int64_t)c->records);
     }
-    json_put_i64(gauges, "disk_full", c->disk_full ? 1 : 0);
+    json_put_i64(gauges, "disk_full", c->disk != DISK_OK ? 1 : 0);
     if (reads_all) {
         put_bucket(gauges, c);
     }

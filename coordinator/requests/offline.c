@@ -18,6 +18,7 @@
 #include "coordinator/wiring.h"
 #include "store/access/access.h"
 #include "store/home_place.h"
+#include "store/reserve.h"
 #include "store/store.h"
 
 #define REPLY_TOKEN 1
@@ -129,6 +130,17 @@ open_existing(const char *home, bool dry_run, struct store **out, struct err *er
                             : err_set(err, ERR_NOTFOUND, "no store in '%s'", home);
 }
 
+/* For commands that free space. */
+static enum err_code
+open_for_removal(const char *home, bool dry_run, struct store **out, struct err *err)
+{
+    enum err_code code = open_existing(home, dry_run, out, err);
+    while (code == ERR_FULL && !dry_run && reserve_release(home, RESERVE_FOR_REMOVAL)) {
+        code = open_existing(home, dry_run, out, err);
+    }
+    return code;
+}
+
 enum err_code coordinator_offline_steer(const char *home,
                                         const struct ev_steer *steer,
                                         char **json_out,
@@ -176,7 +188,7 @@ static enum err_code offline_gc(const struct offline_request *request, struct er
 {
     struct store *store = NULL; /* keeps other writers out */
     bool dry_run = json_flag(request->args, "dry_run");
-    enum err_code code = store_open_for(request->home, dry_run, &store, err);
+    enum err_code code = open_for_removal(request->home, dry_run, &store, err);
     if (code == ERR_OK) {
         code = package_collect(request->home, dry_run, request->out, err);
     }
@@ -281,7 +293,7 @@ static enum err_code offline_remove(const struct offline_request *request,
     if (removal == NULL) {
         return r.code;
     }
-    enum err_code code = open_existing(request->home, false, &store, err);
+    enum err_code code = open_for_removal(request->home, false, &store, err);
     if (code == ERR_OK) {
         struct store_batch batch = { .removal = removal };
         removal->who = store_owner();

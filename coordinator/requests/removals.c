@@ -11,6 +11,7 @@
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/outbox.h"
 #include "coordinator/peers/replies.h"
+#include "store/reserve.h"
 #include "store/store.h"
 
 struct removal *removal_read(struct json_reader *r)
@@ -70,6 +71,13 @@ enum err_code removals_add(struct coordinator *c,
     };
     coordinator_wake(c);
     return ERR_OK;
+}
+
+void removals_unblock(const struct coordinator *c)
+{
+    bool waits = c->removals.removal != NULL && c->disk == DISK_BLOCKED;
+    while (waits && reserve_release(c->home, RESERVE_FOR_REMOVAL)) {
+    }
 }
 
 struct removal *removals_seal(struct coordinator *c)

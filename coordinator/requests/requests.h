@@ -41,6 +41,8 @@ enum err_code removals_add(struct coordinator *c,
                            uint64_t peer,
                            uint64_t id,
                            struct err *err) MUST_USE;
+/* If the removal waits for a batch that has no space, gives that the whole reserve. */
+void removals_unblock(const struct coordinator *c);
 /* What goes with the batch that is about to be written; NULL: nothing. */
 struct removal *removals_seal(struct coordinator *c);
 void removals_committed(struct coordinator *c);

@@ -118,15 +118,17 @@ void offload_rest(const char *home, bool quiet, warn_fn *warn)
     if (address != NULL) {
         all = uploader_pending(home, UPLOADER_SHARDS);
     }
-    if (all.files == 0 || store_open(home, &store, NULL) != ERR_OK) {
+    if (all.files == 0 || store_open(home, &store, &err) == ERR_LOCKED) {
         return; /* a running coordinator uploads them */
     }
     (void)num_format_size_about(all.bytes, size);
-    if (!quiet) {
+    if (!quiet && store != NULL) {
         warn("moving %llu files (%s) to %s; Ctrl-C leaves the rest for later",
              (unsigned long long)all.files, size, address);
     }
-    if (offload_files(home, store_home_id(store), quiet, warn, &sums, &err) != ERR_OK) {
+    if (store == NULL
+        || offload_files(home, store_home_id(store), quiet, warn, &sums, &err)
+               != ERR_OK) {
         uint64_t waiting = uploader_pending(home, UPLOADER_SHARDS).files;
         if (waiting == 0) {
             warn("warning: %s", err.msg);

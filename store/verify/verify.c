@@ -11,6 +11,7 @@
 
 #include "base/map.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "package/blob.h"
 #include "store/offloaded.h"
@@ -168,6 +169,19 @@ static bool is_present(const char *home, const struct file *file)
            || (!file->is_package && offloaded_find(home, file->hash.hex, NULL));
 }
 
+/* The next command that uses such a work directory delivers it. */
+static bool is_in_depot_of_command(const char *home, const struct file *file)
+{
+    AUTO_DIR struct dir dir = dir_open(home);
+    bool found = false;
+    while (!found && dir_next(&dir)) {
+        AUTO_FREE char *depot = mem_printf("%s/%s/depot", home, dir.name);
+        AUTO_FREE char *path = blob_path(depot, &file->hash);
+        found = str_starts(str_from(dir.name), STR_LIT("agent")) && fsx_exists(path);
+    }
+    return found;
+}
+
 static bool upload_has_begun(const char *home, const struct file *file)
 {
     return file_exists(home, file, ".part") || file_exists(home, file, CAUSE_SUFFIX);
@@ -216,6 +230,7 @@ static enum file_state explain_missing(const struct verifier *verifier,
     return upload_has_begun(reader->home, file) || is_present(reader->home, file)
                    || file->ended_ms == INT64_MAX
                    || (recent && store_reader_is_held(reader))
+                   || is_in_depot_of_command(reader->home, file)
                ? FILE_PENDING
                : FILE_MISSING;
 }

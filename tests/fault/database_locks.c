@@ -10,6 +10,7 @@
 #undef _FILE_OFFSET_BITS
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
+#include <execinfo.h>
 #include <fcntl.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -21,7 +22,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define FILES_MAX 1024
+#define FILES_MAX  1024
+#define FRAMES_MAX 5
 
 /* SQLite's files, by descriptor. */
 static struct {
@@ -42,19 +44,26 @@ static void log_event(const char *event, const char *path)
     }
 }
 
-static bool is_in_sqlite(const void *address)
+/* SQLite calls `open` through a function of winnow, so the next frames count too. */
+static bool is_called_by_sqlite(void)
 {
-    Dl_info info;
-    return dladdr(address, &info) != 0 && strstr(info.dli_fname, "libsqlite3") != NULL;
+    void *frames[FRAMES_MAX];
+    bool found = false;
+    for (int i = backtrace(frames, FRAMES_MAX); i-- > 0 && !found;) {
+        Dl_info info;
+        found = dladdr(frames[i], &info) != 0
+                && strstr(info.dli_fname, "libsqlite3") != NULL;
+    }
+    return found;
 }
 
-static int open_for(const void *caller, const char *path, int flags, va_list args)
+static int open_for(const char *path, int flags, va_list args)
 {
     bool has_mode = (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE;
     int fd = openat(AT_FDCWD, path, flags, has_mode ? va_arg(args, mode_t) : 0);
     struct stat status;
-    if (fd >= 0 && fd < FILES_MAX && is_in_sqlite(caller) && fstat(fd, &status) == 0
-        && S_ISREG(status.st_mode) && strstr(path, ".db-wal") == NULL) {
+    if (fd >= 0 && fd < FILES_MAX && fstat(fd, &status) == 0 && S_ISREG(status.st_mode)
+        && strstr(path, ".db-wal") == NULL && is_called_by_sqlite()) {
         files[fd].device = status.st_dev;
         files[fd].inode = status.st_ino;
         (void)snprintf(files[fd].path, sizeof files[fd].path, "%s", path);
@@ -69,7 +78,7 @@ int open(const char *path, int flags, ...)
 {
     va_list args;
     va_start(args, flags);
-    int fd = open_for(__builtin_return_address(0), path, flags, args);
+    int fd = open_for(path, flags, args);
     va_end(args);
     return fd;
 }

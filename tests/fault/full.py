@@ -52,7 +52,7 @@ def goes_on_by_itself_when_there_is_space(lab):
     run = lab.start("run", "sweep.yaml", "--slots", "2",
                     env=faulty_env(lab, WINNOW_FAULT="write:400:ENOSPC:always",
                                    WINNOW_FAULT_UNTIL=space))
-    run.wait_err("disk_full|No space left on device")
+    run.wait_err("the disk is full|No space left on device")
     assert run.alive(), run.err()
     lab.write("space", "")
     equal(run.wait(), 0, run.err())

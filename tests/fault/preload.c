@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* preload.c – system calls of a whole process that fail, for LD_PRELOAD.
  *
- *   WINNOW_FAULT=CALL:N:HOW[:always]   the N-th CALL (from 1 on) fails; `always`: and
- * all after it. CALL: write sync open rename mkdir truncate unlink. HOW: EIO, ENOSPC,
- * EACCES, or short (a write of half the bytes) WINNOW_FAULT_UNDER=FOLDER          only
- * calls on files below it count WINNOW_FAULT_UNTIL=FILE            nothing fails once
- * it exists WINNOW_FAULT_COUNTS=FILE           calls of each kind, written at the end
+ * WINNOW_FAULT=CALL:N:HOW[:always]
+ *     The N-th CALL (from 1 on) fails; `always`: and all after it.
+ *     CALL: write sync open rename mkdir truncate unlink.
+ *     HOW: EIO, ENOSPC, EDQUOT, EACCES, or short (a write of half the bytes).
+ * WINNOW_FAULT_UNDER=FOLDER   Only calls on files below it count.
+ * WINNOW_FAULT_UNTIL=FILE     Nothing fails once it exists.
+ * WINNOW_FAULT_COUNTS=FILE    Calls of each kind, written at the end.
+ * WINNOW_FAULT_QUOTA=FILE     While it exists, a full disk acts as a quota: writes fail
+ *                             with EDQUOT, and statvfs shows free space.
  *
  * Owns the counters, which are global because the process has them once. Knows files by
  * the path behind their descriptor. Does not know who calls. Only winnow is affected,
@@ -24,6 +28,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/types.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -49,6 +54,7 @@ static int failing_errno; /* 0: short */
 static bool failing_always;
 static char under[PATH_MAX];
 static const char *until;
+static const char *quota;
 
 static void parse(const char *text)
 {
@@ -66,6 +72,7 @@ static void parse(const char *text)
     }
     failing_errno = strcmp(how, "EIO") == 0      ? EIO
                     : strcmp(how, "ENOSPC") == 0 ? ENOSPC
+                    : strcmp(how, "EDQUOT") == 0 ? EDQUOT
                     : strcmp(how, "EACCES") == 0 ? EACCES
                                                  : 0;
     failing_always = strcmp(always, "always") == 0;
@@ -76,6 +83,7 @@ __attribute__((constructor)) static void begin(void)
     const char *folder = getenv("WINNOW_FAULT_UNDER");
     const char *fault = getenv("WINNOW_FAULT");
     until = getenv("WINNOW_FAULT_UNTIL");
+    quota = getenv("WINNOW_FAULT_QUOTA");
     snprintf(under, sizeof under, "%s", folder != NULL ? folder : "/");
     if (strcmp(program_invocation_short_name, "winnow") != 0) {
         unsetenv("LD_PRELOAD");
@@ -142,6 +150,20 @@ static bool fd_fails(enum call call, int fd)
     return true;
 }
 
+static bool has_quota(void)
+{
+    return quota != NULL && access(quota, F_OK) == 0;
+}
+
+/* Passes on the result of a real call. */
+static ssize_t with_quota(ssize_t result)
+{
+    if (result < 0 && errno == ENOSPC) {
+        errno = has_quota() ? EDQUOT : ENOSPC;
+    }
+    return result;
+}
+
 /* The function behind ours; POSIX lets dlsym's pointer be one of a function. */
 #define REAL(name, type)                                                               \
     type name##_real;                                                                  \
@@ -164,6 +186,8 @@ typedef int (*rename_fn)(const char *, const char *);
 typedef int (*mkdir_fn)(const char *, mode_t);
 typedef int (*truncate_fn)(int, off_t);
 typedef int (*unlink_fn)(const char *);
+typedef int (*statvfs_fn)(const char *, struct statvfs *);
+typedef int (*statvfs64_fn)(const char *, struct statvfs64 *);
 
 ssize_t write(int fd, const void *bytes, size_t len)
 {
@@ -172,7 +196,7 @@ ssize_t write(int fd, const void *bytes, size_t len)
         ssize_t some = part(len);
         return some < 0 ? -1 : write_real(fd, bytes, (size_t)some);
     }
-    return write_real(fd, bytes, len);
+    return with_quota(write_real(fd, bytes, len));
 }
 
 static ssize_t
@@ -182,7 +206,7 @@ pwrite_by(pwrite_fn real, int fd, const void *bytes, size_t len, off_t offset)
         ssize_t some = part(len);
         return some < 0 ? -1 : real(fd, bytes, (size_t)some, offset);
     }
-    return real(fd, bytes, len, offset);
+    return with_quota(real(fd, bytes, len, offset));
 }
 
 ssize_t pwrite(int fd, const void *bytes, size_t len, off_t offset)
@@ -203,7 +227,7 @@ pwritev_by(pwritev_fn real, int fd, const struct iovec *parts, int n, off_t offs
     if (fd_fails(CALL_WRITE, fd)) {
         return failing_errno != 0 || n < 2 ? -1 : real(fd, parts, n - 1, offset);
     }
-    return real(fd, parts, n, offset);
+    return with_quota(real(fd, parts, n, offset));
 }
 
 ssize_t pwritev(int fd, const struct iovec *parts, int n, off_t offset)
@@ -295,4 +319,24 @@ int unlink(const char *path)
 {
     REAL(unlink, unlink_fn);
     return path_fails(CALL_UNLINK, path) ? -1 : unlink_real(path);
+}
+
+int statvfs(const char *path, struct statvfs *status)
+{
+    REAL(statvfs, statvfs_fn);
+    int result = statvfs_real(path, status);
+    if (result == 0 && has_quota()) {
+        status->f_bavail = status->f_blocks;
+    }
+    return result;
+}
+
+int statvfs64(const char *path, struct statvfs64 *status)
+{
+    REAL(statvfs64, statvfs64_fn);
+    int result = statvfs64_real(path, status);
+    if (result == 0 && has_quota()) {
+        status->f_bavail = status->f_blocks;
+    }
+    return result;
 }

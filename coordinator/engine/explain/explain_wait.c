@@ -146,7 +146,8 @@ bool why_disk_full(const struct asking *ask)
     if (ask->engine->disk_full) {
         because(
             ask, EXPLAIN_DISK_FULL,
-            mem_strdup("the home's disk is full, so no trials are started"),
+            mem_strdup(
+                "the home's disk is full or over quota, so no trials are started"),
             mem_strdup("free some disk space; the sweep then continues automatically"));
     }
     return false;

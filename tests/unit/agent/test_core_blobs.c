@@ -264,6 +264,23 @@ static void test_shutdown_waits_while_files_get_on(void **state)
     rig_fini(&rig);
 }
 
+static void test_refused_files_are_offered_again_at_shutdown(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    const struct msg_blob_have refusal = { .hash = hash('1'), .refused = ERR_FULL };
+    rig_exit(&rig, offered(&rig, MIB), 0);
+    rig_ack(&rig, 1, 0, 3);
+    have(&rig, refusal);
+    rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_SHUTDOWN });
+    assert_int_equal(rig_count(&rig, AGENT_FX_BLOB_SEND), 1);
+    assert_int_equal(rig_count(&rig, AGENT_FX_EXIT), 0);
+    have(&rig, refusal);
+    assert_int_equal(rig_count(&rig, AGENT_FX_EXIT), 1);
+    assert_int_equal(counts(&rig).blobs, 1);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +295,7 @@ int main(void)
         TEST(test_damaged_bytes_are_given_up),
         TEST(test_files_of_a_forgotten_attempt_are_dropped),
         TEST(test_shutdown_waits_while_files_get_on),
+        TEST(test_refused_files_are_offered_again_at_shutdown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_core_full.c – starts that find no space in the work-dir. */
+#include "agent/engine/agent_core_internal.h"
 #include "tests/unit/agent/rig.h"
 
 static void no_space(struct rig *rig, uint64_t serial)
@@ -57,6 +58,25 @@ static void test_it_fails_with_its_cause_in_the_end(void **state)
     assert_int_equal(waited, AGENT_START_WAIT_MS);
     assert_int_equal(rig_report(&rig)->ended.end, END_FAILED);
     assert_string_equal(rig_report(&rig)->cause, "cannot write 'p': disk full");
+    rig_fini(&rig);
+}
+
+static void test_the_agent_of_a_command_waits_until_it_is_drained(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig, 1);
+    rig.core->config.waits_for_space = true;
+    rig_ready(&rig);
+    uint64_t serial = rig_assign(&rig, 1, 0);
+    no_space(&rig, serial);
+    for (int ms = 0; ms <= 2 * AGENT_START_WAIT_MS; ms += AGENT_START_RETRY_MS) {
+        rig_sleep(&rig, AGENT_START_RETRY_MS);
+        no_space(&rig, serial);
+        assert_int_equal(rig_count(&rig, AGENT_FX_SPOOL_APPEND), 0);
+    }
+    rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_SHUTDOWN });
+    assert_int_equal(rig_report(&rig)->ended.end, END_PREEMPTED);
     rig_fini(&rig);
 }
 
@@ -138,6 +158,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_it_is_tried_again_until_there_is_space),
         TEST(test_it_fails_with_its_cause_in_the_end),
+        TEST(test_the_agent_of_a_command_waits_until_it_is_drained),
         TEST(test_it_waits_for_its_turn),
         TEST(test_a_stop_ends_it_at_once),
         TEST(test_a_forgotten_one_is_gone_at_once),

@@ -144,10 +144,10 @@ static void on_checkpoint_begun(uv_async_t *async)
     }
 }
 
-static void on_disk(void *ctx, bool full, const struct err *err)
+static void on_disk(void *ctx, enum disk_state state, const struct err *err)
 {
     UNUSED(ctx);
-    fail_msg("disk full: %d, %s", full, err == NULL ? "" : err->msg);
+    fail_msg("disk full: %d, %s", state, err->msg);
 }
 
 static void on_failed(void *ctx, const struct err *err)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "store/reserve.h"
 #include "store/store_internal.h"
 
 #define LINE_BYTES 40000 /* most of it in a file of its own */
@@ -34,6 +35,13 @@ static void put_ballast(const char *path)
     close(fd);
 }
 
+static void use_up_space(const char *home, const char *ballast)
+{
+    while (reserve_release(home, RESERVE_FOR_WRITES)) {
+    }
+    put_ballast(ballast);
+}
+
 /* A batch of so many trials of sweep `sweep`. */
 static void fill(struct records *records, uint32_t sweep, uint32_t trials)
 {
@@ -55,8 +63,8 @@ static void check_full_and_retry(const char *home, const char *ballast)
     apply_from(store, records, 0);
     records_fini(records);
 
-    put_ballast(ballast);
     fill(records, 2, 4000); /* more than there is room for in the WAL's file */
+    use_up_space(home, ballast);
     for (int round = 0; round < 3; round++) {
         assert_code(store_apply(store, records->items, records->len, &err), ERR_FULL);
         assert_int_equal(number(store, "SELECT count(*) FROM runs"), 401);
@@ -73,7 +81,7 @@ static void check_full_and_retry(const char *home, const char *ballast)
     struct attempt_key key = { 1, 0, 1 };
     records_init(records);
     add_log(records, key, 1001, 0, line);
-    put_ballast(ballast);
+    use_up_space(home, ballast);
     assert_code(store_apply(store, records->items, records->len, &err), ERR_FULL);
     assert_int_equal(unlink(ballast), 0);
     apply_from(store, records, 0);
@@ -93,7 +101,7 @@ static void test_full_file_system(void **state)
     AUTO_FREE char *home = mem_printf("%s/home", disk);
     AUTO_FREE char *ballast = mem_printf("%s/ballast", disk);
     assert_int_equal(mkdir(disk, 0700), 0);
-    if (mount("tmpfs", disk, "tmpfs", 0, "size=16m") != 0) {
+    if (mount("tmpfs", disk, "tmpfs", 0, "size=24m") != 0) {
         print_message("skipped: only root can mount a tmpfs\n");
         skip();
     }
