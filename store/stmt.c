@@ -281,6 +281,11 @@ static enum err_code open_file(struct db *db,
         return db_error(db, rc, "open", err);
     }
     rc = sqlite3_busy_timeout(db->raw, DB_BUSY_TIMEOUT_MS);
+    /* Restores the usual LIKE, with which filters in memory agree. */
+    if (rc == SQLITE_OK && sqlite3_compileoption_used("ENABLE_ICU")) {
+        rc =
+            sqlite3_exec(db->raw, "PRAGMA case_sensitive_like = OFF", NULL, NULL, NULL);
+    }
     for (size_t i = 0; i < ARRAY_LEN(functions) && rc == SQLITE_OK; i++) {
         rc = sqlite3_create_function_v2(
             db->raw, functions[i].name, functions[i].arguments,

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 add_library(testlib STATIC event_file.c fake_clock.c fault.c tmpdir.c wandb_records.c)
 target_link_libraries(testlib PUBLIC PkgConfig::cmocka base)
+# A PATH with the python3 that has the packages.
+get_filename_component(python_directory "${Python3_EXECUTABLE}" DIRECTORY)
+target_compile_definitions(testlib PUBLIC "TEST_PATH=\"${python_directory}:/usr/bin:/bin\"")
 # cmocka 2 deprecates macros whose successors cmocka 1 lacks.
 if(cmocka_VERSION VERSION_GREATER_EQUAL 2)
   target_compile_options(testlib PUBLIC -Wno-deprecated-declarations)

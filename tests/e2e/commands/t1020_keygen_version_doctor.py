@@ -53,6 +53,8 @@ def doctor(lab):
 
 
 def missing_library(lab):
+    if "(RPATH from" in lab.winnow("version", env={"LD_DEBUG": "libs"}).err:
+        return print("skipped: this build finds its libraries before LD_LIBRARY_PATH")
     lab.winnow("keygen", "a")
     for file, package in (("libarchive.so.13", "libarchive13"), ("libzmq.so.5", "libzmq5")):
         lab.write(f"{package}/{file}", "")

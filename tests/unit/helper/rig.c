@@ -18,7 +18,7 @@
 
 #include "tests/lib/test.h"
 
-static const char *const env_default[] = { "PATH=/usr/bin:/bin", NULL };
+static const char *const env_default[] = { "PATH=" TEST_PATH, NULL };
 
 static void wait_readable(int fd)
 {

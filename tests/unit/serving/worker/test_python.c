@@ -33,7 +33,8 @@ static const char module[] =
     "        if name == 'calls':\n"
     "            return [Model.calls] * len(data)\n"
     "        if name == 'types':\n"
-    "            return [str(kind) for kind in data.dtypes]\n"
+    "            # pandas 3 has a type for text\n"
+    "            return [str(t).replace('str', 'object') for t in data.dtypes]\n"
     "        if name == 'bytes':\n"
     "            return [b'ab', datetime.datetime(2026, 1, 2, 3, 4, 5)]\n"
     "        return data\n"
@@ -49,7 +50,7 @@ struct folder {
 static bool find_python(void)
 {
     /* the one with the packages. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    assert_int_equal(setenv("PATH", PYTHON_DIRECTORY ":/usr/bin:/bin", 1), 0);
+    assert_int_equal(setenv("PATH", TEST_PATH, 1), 0);
     const char *const words[] = { "python3", "-c", "import pandas", NULL };
     struct command command = { .argv = words, .timeout_ms = 60000 };
     return command_run(&command, NULL, NULL) == ERR_OK;
