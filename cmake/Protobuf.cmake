@@ -9,7 +9,7 @@ function(add_proto_library name path)
   file(MAKE_DIRECTORY "${gen}")
   add_custom_command(
     OUTPUT ${files}
-    COMMAND "${PROTOC_C}" "--plugin=${PROTOC_GEN_C}" "--proto_path=${PROJECT_SOURCE_DIR}" "--c_out=${gen}"
+    COMMAND "${PROTOC_C}" "--proto_path=${PROJECT_SOURCE_DIR}" "--c_out=${gen}"
       "${PROJECT_SOURCE_DIR}/${path}.proto"
     DEPENDS "${PROJECT_SOURCE_DIR}/${path}.proto"
     COMMENT "Generating ${path}.pb-c.[ch]"
