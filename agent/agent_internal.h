@@ -322,6 +322,14 @@ void trial_gpus_release(struct trial *trial);
 /* Warns once if such trials leave GPUs of the agent's job idle. */
 void trial_gpus_warn_idle(const struct trial *trial);
 
+/* ---- trial_preload.c ---- */
+
+/* Borrowed until the next call; NULL: Python starts as usual. */
+const char *trial_preload_launcher(struct trial *trial);
+struct preload_key trial_preload_key(const struct trial *trial);
+/* Tags the run of an attempt without a launcher. A launcher does that itself. */
+void trial_preload_report(struct trial *trial);
+
 /* ---- trial_memory.c ---- */
 
 /* Reads the count now and then; before it is needed. */

@@ -408,6 +408,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
         }
         agent_feed(trial->agent, &event);
         tell_environment(trial);
+        trial_preload_report(trial);
         trial_gpus_report(trial);
         trial_inputs_keep(trial);
         return;
@@ -507,6 +508,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .artifacts_dir = trial->scratch->artifacts_dir,
                                  .checkpoint_dir = checkpoint.dir,
                                  .environment = trial->prepared->env,
+                                 .launcher = trial_preload_launcher(trial),
                                  .resume = checkpoint.resume };
     trial->data = trial_data_create(trial, &words);
     trial->inputs = trial_inputs_create(&words);
@@ -561,7 +563,8 @@ static enum err_code trial_spawn(struct trial *trial, struct err *err)
                                       .stderr_fd = err_write,
                                       .cpus = trial->is_bound ? &trial->bound : NULL,
                                       .group_fd = -1,
-                                      .usage_ms = trial->agent->usage_ms };
+                                      .usage_ms = trial->agent->usage_ms,
+                                      .preload = trial_preload_key(trial) };
     trial_memory_limit(trial, &request);
     AUTO_FD int group_fd = request.group_fd;
     code = helper_attempt_start(trial->agent->helper, &trial->process, &request,

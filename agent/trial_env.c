@@ -20,6 +20,7 @@
 #include "base/text.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/point.h"
+#include "core/spec/python_command.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/sweep_spec.h"
 #include "core/value.h"
@@ -438,6 +439,30 @@ struct command_setting trial_words_setting(const struct trial_words *words)
     };
 }
 
+static void add_word(struct trial_launch *launch, const char *word)
+{
+    strbuf_add(&launch->payload, word, strlen(word) + 1);
+    launch->argc++;
+}
+
+static void
+add_command(struct trial_launch *launch, const struct argv *argv, const char *launcher)
+{
+    struct python_command python = { 0 };
+    launch->has_launcher =
+        launcher != NULL
+        && python_command_parse((const char *const *)argv->words, argv->len, &python);
+    for (size_t i = 0; i < argv->len; i++) {
+        if (launch->has_launcher && i == python.target) {
+            if (!python.has_interpreter) {
+                add_word(launch, "python3");
+            }
+            add_word(launch, launcher);
+        }
+        add_word(launch, argv->words[i]);
+    }
+}
+
 enum err_code trial_launch_init(struct trial_launch *launch,
                                 const struct trial_env *env,
                                 const struct trial_words *words,
@@ -453,10 +478,7 @@ enum err_code trial_launch_init(struct trial_launch *launch,
     }
     strbuf_init(&launch->payload, (size_t)PAYLOAD_MAX);
     strbuf_add(&launch->payload, words->work_dir, strlen(words->work_dir) + 1);
-    for (size_t i = 0; i < argv.len; i++) {
-        strbuf_add(&launch->payload, argv.words[i], strlen(argv.words[i]) + 1);
-    }
-    launch->argc = (uint32_t)argv.len;
+    add_command(launch, &argv, words->launcher);
     launch->program = mem_strdup(argv.len > 0 ? argv.words[0] : "");
     launch->work_dir = mem_strdup(words->work_dir);
     argv_fini(&argv);

@@ -74,6 +74,7 @@ struct trial_words {
     const char *checkpoint_dir;            /* WINNOW_CHECKPOINT_DIR; NULL: none */
     const struct environment *environment; /* NULL: the agent's own */
     bool resume;               /* … holds something: WINNOW_RESUME=1, else 0 */
+    const char *launcher;      /* for run.preload; NULL: Python starts as usual */
     const char *const *inputs; /* the path of each of spec->inputs */
     /* From trial_inputs_create; NULL: none. */
     const char *config_path;            /* WINNOW_CONFIG */
@@ -92,6 +93,7 @@ struct trial_launch {
     uint32_t envc;
     char *program; /* argv[0], for messages */
     char *work_dir;
+    bool has_launcher;
 };
 
 /* ERR_TOOBIG when it does not fit the helper's limits. */

@@ -67,6 +67,8 @@ void trial_memory_limit(struct trial *trial, struct helper_request *request)
         && groups_make(agent->groups, trial->name, bytes, &request->group_fd, &err)
                == ERR_OK) {
         trial->has_group = true;
+        /* The group is not charged for the libraries of a waiting process. */
+        request->memory_bytes = request->preload.sweep != NULL ? bytes : 0;
         return;
     }
     if (err.code != ERR_OK) {

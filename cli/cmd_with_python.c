@@ -6,8 +6,7 @@
 #include "cli/io/io.h"
 
 #include "cli/io/output.h"
-#include "client/init/init.h"
-#include "client/project/project.h"
+#include "package/python_code.h"
 
 static int cmd_with_python(const struct opts *opts)
 {

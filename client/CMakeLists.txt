@@ -41,15 +41,6 @@ target_link_libraries(points PUBLIC client analysis PRIVATE PkgConfig::zlib)
 add_module(infer init convert)
 target_link_libraries(infer PUBLIC core base_sys packages samplers pruners)
 
-# python/, for python_code.c. packaging/build_wheel.py ships the same kinds of files.
-include(Embed)
-file(GLOB_RECURSE python_files CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/python/*.py"
-  "${PROJECT_SOURCE_DIR}/python/*.yaml" "${PROJECT_SOURCE_DIR}/python/*.typed")
-embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c" PREFIX python_tree
-  ROOT "${PROJECT_SOURCE_DIR}/python" FILES ${python_files})
-add_library(python_tree STATIC "${CMAKE_CURRENT_BINARY_DIR}/python_tree.c")
-target_link_libraries(infer PRIVATE python_tree)
-
 # Loads a sweep file and its project, checks them, and submits them.
 add_module(project project follow_up)
 target_link_libraries(project PUBLIC findings infer points packages client agent)

@@ -81,9 +81,21 @@ static int64_t held(pid_t pid)
     return all >= 0 ? all : 0;
 }
 
-int64_t memory_held(const struct tree *tree)
+/* The part of its shared pages that is attributed to the process. */
+static int64_t shared_part(pid_t pid)
 {
-    int64_t sum = 0;
+    char text[2048];
+    if (pid == 0 || !proc_read(pid, "smaps_rollup", text, sizeof text)) {
+        return 0;
+    }
+    int64_t part =
+        rollup_bytes(text, "\nPss_Anon:") - rollup_bytes(text, "\nPrivate_Dirty:");
+    return part > 0 ? part : 0;
+}
+
+int64_t memory_held(const struct tree *tree, pid_t waiting)
+{
+    int64_t sum = shared_part(waiting);
     for (size_t i = 0; i < tree->n; i++) {
         sum += held(tree->procs[i].pid);
     }
@@ -113,12 +125,14 @@ static int64_t cpu_time_ns(void)
     return (int64_t)used.tv_sec * 1000 * NS_PER_MS + used.tv_nsec;
 }
 
-bool memory_watch_look(struct memory_watch *watch, const struct tree *tree)
+bool memory_watch_look(struct memory_watch *watch,
+                       const struct tree *tree,
+                       pid_t waiting)
 {
     int64_t begin_ns = cpu_time_ns();
     int64_t bytes = memory_resident(tree);
     if (bytes > watch->limit_bytes) {
-        bytes = memory_held(tree);
+        bytes = memory_held(tree, waiting);
         watch->max_bytes = bytes > watch->max_bytes ? bytes : watch->max_bytes;
     }
     int64_t now_ns = wire_mono_ns();

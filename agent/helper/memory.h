@@ -16,8 +16,9 @@
 #include "agent/helper/tree.h"
 
 /* Bytes held by the processes of the last walk. Reads their page tables: milliseconds
- * for many gigabytes. */
-int64_t memory_held(const struct tree *tree);
+ * for many gigabytes. Pages that they share with `waiting` (preload.h; 0: none) count
+ * in full, as they would after a new start. */
+int64_t memory_held(const struct tree *tree, pid_t waiting);
 
 /* A limit without a control group: the tree is looked at again and again, the more
  * often the nearer it is, but never for more than a small part of the time. */
@@ -28,6 +29,8 @@ struct memory_watch {
 };
 
 /* Looks at the tree after a walk; true when it holds more than it may. */
-bool memory_watch_look(struct memory_watch *watch, const struct tree *tree);
+bool memory_watch_look(struct memory_watch *watch,
+                       const struct tree *tree,
+                       pid_t waiting);
 
 #endif

@@ -41,7 +41,7 @@
 #define HELPER_MAGIC 0x52544e57u
 /* Grows with any change below; helper and agent must have the same. */
 #ifndef HELPER_VERSION /* a test builds a helper of another one */
-#define HELPER_VERSION 2u
+#define HELPER_VERSION 3u
 #endif
 
 /* Most bytes of a START payload: twice what Linux lets argv and env have by default. */
@@ -94,10 +94,11 @@ struct helper_head {
 static_assert(sizeof(struct helper_head) == 16, "no padding");
 
 enum helper_start_flags {
-    HELPER_START_CPUS = 1u << 0,  /* cpus[] holds the trial's affinity */
-    HELPER_START_NICE = 1u << 1,  /* nice holds the trial's nice value */
-    HELPER_START_GROUP = 1u << 2, /* HELPER_FD_GROUP is there */
-    HELPER_START_FLAGS_ALL = (1u << 3) - 1u
+    HELPER_START_CPUS = 1u << 0,    /* cpus[] holds the trial's affinity */
+    HELPER_START_NICE = 1u << 1,    /* nice holds the trial's nice value */
+    HELPER_START_GROUP = 1u << 2,   /* HELPER_FD_GROUP is there */
+    HELPER_START_PRELOAD = 1u << 3, /* the program is the launcher of preload.h */
+    HELPER_START_FLAGS_ALL = (1u << 4) - 1u
 };
 
 /*
@@ -187,7 +188,10 @@ enum helper_ended_flags {
     HELPER_ENDED_KILL_SENT = 1u << 2, /* KILL went to the tree while the leader ran */
     HELPER_ENDED_MEMORY = 1u << 3,    /* … because it held more than START allows */
     /* Somebody signalled the subreaper too: all processes of the job were meant. */
-    HELPER_ENDED_SIGNALLED = 1u << 4
+    HELPER_ENDED_SIGNALLED = 1u << 4,
+    /* A waiting process stays. The control socket takes one START with
+     * HELPER_START_PRELOAD, as the server socket does, until either side closes it. */
+    HELPER_ENDED_WAITING = 1u << 5
 };
 
 /*

@@ -153,20 +153,40 @@ static void fail(const struct request *request, enum helper_stage stage, int err
                       (struct wire_failure){ (uint32_t)stage, error });
 }
 
-static bool watch(const struct server *server, const struct request *request)
+static bool watch(const struct server *server,
+                  const struct request *request,
+                  struct preload *preload)
 {
     struct subreaper_job job = { .start = request->start,
                                  .signal_fd = server->signal_fd,
-                                 .idle_pool = &server->idle_pool };
+                                 .idle_pool = &server->idle_pool,
+                                 .preload = preload };
     memcpy(job.fds, request->fds, sizeof job.fds);
     job.fds[HELPER_FD_GROUP] =
         request->fds_n == HELPER_FDS_MAX ? request->fds[HELPER_FD_GROUP] : -1;
     return subreaper_run(&job);
 }
 
-/* The next request; false: there is none for us. */
-static bool await(const struct server *server, struct request *request)
+/* The next attempt for the waiting process. Orders for the last one may precede it. */
+static bool await_preloaded(struct preload *preload, struct request *request)
 {
+    ssize_t n = 0;
+    do {
+        preload_await(preload);
+        n = request_receive(preload->next_fd, request, MSG_DONTWAIT);
+    } while (n > 0 && request->fds_n == 0);
+    close(preload->next_fd);
+    preload->next_fd = -1;
+    return n > 0 && request_check(request) == 0;
+}
+
+/* The next request; false: there is none for us. */
+static bool
+await(const struct server *server, struct request *request, struct preload *preload)
+{
+    if (preload->next_fd >= 0) {
+        return await_preloaded(preload, request);
+    }
     for (;;) {
         ssize_t n = request_receive(server->idle_pool.receive_fd, request, 0);
         if (n > 0) {
@@ -192,12 +212,14 @@ static int subreaper_fork(struct server *server, const struct request *first)
     }
     if (pid == 0) {
         struct request request;
+        struct preload preload = PRELOAD_INIT;
         close(server->socket);
         close(server->idle_pool.send_fd);
-        bool stays = first == NULL || watch(server, first);
-        while (stays && await(server, &request)) {
-            stays = watch(server, &request);
+        bool stays = first == NULL || watch(server, first, &preload);
+        while (stays && await(server, &request, &preload)) {
+            stays = watch(server, &request, &preload);
         }
+        preload_end(&preload);
         _exit(0);
     }
     server->subreapers[server->n++] = pid;

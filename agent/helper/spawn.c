@@ -155,7 +155,8 @@ struct wire_failure spawn_become(const struct spawn_plan *plan)
         return failed(HELPER_STAGE_FORK);
     }
     if (dup2(plan->stdout_fd, STDOUT_FILENO) < 0
-        || dup2(plan->stderr_fd, STDERR_FILENO) < 0) {
+        || dup2(plan->stderr_fd, STDERR_FILENO) < 0
+        || (plan->link_fd >= 0 && !preload_place(plan->preload, plan->link_fd))) {
         return failed(HELPER_STAGE_STDIO);
     }
     if (limits_set(start) != 0 || !group_join(plan->group_fd)) {

@@ -4,6 +4,7 @@
 #define AGENT_HELPER_SPAWN_H
 
 #include "agent/helper/payload.h"
+#include "agent/helper/preload.h"
 #include "agent/helper/protocol.h"
 #include "agent/helper/wire.h"
 
@@ -14,6 +15,8 @@ struct spawn_plan {
     int stdout_fd;                    /* becomes 1 */
     int stderr_fd;                    /* becomes 2 */
     int group_fd;                     /* `cgroup.procs` to join; -1: none */
+    const struct preload *preload;
+    int link_fd; /* the launcher's end of preload->link_fd; -1: it is no launcher */
 };
 
 /*

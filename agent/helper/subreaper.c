@@ -65,6 +65,9 @@
 #define SUBREAPER_CAUGHT_PART 8
 /* Shorter programs have hardly anything to save. */
 #define SUBREAPER_CAUGHT_NS (100 * NS_PER_MS)
+/* A launcher that has not reported by then counts as started, so that the trial's time
+ * limit applies to an import that hangs. */
+#define SUBREAPER_LAUNCHER_NS (60 * INT64_C(1000) * NS_PER_MS)
 
 enum phase {
     PHASE_RUN,
@@ -80,7 +83,8 @@ struct subreaper {
     bool has_aborted; /* srun itself did */
     int control;      /* -1 once the agent closed it */
     pid_t leader;
-    bool has_failed; /* EXEC_FAILED was sent */
+    bool has_started; /* STARTED was sent */
+    bool has_failed;  /* EXEC_FAILED was sent */
     bool has_leader_ended;
     bool has_children;
     bool has_caught;   /* the leader has ended, and had a handler of TERM */
@@ -112,10 +116,17 @@ static int64_t ns_min(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
+/* A waiting process is not part of the attempt. */
+static struct tree_except spared(const struct subreaper *self)
+{
+    return (struct tree_except){ &self->job->preload->waiting, 1 };
+}
+
 /* Gives up before anything was forked. */
 NORETURN
 static void give_up(const struct subreaper_job *job, struct wire_failure failure)
 {
+    preload_end(job->preload);
     wire_send_failure(job->fds[HELPER_FD_CONTROL], job->start.tag, failure);
     _exit(0);
 }
@@ -134,7 +145,7 @@ static void tree_start_kill(struct subreaper *self)
         }
     }
     self->phase = PHASE_KILL;
-    tree_kill(&self->tree, (struct tree_except){ NULL, 0 });
+    tree_kill(&self->tree, spared(self));
     self->killed_ns = wire_mono_ns();
     self->deadline_ns = self->killed_ns + SUBREAPER_KILL_AGAIN_NS;
 }
@@ -152,7 +163,7 @@ static void tree_start_term(struct subreaper *self, uint32_t grace_ms)
         self->flags |= HELPER_ENDED_TERM_SENT;
     }
     if (!self->has_steps) { /* else it would hit the processes that signal the steps */
-        tree_term(&self->tree);
+        tree_term(&self->tree, spared(self));
         self->has_steps = srun_signal_steps(&self->tree, self->env);
     }
 }
@@ -178,7 +189,7 @@ on_order(struct subreaper *self, const struct helper_term *order, size_t bytes)
  * state: they would die of it. */
 static void outputs_adopt(struct subreaper *self)
 {
-    tree_walk(&self->tree, (struct tree_except){ NULL, 0 });
+    tree_walk(&self->tree, spared(self));
     for (int i = 0; i < 2 && self->tree.n > 0; i++) {
         pid_t pid = self->has_leader_ended ? self->tree.procs[0].pid : self->leader;
         char path[64];
@@ -246,9 +257,13 @@ static void on_control(struct subreaper *self, short revents)
     }
 }
 
-static void send_started(const struct subreaper *self)
+static void send_started(struct subreaper *self)
 {
     struct helper_started message;
+    if (self->has_started || self->has_failed) {
+        return;
+    }
+    self->has_started = true;
     memset(&message, 0, sizeof message);
     wire_head_set(&message.head, HELPER_STARTED, sizeof message);
     message.tag = self->job->start.tag;
@@ -256,6 +271,24 @@ static void send_started(const struct subreaper *self)
     message.pid = self->leader;
     message.subreaper_pid = getpid();
     wire_send(self->control, &message, sizeof message);
+}
+
+/* The attempt starts again when its launcher reports, so that the figures of the trial
+ * that starts a waiting process can be compared with the others. */
+static void read_launcher_report(struct subreaper *self)
+{
+    if (self->has_leader_ended
+        || !preload_read_report(self->job->preload, &self->leader)) {
+        return;
+    }
+    self->start_ns = wire_mono_ns();
+    self->reaped = (struct rusage){ 0 };
+    int group_fd = self->job->fds[HELPER_FD_GROUP];
+    if (group_fd >= 0) {
+        /* If this fails, START's memory_bytes still apply. */
+        (void)dprintf(group_fd, "%d", (int)self->leader);
+    }
+    send_started(self);
 }
 
 /* Others outlived the leader: they get TERM unless they had it. */
@@ -347,6 +380,40 @@ static bool leader_caught_term(const struct subreaper *self)
                   != 0;
 }
 
+/* Whether the attempt has a process left, when wait4 has found some child. */
+static bool has_own_children(struct subreaper *self)
+{
+    siginfo_t exited = { .si_pid = 0 };
+    if (!self->has_leader_ended || self->job->preload->waiting == 0) {
+        return true;
+    }
+    tree_walk(&self->tree, spared(self));
+    /* The walk skips a child that has just exited, and so misses its children. */
+    return self->tree.n > 0
+           || (waitid(P_ALL, 0, &exited, WEXITED | WNOHANG | WNOWAIT) == 0
+               && exited.si_pid != 0);
+}
+
+/* As wait4 without blocking. A launcher reports before it exits or lets the trial run,
+ * so the report is read before either is reaped. */
+static pid_t reap(struct subreaper *self, int *status, struct rusage *usage)
+{
+    siginfo_t exited = { .si_pid = 0 };
+    if (self->job->preload->link_fd < 0) {
+        return wait4(-1, status, WNOHANG, usage);
+    }
+    if (waitid(P_ALL, 0, &exited, WEXITED | WNOHANG | WNOWAIT) != 0) {
+        return -1;
+    }
+    read_launcher_report(self);
+    if (exited.si_pid == 0) {
+        return 0;
+    }
+    pid_t pid = wait4(exited.si_pid, status, WNOHANG, usage);
+    /* The report may have replaced a waiting process, which is then reaped already. */
+    return pid > 0 ? pid : wait4(-1, status, WNOHANG, usage);
+}
+
 static void on_children(struct subreaper *self)
 {
     bool was_leader_ended = self->has_leader_ended;
@@ -355,17 +422,22 @@ static void on_children(struct subreaper *self)
     int status = 0;
     pid_t pid = 0;
     struct rusage usage;
-    while ((pid = wait4(-1, &status, WNOHANG, &usage)) > 0) {
+    while ((pid = reap(self, &status, &usage)) > 0) {
+        if (preload_forget(self->job->preload, pid)) {
+            continue;
+        }
         usage_add(&self->reaped, &usage);
         if (pid == self->leader) {
             self->has_leader_ended = true;
             self->leader_status = status;
             self->leader_end_ns = wire_mono_ns();
+            preload_close_link(self->job->preload);
+            send_started(self);
         } else {
             self->leftovers += was_leader_ended ? 1 : 0;
         }
     }
-    self->has_children = pid == 0;
+    self->has_children = pid == 0 && has_own_children(self);
     if (!self->has_children) {
         return;
     }
@@ -430,6 +502,9 @@ static void send_ended(const struct subreaper *self)
     if (WIFSIGNALED(status) && WCOREDUMP(status)) {
         message.flags |= HELPER_ENDED_CORE;
     }
+    if (self->job->preload->next_fd >= 0) {
+        message.flags |= HELPER_ENDED_WAITING;
+    }
     message.leftovers = self->leftovers;
     message.wall_ns = self->leader_end_ns - self->start_ns;
     message.sweep_ns = wire_mono_ns() - self->leader_end_ns;
@@ -447,8 +522,8 @@ static void send_usage(struct subreaper *self)
     int64_t held = 0;
     memset(&message, 0, sizeof message);
     wire_head_set(&message.head, HELPER_USAGE, sizeof message);
-    tree_walk(&self->tree, (struct tree_except){ NULL, 0 });
-    held = memory_held(&self->tree);
+    tree_walk(&self->tree, spared(self));
+    held = memory_held(&self->tree, self->job->preload->waiting);
     self->memory.max_bytes =
         held > self->memory.max_bytes ? held : self->memory.max_bytes;
     message.tag = self->job->start.tag;
@@ -466,8 +541,8 @@ static void send_usage(struct subreaper *self)
 
 static void memory_look(struct subreaper *self)
 {
-    tree_walk(&self->tree, (struct tree_except){ NULL, 0 });
-    if (memory_watch_look(&self->memory, &self->tree)) {
+    tree_walk(&self->tree, spared(self));
+    if (memory_watch_look(&self->memory, &self->tree, self->job->preload->waiting)) {
         self->flags |= HELPER_ENDED_MEMORY;
         tree_start_kill(self);
     }
@@ -480,6 +555,10 @@ static void look_after(struct subreaper *self)
     if (self->phase == PHASE_KILL || !self->has_children) {
         return;
     }
+    if (!self->has_started && now_ns < self->start_ns + SUBREAPER_LAUNCHER_NS) {
+        return;
+    }
+    send_started(self);
     if (self->memory.limit_bytes > 0 && now_ns >= self->memory.next_ns) {
         memory_look(self);
     }
@@ -491,7 +570,9 @@ static void look_after(struct subreaper *self)
 static int poll_timeout_ms(const struct subreaper *self)
 {
     int64_t next_ns = kill_due_ns(self);
-    if (self->phase != PHASE_KILL) {
+    if (self->phase != PHASE_KILL && !self->has_started) {
+        next_ns = ns_min(next_ns, self->start_ns + SUBREAPER_LAUNCHER_NS);
+    } else if (self->phase != PHASE_KILL) {
         next_ns = ns_min(next_ns, self->usage_ns);
         next_ns = self->memory.limit_bytes > 0 ? ns_min(next_ns, self->memory.next_ns)
                                                : next_ns;
@@ -511,6 +592,7 @@ static void watch_once(struct subreaper *self)
         { .fd = self->control, .events = POLLIN },
         { .fd = self->outputs[0], .events = POLLIN },
         { .fd = self->outputs[1], .events = POLLIN },
+        { .fd = self->job->preload->link_fd, .events = POLLIN },
     };
     int n = poll(fds, ARRAY_LEN(fds), poll_timeout_ms(self));
     for (size_t i = 0; n > 0 && i < ARRAY_LEN(self->outputs); i++) {
@@ -518,6 +600,7 @@ static void watch_once(struct subreaper *self)
             output_drop(&self->outputs[i]);
         }
     }
+    read_launcher_report(self);
     if (n > 0 && fds[0].revents != 0) {
         on_children(self);
     }
@@ -549,13 +632,20 @@ static void leader_start(struct subreaper *self, const struct payload *payload)
     /* Not initialised as a whole: clearing the stack would only touch its pages. */
     struct child child;
     child.failure = (struct wire_failure){ 0, 0 };
+    bool is_launcher = (job->start.flags & HELPER_START_PRELOAD) != 0;
     child.plan = (struct spawn_plan){
         .start = &job->start,
         .payload = payload,
         .stdout_fd = job->fds[HELPER_FD_STDOUT],
         .stderr_fd = job->fds[HELPER_FD_STDERR],
-        .group_fd = job->fds[HELPER_FD_GROUP],
+        /* A waiting process must not be in the group of one attempt. */
+        .group_fd = is_launcher ? -1 : job->fds[HELPER_FD_GROUP],
+        .preload = job->preload,
+        .link_fd = is_launcher ? preload_open_link(job->preload) : -1,
     };
+    if (is_launcher && child.plan.link_fd < 0) {
+        give_up(job, (struct wire_failure){ HELPER_STAGE_FORK, errno });
+    }
     self->start_ns = wire_mono_ns();
     self->leader = clone(child_run, child.stack + sizeof child.stack,
                          CLONE_VM | CLONE_VFORK | SIGCHLD, &child);
@@ -564,16 +654,41 @@ static void leader_start(struct subreaper *self, const struct payload *payload)
     }
     close(job->fds[HELPER_FD_STDOUT]);
     close(job->fds[HELPER_FD_STDERR]);
-    if (job->fds[HELPER_FD_GROUP] >= 0) {
-        close(job->fds[HELPER_FD_GROUP]);
+    if (is_launcher) {
+        close(child.plan.link_fd);
     }
     self->has_children = true;
     self->has_failed = child.failure.stage != 0;
     if (self->has_failed) {
         wire_send_failure(self->control, job->start.tag, child.failure);
-    } else {
+    } else if (!is_launcher) {
         send_started(self);
     }
+}
+
+/* True if the process stays for another attempt. It gets ready before the answer, on
+ * which that may follow at once. */
+static bool finish(struct subreaper *self)
+{
+    const struct subreaper_job *job = self->job;
+    bool is_answered = !self->has_failed && self->control >= 0;
+    bool waits = is_answered && job->preload->waiting > 0;
+    if (job->fds[HELPER_FD_GROUP] >= 0) {
+        close(job->fds[HELPER_FD_GROUP]);
+    }
+    if (waits) {
+        job->preload->next_fd = self->control;
+    } else {
+        preload_end(job->preload);
+    }
+    bool stays = waits || idle_pool_join(job->idle_pool);
+    if (is_answered) {
+        send_ended(self);
+    }
+    if (!waits && self->control >= 0) {
+        close(self->control);
+    }
+    return stays;
 }
 
 sigset_t subreaper_signals(void)
@@ -624,13 +739,5 @@ bool subreaper_run(const struct subreaper_job *job)
     payload_free(&payload);
     signals_await(&self);
     outputs_close(&self);
-    /* Before the answer, on which the next attempt may follow at once. */
-    bool joined = idle_pool_join(job->idle_pool);
-    if (!self.has_failed && self.control >= 0) {
-        send_ended(&self);
-    }
-    if (self.control >= 0) {
-        close(self.control);
-    }
-    return joined;
+    return finish(&self);
 }

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 
 #include "agent/helper/idle_pool.h"
+#include "agent/helper/preload.h"
 #include "agent/helper/protocol.h"
 
 /* What the server hands over. */
@@ -17,6 +18,7 @@ struct subreaper_job {
                                 may   be -1 */
     int signal_fd;             /* signalfd of subreaper_signals, non-blocking */
     const struct idle_pool *idle_pool;
+    struct preload *preload;
 };
 
 /* SIGCHLD, and what batch systems end jobs with. */
@@ -24,8 +26,8 @@ sigset_t subreaper_signals(void);
 
 /*
  * Runs in a process that the server forked; returns when nothing of the attempt is
- * left: true if it has joined the idle pool. 0, 1, 2 must be /dev/null, all signals
- * blocked, and no other descriptor open than those of `job`.
+ * left: true if it has joined the idle pool, or set preload->next_fd. 0, 1, 2 must be
+ * /dev/null, all signals blocked, and no other descriptor open than those of `job`.
  */
 bool subreaper_run(const struct subreaper_job *job);
 

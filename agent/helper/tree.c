@@ -278,10 +278,9 @@ static bool is_from_handler(const struct tree *tree,
     return false;
 }
 
-void tree_term(struct tree *tree)
+void tree_term(struct tree *tree, struct tree_except except)
 {
-    struct tree_except none = { NULL, 0 };
-    tree_walk(tree, none);
+    tree_walk(tree, except);
     for (size_t i = 0; i < tree->n; i++) {
         if (!is_spared(&tree->procs[i])) {
             proc_term(&tree->procs[i]);
@@ -294,7 +293,7 @@ void tree_term(struct tree *tree)
     }
     struct tree_proc first[TREE_TERM_TWICE_MAX];
     memcpy(first, tree->procs, n_first * sizeof *first);
-    tree_walk(tree, none);
+    tree_walk(tree, except);
     for (size_t i = 0; i < tree->n; i++) {
         const struct tree_proc *proc = &tree->procs[i];
         if (!is_spared(proc) && find_proc(first, n_first, proc->pid) == NULL

@@ -44,7 +44,7 @@ void tree_walk(struct tree *tree, struct tree_except except);
 /* SIGTERM to all descendants but srun and the servers of a container's image, which its
  * programs need while they save, each once, then SIGCONT so that stopped ones see it.
  */
-void tree_term(struct tree *tree);
+void tree_term(struct tree *tree, struct tree_except except);
 
 /* The same to srun only. Returns how many it found. */
 size_t tree_term_srun(struct tree *tree);

@@ -296,6 +296,8 @@ struct sweep_file {
     struct sweep_spec *spec;    /* NULL when `error` is set */
     struct metric_rules *rules; /* NULL when `error` is set */
     char *error;
+    bool preload;            /* run.preload, which `spec` lacks */
+    char *launcher;          /* for that; NULL: not unpacked */
     bool takes_turns;        /* the user was told that its trials do not run at once */
     bool suggest_warned;     /* the user has seen a warning of `winnow suggest` */
     unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */

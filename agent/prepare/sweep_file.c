@@ -70,6 +70,7 @@ static enum err_code sweep_file_load(struct sweep_file *file,
         return err_set(err, ERR_INVALID, "the project's package has a malformed name");
     }
     file->package_bytes = message->project_bytes;
+    file->preload = message->preload;
     file->kept_bytes = message->kept_bytes;
     file->checkpoint_bytes = message->checkpoint_bytes;
     if (file->spec->run.checkpoint == CHECKPOINT_PATH) {
@@ -141,6 +142,7 @@ void sweep_file_unref(struct sweep_file *file)
     mem_free(file->experiment_location);
     mem_free(file->directory);
     mem_free(file->checkpoint_path);
+    mem_free(file->launcher);
     mem_free(file->error);
     mem_free(file);
 }

@@ -36,6 +36,12 @@
 
 extern char **environ;
 
+/* A subreaper with a waiting process, between two attempts. */
+struct idle_preload {
+    struct preload_key key;
+    int fd;
+};
+
 struct helper_link {
     struct poller *poller;
     struct poll_source server; /* fd -1: the helper does not run */
@@ -43,6 +49,7 @@ struct helper_link {
     char *path;
     char *note_path;
     VEC(int) payloads;
+    VEC(struct idle_preload) preloads;
 };
 
 /* ---- the helper's process ---------------------------------------------------------
@@ -159,6 +166,10 @@ void helper_link_destroy(struct helper_link *link)
         return;
     }
     vec_destroy_all(&link->payloads, close);
+    for (size_t i = 0; i < link->preloads.len; i++) {
+        close(link->preloads.ptr[i].fd);
+    }
+    vec_fini(&link->preloads);
     /* Not waited for when attempts of a hurried end still get their grace. */
     poller_remove(link->poller, &link->server);
     if (link->pid > 0) {
@@ -203,6 +214,50 @@ static void payload_free(struct helper_attempt *attempt)
         close(attempt->payload_fd);
     }
     attempt->payload_fd = -1;
+}
+
+/* ---- waiting processes ---- */
+
+static void preload_keep(const struct helper_attempt *attempt)
+{
+    struct idle_preload idle = { attempt->preload,
+                                 fcntl(attempt->control.fd, F_DUPFD_CLOEXEC, 0) };
+    if (idle.fd >= 0) {
+        vec_push(&attempt->link->preloads, idle);
+    }
+}
+
+static void preloads_drop_ended(struct helper_link *link)
+{
+    for (size_t i = link->preloads.len; i-- > 0;) {
+        char byte = 0;
+        if (recv(link->preloads.ptr[i].fd, &byte, 1, MSG_DONTWAIT) == 0) {
+            close(link->preloads.ptr[i].fd);
+            vec_remove_at(&link->preloads, i);
+        }
+    }
+}
+
+/* Returns -1 if the sweep has none. One of another slot is taken too, so that a sweep
+ * never has more of them than slots. */
+static int preload_take(struct helper_link *link, const struct preload_key *key)
+{
+    size_t best = SIZE_MAX;
+    preloads_drop_ended(link);
+    for (size_t i = 0; i < link->preloads.len; i++) {
+        const struct preload_key *other = &link->preloads.ptr[i].key;
+        bool is_same_slot = other->gpu_mask == key->gpu_mask
+                            && memcmp(&other->cpus, &key->cpus, sizeof key->cpus) == 0;
+        if (other->sweep == key->sweep && (best == SIZE_MAX || is_same_slot)) {
+            best = i;
+        }
+    }
+    if (best == SIZE_MAX) {
+        return -1;
+    }
+    int fd = link->preloads.ptr[best].fd;
+    vec_remove_at(&link->preloads, best);
+    return fd;
 }
 
 /* ---- attempts ---------------------------------------------------------------------
@@ -323,6 +378,10 @@ static void on_control(struct poll_source *source)
     if (news.outcome != HELPER_OUTCOME_UNKNOWN) {
         payload_free(attempt);
     }
+    if (news.outcome == HELPER_OUTCOME_ENDED
+        && (message.ended.flags & HELPER_ENDED_WAITING) != 0) {
+        preload_keep(attempt);
+    }
     if (news.outcome != HELPER_OUTCOME_STARTED
         && news.outcome != HELPER_OUTCOME_USAGE) {
         helper_attempt_close(attempt);
@@ -330,9 +389,8 @@ static void on_control(struct poll_source *source)
     attempt->fn(attempt, &news);
 }
 
-static bool start_send(const struct helper_link *link,
-                       const struct helper_start *start,
-                       const int fds[HELPER_FDS_MAX])
+static bool
+start_send(int socket, const struct helper_start *start, const int fds[HELPER_FDS_MAX])
 {
     size_t fds_len = HELPER_FD_NR + ((start->flags & HELPER_START_GROUP) != 0 ? 1 : 0);
     union {
@@ -353,7 +411,7 @@ static bool start_send(const struct helper_link *link,
     memcpy(CMSG_DATA(rights), fds, sizeof(int) * fds_len);
     ssize_t n = -1;
     do {
-        n = sendmsg(link->server.fd, &message, MSG_NOSIGNAL);
+        n = sendmsg(socket, &message, MSG_NOSIGNAL);
     } while (n < 0 && errno == EINTR);
     return n == (ssize_t)sizeof *start;
 }
@@ -371,7 +429,7 @@ static enum err_code start_ask(struct helper_link *link,
                 return code;
             }
         }
-        if (start_send(link, start, fds)) {
+        if (start_send(link->server.fd, start, fds)) {
             return ERR_OK;
         }
         helper_reap(link);
@@ -395,6 +453,9 @@ static struct helper_start start_of(const struct helper_request *request)
         .flags = request->group_fd >= 0 ? HELPER_START_GROUP : 0,
     };
     static_assert(sizeof start.cpus == sizeof *request->cpus, "the same CPUs");
+    if (request->preload.sweep != NULL) {
+        start.flags |= HELPER_START_PRELOAD;
+    }
     if (request->cpus != NULL) {
         start.flags |= HELPER_START_CPUS;
         memcpy(start.cpus, request->cpus, sizeof start.cpus);
@@ -416,6 +477,7 @@ enum err_code helper_attempt_start(struct helper_link *link,
     AUTO_FD int theirs = pair[1];
     attempt->link = link;
     attempt->fn = fn;
+    attempt->preload = request->preload;
     attempt->control = (struct poll_source){ .fd = pair[0], .fn = on_control };
     enum err_code code = payload_make(link, request, &attempt->payload_fd, err);
     if (code == ERR_OK) {
@@ -425,7 +487,10 @@ enum err_code helper_attempt_start(struct helper_link *link,
                                           [HELPER_FD_CONTROL] = theirs,
                                           [HELPER_FD_PAYLOAD] = attempt->payload_fd,
                                           [HELPER_FD_GROUP] = request->group_fd };
-        code = start_ask(link, &start, fds, err);
+        AUTO_FD int waiting = preload_take(link, &request->preload);
+        if (waiting < 0 || !start_send(waiting, &start, fds)) {
+            code = start_ask(link, &start, fds, err);
+        }
     }
     if (code == ERR_OK) {
         code = poller_add(link->poller, &attempt->control, err);

@@ -51,12 +51,21 @@ struct helper_news {
 typedef void (*helper_news_fn)(struct helper_attempt *attempt,
                                const struct helper_news *news);
 
+/* Selects the waiting Python process for an attempt (agent/helper/preload.h). That
+ * process checks for itself whether it suits, and is replaced if not. */
+struct preload_key {
+    const void *sweep; /* NULL: the program is no launcher */
+    uint64_t gpu_mask;
+    struct cpu_set cpus;
+};
+
 /* Member of its owner. */
 struct helper_attempt {
     struct poll_source control;
     struct helper_link *link;
     helper_news_fn fn;
     int payload_fd; /* -1 once the program runs */
+    struct preload_key preload;
 };
 
 struct helper_request {
@@ -72,6 +81,7 @@ struct helper_request {
     uint64_t memory_bytes;      /* it may hold, watched by the helper; 0: any amount */
     int group_fd;               /* control group to join, borrowed; -1: none */
     int64_t usage_ms;           /* between two HELPER_OUTCOME_USAGE; 0: none */
+    struct preload_key preload;
 };
 
 /* Starts the helper program at once. Its process is noted in the file `note_path`

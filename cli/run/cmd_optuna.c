@@ -15,6 +15,7 @@
 #include "client/connection/connection.h"
 #include "client/init/init.h"
 #include "client/project/project.h"
+#include "package/python_code.h"
 
 /* The order of a set of strings must be the same in the script and in its trials. */
 #define HASH_SEED "1"

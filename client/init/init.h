@@ -128,9 +128,6 @@ size_t find_closing(struct str text, size_t at);
 
 struct command_template;
 
-bool script_is_notebook(const char *word);
-/* Whether it names a Python script or a notebook. */
-bool script_is_file(const char *word);
 /* Replaces this process; `words` follow `winnow script`. Returns only errors. */
 enum err_code script_exec(char *const *words, struct err *err) MUST_USE;
 /* Fails if the command sets a name that matches no constant, or several. Blocking. */
@@ -353,25 +350,6 @@ json_t *program_source(const struct program *program,
 /* Runs a Python script as far as its parser, and describes that (_probe/parsers.py). */
 enum err_code
 program_parser(const struct program *program, json_t **out, struct err *err) MUST_USE;
-
-/* ---- python_code.c: the packages of python/, which are embedded in the program so
- * that commands and trials can use them with a Python that does not have them
- * installed. */
-
-/* Unpacks the packages into the user's cache, or into a private temporary directory if
- * the cache is unusable, and returns the directory for PYTHONPATH (mem_free). Each
- * version has its own directory, and only missing or changed files are written. Safe
- * with concurrent callers, also on other hosts. */
-enum err_code python_code_unpack(char **dir_out, struct err *err) MUST_USE;
-/* The same below `root` instead of the cache. */
-enum err_code
-python_code_unpack_below(const char *root, char **dir_out, struct err *err) MUST_USE;
-
-/* Replaces this process with argv (NULL-terminated; argv[0] is searched in PATH), with
- * the packages first in PYTHONPATH and WINNOW_PROGRAM naming this executable. Returns
- * only on failure: ERR_NOTFOUND if there is no such program. No other thread may be
- * running. */
-enum err_code python_code_exec(char *const argv[], struct err *err) MUST_USE;
 
 /* ---- source.c: finds options in languages other than Python, and metric names in all.
  */

@@ -195,7 +195,7 @@ static bool read_live_parser(struct inference *init)
     AUTO_JSON json_t *parser = NULL;
     struct err ignored = { 0 };
     if (!json_flag(init->facts, "has_live_parser")
-        || !probe_has_interpreter(&init->program)) {
+        || !python_is_interpreter(init->program.words[0])) {
         return false;
     }
     if (program_parser(&init->program, &parser, &ignored) == ERR_TIMEOUT) {

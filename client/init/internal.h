@@ -8,6 +8,8 @@
 #include "base/json_reader.h"
 #include "base/warn.h"
 #include "client/init/init.h"
+#include "core/spec/python_command.h"
+#include "package/python_code.h"
 
 /* ---- given.c: matches the arguments in the user's command with the program's
  * settings. */
@@ -226,8 +228,6 @@ bool meaning_is_same(const struct setting *a, const struct setting *b);
 /* A program that trains instead of printing its help must not fill the disk. */
 #define HELP_FILE_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
 
-/* Whether the command begins with a Python interpreter. */
-bool probe_has_interpreter(const struct program *program);
 /* Uses the command's interpreter, or else python3. `arguments` begins with the module's
  * name and ends in NULL; `input` is its standard input. Errors are command_run's. */
 enum err_code probe_run(const struct program *program,

@@ -6,12 +6,6 @@
 
 #define MARKER "\nwinnow-probe: "
 
-bool probe_has_interpreter(const struct program *program)
-{
-    return finds("^(?:python|pypy)[0-9.]*t?$",
-                 str_from(text_base_name(program->words[0])));
-}
-
 static enum err_code read_result(struct str output, json_t **out, struct err *err)
 {
     const struct json_limits limits = { .bytes = output.len, .depth = JSON_DEPTH_MAX };
@@ -37,7 +31,8 @@ enum err_code probe_run(const struct program *program,
     }
     char *AUTO_FREE entry = mem_printf("%s/winnow/_probe/__main__.py", directory);
     AUTO_VEC VEC(const char *) argv = { 0 };
-    vec_push(&argv, probe_has_interpreter(program) ? program->words[0] : "python3");
+    vec_push(&argv,
+             python_is_interpreter(program->words[0]) ? program->words[0] : "python3");
     vec_push(&argv, "-B");
     vec_push(&argv, entry);
     for (size_t i = 0; arguments[i] != NULL; i++) {

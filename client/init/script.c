@@ -9,16 +9,6 @@
 #include "base/sys/fsx.h"
 #include "core/spec/command.h"
 
-bool script_is_notebook(const char *word)
-{
-    return str_ends(str_from(word), STR_LIT(".ipynb"));
-}
-
-bool script_is_file(const char *word)
-{
-    return script_is_notebook(word) || str_ends(str_from(word), STR_LIT(".py"));
-}
-
 enum err_code script_exec(char *const *words, struct err *err)
 {
     char *AUTO_FREE directory = NULL;

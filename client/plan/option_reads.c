@@ -10,6 +10,7 @@
 #include "base/sys/fsx.h"
 #include "client/init/init.h"
 #include "client/project/project.h"
+#include "package/python_code.h"
 
 enum err_code option_reads_watch(const char *home, struct err *err)
 {

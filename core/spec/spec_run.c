@@ -259,6 +259,16 @@ void spec_print_checkpoint(const struct sweep_spec *spec, struct strbuf *out)
     }
 }
 
+void spec_read_preload(struct spec_item item, struct sweep_spec *spec)
+{
+    spec_bool(item, &spec->run.preload);
+}
+
+void spec_print_preload(const struct sweep_spec *spec, struct strbuf *out)
+{
+    strbuf_adds(out, spec->run.preload ? "true" : "");
+}
+
 void spec_read_weight(struct spec_item item, struct sweep_spec *spec)
 {
     char found[SPEC_DESCRIBE_SIZE];

@@ -61,11 +61,12 @@ void spec_print_constraints(const struct sweep_spec *spec, struct strbuf *out);
 /* spec_run.c */
 spec_read_fn spec_read_count, spec_read_target, spec_read_gain, spec_read_failure_share,
     spec_read_parallel, spec_read_weight, spec_read_priority, spec_read_cpus,
-    spec_read_gpus, spec_read_backoff, spec_read_checkpoint, spec_check_budget;
+    spec_read_gpus, spec_read_backoff, spec_read_checkpoint, spec_read_preload,
+    spec_check_budget;
 spec_print_fn spec_print_count, spec_print_target, spec_print_gain,
     spec_print_failure_share, spec_print_parallel, spec_print_weight,
     spec_print_priority, spec_print_cpus, spec_print_gpus, spec_print_backoff,
-    spec_print_checkpoint;
+    spec_print_checkpoint, spec_print_preload;
 
 /* spec_stop.c */
 void spec_read_stop(struct spec_item item,

@@ -103,6 +103,7 @@ struct run_options {
     enum checkpoint_kind checkpoint;
     char *checkpoint_path; /* as in the file, absolute or relative to its folder; NULL
                               unless CHECKPOINT_PATH */
+    bool preload; /* fork Python trials from a process that has their libraries */
 };
 
 enum metric_source_kind {

@@ -46,6 +46,7 @@ wire_read_kept(const Winnow__Kept *from, struct msg_kept *out, struct err *err)
     X(IF_SET, project_bytes)                                                           \
     X(IF_SET, kept_bytes)                                                              \
     X(IF_SET, checkpoint_bytes)                                                        \
+    X(IF_SET, preload)                                                                 \
     X(TEXT, experiment)                                                                \
     X(IF_SET, experiment_id)                                                           \
     X(TEXT, experiment_location)

@@ -137,6 +137,7 @@ static void send_sweep(struct agent *agent,
                       .mlproject = revision->mlproject,
                       .directory = sweep->directory,
                       .project = revision->project,
+                      .preload = revision->spec->run.preload,
                       .kept_bytes = keep_bytes_of(revision),
                       .checkpoint_bytes = keep_checkpoint_bytes(revision->spec) }
     };

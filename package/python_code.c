@@ -5,7 +5,7 @@
  * takes about a millisecond, and replaces the wrong ones atomically with bytes that are
  * the same for all callers. This also repairs a directory from which a cleaner of
  * scratch space has removed old files. */
-#include "client/init/init.h"
+#include "package/python_code.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Starts Python trials with their libraries already imported (docs/internals/preload.md)."""

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The first process of an attempt. It has the trial forked and exits, or runs the script itself.
+
+Most attempts need only this module and `request`, so the others are imported late.
+"""
+from __future__ import annotations
+
+import os
+import socket
+import stat
+import sys
+
+from .request import Channel, Request
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import NoReturn
+
+# As in agent/helper/preload.h.
+LINK_FD = 3
+WAITING_FD = 4
+TAG = "winnow.preload"  # core/spec/python_command.h
+
+
+def is_socket(descriptor: int) -> bool:
+    try:
+        return stat.S_ISSOCK(os.fstat(descriptor).st_mode)
+    except OSError:
+        return False
+
+
+def announce(how: str, trial: int = 0, waiting: int = 0) -> None:
+    """Names the trial's process to the helper, and records how it started for `winnow explain`."""
+    if is_socket(LINK_FD):
+        os.write(LINK_FD, b"%d %d" % (trial, waiting))
+        os.close(LINK_FD)
+    try:
+        os.waitpid(os.posix_spawnp("winnow", ["winnow", "log", "tag", TAG, how], os.environ), 0)
+    except OSError:
+        pass  # the command has changed PATH
+
+
+def hand_over(channel: Channel, pid: int, waiting: int, note: str) -> NoReturn:
+    announce(f"preloaded, but only in part: {note}" if note else "preloaded", pid, waiting)
+    channel.send("start")
+    os._exit(0)
+
+
+def start_plainly(request: Request, reason: str) -> NoReturn:
+    announce(f"new interpreter: {reason}")
+    os.execv(sys.executable, request.interpreter + request.words)
+
+
+def ask_waiting_process(request: Request) -> None:
+    """Returns only if there is none, or if it does not suit this trial."""
+    if not is_socket(WAITING_FD):
+        return
+    ours, theirs = socket.socketpair()
+    channel = Channel(ours)
+    with socket.socket(fileno=WAITING_FD) as waiting, theirs:
+        try:
+            socket.send_fds(waiting, [b"?"], [theirs.fileno(), 1, 2])
+        except OSError:
+            pass
+    if channel.send(vars(request)) and (forked := channel.receive()):
+        hand_over(channel, *forked)
+    channel.close()
+
+
+def main(words: list[str]) -> None:
+    request = Request(words)
+    ask_waiting_process(request)
+    if not is_socket(LINK_FD) or os.getsid(0) != os.getpid():
+        start_plainly(request, f"another program starts '{request.interpreter[0]}' as its child")
+    from . import start
+    start.run(request)

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Turns a fork of the waiting process into what a new interpreter would have been."""
+from __future__ import annotations
+
+import atexit
+import contextlib
+import ctypes
+import gc
+import io
+import os
+import signal
+import sys
+
+from . import script, state
+from .imports import Imports
+from .recorder import Recorder
+from .request import Request
+
+PR_SET_PDEATHSIG = 1
+FILE_TYPES = (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom)
+_libc = ctypes.CDLL(None)
+# The preloaded modules of a trial that is exiting. The cycle is frozen, so it is never freed.
+_immortal: list[object] = []
+_immortal.append(_immortal)
+_preloaded_names: list[str] = []
+
+
+class Preloaded:
+    def __init__(self, imports: Imports, modules: set[str], output: list[bytes],
+                 paths: list[str]) -> None:
+        self.imports = imports
+        self.modules = modules
+        self.output = output  # what the imports wrote to stdout and stderr
+        self.paths = paths  # that they added to sys.path
+
+
+@atexit.register  # before any library's handler, so it runs after them
+def _skip_library_teardown() -> None:
+    """Freeing PyTorch's objects takes longer than a short trial. The script's own objects are
+    finalised as usual, but a library may hold one of its files."""
+    if not _preloaded_names:
+        return
+    for item in gc.get_objects():
+        if type(item) in FILE_TYPES:
+            with contextlib.suppress(OSError, ValueError):
+                item.flush()
+    _immortal.extend(sys.modules.pop(name, None) for name in _preloaded_names)
+
+
+def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
+    """Has no effect outside this process."""
+    _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)  # as agent/helper/spawn.c does
+    for number, descriptor in enumerate(outputs, 1):
+        os.dup2(descriptor, number)
+        os.close(descriptor)
+    os.chdir(request.directory)
+    os.environ.update(request.variables)
+    sys.path[:] = request.path + preloaded.paths
+    if (process := sys.modules.get("multiprocessing.process")) is not None:
+        setattr(process, "ORIGINAL_DIR", request.directory)
+    script.describe_main(request)
+    state.reseed()
+
+
+def begin(request: Request, preloaded: Preloaded) -> None:
+    imports = preloaded.imports
+
+    def on_new_variable(name: str) -> None:
+        if (step := imports.first_reader(name)) is not None and step < len(imports.plan.steps):
+            imports.plan.cut(step, f"reads {name}, which some trials set")
+            print(f"winnow: warning: this trial sets {name}, which a preloaded library has already "
+                  "read. If it must be set before the import, run this trial again",
+                  file=sys.stderr)
+
+    for number, output in enumerate(preloaded.output, 1):
+        with open(number, "wb", closefd=False) as stream:
+            stream.write(output)
+    _preloaded_names.extend(preloaded.modules)
+    Recorder(imports.plan, request, on_new_variable).install()

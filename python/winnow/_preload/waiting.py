@@ -1,0 +1,143 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The process that has imported a script's libraries, and forks a trial for each request."""
+from __future__ import annotations
+
+import contextlib
+import gc
+import os
+import socket
+import sys
+import tempfile
+import warnings
+from collections.abc import Iterator
+from typing import NoReturn
+
+from . import trial
+from .imports import Conflict, Imports
+from .launcher import LINK_FD
+from .plan import Plan
+from .request import Channel, Request
+
+# Trials have found so many more modules to import that a new waiting process pays.
+GROWTH = 1.05
+
+
+def fork_orphan() -> bool:
+    """True in the new process, once the helper has become its parent."""
+    reading, writing = os.pipe()
+    with warnings.catch_warnings():  # about the threads that Imports has found harmless
+        warnings.simplefilter("ignore")
+        if (middle := os.fork()) == 0 and os.fork() != 0:
+            os._exit(0)
+    if middle != 0:
+        os.waitpid(middle, 0)
+    os.close(writing)
+    if middle == 0:
+        os.read(reading, 1)
+        os.setsid()
+    os.close(reading)
+    return middle == 0
+
+
+def silence() -> None:
+    with open(os.devnull, "wb") as null:
+        os.dup2(null.fileno(), 1)
+        os.dup2(null.fileno(), 2)
+
+
+@contextlib.contextmanager
+def capturing(output: list[bytes]) -> Iterator[None]:
+    with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
+        os.dup2(stdout.fileno(), 1)
+        os.dup2(stderr.fileno(), 2)
+        yield
+        sys.stdout.flush()
+        sys.stderr.flush()
+        output += [os.pread(fd, os.fstat(fd).st_size, 0) for fd in (1, 2)]
+    silence()
+
+
+def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Preloaded:
+    """Sends the number of each step before it starts, so that the launcher knows what crashed."""
+    for name in request.variables:
+        del os.environ[name]
+    imports = Imports(plan, request)
+    before = set(sys.modules)
+    output: list[bytes] = []
+    with capturing(output), imports.observing():
+        for index in range(len(plan.steps)):
+            channel.send(index)
+            imports.load(index)
+    imports.check_trial(request)
+    os.chdir("/")  # the trial's copy of the project is about to be deleted
+    preloaded = trial.Preloaded(imports, sys.modules.keys() - before, output,
+                                [path for path in sys.path if path not in request.path])
+    gc.collect()
+    gc.freeze()  # or each trial's collector would copy all their pages
+    return preloaded
+
+
+def is_current(plan: Plan, request: Request) -> bool:
+    saved = Plan.load(request)
+    if saved.is_new or saved.file != plan.file or not plan.matches(request):
+        return False
+    if saved.reason or plan.reason:
+        return not saved.reason or len(saved.steps) >= len(plan.steps)
+    return len(saved.steps) <= len(plan.steps) or saved.size <= plan.size * GROWTH
+
+
+def leave() -> NoReturn:
+    os._exit(0)  # the libraries' exit handlers are for the trials
+
+
+def receive(link: socket.socket) -> tuple[Request, Channel, list[int]]:
+    while True:
+        _, descriptors, _, _ = socket.recv_fds(link, 1, 3)
+        if not descriptors:
+            leave()
+        channel = Channel(socket.socket(fileno=descriptors.pop(0)))
+        if request := channel.receive_request():
+            return request, channel, descriptors
+        channel.close()
+        for descriptor in descriptors:
+            os.close(descriptor)
+
+
+def fork_trials(first: Request, plan: Plan, channel: Channel) -> Request:
+    request, outputs = first, [os.dup(1), os.dup(2)]
+    preloaded = import_libraries(first, plan, channel)
+    link = socket.socket(fileno=LINK_FD)
+    waiting = os.getpid()
+    while not fork_orphan():
+        channel.close()
+        for descriptor in outputs:
+            os.close(descriptor)
+        request, channel, outputs = receive(link)
+        if request.settings != first.settings or not is_current(plan, request):
+            leave()
+        try:
+            preloaded.imports.check_trial(request)
+        except Conflict as conflict:
+            plan.cut(conflict.step, conflict.reason)
+            plan.save()
+            leave()
+    link.close()
+    channel.send((os.getpid(), waiting, plan.reason))
+    trial.become(request, preloaded, outputs)
+    if channel.receive() is None:  # the attempt was stopped meanwhile
+        leave()
+    channel.close()
+    trial.begin(request, preloaded)
+    return request
+
+
+def serve(request: Request, plan: Plan, channel: Channel) -> Request:
+    """Returns only in the forked trials."""
+    try:
+        return fork_trials(request, plan, channel)
+    except Conflict as conflict:
+        channel.send(conflict.step)
+        channel.send(conflict.reason)
+    except Exception:  # the launcher goes without this process
+        pass
+    leave()
