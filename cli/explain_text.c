@@ -12,6 +12,7 @@
 #include "base/str.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
+#include "core/spec/python_command.h"
 
 /* More events than anyone reads; `winnow replay` and -o json have all. */
 #define EVENTS_SHOWN 40
@@ -395,6 +396,12 @@ static void add_trial(const json_t *found, struct strbuf *out)
         add_label("lease", out);
         add_span(json_integer_value(lease), out);
         strbuf_adds(out, " left, renewed by every message from its agent\n");
+    }
+    const char *start = json_str(json_object_get(found, "tags"), TAG_PRELOAD);
+    if (start != NULL) {
+        add_label("start", out);
+        output_clean(start, out);
+        strbuf_addc(out, '\n');
     }
     add_retries(trial, out);
     add_marks(now, out);

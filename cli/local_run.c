@@ -9,6 +9,7 @@
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "client/connection/where.h"
+#include "client/plan/preload_advice.h"
 #include "client/project/keep_project.h"
 #include "client/project/project.h"
 #include "client/project/shell_environment.h"
@@ -310,6 +311,29 @@ static enum err_code begin(struct local *local, struct err *err)
 
 /* ---- the result ---- */
 
+#define TRIALS_TIMED 50
+
+/* `preload: false` silences this. */
+static void suggest_preload(const struct local *local, const struct where *where)
+{
+    const struct local_run_config *config = local->config;
+    if (!local->did_run || config->quiet || config->file == NULL
+        || config->file->project.folder == NULL || local_run_has_pool(config)
+        || str_contains(str_from_n(config->file->text, config->file->text_len),
+                        "preload")) {
+        return;
+    }
+    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *trials = NULL;
+    json_put_str(args, "sweep", local->sweep_id);
+    json_put_i64(args, "limit", TRIALS_TIMED);
+    if (where_call(where, "trials", args, &trials, NULL) == ERR_OK
+        && preload_would_help(config->spec, config->file->project.folder, trials)) {
+        output_say("imports take over a third of the trials' time; add 'preload: true' "
+                   "under 'run' in the sweep file to import the libraries only once");
+    }
+}
+
 /* `status` is that of the run so far. */
 static int print_result(struct local *local, int status)
 {
@@ -330,6 +354,9 @@ static int print_result(struct local *local, int status)
     int of_sweep =
         local_run_result_without(&where, local->sweep_id, true, config->quiet,
                                  local_run_has_pool(local->config) ? NULL : "series");
+    if (status == 0 && of_sweep == 0) {
+        suggest_preload(local, &where);
+    }
     return status != 0 || is_continued(config) ? status : of_sweep;
 }
 

@@ -252,16 +252,19 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
 
 /* ---- the rest of the file ---- */
 
-/* A program whose trials would share a file already has a stricter limit. */
-static void draft_parallel(struct draft *draft)
+static void draft_run(struct inference *init)
 {
-    for (size_t i = 0; i < draft->after_space.len; i++) {
-        if (strcmp(draft->after_space.ptr[i].name, "run") == 0) {
-            return;
-        }
-    }
-    draft_add_key(draft, "run", "{parallel: auto}",
-                  "limits concurrent trials, so that the sampler can learn");
+    struct draft *draft = &init->draft;
+    struct python_command python;
+    bool preloads = python_command_parse(draft->words.ptr, draft->words.len, &python);
+    const char *value =
+        draft_keep(draft, "{parallel: %s%s}", init->shares_file ? "1" : "auto",
+                   preloads ? ", preload: true" : "");
+    draft_add_key(draft, "run", value,
+                  init->shares_file ? "see the comment above the command"
+                  : preloads
+                      ? "few trials at a time, and imports only once"
+                      : "limits concurrent trials, so that the sampler can learn");
 }
 
 static void use_stated_objective(struct inference *init)
@@ -311,7 +314,7 @@ static void draft_rest(struct inference *init)
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
     draft_add_key(draft, "budget", "{trials: 60}", "");
-    draft_parallel(draft);
+    draft_run(init);
 }
 
 /* Trials run in the current directory, wherever the file is written. */

@@ -72,9 +72,10 @@ struct inference {
     bool is_hydra;
     bool uses_script_runner;      /* the command starts with `winnow script` */
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
-    const char *config;        /* the file that each trial gets a copy of; NULL: none */
-    bool config_in_place;      /* the copy replaces it in the trial's working copy */
-    bool copy_project;         /* write `copy: true` */
+    const char *config;   /* the file that each trial gets a copy of; NULL: none */
+    bool config_in_place; /* the copy replaces it in the trial's working copy */
+    bool shares_file;  /* that trials write and read back, so they run one at a time */
+    bool copy_project; /* write `copy: true` */
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };
 

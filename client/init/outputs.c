@@ -273,7 +273,7 @@ static void protect_shared_file(struct inference *init, const char *path)
                                  : ""));
         return;
     }
-    draft_add_key(draft, "run", "{parallel: 1}", "see the comment above the command");
+    init->shares_file = true;
     vec_push(&draft->command_notes,
              draft_keep(draft,
                         DRAFT_CHECK

@@ -173,7 +173,7 @@ def sweep_file(settings: Settings, parameters: dict[str, Any], search: dict[str,
         "project": {"path": directory, "package": False, "env": "system"},
         "objective" if is_single else "objectives": objectives[0] if is_single else objectives,
         "space": parameters,
-        "run": _given({"parallel": _parallel(settings)}),
+        "run": _given({"parallel": _parallel(settings), "preload": True}),
         **_given({"pools": settings.pool}),
     }, settings.sweep)
     if "import" in file:

@@ -58,6 +58,13 @@ def is_constant_assignment(frame: FrameType, name: str, value: str) -> bool:
                                                 f'os.environ.setdefault("{name}","{value}")')
 
 
+def is_being_imported(name: str, frame: FrameType | None) -> bool:
+    """False if importlib.util.find_spec only looks for it."""
+    while frame is not None and frame.f_code.co_name != "_find_and_load_unlocked":
+        frame = frame.f_back
+    return frame is not None and frame.f_locals.get("name") == name
+
+
 class Recorder:
     """A finder that changes nothing. It is not on the stack while a module is executed."""
 
@@ -109,12 +116,12 @@ class Recorder:
             self.save()
 
     def find_spec(self, name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
-        caller = sys._getframe(2)
-        if caller.f_code.co_name != "_find_and_load_unlocked":  # as in importlib.util.find_spec
-            return None
+        caller = sys._getframe(1)
         if self.libraries.is_importing(caller):
             if len(sys.modules) >= self.plan.size + SAVE_EVERY_MODULES:
                 self.save()
+            return None
+        if not is_being_imported(name, caller):
             return None
         for finder in sys.meta_path[sys.meta_path.index(self) + 1:]:
             if not hasattr(finder, "find_spec"):

@@ -45,10 +45,9 @@ class Channel:
         self.connection = connection
         self._input = connection.makefile("rb")
 
-    def send(self, message: object) -> bool:
+    def send(self, message: Any) -> bool:
         try:
-            self.connection.sendall(marshal.dumps(message),  # type: ignore[arg-type,unused-ignore]
-                                    socket.MSG_NOSIGNAL)
+            self.connection.sendall(marshal.dumps(message), socket.MSG_NOSIGNAL)
         except OSError:
             return False
         return True

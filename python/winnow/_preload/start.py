@@ -34,10 +34,17 @@ def fork_waiting_process(request: Request, plan: Plan) -> Request | None:
     return None
 
 
+def standard_modules() -> set[str]:
+    """Those that the launcher has imported, and that would hide the project's."""
+    directory = os.path.dirname(os.__file__)
+    return {name for name, module in sys.modules.items()
+            if str(getattr(module, "__file__", "")).startswith(f"{directory}/")}
+
+
 def run(request: Request) -> None:
     if request.words[0] != "-m" and not os.path.isfile(request.words[0]):
         start_plainly(request, f"'{request.words[0]}' is not a file")
-    for name in sorted(project_modules(request, []) & sys.modules.keys() - {"__main__"}):
+    for name in sorted(project_modules(request, []) & standard_modules()):
         start_plainly(request, f"the project's module '{name}' has the name of one of Python's")
     script.create_main(request)
     plan = Plan.load(request)

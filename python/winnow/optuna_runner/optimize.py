@@ -278,7 +278,7 @@ class OptimizeCall:
             self._driver.warn_once("pruner", f"the pruner of sweep {name} does not compare with "
                                    "the study's earlier trials, so it may prune less than Optuna")
         if self._arguments["n_jobs"] > 1:
-            document["run"] = {"parallel": int(self._arguments["n_jobs"])}
+            document["run"]["parallel"] = int(self._arguments["n_jobs"])
         os.makedirs(files.directory, mode=0o700, exist_ok=True)
         sweep_file.add_warm_start(document, self._study, self._options, files.path("history.json"))
         write_file(files.path("job"), pickle.dumps(job, codec.PROTOCOL))

@@ -259,6 +259,7 @@ def sweep_document(study: Any, options: Options, name: str, directory: str,
         "search": search_section(study, options)[0], "stop": stop_section(study, options),
         # `catch` decides whether a failure ends the study.
         "budget": {**budget, "failures": {"max": 1, "first": 0}},
+        "run": {"preload": True},
         # Nothing that the script prints may be mistaken for its return value.
         "metrics": [{"file": "$WINNOW_TMP/metrics"}],
     }
