@@ -2,7 +2,6 @@
 /* preload_advice.c – decides whether `run.preload` would speed up a sweep. */
 #include "client/plan/preload_advice.h"
 
-#include "base/base.h"
 #include "base/json_reader.h"
 #include "base/sys/command.h"
 #include "core/spec/command.h"
@@ -17,7 +16,7 @@
 #define TRIALS_MIN 5
 /* Shorter trials gain too little, and imports are a small part of longer ones. */
 #define TRIAL_MS_MIN 500
-#define TRIAL_MS_MAX (30 * MS_PER_S)
+#define TRIAL_MS_MAX 30000
 
 /* 0 if there are too few. */
 static int64_t mean_duration_ms(const json_t *trials)
