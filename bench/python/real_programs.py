@@ -21,9 +21,6 @@ from typing import Any
 
 PROGRAMS = Path(__file__).parent / "programs"
 QUICK = ["svc", "lightgbm", "xgboost", "torch", "lightning", "keras"]
-# What winnow sets for a trial with one CPU.
-ONE_THREAD = dict.fromkeys(["OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS", "MKL_NUM_THREADS",
-                            "LOKY_MAX_CPU_COUNT"], "1")
 STUDY = """
 import importlib, json, sys
 import optuna
@@ -44,10 +41,10 @@ class Project:
             shutil.copytree(PROGRAMS, self.directory, dirs_exist_ok=True)
             self.call(winnow, "init", "--try", sys.executable, f"{self.module}.py")
 
-    def call(self, *words: str, env: dict[str, str] | None = None) -> tuple[float, str]:
+    def call(self, *words: str) -> tuple[float, str]:
         start = time.monotonic()
-        done = subprocess.run(words, cwd=self.directory, env={**os.environ, **(env or {})},
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        done = subprocess.run(words, cwd=self.directory, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True)
         if done.returncode != 0:
             sys.exit(f"{' '.join(words)} failed:\n{done.stderr}")
         return time.monotonic() - start, done.stdout
@@ -59,12 +56,11 @@ class Project:
                                "--set=search.seed=1", *options)
         return seconds, json.loads(self.call(self.winnow, "trials", "last", "-o", "json")[1])
 
-    def study(self, trials: list[Any], env: dict[str, str]) -> float:
+    def study(self, trials: list[Any], compares: bool) -> float:
         (self.directory / "points.json").write_text(json.dumps([t["params"] for t in trials]))
-        seconds, _ = self.call(sys.executable, "-c", STUDY, self.module, env=env)
+        seconds, _ = self.call(sys.executable, "-c", STUDY, self.module)
         values = json.loads((self.directory / "values.json").read_text())
-        # The number of threads changes the order of sums.
-        if env and not all(math.isclose(t["value"], v) for t, v in zip(trials, values)):
+        if compares and not all(math.isclose(t["value"], v) for t, v in zip(trials, values)):
             sys.exit(f"{self.module}: the results differ")
         return seconds
 
@@ -74,8 +70,7 @@ def main() -> None:
     parser.add_argument("winnow", type=os.path.abspath)
     parser.add_argument("programs", nargs="*", default=QUICK, help=f"{', '.join(QUICK)} or long")
     parser.add_argument("--trials", type=int, default=20)
-    parser.add_argument("--slots", type=int, default=1,
-                        help="with more than one, Optuna's libraries choose their threads")
+    parser.add_argument("--slots", type=int, default=1)
     parser.add_argument("--without", action="store_true", help="also time `preload: false`")
     parser.add_argument("--keep", type=Path, help="a directory that keeps the sweep files")
     args = parser.parse_intermixed_args()
@@ -83,7 +78,8 @@ def main() -> None:
         for name in args.programs:
             project = Project(args.winnow, name, args.keep or Path(temporary))
             ours, trials = project.sweep(args.trials, args.slots)
-            theirs = project.study(trials, ONE_THREAD if args.slots == 1 else {})
+            # Slots share the cores, and the number of threads changes the order of sums.
+            theirs = project.study(trials, compares=args.slots == 1)
             line = f"{name:10} winnow {ours:5.1f} s, Optuna {theirs:5.1f} s: {ours / theirs:.2f}"
             if args.without:
                 plain, _ = project.sweep(args.trials, args.slots, "--set=run.preload=false")
