@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Trials per second with the home on a local disk and on an sshfs mount, and with an earlier
-build; see README.md. Needs root and sshfs.
+"""Trials per second with the home on a local disk and on an sshfs mount; see README.md.
+Needs root and sshfs.
 
-usage: bench/cluster/homes.py [BUILD_DIR] [--released BUILD_DIR] [--trials N] [--rounds N]
+usage: bench/cluster/homes.py [BUILD_DIR] [--trials N] [--rounds N]
 """
 import argparse
 import itertools
@@ -85,21 +85,19 @@ class Homes:
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n\n")[0])
     parser.add_argument("build", nargs="?", default="build")
-    parser.add_argument("--released", help="a build to compare with, on the local disk")
     parser.add_argument("--trials", type=int, default=2000)
     parser.add_argument("--rounds", type=int, default=12)
     args = parser.parse_args()
-    cases = [("released, local", args.released, False)] * (args.released is not None)
-    cases += [("local", args.build, False), ("mount", args.build, True)]
+    cases = [("local", False), ("mount", True)]
     folder = tempfile.mkdtemp(prefix="winnow-bench-")
     homes = Homes(folder, args.trials)
     try:
         for measure in (homes.run, homes.coordinator):
             # A run leaves the disk busy for the next one, so every order gets its turn.
             orders = itertools.islice(itertools.cycle(itertools.permutations(cases)), args.rounds)
-            rounds = [{name: measure(build, mounted) for name, build, mounted in order}
+            rounds = [{name: measure(args.build, mounted) for name, mounted in order}
                       for order in orders]
-            for name, _, _ in cases:
+            for name, _ in cases:
                 ratios = sorted(row[name] / row[cases[0][0]] for row in rounds)
                 print(f"| {measure.__name__} | {name} | "
                       f"{statistics.median(row[name] for row in rounds):.0f} trials/s | "

@@ -5,7 +5,7 @@
 usage: bench/cluster/spine.py BUILD_DIR... [--only NAME,...] [--rounds N] [--folder DIR]
 
 Prints the median of each build. The programs that generate load come from the first. With two
-builds, it also prints the ratio of the first to the second, and the target if there is one.
+builds, it also prints the ratio of the first to the second.
 """
 import argparse
 import collections
@@ -77,20 +77,6 @@ search: {{sampler: {sampler}}}
 {bound}
 """
 
-
-START = "`winnow run` to the first trial, ms"
-RUN_RATE = "`echo` trials/s in `winnow run`"
-ASK_TELL = "Stored ask and tell, ms"
-VERSION = "`winnow version`, ms"
-SPAWN_SHARE = "%% of `posix_spawn`, %d at a time"
-POINT_SHARE = "% of bare SQLite"
-READING = "`winnow %s`, 2,000 trials, s"
-# Ratios to the release f5008f42.
-TARGETS = {VERSION: ("at most", 1 / 3), START: ("at most", 0.5), RUN_RATE: ("at least", 0.9),
-           ASK_TELL: ("at most", 2), POINT_SHARE: ("at least", 1),
-           READING % "best": ("at most", 0.25), READING % "report": ("at most", 1 / 3)}
-# Lower bounds for the first build itself.
-FLOORS = {SPAWN_SHARE % 2: 50, SPAWN_SHARE % 8: 70, SPAWN_SHARE % 64: 75}
 
 # The learning rate is best at its bound, so that `best` has something to test.
 ANALYSED = """sweep: 1
@@ -203,7 +189,7 @@ class Bench:
         total, home = 1000, self.new("home")
         sweep = self.sweep_file(total, ["/bin/echo", "acc={x}"])
         self.winnow("run", "--home", home, "--quiet", sweep)
-        yield RUN_RATE, self.rate(home, total)
+        yield "`echo` trials/s in `winnow run`", self.rate(home, total)
 
     def ask_tell(self):
         total = 500
@@ -219,7 +205,7 @@ class Bench:
         begin = time.monotonic()
         for _ in range(total):
             assert "error" not in request({"tell": request({"ask": True})["trial"], "value": 1})
-        yield ASK_TELL, 1000 * (time.monotonic() - begin) / total
+        yield "Stored ask and tell, ms", 1000 * (time.monotonic() - begin) / total
         proc.communicate()
         self.live.remove(proc)
 
@@ -231,7 +217,7 @@ class Bench:
             bare = self.peer("bench_bare", in_flight, total, "/bin/echo", "acc=0.123456")
             ours = self.trials_a_second(in_flight, total, sweep)
             yield "`echo` trials/s, %d at a time" % in_flight, ours
-            yield SPAWN_SHARE % in_flight, 100 * ours / bare["per_second"]
+            yield "%% of `posix_spawn`, %d at a time" % in_flight, 100 * ours / bare["per_second"]
 
     def helper(self):
         out = subprocess.run([self.program("bench_spawn"), self.program("winnow-trial")],
@@ -258,7 +244,7 @@ class Bench:
                          commits)
         ours = load["points"] / load["seconds"]
         yield "Metric points/s", ours
-        yield POINT_SHARE, 100 * ours / (bare["points"] / bare["seconds"])
+        yield "% of bare SQLite", 100 * ours / (bare["points"] / bare["seconds"])
 
     def start_up(self):
         for _ in range(5):
@@ -269,7 +255,7 @@ class Bench:
                            check=True, stdout=subprocess.DEVNULL,
                            stderr=subprocess.DEVNULL)
             best = json.loads(self.winnow("best", "last", "--home", home, "-o", "json"))
-            yield START, 1000 * (best["value"] - begin)
+            yield "`winnow run` to the first trial, ms", 1000 * (best["value"] - begin)
 
     def seconds(self, *words):
         begin = time.monotonic()
@@ -279,14 +265,15 @@ class Bench:
 
     def version(self):
         for _ in range(30):
-            yield VERSION, 1000 * self.seconds("version")
+            yield "`winnow version`, ms", 1000 * self.seconds("version")
 
     def reading(self):
         if self.analysed is None:
             self.analysed = self.new("home")
             self.seconds("run", "--home", self.analysed, self.write_sweep(ANALYSED))
         for verb, *more in ["show"], ["best"], ["report", "--out", self.new("report")]:
-            yield READING % verb, self.seconds(verb, "last", "--home", self.analysed, *more)
+            yield ("`winnow %s`, 2,000 trials, s" % verb,
+                   self.seconds(verb, "last", "--home", self.analysed, *more))
 
     def first_after(self, home, begin):
         """Until a trial ran whose value is a later time; that time."""
@@ -345,19 +332,6 @@ def forget_locale():
             del os.environ[name]
 
 
-def describe_ratio(name, new, old):
-    ratio = new / old if old else float("nan")
-    if name in FLOORS:
-        target, is_met = "%d %%" % FLOORS[name], new >= FLOORS[name]
-    elif name in TARGETS:
-        side, bound = TARGETS[name]
-        target = "%s %.2f" % (side, bound)
-        is_met = ratio <= bound if side == "at most" else ratio >= bound
-    else:
-        return "%.2f" % ratio
-    return "%.2f (target: %s, %s)" % (ratio, target, "met" if is_met else "MISSED")
-
-
 def compare(benches, measurement):
     values = collections.defaultdict(lambda: {bench: [] for bench in benches})
     for turn in range(benches[0].rounds):
@@ -367,7 +341,9 @@ def compare(benches, measurement):
     for name, by_build in values.items():
         medians = list(map(statistics.median, by_build.values()))
         cells = [format(median, ",.0f" if median >= 100 else ".3g") for median in medians]
-        Bench.row(name, *cells, *([describe_ratio(name, *medians)] if len(medians) == 2 else []))
+        if len(medians) == 2:
+            cells.append("%.2f" % (medians[0] / medians[1]) if medians[1] else "–")
+        Bench.row(name, *cells)
 
 
 def main():

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lines.c – measures the metric parser in lines per second. bench/metrics/lines.py
- * compiles it against the libraries of each build, including the first release, whose
- * header has a different path.
+ * compiles it against the libraries of each build.
  *
  * usage: lines SECONDS, with the lines on stdin */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
-#if __has_include("metrics/metric_line.h")
 #include "metrics/metric_line.h"
-#else
-#include "agent/metric_line.h"
-#endif
 
 #define TEXT_BYTES_MAX ((size_t)1 << 20)
 

@@ -23,9 +23,8 @@ CASES = {
         "2026-01-01 12:33:44,123 INFO worker[%d] batch %d of 4567 in 0.123 s, all is well",
     "prose": "    layer %d of the model was restored from its checkpoint, as number %d",
 }
-# Earlier releases have the parser in agent/.
-LIBRARIES = ["metrics/libmetrics.a", "agent/libagent_core.a", "core/libcore.a", "base/libbase.a",
-             "metrics/libtensorboard_gen.a", "agent/libtensorboard_gen.a"]
+LIBRARIES = ["metrics/libmetrics.a", "core/libcore.a", "base/libbase.a",
+             "metrics/libtensorboard_gen.a"]
 
 
 def source_of(build: str) -> str:
@@ -36,8 +35,7 @@ def source_of(build: str) -> str:
 
 
 def compile_for(build: str, program: str) -> None:
-    libraries = [path for path in (os.path.join(build, name) for name in LIBRARIES)
-                 if os.path.exists(path)]
+    libraries = [os.path.join(build, name) for name in LIBRARIES]
     subprocess.run(["cc", "-std=gnu17", "-O2", "-I", source_of(build), "-o", program,
                     os.path.join(HERE, "lines.c"), *libraries, "-ljansson", "-lyaml",
                     "-lpcre2-8", "-lprotobuf-c", "-lm"], check=True)

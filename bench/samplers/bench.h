@@ -46,7 +46,6 @@ struct bench {
     uint64_t repeat;        /* speed: suggestions to take the median of */
     const char *recordings; /* their directory; NULL: none */
     bool irrelevant;        /* spaces get parameters without any effect */
-    uint64_t rules;         /* an earlier SWEEP_RULES; 0: the current ones */
     uint64_t diverge;       /* sweeps: percent of the trials */
     enum bench_guess guess;
     enum bench_earlier earlier;

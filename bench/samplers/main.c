@@ -17,7 +17,7 @@ static const char usage[] =
     "value]...\n"
     "  sweeps   regrets of noisy sweeps on a simulated clock, as JSON; with\n"
     "           --recordings DIR  --irrelevant 0|1  --guess none|usual|bad\n"
-    "           --earlier none|related|unrelated  --rules N: of an earlier release\n"
+    "           --earlier none|related|unrelated\n"
     "           --diverge PERCENT of the trials stay at the worst value\n"
     "  spikes   regret and steps of N trials whose curves have spikes\n"
     "  quality  best values found, as JSON {problem: {label: {best: {trials: "
@@ -87,7 +87,6 @@ struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *p
         .samplers = &sampler_registry_all,
         .pruners = &pruner_registry_all,
         .command_optional = true,
-        .rules = bench->rules > 0 ? &(uint32_t){ (uint32_t)bench->rules } : NULL
     };
     bench_must(sweep_spec_parse(&input, &spec, &err), &err);
     return spec;
@@ -152,11 +151,11 @@ static bool take_number(const char *key, const char *value, struct bench *bench)
     const struct {
         const char *key;
         uint64_t *out;
-    } counts[] = {
-        { "--trials", &bench->trials },   { "--outstanding", &bench->outstanding },
-        { "--dims", &bench->dims },       { "--rules", &bench->rules },
-        { "--diverge", &bench->diverge }, { "--repeat", &bench->repeat }
-    };
+    } counts[] = { { "--trials", &bench->trials },
+                   { "--outstanding", &bench->outstanding },
+                   { "--dims", &bench->dims },
+                   { "--diverge", &bench->diverge },
+                   { "--repeat", &bench->repeat } };
     for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
         if (strcmp(key, counts[i].key) == 0) {
             take_count(value, counts[i].out);

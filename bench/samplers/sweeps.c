@@ -115,7 +115,6 @@ run(const struct task *task, const struct sim_sampler *sampler, uint64_t seed)
         .parallel = limit > 0 && limit < slots ? limit : slots,
         .seed = seed,
         .sampler = sampler,
-        .sweep_rules = (uint32_t)task->bench->rules,
     };
     struct sweep sweep = { .problem = task->problem,
                            .spec = task->spec,

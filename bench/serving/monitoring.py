@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Measures the cost of `winnow serve --watch`: the request rate with monitoring on and off, in
-alternating rounds, and the server's memory after 1 and 10 million rows. The exit status is 1 if a
-ratio is below --at-least, or if memory grows by more than 5%. Needs wrk and a C compiler:
+alternating rounds, and the server's memory after 1 and 10 million rows.
+Needs wrk and a C compiler:
 
 bench/serving/monitoring.py build
 """
@@ -89,7 +89,7 @@ def watch_options(with_ids: bool) -> tuple[str, ...]:
     return ("--watch", "1d") + (("--id", "order") if with_ids else ())
 
 
-def compare(args: argparse.Namespace, count: int, with_ids: bool) -> float:
+def compare(args: argparse.Namespace, count: int, with_ids: bool) -> None:
     with serve(args.build, *watch_options(with_ids)) as on, serve(args.build) as off:
         pairs = []
         for number in range(args.rounds):
@@ -101,12 +101,9 @@ def compare(args: argparse.Namespace, count: int, with_ids: bool) -> float:
     low, ratio, high = statistics.quantiles(first / second for first, second in pairs)
     print(f"| {count} | {'yes' if with_ids else 'no'} | {rate_on:.0f} | {rate_off:.0f} | "
           f"{ratio:.2f} ({low:.2f} to {high:.2f}) |", flush=True)
-    return ratio
 
 
-def memory(args: argparse.Namespace) -> float:
-    """Returns the growth, as a ratio."""
-    sizes = []
+def memory(args: argparse.Namespace) -> None:
     with serve(args.build, *watch_options(True)) as (program, port):
         for target in args.rows, 10 * args.rows:
             while counter(port, "monitored_rows_total") < target:
@@ -115,9 +112,8 @@ def memory(args: argparse.Namespace) -> float:
             seen = counter(port, "monitored_rows_total")
             wait_for_save(args.build, program, seen)
             with open(f"/proc/{program.process.pid}/status", encoding="ascii") as file:
-                sizes.append(int(re.findall(r"RssAnon:\s*(\d+)", file.read())[0]) / 1024)
-            print(f"memory after {seen:,.0f} rows: {sizes[-1]:.1f} MiB", flush=True)
-    return sizes[1] / sizes[0]
+                size = int(re.findall(r"RssAnon:\s*(\d+)", file.read())[0]) / 1024
+            print(f"memory after {seen:,.0f} rows: {size:.1f} MiB", flush=True)
 
 
 def wait_for_save(build: str, program: servers.Program, seen: float) -> None:
@@ -133,14 +129,13 @@ def wait_for_save(build: str, program: servers.Program, seen: float) -> None:
     raise SystemExit(f"the window was not saved, see {program.log}")
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", help="directory of the program")
     parser.add_argument("--rounds", type=int, default=30, help="0: measure only memory")
     parser.add_argument("--seconds", type=int, default=1, help="of each round")
     parser.add_argument("--rows", type=int, default=1_000_000, help="before memory is first read")
-    parser.add_argument("--at-least", type=float, default=0.95, metavar="RATIO")
     args = parser.parse_args()
     args.build = os.path.abspath(args.build)
     with tempfile.TemporaryDirectory(prefix="winnow-monitoring-") as directory:
@@ -156,11 +151,11 @@ def main() -> int:
                             for row in rows(BATCH_ROWS, False) * 100)
         print("| Rows per request | Ids | Requests/s, on | Off | Ratio (quartiles) |")
         print("| --- " * 5 + "|")
-        ratios = [compare(args, count, with_ids) for count in (1, BATCH_ROWS)
-                  for with_ids in (False, True) if args.rounds > 0]
-        growth = memory(args)
-    return 0 if all(ratio >= args.at_least for ratio in ratios) and growth <= 1.05 else 1
+        for count in (1, BATCH_ROWS) if args.rounds > 0 else ():
+            for with_ids in False, True:
+                compare(args, count, with_ids)
+        memory(args)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

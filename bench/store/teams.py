@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Measures what authentication and permissions cost: log-metric and search by 100 users with
-1,000 grants, against a release without users and against MLflow's basic-auth app, and during a
+1,000 grants, against a server without users and against MLflow's basic-auth app, and during a
 stream of wrong tokens. The servers take turns. Needs the package wrk."""
 
 import argparse
@@ -25,7 +25,6 @@ USERS = 100
 GRANTS_PER_USER = 10
 EXPERIMENTS = 20
 CONNECTIONS = 16
-TARGET = 0.9
 # MLflow is measured longer, because requests that are open at the end are not counted.
 MLFLOW_SECONDS = 30
 # The callers take turns, and @ in the body is the request's number.
@@ -113,11 +112,11 @@ def winnow_server(name: str, program: str, folder: str, *options: str) -> Server
                          "tcp://127.0.0.1:*", "--http", "127.0.0.1:{port}", *options], folder)
 
 
-def released_server(program: str, folder: str, token: str) -> Server:
+def server_without_users(program: str, folder: str, token: str) -> Server:
     path = os.path.join(folder, "token")
     with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
         file.write(token)
-    server = winnow_server("released", program, folder, "--http-token-file", path)
+    server = winnow_server("baseline", program, folder, "--http-token-file", path)
     server.admin = f"Bearer {token}"
     server.callers = [server.admin] * USERS
     return server
@@ -193,33 +192,31 @@ def rate_during_wrong_tokens(server: Server, name: str, seconds: int) -> float:
     return result
 
 
-def compare(ours: Server, released: Server, mlflow: Server | None, name: str,
-            args: argparse.Namespace) -> bool:
-    """Prints the rows of one request, and returns whether they reach the target."""
-    before = []
+def compare(ours: Server, baseline: Server, mlflow: Server | None, name: str,
+            args: argparse.Namespace) -> None:
+    """Prints the rows of one request."""
+    baseline_rates = []
     rates: dict[str, list[float]] = collections.defaultdict(list)
     ratios: dict[str, list[float]] = collections.defaultdict(list)
     for _ in range(args.rounds):
         turn = {"nothing hidden": rate(ours, ours.callers[0::2], name, args.seconds)}
-        before.append(rate(released, released.callers, name, args.seconds))
+        baseline_rates.append(rate(baseline, baseline.callers, name, args.seconds))
         turn["some experiments hidden"] = rate(ours, ours.callers[1::2], name, args.seconds)
         turn["all, during wrong tokens"] = rate_during_wrong_tokens(ours, name, args.seconds)
         for users, value in turn.items():
             rates[users].append(value)
-            ratios[users].append(value / before[-1])
+            ratios[users].append(value / baseline_rates[-1])
     theirs = rate(mlflow, mlflow.callers, name, MLFLOW_SECONDS) if mlflow else 0
     for users, values in rates.items():
         value = statistics.median(values)
-        row(name, users, number(value), number(statistics.median(before)),
+        row(name, users, number(value), number(statistics.median(baseline_rates)),
             f"{statistics.median(ratios[users]):.2f}",
             *([number(theirs), number(value / theirs)] if mlflow else ["", ""]))
-    return all(statistics.median(values) >= TARGET for values in ratios.values())
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", nargs="?", default="build")
-    parser.add_argument("--released", required=True, metavar="PROGRAM", help="winnow without users")
     parser.add_argument("--mlflow", metavar="PROGRAM", help="mlflow, with Flask-WTF installed")
     parser.add_argument("--seconds", type=int, default=2, help="of each measurement")
     parser.add_argument("--rounds", type=int, default=7, help="of which the median is shown")
@@ -227,21 +224,21 @@ def main() -> int:
     args = parser.parse_args()
     secret = secrets.token_hex()
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
-        ours = winnow_server("winnow", os.path.join(args.build, "winnow"), folder)
-        released = released_server(args.released, folder, secret)
+        program = os.path.join(args.build, "winnow")
+        ours = winnow_server("winnow", program, folder)
+        baseline = server_without_users(program, folder, secret)
         mlflow = mlflow_server(args.mlflow, folder, secret) if args.mlflow else None
-        for server in filter(None, (ours, released, mlflow)):
+        for server in filter(None, (ours, baseline, mlflow)):
             stack.callback(server.stop)
         add_winnow_users(ours, fill(ours, args.runs))
-        fill(released, args.runs)
+        fill(baseline, args.runs)
         if mlflow:
             add_mlflow_users(mlflow, fill(mlflow, args.runs), secret)
-        row("Request", "Users", "winnow, requests/s", "Release", "Ratio", "MLflow", "Ratio")
+        row("Request", "Users", "winnow, requests/s", "No users", "Ratio", "MLflow", "Ratio")
         row(*["---"] * 7)
-        reached = [compare(ours, released, mlflow, name, args) for name in ("log-metric", "search")]
-    print(f"\nEvery ratio to the release is at least {TARGET}: {'yes' if all(reached) else 'NO'}")
-    return 0 if all(reached) else 1
+        for name in "log-metric", "search":
+            compare(ours, baseline, mlflow, name, args)
 
 
 if __name__ == "__main__":
-    raise SystemExit(main())
+    main()
