@@ -1,20 +1,18 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Draws the regret of winnow, Optuna and random search on the six public problems.
+"""Draws the regret of winnow, Optuna and random search on the test problems.
 
 Also prints the results as a table. README.md describes the method."""
 import argparse
 import json
+import math
 import statistics
 from pathlib import Path
 from typing import Dict, Iterator, List
 
 from sweeps import AUTO, MARKS, Regrets, Runner, better
+from tables import SUITES, TEST_PROBLEMS
 
-PROBLEMS = {"hpobench-car": "HPOBench, car", "hpobench-segment": "HPOBench, segment",
-            "hpolib-protein_structure": "HPOLib, protein structure",
-            "nasbench201-cifar10": "NAS-Bench-201, CIFAR-10",
-            "deberta-mnli": "DeBERTa, MNLI", "mlp-digits": "MLP, digits"}
 METHODS = {"winnow": AUTO, "Optuna": ("optuna", "8"), "random": ("--sampler", "random")}
 COLOURS = {"winnow": "#3b8fd4", "Optuna": "#e69f00", "random": "#b0b6bd"}
 INK = "#1f2328"
@@ -43,7 +41,7 @@ def panel(title: str, regrets: Dict[str, List[float]]) -> Iterator[str]:
 
 def chart(results: Dict[str, Regrets]) -> Iterator[str]:
     width = MARGIN + COLUMNS * PANEL_WIDTH
-    height = HEADER + len(PROBLEMS) // COLUMNS * PANEL_HEIGHT
+    height = HEADER + math.ceil(len(TEST_PROBLEMS) / COLUMNS) * PANEL_HEIGHT
     seeds = len(next(iter(results["winnow"].values()))[MARKS[-1]])
     yield (f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}"'
            f' viewBox="0 0 {width} {height}" font-family="{FONTS}" fill="{INK}">')
@@ -51,7 +49,9 @@ def chart(results: Dict[str, Regrets]) -> Iterator[str]:
     yield text(MARGIN, 28, f"Regret after {MARKS[-1]} trials (lower is better)", 16, "bold")
     yield text(MARGIN, 48, f"Bars show the median of {seeds} seeds, and lines the interquartile"
                " range. Each problem has its own scale.")
-    for index, (name, title) in enumerate(PROBLEMS.items()):
+    for index, name in enumerate(TEST_PROBLEMS):
+        suite, dataset = name.split("-")
+        title = f"{SUITES[suite]}, {dataset.replace('_', ' ')}"
         row, column = divmod(index, COLUMNS)
         x, y = MARGIN + column * PANEL_WIDTH, HEADER + row * PANEL_HEIGHT
         yield f'<g transform="translate({x} {y})">'
@@ -61,23 +61,37 @@ def chart(results: Dict[str, Regrets]) -> Iterator[str]:
 
 
 def table(results: Dict[str, Regrets]) -> Iterator[str]:
-    columns = [(peer, mark) for peer in METHODS if peer != "winnow" for mark in MARKS]
+    peers = [method for method in METHODS if method != "winnow"]
+    mark = MARKS[-1]
     rows = {f"`{name}`": [better(results["winnow"][name][mark], results[peer][name][mark])
-                          for peer, mark in columns] for name in PROBLEMS}
-    rows["Mean"] = [statistics.mean(column) for column in zip(*rows.values())]
-    yield "| Problem |" + "".join(f" P vs. {peer}, {mark} trials |" for peer, mark in columns)
+                          for peer in peers] for name in TEST_PROBLEMS}
+    columns = list(zip(*rows.values()))
+    rows["Mean"] = [statistics.mean(column) for column in columns]
+    rows["Standard error"] = [statistics.stdev(column) / math.sqrt(len(column))
+                              for column in columns]
+    yield "| Problem |" + "".join(f" P vs. {peer} |" for peer in peers)
     yield "| --- " * (1 + len(columns)) + "|"
     for label, chances in rows.items():
         yield f"| {label} |" + "".join(f" {chance:.2f} |" for chance in chances)
 
 
+def measure(args: argparse.Namespace) -> Dict[str, Regrets]:
+    """Each problem has its own seeds, or those with the same space would share first trials."""
+    results: Dict[str, Regrets] = {method: {} for method in METHODS}
+    for index, name in enumerate(TEST_PROBLEMS):
+        first = args.first_seed + index * args.seeds
+        runner = Runner(args.build, ["--tables", args.tables], range(first, first + args.seeds))
+        for method, side in METHODS.items():
+            results[method].update(runner.run((name,), False, side))
+    return results
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build")
-    parser.add_argument("tables", help="the directory with tables.json")
-    parser.add_argument("recordings", help="the directory that convert.py filled")
+    parser.add_argument("tables", help="the directory that tables.py filled")
     parser.add_argument("--seeds", type=int, default=20)
-    parser.add_argument("--first-seed", type=int, default=9001)
+    parser.add_argument("--first-seed", type=int, default=20001)
     parser.add_argument("--output", type=Path, default=Path(__file__).with_name("quality.svg"))
     parser.add_argument("--cache", type=Path,
                         help="save the results to this file, or redraw them if it exists")
@@ -85,9 +99,7 @@ def main() -> None:
     if args.cache and args.cache.exists():
         results = json.loads(args.cache.read_text(encoding="utf-8"))
     else:
-        runner = Runner(args)
-        results = {method: runner.run(tuple(PROBLEMS), False, side)
-                   for method, side in METHODS.items()}
+        results = measure(args)
         if args.cache:
             args.cache.write_text(json.dumps(results), encoding="utf-8")
     args.output.write_text("\n".join(chart(results)) + "\n", encoding="utf-8")

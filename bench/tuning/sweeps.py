@@ -82,12 +82,11 @@ def optuna_sweep(problem: Any, workers: int, seed: int) -> Dict[str, float]:
 
 
 class Runner:
-    def __init__(self, args: argparse.Namespace) -> None:
-        self.build: str = args.build
-        self.workers: int = args.workers
-        self.marks = MARKS[:MARKS.index(args.trials) + 1]
-        self.data = ["--tables", args.tables, "--recordings", args.recordings]
-        self.seeds = range(args.first_seed, args.first_seed + args.seeds)
+    def __init__(self, build: str, data: List[str], seeds: range, workers: int = 8,
+                 trials: str = MARKS[-1]) -> None:
+        """`data` has the options of bench_samplers that locate the problems."""
+        self.build, self.data, self.seeds, self.workers = build, data, seeds, workers
+        self.marks = MARKS[:MARKS.index(trials) + 1]
 
     def optuna(self, names: Tuple[str, ...], words: List[str], workers: int) -> Regrets:
         regrets = {}
@@ -151,7 +150,8 @@ def main() -> None:
     parser.add_argument("--first-seed", type=int, default=1001)
     parser.add_argument("--problems", default=",".join(ALL))
     args = parser.parse_args()
-    runner = Runner(args)
+    runner = Runner(args.build, ["--tables", args.tables, "--recordings", args.recordings],
+                    range(args.first_seed, args.first_seed + args.seeds), args.workers, args.trials)
     titles = ["comparison", *(f"P, {mark}" for mark in runner.marks), f"held out, {args.trials}",
               f"worst, {args.trials}", "trials", "time ratio"]
     print(f"| {' | '.join(titles)} |")
