@@ -23,7 +23,7 @@ peers: Any = importlib.import_module("peers")
 Regrets = Dict[str, Dict[str, List[float]]]  # by problem and mark: one for each seed
 MARKS = ("25", "50")
 
-# The defaults were chosen without looking at these.
+# These were left out when `auto` was tuned for noisy trials. tables.py has the test problems.
 HELD_OUT = ["hpobench-segment", "adamw-digits", "sgd-fashion", "language-licence", "mlp-digits"]
 WITH_CURVES = ["adamw-fashion", "sgd-digits", "boost-diabetes", "boost-shirts", "deberta-mnli",
                *HELD_OUT[1:]]
