@@ -90,8 +90,6 @@ static struct prune_view view_of(const struct replay *replay)
     static const struct space no_parameters = { .len = 0 };
     const struct sim_sampler *sampler = replay->request->sampler;
     const struct space *space = sampler != NULL ? sampler->space : &no_parameters;
-    uint32_t sweep_rules =
-        replay->request->sweep_rules > 0 ? replay->request->sweep_rules : SWEEP_RULES;
     return (struct prune_view){ .rules = rules->rules,
                                 .rule = rules->rules,
                                 .sweep = "simulated",
@@ -101,8 +99,8 @@ static struct prune_view view_of(const struct replay *replay)
                                 .finished_losses = replay->finished_losses,
                                 .finished_len = replay->finished_len,
                                 .rungs = &replay->rungs,
-                                .sweep_rules = sweep_rules,
-                                .space = sweep_rules >= 3 ? space : NULL,
+                                .sweep_rules = SWEEP_RULES,
+                                .space = space,
                                 .sampler_learns =
                                     sampler != NULL && sampler->ops->learns,
                                 .point_of = point_of,

@@ -40,7 +40,6 @@ struct sim_request {
     uint64_t seed;            /* of the order of the curves, and of the sampler */
     const struct sim_sampler *sampler; /* chooses among the curves, which all have
                                             points; NULL: they come in random order */
-    uint32_t sweep_rules;              /* 0: SWEEP_RULES */
     const struct sim_outcome *full;    /* of the same request without rules; NULL: not
                                           known yet */
 };
