@@ -4,6 +4,7 @@
  * The attempt's first process, the launcher, gets a socket as PRELOAD_LINK_FD and sends
  * "TRIAL WAITING" on it: the process that takes its place as the leader, and the one
  * that stays for later attempts. Both are children of the subreaper by then; 0 is none.
+ * SIGCONT is the response, once the leader is in its control group.
  * A new waiting process keeps the launcher's end of that socket. Later launchers get
  * the other end as PRELOAD_WAITING_FD. */
 #ifndef AGENT_HELPER_PRELOAD_H

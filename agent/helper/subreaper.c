@@ -277,6 +277,7 @@ static void send_started(struct subreaper *self)
  * that starts a waiting process can be compared with the others. */
 static void read_launcher_report(struct subreaper *self)
 {
+    pid_t launcher = self->leader;
     if (self->has_leader_ended
         || !preload_read_report(self->job->preload, &self->leader)) {
         return;
@@ -289,6 +290,7 @@ static void read_launcher_report(struct subreaper *self)
         (void)dprintf(group_fd, "%d", (int)self->leader);
     }
     send_started(self);
+    kill(launcher, SIGCONT);
 }
 
 /* Others outlived the leader: they get TERM unless they had it. */

@@ -411,7 +411,7 @@ start_send(int socket, const struct helper_start *start, const int fds[HELPER_FD
     memcpy(CMSG_DATA(rights), fds, sizeof(int) * fds_len);
     ssize_t n = -1;
     do {
-        n = sendmsg(socket, &message, MSG_NOSIGNAL);
+        n = socket < 0 ? 0 : sendmsg(socket, &message, MSG_NOSIGNAL);
     } while (n < 0 && errno == EINTR);
     return n == (ssize_t)sizeof *start;
 }
@@ -488,7 +488,7 @@ enum err_code helper_attempt_start(struct helper_link *link,
                                           [HELPER_FD_PAYLOAD] = attempt->payload_fd,
                                           [HELPER_FD_GROUP] = request->group_fd };
         AUTO_FD int waiting = preload_take(link, &request->preload);
-        if (waiting < 0 || !start_send(waiting, &start, fds)) {
+        if (!start_send(waiting, &start, fds)) {
             code = start_ask(link, &start, fds, err);
         }
     }

@@ -24,7 +24,7 @@ SHARED_DEVICES = {"/dev/null", "/dev/random", "/dev/urandom"}
 # jemalloc starts its thread again after a fork.
 HARMLESS_THREADS = {"jemalloc_bg_thd"}
 # These work as intended with the first trial's directory, or are corrected after the fork.
-DIRECTORY_HOLDERS = {"multiprocessing.process"}
+DIRECTORY_HOLDERS = {"multiprocessing.process", "rich"}
 WORDS_OF_RANDOM_STATE = 624  # its position after seeding
 
 
@@ -36,12 +36,12 @@ class Conflict(Exception):
         self.reason = reason
 
 
-def open_files() -> set[str]:
-    paths = set()
-    for name in os.listdir("/proc/self/fd"):
+def open_files() -> set[tuple[str, str]]:
+    files = set()
+    for number in os.listdir("/proc/self/fd"):
         with contextlib.suppress(OSError):
-            paths.add(os.readlink(f"/proc/self/fd/{name}"))
-    return paths - SHARED_DEVICES
+            files.add((number, os.readlink(f"/proc/self/fd/{number}")))
+    return {file for file in files if file[1] not in SHARED_DEVICES}
 
 
 def native_libraries() -> set[str]:
@@ -152,7 +152,9 @@ class Imports:
         """Raises Conflict. The process is then useless, because an import cannot be undone."""
         self.step = index
         step = self.plan.steps[index]
-        os.environ.update(step["constants"])
+        for method, name, value in step["constants"]:
+            if method == "set" or name not in os.environ:
+                os.environ[name] = value
         if step["module"] in sys.modules:
             return
         modules, files, native = set(sys.modules), open_files(), native_libraries()
@@ -177,12 +179,12 @@ class Imports:
         if reason:
             raise Conflict(index, reason)
 
-    def why_not_forkable(self, loaded: set[str], files: set[str]) -> str:
+    def why_not_forkable(self, loaded: set[str], files: set[tuple[str, str]]) -> str:
         for name in loaded:
             spec = getattr(sys.modules[name], "__dict__", {}).get("__spec__")
             if spec is not None and spec.has_location and not self.libraries.has_spec(spec):
                 return f"imports the project's module '{name}'"
-        for path in open_files() - files:  # a GPU's device is one of them
+        for _, path in open_files() - files:  # a GPU's device is one of them
             return f"keeps '{path}' open"
         if threads_survive_fork():
             return "starts a thread"

@@ -6,6 +6,7 @@ Most attempts need only this module and `request`, so the others are imported la
 from __future__ import annotations
 
 import os
+import signal
 import socket
 import stat
 import sys
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 # As in agent/helper/preload.h.
 LINK_FD = 3
 WAITING_FD = 4
+RESPONSE_SECONDS = 5
 TAG = "winnow.preload"  # core/spec/python_command.h
 
 
@@ -29,11 +31,18 @@ def is_socket(descriptor: int) -> bool:
         return False
 
 
+def is_leader() -> bool:
+    return os.getsid(0) == os.getpid()
+
+
 def announce(how: str, trial: int = 0, waiting: int = 0) -> None:
     """Names the trial's process to the helper, and records how it started for `winnow explain`."""
     if is_socket(LINK_FD):
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCONT])
         os.write(LINK_FD, b"%d %d" % (trial, waiting))
         os.close(LINK_FD)
+        signal.sigtimedwait([signal.SIGCONT], RESPONSE_SECONDS if is_leader() else 0)
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     try:
         os.waitpid(os.posix_spawnp("winnow", ["winnow", "log", "tag", TAG, how], os.environ), 0)
     except OSError:
@@ -70,7 +79,10 @@ def ask_waiting_process(request: Request) -> None:
 def main(words: list[str]) -> None:
     request = Request(words)
     ask_waiting_process(request)
-    if not is_socket(LINK_FD) or os.getsid(0) != os.getpid():
+    if not is_socket(LINK_FD) or not is_leader():
         start_plainly(request, f"another program starts '{request.interpreter[0]}' as its child")
-    from . import start
+    try:
+        from . import start
+    except ImportError as error:
+        start_plainly(request, f"this Python cannot import '{error.name}'")
     start.run(request)

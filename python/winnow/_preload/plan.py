@@ -12,6 +12,8 @@ from typing import Any
 from .request import Request, is_library_directory
 
 SCRIPT_SUFFIXES = (".py", ".ipynb")
+# `winnow optuna` replaces these, and would keep the plan from being saved.
+_open, _replace = open, os.replace
 
 
 def checksum(path: str) -> int | None:
@@ -61,7 +63,8 @@ class Plan:
         if request.words[0] == "-m":  # an installed module may run anything
             identity = [request.words[1], identity or request.variables.get("WINNOW_SWEEP")]
         key = zlib.crc32(ascii([sys.executable, sys.version, identity]).encode())
-        self.file = os.path.join(os.path.dirname(__file__), "plans", f"{key:08x}.json")
+        # The cache may be inside the project, whose scans skip this name.
+        self.file = os.path.join(os.path.dirname(__file__), "__pycache__", f"{key:08x}.json")
         self.is_new = True
         # Each import that no library made while it was being imported; see Recorder.add_step.
         self.steps: list[dict[str, Any]] = []
@@ -92,6 +95,6 @@ class Plan:
         part = f"{self.file}.{os.uname().nodename}.{os.getpid()}"
         with contextlib.suppress(OSError):
             os.makedirs(os.path.dirname(self.file), 0o700, exist_ok=True)
-            with open(part, "w", encoding="ascii") as file:
+            with _open(part, "w", encoding="ascii") as file:
                 file.write(json.dumps(vars(self)))
-            os.replace(part, self.file)
+            _replace(part, self.file)

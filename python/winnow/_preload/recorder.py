@@ -50,12 +50,21 @@ class Libraries:
         return False
 
 
-def is_constant_assignment(frame: FrameType, name: str, value: str) -> bool:
-    """Whether the line always sets this value, as in `os.environ["KERAS_BACKEND"] = "jax"`."""
+def constant_assignment(frame: FrameType, name: str, value: str) -> str | None:
+    """How the line always sets this value, as in `os.environ["KERAS_BACKEND"] = "jax"`."""
     line = linecache.getline(frame.f_code.co_filename, frame.f_lineno).partition("#")[0]
-    plain = line.replace("'", '"').replace(" ", "").rstrip()
-    return line.startswith("os.") and plain in (f'os.environ["{name}"]="{value}"',
-                                                f'os.environ.setdefault("{name}","{value}")')
+    plain = line.replace("'", '"').replace(" ", "").rstrip() if line.startswith("os.") else ""
+    return {f'os.environ["{name}"]="{value}"': "set",
+            f'os.environ.setdefault("{name}","{value}")': "default"}.get(plain)
+
+
+def script_line() -> int:
+    """How far the top level of the script has come."""
+    frame = sys._getframe()
+    while frame.f_back and (frame.f_code.co_name != "<module>"
+                            or frame.f_globals.get("__name__") != "__main__"):
+        frame = frame.f_back
+    return frame.f_lineno
 
 
 def is_being_imported(name: str, frame: FrameType | None) -> bool:
@@ -69,7 +78,7 @@ class Recorder:
     """A finder that changes nothing. It is not on the stack while a module is executed."""
 
     def __init__(self, plan: Plan, request: Request,
-                 on_new_variable: Callable[[str], None] | None = None) -> None:
+                 on_new_variable: Callable[[str, int], None] | None = None) -> None:
         self.plan = plan
         self.request = request
         self.on_new_variable = on_new_variable
@@ -77,7 +86,7 @@ class Recorder:
         self.pid = os.getpid()
         self.state = state.snapshot()
         self.known = {step["module"] for step in plan.steps}
-        self.constants: dict[str, str] = {}  # set since the previous step
+        self.constants: list[tuple[str, str, str]] = []  # set since the previous step
         self.variables: set[str] = set()  # set to anything else
 
     def install(self) -> None:
@@ -105,14 +114,14 @@ class Recorder:
             frame = frame.f_back
         if self.libraries.is_importing(frame):
             return
-        if value is not None and is_constant_assignment(frame, name, value):
-            self.constants[name] = value
+        if value is not None and (method := constant_assignment(frame, name, value)):
+            self.constants.append((method, name, value))
         else:
             self.variables.add(name)
         if name not in self.plan.variables and not self.libraries.has_frame(frame):
             self.plan.variables.append(name)
             if self.on_new_variable and value != os.environ.get(name):
-                self.on_new_variable(name)
+                self.on_new_variable(name, script_line())
             self.save()
 
     def find_spec(self, name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
@@ -151,11 +160,12 @@ class Recorder:
         self.plan.directories = sorted(added.union(self.plan.directories))
         self.plan.steps.append({
             "module": name,
+            "line": script_line(),
             "constants": self.constants,
             "changed": sorted(self.variables | state.changed_since(self.state)),
             "ignored_warnings": [category.__name__
                                  for action, text, category, module, _ in warnings.filters
                                  if action == "ignore" and not text and not module],
         })
-        self.constants = {}
+        self.constants = []
         self.save()

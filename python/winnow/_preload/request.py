@@ -59,14 +59,6 @@ class Channel:
         except (EOFError, OSError, ValueError):
             return None
 
-    def receive_request(self) -> Request | None:
-        fields = self.receive()
-        if fields is None:
-            return None
-        request = Request.__new__(Request)
-        vars(request).update(fields)
-        return request
-
     def close(self) -> None:
         self._input.close()
         self.connection.close()

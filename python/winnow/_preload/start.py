@@ -34,22 +34,17 @@ def fork_waiting_process(request: Request, plan: Plan) -> Request | None:
     return None
 
 
-def standard_modules() -> set[str]:
-    """Those that the launcher has imported, and that would hide the project's."""
-    directory = os.path.dirname(os.__file__)
-    return {name for name, module in sys.modules.items()
-            if str(getattr(module, "__file__", "")).startswith(f"{directory}/")}
-
-
 def run(request: Request) -> None:
     if request.words[0] != "-m" and not os.path.isfile(request.words[0]):
         start_plainly(request, f"'{request.words[0]}' is not a file")
-    for name in sorted(project_modules(request, []) & standard_modules()):
-        start_plainly(request, f"the project's module '{name}' has the name of one of Python's")
+    standard = os.path.dirname(os.__file__)
+    for name in sorted(project_modules(request, [])):  # the launcher's imports would hide them
+        if str(getattr(sys.modules.get(name), "__file__", "")).startswith(f"{standard}/"):
+            start_plainly(request, f"the project's module '{name}' has the name of one of Python's")
     script.create_main(request)
     plan = Plan.load(request)
-    if plan.is_new:
-        announce("new interpreter: the script's imports were not known yet")
+    if not plan.steps and not plan.reason:  # also if the first trial was killed too early
+        announce("new interpreter: no imports of the script were known yet")
         Recorder(plan, request).install()
         script.run(request)
         return
@@ -57,4 +52,4 @@ def run(request: Request) -> None:
         if forked := fork_waiting_process(request, plan):
             script.run(forked)
             return
-    start_plainly(request, plan.reason or "the script imports no library")
+    start_plainly(request, plan.reason)

@@ -8,30 +8,26 @@ import ctypes
 import gc
 import io
 import os
-import signal
 import sys
+from typing import NamedTuple
 
 from . import script, state
 from .imports import Imports
 from .recorder import Recorder
 from .request import Request
 
-PR_SET_PDEATHSIG = 1
 FILE_TYPES = (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom)
-_libc = ctypes.CDLL(None)
 # The preloaded modules of a trial that is exiting. The cycle is frozen, so it is never freed.
 _immortal: list[object] = []
 _immortal.append(_immortal)
 _preloaded_names: list[str] = []
 
 
-class Preloaded:
-    def __init__(self, imports: Imports, modules: set[str], output: list[bytes],
-                 paths: list[str]) -> None:
-        self.imports = imports
-        self.modules = modules
-        self.output = output  # what the imports wrote to stdout and stderr
-        self.paths = paths  # that they added to sys.path
+class Preloaded(NamedTuple):
+    imports: Imports
+    modules: set[str]
+    output: list[bytes]  # what the imports wrote to stdout and stderr
+    paths: list[str]  # that they added to sys.path
 
 
 @atexit.register  # before any library's handler, so it runs after them
@@ -45,11 +41,17 @@ def _skip_library_teardown() -> None:
             with contextlib.suppress(OSError, ValueError):
                 item.flush()
     _immortal.extend(sys.modules.pop(name, None) for name in _preloaded_names)
+    # The script's module was frozen too, and must be collected. If a library holds one of its
+    # functions, the interpreter clears it instead, but only while the module object exists.
+    main = sys.modules["__main__"]
+    vars(main)["__main__"] = main
+    for reference in ctypes.py_object(main), ctypes.py_object(vars(main)):
+        ctypes.pythonapi.PyObject_GC_UnTrack(reference)
+        ctypes.pythonapi.PyObject_GC_Track(reference)
 
 
 def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
     """Has no effect outside this process."""
-    _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)  # as agent/helper/spawn.c does
     for number, descriptor in enumerate(outputs, 1):
         os.dup2(descriptor, number)
         os.close(descriptor)
@@ -65,8 +67,9 @@ def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
 def begin(request: Request, preloaded: Preloaded) -> None:
     imports = preloaded.imports
 
-    def on_new_variable(name: str) -> None:
-        if (step := imports.first_reader(name)) is not None and step < len(imports.plan.steps):
+    def on_new_variable(name: str, line: int) -> None:
+        step, steps = imports.first_reader(name), imports.plan.steps
+        if step is not None and step < len(steps) and line <= steps[step]["line"]:
             imports.plan.cut(step, f"reads {name}, which some trials set")
             print(f"winnow: warning: this trial sets {name}, which a preloaded library has already "
                   "read. If it must be set before the import, run this trial again",

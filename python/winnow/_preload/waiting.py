@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import gc
+import importlib
 import os
+import signal
 import socket
 import sys
 import tempfile
@@ -20,6 +23,7 @@ from .request import Channel, Request
 
 # Trials have found so many more modules to import that a new waiting process pays.
 GROWTH = 1.05
+PR_SET_PDEATHSIG = 1
 
 
 def fork_orphan() -> bool:
@@ -35,34 +39,34 @@ def fork_orphan() -> bool:
     if middle == 0:
         os.read(reading, 1)
         os.setsid()
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)  # as agent/helper/spawn.c does
     os.close(reading)
     return middle == 0
-
-
-def silence() -> None:
-    with open(os.devnull, "wb") as null:
-        os.dup2(null.fileno(), 1)
-        os.dup2(null.fileno(), 2)
 
 
 @contextlib.contextmanager
 def capturing(output: list[bytes]) -> Iterator[None]:
     with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
+        tempfile.tempdir = None  # the script may still set TMPDIR
         os.dup2(stdout.fileno(), 1)
         os.dup2(stderr.fileno(), 2)
         yield
         sys.stdout.flush()
         sys.stderr.flush()
         output += [os.pread(fd, os.fstat(fd).st_size, 0) for fd in (1, 2)]
-    silence()
+    with open(os.devnull, "wb") as null:
+        os.dup2(null.fileno(), 1)
+        os.dup2(null.fileno(), 2)
 
 
 def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Preloaded:
     """Sends the number of each step before it starts, so that the launcher knows what crashed."""
     for name in request.variables:
         del os.environ[name]
+    if request.words[:2] == ["-m", "winnow.optuna_runner"]:
+        importlib.import_module("winnow.optuna_runner.script_files").installed_files()
     imports = Imports(plan, request)
-    before = set(sys.modules)
+    before = {*sys.modules, "__mp_main__"}
     output: list[bytes] = []
     with capturing(output), imports.observing():
         for index in range(len(plan.steps)):
@@ -87,20 +91,16 @@ def is_current(plan: Plan, request: Request) -> bool:
 
 
 def leave() -> NoReturn:
-    os._exit(0)  # the libraries' exit handlers are for the trials
+    os._exit(1)  # the libraries' exit handlers are for the trials
 
 
 def receive(link: socket.socket) -> tuple[Request, Channel, list[int]]:
-    while True:
-        _, descriptors, _, _ = socket.recv_fds(link, 1, 3)
-        if not descriptors:
-            leave()
-        channel = Channel(socket.socket(fileno=descriptors.pop(0)))
-        if request := channel.receive_request():
-            return request, channel, descriptors
-        channel.close()
-        for descriptor in descriptors:
-            os.close(descriptor)
+    """Raises an exception if the helper or the launcher is gone."""
+    connection, *outputs = socket.recv_fds(link, 1, 3)[1]
+    channel = Channel(socket.socket(fileno=connection))
+    request = Request.__new__(Request)
+    vars(request).update(channel.receive())
+    return request, channel, outputs
 
 
 def fork_trials(first: Request, plan: Plan, channel: Channel) -> Request:

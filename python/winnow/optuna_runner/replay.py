@@ -19,7 +19,7 @@ from winnow.optuna_runner.mlflow_runs import RunReplay
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, TrialTraceback, after_import,
                                          optimize_arguments, replace_function, run_script,
                                          user_traceback)
-from winnow.optuna_runner.script_files import ProtectedFiles
+from winnow.optuna_runner.script_files import installed_files
 from winnow.optuna_runner.state import SweepDirectory, read_pickle
 
 
@@ -27,8 +27,7 @@ class Replay:
     def __init__(self, files: SweepDirectory) -> None:
         self.files = files
         self.job = read_pickle(files.path("job"))
-        self._script_files = ProtectedFiles(os.environ["WINNOW_TMP"],
-                                            self.job["host"] == os.uname().nodename)
+        self._script_files = installed_files()
         self._mlflow = RunReplay(self.job.get("mlflow", {}))
         self._next_event = 0
         self._next_call = 0
@@ -136,7 +135,8 @@ class Replay:
 
     def run(self) -> NoReturn:
         seeds.seed_libraries(self.job["seed"])
-        self._script_files.install()
+        self._script_files.protect(os.environ["WINNOW_TMP"],
+                                   self.job["host"] == os.uname().nodename)
         self._mlflow.install()
         after_import("optuna", self.patch)
         try:

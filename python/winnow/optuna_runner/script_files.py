@@ -91,15 +91,11 @@ class OpenFiles:
 
 
 class ProtectedFiles(OpenFiles):
-    """The file operations of a trial. `private` is a directory for its copies."""
+    """The file operations of a trial."""
 
-    def __init__(self, private: str, is_driver_host: bool) -> None:
+    def __init__(self) -> None:
         super().__init__()
-        self._private = private
-        self._directory = os.getcwd()
-        # On another host, these do not have the driver's files.
-        self._local = () if is_driver_host else (*_LOCAL_DIRECTORIES, os.environ.get("TMPDIR"))
-        self._is_active = True
+        self._is_active = False
         self._count = 0
         self._created: set[str] = set()
         self._copies: dict[str, str] = {}
@@ -108,6 +104,15 @@ class ProtectedFiles(OpenFiles):
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
         self._written: set[str] = set()  # By the objective.
         self.read_back: set[str] = set()  # Those of them that it then read.
+
+    def protect(self, private: str, is_driver_host: bool) -> None:
+        """`private` is a directory for the trial's copies."""
+        self._private = private
+        self._directory = os.getcwd()
+        # On another host, these do not have the driver's files.
+        self._local = () if is_driver_host else (*_LOCAL_DIRECTORIES, os.environ.get("TMPDIR"))
+        self._written, self.read_back = set(), set()
+        self._is_active = True
 
     def install(self) -> None:
         super().install()
@@ -255,6 +260,14 @@ class ProtectedFiles(OpenFiles):
         self.flush()
         return [path for path, descriptor, before in self._unshared
                 if _version(descriptor) != before]
+
+
+@functools.cache
+def installed_files() -> ProtectedFiles:
+    """Called before libraries are preloaded too, because they keep references to `open`."""
+    files = ProtectedFiles()
+    files.install()
+    return files
 
 
 def _version(descriptor: int) -> tuple[int, int]:

@@ -8,10 +8,20 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from winnow.optuna_runner.script import after_import
+from winnow.optuna_runner.script import after_import, is_user_file
 
 # Replaces the system's entropy for NumPy generators that are created without a seed.
 _entropy = random.Random()
+
+
+def _draw_entropy(bits: int) -> int:
+    """SciPy draws while it is imported, which a preloaded trial does not repeat."""
+    frame = sys._getframe()
+    while frame.f_back and frame.f_code.co_name != "<module>":
+        frame = frame.f_back
+    path = frame.f_code.co_filename
+    is_import = "-packages/" in path and not is_user_file(path)
+    return (random.SystemRandom() if is_import else _entropy).getrandbits(bits)
 
 
 def seed_libraries(seed: int) -> None:
@@ -19,11 +29,14 @@ def seed_libraries(seed: int) -> None:
     def seed_numpy(module: Any) -> None:
         module.seed(seed)
         if hasattr(module, "bit_generator"):
-            module.bit_generator.randbits = _entropy.getrandbits
+            module.bit_generator.randbits = _draw_entropy
 
     def seed_torch(module: Any) -> None:
         module.manual_seed(seed)
 
+    # Its import draws a number. After the seed, no library that uses it could be preloaded.
+    with contextlib.suppress(ImportError):
+        __import__("rich.style")
     random.seed(seed)
     _entropy.seed(f"entropy {seed}")
     after_import("numpy.random", seed_numpy)

@@ -115,9 +115,9 @@ def exceptions_keep_their_class(lab):
 
 REPEATED = """
 import os, pathlib, shutil, tempfile
-from winnow.optuna_runner.script_files import ProtectedFiles
-files = ProtectedFiles(os.path.abspath("private"), True)
-files.install()
+from winnow.optuna_runner.script_files import installed_files
+files = installed_files()
+files.protect(os.path.abspath("private"), True)
 shutil.rmtree("out")
 os.makedirs("out/sub")
 pathlib.Path("out/sub/model").unlink()
