@@ -6,6 +6,7 @@ script as its first argument, and looks into the script to see which one it is."
 
 import argparse
 import math
+import os
 import sys
 
 
@@ -78,6 +79,8 @@ def at(xs, ys, degree, x):
 
 
 def main(script, *words):
+    if os.path.isdir(script):  # the launcher of run.preload
+        return main(*words)
     with open(script, encoding="utf-8") as file:
         text = file.read()
     play = r if script.endswith(".R") else keras if "import keras" in text else pytorch

@@ -206,7 +206,8 @@ print(f"val_loss={open(PATH).read()}")
         lab.write("sweep.yaml", draft.text.replace("name: train", f"name: {name}"))
         run_and_compare(lab)
     script(lab, text.replace("PATH", "'../best.pt'"))
-    Draft(lab).has("run: {parallel: 1}", "CHECK: the program writes and reads back '../best.pt'")
+    Draft(lab).has("run: {parallel: 1, preload: true}",
+                   "CHECK: the program writes and reads back '../best.pt'")
 
 
 def options(*declarations):

@@ -367,6 +367,17 @@ static void test_auto_parallel_follows_the_budget(void **state)
     finish(&rig);
 }
 
+/* Older agents reject unknown keys, but ignore unknown fields of a message. */
+static void test_preload_is_not_in_the_file_for_agents(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, 4, SWEEP_3 "run: {preload: true}\n");
+    assert_true(engine_trial(rig.engine, key(0, 1))->revision->spec->run.preload);
+    assert_null(strstr(engine_trial(rig.engine, key(0, 1))->revision->sent, "preload"));
+    finish(&rig);
+}
+
 /* The learning sampler says in its points how much it knew: 1000 * rows + 10 * open. */
 static void test_what_was_learnt_is_seen_in_the_new_space(void **state)
 {
@@ -533,6 +544,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_auto_parallel_follows_the_budget),
+        TEST(test_preload_is_not_in_the_file_for_agents),
         TEST(test_a_larger_budget_wakes_a_finished_sweep),
         TEST(test_a_finished_sweep_is_submitted_again),
         TEST(test_a_smaller_budget_lets_what_runs_end),
