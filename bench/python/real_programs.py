@@ -67,7 +67,7 @@ class Project:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("winnow", type=os.path.abspath)
+    parser.add_argument("winnow")
     parser.add_argument("programs", nargs="*", default=QUICK, help=f"{', '.join(QUICK)} or long")
     parser.add_argument("--trials", type=int, default=20)
     parser.add_argument("--slots", type=int, default=1)
@@ -76,7 +76,7 @@ def main() -> None:
     args = parser.parse_intermixed_args()
     with tempfile.TemporaryDirectory() as temporary:
         for name in args.programs:
-            project = Project(args.winnow, name, args.keep or Path(temporary))
+            project = Project(os.path.abspath(args.winnow), name, args.keep or Path(temporary))
             ours, trials = project.sweep(args.trials, args.slots)
             # Slots share the cores, and the number of threads changes the order of sums.
             theirs = project.study(trials, compares=args.slots == 1)

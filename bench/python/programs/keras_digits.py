@@ -1,4 +1,5 @@
 """A small Keras network on handwritten digits, with JAX."""
+# mypy: disable-error-code="import"
 import argparse
 import os
 

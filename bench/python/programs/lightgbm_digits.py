@@ -1,4 +1,5 @@
 """LightGBM on a data frame of handwritten digits."""
+# mypy: disable-error-code="import"
 import argparse
 
 import lightgbm

@@ -1,4 +1,5 @@
 """The PyTorch network with Lightning."""
+# mypy: disable-error-code="import"
 import argparse
 from typing import Any
 

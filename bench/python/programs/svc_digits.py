@@ -1,4 +1,5 @@
 """A support vector classifier on handwritten digits, with three folds."""
+# mypy: disable-error-code="import"
 import argparse
 
 from sklearn.datasets import load_digits

@@ -1,4 +1,5 @@
 """A small PyTorch network on handwritten digits."""
+# mypy: disable-error-code="import"
 import argparse
 
 import torch

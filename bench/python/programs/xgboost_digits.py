@@ -1,4 +1,5 @@
 """XGBoost on handwritten digits."""
+# mypy: disable-error-code="import"
 import argparse
 
 import xgboost
