@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A small Keras network on handwritten digits, with JAX."""
 # mypy: disable-error-code="import"
 import argparse

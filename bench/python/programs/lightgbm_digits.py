@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """LightGBM on a data frame of handwritten digits."""
 # mypy: disable-error-code="import"
 import argparse

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The PyTorch network with Lightning."""
 # mypy: disable-error-code="import"
 import argparse

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The PyTorch network, trained for about half a minute."""
 import argparse
 

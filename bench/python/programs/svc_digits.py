@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A support vector classifier on handwritten digits, with three folds."""
 # mypy: disable-error-code="import"
 import argparse

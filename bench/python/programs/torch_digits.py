@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """A small PyTorch network on handwritten digits."""
 # mypy: disable-error-code="import"
 import argparse

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """XGBoost on handwritten digits."""
 # mypy: disable-error-code="import"
 import argparse
