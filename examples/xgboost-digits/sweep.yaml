@@ -15,6 +15,7 @@ space:                         # the guesses are XGBoost's defaults
   lambda:           {float: [0.001, 100], scale: log, guess: 1}
 stop: {pruner: auto}
 budget: {trials: 80}
+run: {preload: true}           # XGBoost is imported once, and not by every trial
 metrics:
   - {preset: xgboost}          # one line per round: val-merror and val-mlogloss
 tags: {data: digits, program: xgboost}
