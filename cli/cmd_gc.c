@@ -211,8 +211,8 @@ const struct verb cli_rm = {
 
 const struct verb cli_gc = {
     .name = "gc", .fn = cmd_gc, .options = OPTS(QUERY_OPTIONS, OPT_DRY_RUN, OPT_DELETED),
-    .summary = "Delete project packages and inputs that no sweep uses",
-    .text = "Packages uploaded in the last hour are kept, because a new sweep may be about to\n"
+    .summary = "Delete packages, inputs and artifacts that nothing uses",
+    .text = "Files uploaded in the last hour are kept, because a new sweep may be about to\n"
             "use them. With --deleted, it first purges runs and experiments that were marked\n"
             "as deleted, which frees their files and names.\n",
     .example = "  winnow gc --dry-run\n  winnow gc --deleted 30d\n",

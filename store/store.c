@@ -116,6 +116,19 @@ void store_report_changes(warn_fn *warn)
     change_notice = warn;
 }
 
+/* For a new database. */
+static void warn_of_artifacts(const char *home)
+{
+    AUTO_FREE char *path = fsx_path_join(home, "artifacts");
+    AUTO_DIR struct dir dir = dir_open(path);
+    if (change_notice != NULL && dir_next(&dir)) {
+        change_notice(
+            "warning: store.db was missing or empty, although '%s' exists: restore the "
+            "home from a backup; winnow gc would delete those files",
+            path);
+    }
+}
+
 static enum err_code prepare_db(struct store *store, struct err *err)
 {
     struct db *db = &store->db;
@@ -129,6 +142,9 @@ static enum err_code prepare_db(struct store *store, struct err *err)
         change_notice("migrated the home '%s' from store schema %lld to %lld; older "
                       "versions of winnow can no longer open it",
                       store->home, (long long)version, (long long)migrate_version());
+    }
+    if (db_ok(db) && version == 0) {
+        warn_of_artifacts(store->home);
     }
     home_adopt(store->home, db, change_notice);
     if (db_ok(db)) {
@@ -265,11 +281,17 @@ void store_close(struct store *store)
     if (store == NULL) {
         return;
     }
-    /* The last connection checkpoints the WAL and removes it. If the database has
-     * moved, SQLite does neither, and would apply that WAL to a restored store.db. */
-    if (anchor_check(store->anchor, NULL) != ERR_OK) {
-        IGNORE_ERR(db_exec(&store->db, "PRAGMA wal_checkpoint(TRUNCATE)", NULL),
-                   "it may be gone as well");
+    /* SQLite empties the WAL only if no reader is open and the database has not moved.
+     * A copy of store.db would lack those commits, and a restored one would get them.
+     */
+    bool has_moved = anchor_check(store->anchor, NULL) != ERR_OK;
+    if (has_moved || (store->anchor != NULL && store->shared == NULL)) {
+        IGNORE_ERR(db_exec(&store->db,
+                           "PRAGMA busy_timeout = 200; PRAGMA wal_checkpoint(TRUNCATE)",
+                           NULL),
+                   "the WAL stays valid");
+    }
+    if (has_moved) {
         store->full = false; /* the path no longer leads to its reserve */
     }
     anchor_destroy(store->anchor);

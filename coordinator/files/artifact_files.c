@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -17,6 +18,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
+#include "store/claims.h"
 #include "store/offloaded.h"
 #include "store/reserve.h"
 #include "store/shared_home.h"
@@ -26,17 +28,35 @@
 #define SPARE_BYTES ((uint64_t)1024 * 1024 * 1024)
 #define SPARE_PART  20u
 
+/* A run refers to a file before its sender is told that the file exists. With this
+ * mutex, a collection either sees that reference or removes the file first. */
+static pthread_mutex_t collecting = PTHREAD_MUTEX_INITIALIZER;
+
 char *artifact_files_dir(const char *home)
 {
     return fsx_path_join(home, "artifacts");
 }
 
-static bool is_wanted(struct store_reader *reader, const struct blob_hash *hash)
+/* Removes the file unless a run has or claims it. `path` NULL: it is offloaded. */
+static void collect(struct artifact_collection *gc,
+                    const struct blob_hash *hash,
+                    const char *path,
+                    uint64_t size)
 {
     bool wanted = true;
-    IGNORE_ERR(store_artifact_wanted(reader, hash->hex, &wanted, NULL),
-               "what is in doubt stays");
-    return wanted;
+    pthread_mutex_lock(&collecting);
+    bool is_unused =
+        store_hash_is_claimed(gc->reader, hash->hex, &wanted, NULL) == ERR_OK && !wanted
+        && store_artifact_wanted(gc->reader, hash->hex, &wanted, NULL) == ERR_OK
+        && !wanted;
+    if (is_unused && !gc->dry_run && path == NULL) {
+        offloaded_release(gc->home, hash->hex);
+    } else if (is_unused && !gc->dry_run) {
+        is_unused = home_remove_file(gc->home, path, NULL) == ERR_OK;
+    }
+    pthread_mutex_unlock(&collecting);
+    gc->files += is_unused ? 1 : 0;
+    gc->bytes += is_unused ? size : 0;
 }
 
 size_t blob_hashes_find(const struct blob_hashes *hashes, const struct blob_hash *hash)
@@ -48,54 +68,45 @@ size_t blob_hashes_find(const struct blob_hashes *hashes, const struct blob_hash
     return at;
 }
 
-/* Bytes that the entry of a folder takes up; it may be removed. */
-static uint64_t tidy_entry(const char *home,
-                           const char *folder,
+/* Returns the bytes that the entry counts for. `gc` may be NULL. */
+static uint64_t tidy_entry(const char *folder,
                            const char *name,
-                           struct store_reader *reader,
+                           struct artifact_collection *gc,
                            const struct blob_hashes *skip)
 {
     struct blob_hash hash;
     struct stat status;
     AUTO_FREE char *path = fsx_path_join(folder, name);
-    if (!blob_hash_parse(str_sub(str_from(name), 0, BLOB_HEX_LEN), &hash)) {
+    if (!blob_hash_parse(str_sub(str_from(name), 0, BLOB_HEX_LEN), &hash)
+        || lstat(path, &status) != 0) {
         return 0;
     }
-    if (reader != NULL && !is_wanted(reader, &hash)) {
-        IGNORE_ERR(home_remove_file(home, path, NULL), "it only takes space");
-        return 0;
+    if (gc != NULL && (int64_t)status.st_mtime * 1000 < gc->before_ms) {
+        collect(gc, &hash, path, (uint64_t)status.st_size);
     }
     bool counts = strlen(name) == BLOB_HEX_LEN
                   && blob_hashes_find(skip, &hash) == skip->items.len;
-    return counts && lstat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
+    return counts ? (uint64_t)status.st_size : 0;
 }
 
-static uint64_t tidy_folder(const char *home,
-                            const char *path,
-                            struct store_reader *reader,
+static uint64_t tidy_folder(const char *path,
+                            struct artifact_collection *gc,
                             const struct blob_hashes *skip)
 {
     uint64_t bytes = 0;
     AUTO_DIR struct dir dir = dir_open(path);
     while (dir_next(&dir)) {
-        bytes += tidy_entry(home, path, dir.name, reader, skip);
+        bytes += tidy_entry(path, dir.name, gc, skip);
     }
     return bytes;
 }
 
-struct offloaded_tidy {
-    const char *home;
-    struct store_reader *reader;
-};
-
 static void
-tidy_offloaded(void *ctx, const char *hex, const struct offloaded *offloaded)
+collect_offloaded(void *ctx, const char *hex, const struct offloaded *offloaded)
 {
-    const struct offloaded_tidy *tidy = ctx;
     struct blob_hash hash;
-    UNUSED(offloaded);
-    if (blob_hash_parse(str_from(hex), &hash) && !is_wanted(tidy->reader, &hash)) {
-        offloaded_release(tidy->home, hex);
+    if (blob_hash_parse(str_from(hex), &hash)) {
+        collect(ctx, &hash, NULL, offloaded->size);
     }
 }
 
@@ -113,26 +124,28 @@ void artifact_files_release(const char *home, const struct blob_hash *hash)
 bool artifact_files_have(const char *home, const struct blob_hash *hash)
 {
     AUTO_FREE char *dir = artifact_files_dir(home);
-    return blob_size(dir, hash, NULL, NULL) == ERR_OK
-           || offloaded_find(home, hash->hex, NULL);
+    pthread_mutex_lock(&collecting);
+    bool exists = blob_size(dir, hash, NULL, NULL) == ERR_OK
+                  || offloaded_find(home, hash->hex, NULL);
+    pthread_mutex_unlock(&collecting);
+    return exists;
 }
 
 uint64_t artifact_files_tidy(const char *home,
-                             struct store_reader *reader,
+                             struct artifact_collection *gc,
                              const struct blob_hashes *skip)
 {
     AUTO_FREE char *path = artifact_files_dir(home);
     uint64_t bytes = 0;
-    AUTO_FD int lock = reader != NULL ? offloaded_lock(home) : -1;
+    AUTO_FD int lock = gc != NULL ? offloaded_lock(home) : -1;
     if (lock >= 0) {
-        struct offloaded_tidy tidy = { .home = home, .reader = reader };
-        offloaded_each(home, tidy_offloaded, &tidy);
+        offloaded_each(home, collect_offloaded, gc);
     }
     AUTO_DIR struct dir dir = dir_open(path);
     while (dir_next(&dir)) {
         if (strlen(dir.name) == 2 && dir.name[0] != '.') {
             AUTO_FREE char *folder = fsx_path_join(path, dir.name);
-            bytes += tidy_folder(home, folder, reader, skip);
+            bytes += tidy_folder(folder, gc, skip);
         }
     }
     return bytes;

@@ -25,11 +25,20 @@ struct blob_hashes {
 /* The index of the hash, or the length if it is not there. */
 size_t blob_hashes_find(const struct blob_hashes *hashes, const struct blob_hash *hash);
 
-/* Returns the size of all complete local files, except those in `skip`. With a reader,
- * also removes files that no run references, including partial and offloaded ones; no
- * client may be told that a file exists while this runs. */
+/* Removes files that no run references, including partial and offloaded ones. Only for
+ * `winnow gc`: after store.db was lost or replaced, they may be the only copies. */
+struct artifact_collection {
+    const char *home;
+    struct store_reader *reader;
+    bool dry_run;
+    int64_t before_ms;     /* local files that were written later stay */
+    uint64_t files, bytes; /* removed so far */
+};
+
+/* Returns the size of all complete local files, except those in `skip`, and runs the
+ * collection unless it is NULL. */
 uint64_t artifact_files_tidy(const char *home,
-                             struct store_reader *reader,
+                             struct artifact_collection *gc,
                              const struct blob_hashes *skip);
 
 /* The whole file is kept: here, or in the home's bucket. */

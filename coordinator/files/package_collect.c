@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* package_collect.c – removes what no sweep names from HOME/blobs.
+/* package_collect.c – removes the packages and artifacts that the store does not name.
  * Owns nothing between calls. Knows: what the store names. Does not know: who calls it;
  * that nobody else writes the home is theirs to see to.
  *
@@ -106,17 +106,22 @@ package_collect(const char *home, bool dry_run, json_t **answer_out, struct err 
     }
     map_str_init(&collection.named);
     code = store_named_blobs(reader, note_named, &collection, err);
-    store_reader_close(reader);
     if (code == ERR_OK) {
+        struct artifact_collection gc = { .home = home,
+                                          .reader = reader,
+                                          .dry_run = dry_run,
+                                          .before_ms = collection.now_ms - YOUNG_MS };
+        artifact_files_tidy(home, &gc, &(struct blob_hashes){ .items = { 0 } });
         AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
         AUTO_FREE char *artifacts = artifact_files_dir(home);
         look_through(&collection, blobs);
         look_through_received(&collection, blobs);
         look_through_received(&collection, artifacts);
         *answer_out = json_object();
-        json_put_i64(*answer_out, "files", (int64_t)collection.files);
-        json_put_i64(*answer_out, "bytes", (int64_t)collection.bytes);
+        json_put_i64(*answer_out, "files", (int64_t)(collection.files + gc.files));
+        json_put_i64(*answer_out, "bytes", (int64_t)(collection.bytes + gc.bytes));
     }
+    store_reader_close(reader);
     map_str_fini(&collection.named);
     return code;
 }

@@ -54,7 +54,7 @@ enum err_code package_put_as(const struct home_caller *caller,
 /* The verb of clients for it, with {"dry_run"?}. */
 #define PACKAGE_COLLECT_VERB "gc"
 
-/* Removes what no sweep names from HOME/blobs, unless it came or was asked for within
+/* Removes unreferenced packages and artifacts, unless they came or were asked for in
  * the last hour. Gives {"files", "bytes"}, of dry_run what would go. The caller sees to
  * it that nobody else writes the home. */
 enum err_code package_collect(const char *home,

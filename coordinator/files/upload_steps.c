@@ -85,8 +85,7 @@ static enum err_code run_open(struct upload *upload, struct err *err)
     bool trusted = upload->sender == NULL;
     outcome->unwanted = outcome->unwanted && trusted;
     if (code == ERR_OK && room->count) {
-        room->used_bytes = artifact_files_tidy(
-            home, room->tidy ? *upload->reader : NULL, &room->recount.skip);
+        room->used_bytes = artifact_files_tidy(home, NULL, &room->recount.skip);
     }
     if (code != ERR_OK || outcome->unwanted) {
         return code;

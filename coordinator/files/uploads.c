@@ -9,8 +9,7 @@
  * name. Does not know: runs, messages.
  *
  * Steps that ask the store come one after the other, each on the pool; writing happens
- * beside them, a few files at a time. The first of these steps looks through the whole
- * folder and removes what no run has; nobody is answered before it. */
+ * beside them, a few files at a time. */
 #include "coordinator/files/uploads_internal.h"
 
 #include "base/assert.h"
@@ -322,18 +321,17 @@ static void offers_take(struct uploads *uploads)
 /* ---- turns -------------------------------------------------------------------------
  */
 
-/* The first time the folder is counted and tidied; counted again when the quota seems
+/* The first time the folder is counted; counted again when the quota seems
  * to be used up, as runs may have let go of files. */
 static struct room room_now(const struct uploads *uploads, uint64_t size)
 {
     struct room room = { .used_bytes = uploads->quota.stored_bytes,
                          .open_bytes =
-                             num_add_sat_u64(uploads->quota.reserved_bytes, size),
-                         .tidy = !uploads->counted };
+                             num_add_sat_u64(uploads->quota.reserved_bytes, size) };
     bool again = uploads->config.drains
                  || mono_diff_ms(uploads->now, uploads->counted_at) >= COUNT_AGAIN_MS;
-    room.count =
-        room.tidy || (again && upload_is_over(&room, uploads->config.quota_bytes));
+    room.count = !uploads->counted
+                 || (again && upload_is_over(&room, uploads->config.quota_bytes));
     if (room.count) {
         quota_count_begin(&uploads->quota, &room.recount);
     }

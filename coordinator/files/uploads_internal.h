@@ -30,8 +30,7 @@ struct pieces {
 
 /* What a step may know of the others. */
 struct room {
-    bool count;                 /* look through the folder first … */
-    bool tidy;                  /* … and remove what no run has */
+    bool count;                 /* count the directory first */
     uint64_t used_bytes;        /* whole files, as counted last */
     uint64_t open_bytes;        /* reserved by accepted files, plus this one's size */
     struct quota_count recount; /* if `count` */

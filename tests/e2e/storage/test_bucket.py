@@ -5,6 +5,7 @@ killed or away meanwhile."""
 import json
 import os
 import re
+import shutil
 import urllib.parse
 import urllib.request
 
@@ -214,6 +215,24 @@ def removed(lab):
     equal(coordinator.end(), 0)
 
 
+def unlisted(lab):
+    """Objects that the database has lost stay until gc."""
+    server = serve(lab)
+    for name in ("one", "two", "three"):
+        lab.write("s.yaml", sweep(name, f"printf {name} >$WINNOW_ARTIFACTS/own; echo v=1"))
+        lab.winnow("run", "s.yaml", "--artifacts", ADDRESS)
+        if name == "one":
+            shutil.copy(os.path.join(lab.home, "store.db"), lab.path("older.db"))
+        elif name == "two":
+            shutil.copy(lab.path("older.db"), os.path.join(lab.home, "store.db"))
+    equal(lab.json("gc", "--dry-run"), {"files": 1, "bytes": 3})
+    lab.winnow("offload")
+    equal(sorted(server.files().values()), [b"one", b"three", b"two"])
+    lab.winnow("gc")
+    lab.winnow("offload")
+    equal(sorted(server.files().values()), [b"one", b"three"])
+
+
 def copies(lab):
     """A backup reads the same objects, and never removes them."""
     server = serve(lab)
@@ -414,7 +433,8 @@ def undo_skips_bad_objects(lab):
     equal((len(waiting(lab)), server.files()), (4, {}))
 
 
-main(doctor_checks_server, undo_skips_bad_objects,
+main(unlisted,
+     doctor_checks_server, undo_skips_bad_objects,
      transient_errors, stalled_server, damaged_file, refused_delete, doctor_checks_objects,
      run_and_look, over_http, bucket_away, killed, large_file, removed, copies,
      other_server, wrong)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_uploads.c – offers and pieces of files: once each, going on where they were cut,
  * within the quota, and nothing that nobody wants. */
+#include "coordinator/files/artifact_files.h"
 #include "coordinator/files/uploads.h"
 
 #include <string.h>
@@ -326,8 +327,8 @@ static void test_a_file_completed_during_a_recount_counts_once(void **state)
     scene_fini(&scene);
 }
 
-/* What a crash left without a name goes before anybody is told that it is there. */
-static void test_tidies_up_first(void **state)
+/* A file that a crash left without a name stays until a collection. */
+static void test_only_a_collection_removes(void **state)
 {
     UNUSED(state);
     struct scene scene;
@@ -338,6 +339,12 @@ static void test_tidies_up_first(void **state)
     struct blob_hash hash = named(&scene, "a", "hello");
     offer(&scene, ALICE, &hash, "hello");
     settle(&scene);
+    assert_true(is_here(&scene, &orphan));
+    struct artifact_collection gc = { .home = scene.home, .before_ms = INT64_MAX };
+    assert_int_equal(store_reader_open(scene.home, &gc.reader, NULL), ERR_OK);
+    artifact_files_tidy(scene.home, &gc, &(struct blob_hashes){ .items = { 0 } });
+    store_reader_close(gc.reader);
+    assert_int_equal(gc.files, 1);
     assert_false(is_here(&scene, &orphan));
     scene_fini(&scene);
 }
@@ -399,7 +406,7 @@ int main(void)
         TEST(test_a_gap_is_sent_again),
         TEST(test_keeps_to_the_quota),
         TEST(test_a_file_completed_during_a_recount_counts_once),
-        TEST(test_tidies_up_first),
+        TEST(test_only_a_collection_removes),
         TEST(test_many_files_take_turns),
         TEST(test_taking_over_from_a_stalled_sender),
     };
