@@ -105,6 +105,7 @@ struct trial {
     bool files_cut;        /* the agent had to exit while it captured them */
     bool marked;           /* see recovery_mark */
     bool spoiled;          /* see work_dir_spoils_end */
+    bool no_space;         /* see work_dir_was_full */
     char *failure;         /* why it fails even with exit status 0; owned; or NULL */
     char *input_change;    /* as in agent_ev_exited; owned */
     bool input_was_shared;
@@ -157,6 +158,7 @@ struct agent {
     const char *job;            /* as in its config */
     bool (*is_preempted)(void); /* the same */
     bool preempted;             /* it returned true once */
+    bool no_space_told;
     agent_notice_fn notice;
     void *notice_ctx;
     const struct trial_observer *observer; /* NULL: none */
@@ -286,6 +288,9 @@ bool work_dir_spoils_start(struct trial *trial);
 /* The program has exited: true if files were removed under it, and it either failed or
  * was to leave results in files. */
 bool work_dir_spoils_end(struct trial *trial);
+/* The program has exited: true if it failed, and the disk is full or over quota.
+ * Reports the first such failure. */
+bool work_dir_was_full(const struct trial *trial);
 
 /* ---- agent_effects.c ---- */
 

@@ -451,7 +451,7 @@ void artifacts_end(struct trial *trial)
     notify_observer(trial, true);
     struct write_scan scan = { .trials = 0 };
     bool keeps_checkpoint = work_files_need_checkpoint(trial);
-    if (trial->scratch == NULL
+    if (trial->scratch == NULL || trial->no_space /* its files may be truncated */
         || (!work_files_need_scan(trial, &scan) && !keeps_checkpoint
             && !scratch_has_artifacts(trial->scratch)
             && trial->sweep->spec->artifacts_len == 0

@@ -195,7 +195,11 @@ static void tell_exited(struct trial *trial,
         .self_pruned = trial_advice_is_pruned(&trial->advice),
         .wall_ms = news->wall_ms,
         .memory = memory,
-        .spoiled = trial->spoiled,
+        .spoiled = trial->spoiled
+                       ? "the agent's work-dir or cache was removed while it ran"
+                   : trial->no_space
+                       ? "it failed while the agent's disk was full or over quota"
+                       : NULL,
         .failure = trial->failure == NULL && mirror_has_failed(trial->mirror)
                        ? "the program ended its MLflow run as FAILED"
                        : trial->failure,
@@ -261,6 +265,7 @@ static void on_over(void *ctx)
     name_release(trial);
     trial->gone = true;
     trial->spoiled = work_dir_spoils_end(trial);
+    trial->no_space = !trial->spoiled && work_dir_was_full(trial);
     if (trial->lost_files) {
         artifacts_warn(trial, STR_LIT("the agent's work-dir was removed while this "
                                       "attempt ran; files written there are lost\n"));

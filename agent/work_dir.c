@@ -5,6 +5,7 @@
 #include "agent/agent_internal.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,6 +21,8 @@
 
 /* Trials may start thousands of times a second. */
 #define CHECK_MS 100
+/* More than a home on the same disk releases from its reserve at once. */
+#define PROBE_BYTES ((off_t)2 * 1024 * 1024)
 
 static enum err_code helper_link(const struct agent *agent, struct err *err)
 {
@@ -148,7 +151,7 @@ static bool fail_if_displaced(struct agent *agent)
     struct stat now;
     if (anchor_check_path(agent->work_dir, &err) == ERR_OK && stat(lock, &now) == 0
         && fstat(agent->lock_fd, &held) == 0 && now.st_ino != held.st_ino) {
-        err_set(&err, ERR_NOTFOUND, "the work directory '%s' was replaced",
+        err_set(&err, ERR_STATE, "the work directory '%s' was replaced",
                 agent->work_dir);
     }
     if (err.code != ERR_OK) {
@@ -231,6 +234,31 @@ bool work_dir_spoils_start(struct trial *trial)
     trial->saw_loss = false;
     trial->lost_files = false;
     return lost;
+}
+
+/* Allocates space, because statvfs does not show a quota. */
+static bool is_full(const struct agent *agent)
+{
+    AUTO_FREE char *path = fsx_path_join(agent->work_dir, "probe");
+    AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    int error = fd < 0 ? errno : posix_fallocate(fd, 0, PROBE_BYTES);
+    unlink(path);
+    return error == ENOSPC || error == EDQUOT;
+}
+
+bool work_dir_was_full(const struct trial *trial)
+{
+    const struct helper_news *end = &trial->end;
+    bool was_stopped =
+        trial->told || end->term_sent || end->kill_sent || end->signalled;
+    bool was_full = end->exit_code != 0 && !was_stopped && is_full(trial->agent);
+    if (was_full && !trial->agent->no_space_told) {
+        trial->agent->no_space_told = true;
+        agent_tell(trial->agent, AGENT_NOTICE_TRIALS,
+                   "a trial failed while the disk was full or over quota; such trials "
+                   "run again, up to run.retry.lost times");
+    }
+    return was_full;
 }
 
 bool work_dir_spoils_end(struct trial *trial)

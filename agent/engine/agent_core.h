@@ -235,11 +235,11 @@ struct agent_ev_exited {
     bool kill_sent;  /* KILL did */
     bool signalled;  /* somebody else signalled all processes around it */
     bool preempted;  /* … or may have: the batch system has preempted its job */
-    bool spoiled;    /* its directories were removed under it */
     bool files_lost; /* what it wrote was removed, or there was no time to capture it */
     bool resumable;  /* it has a checkpoint directory */
-    bool self_pruned; /* the program logged that state, or followed advice to stop */
-    uint64_t wall_ms; /* that the program ran */
+    bool self_pruned;    /* the program logged that state, or followed advice to stop */
+    uint64_t wall_ms;    /* that the program ran */
+    const char *spoiled; /* why the agent's disk is at fault; NULL: it is not */
     enum agent_memory memory;
     const char *failure; /* why it fails even with exit status 0; NULL: it does not */
     /* An input changed while it ran, so no result of it counts; NULL: none did. */

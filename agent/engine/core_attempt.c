@@ -512,10 +512,9 @@ void on_exited(struct agent_core *core,
         ended->end = end_of_stop(attempt->stop);
         ending.cause = mem_strdup(attempt->stop_cause);
         limits_ended(&attempt->limits, &ending);
-    } else if (ev->spoiled) {
+    } else if (ev->spoiled != NULL) {
         ended->end = END_LOST;
-        ending.cause =
-            mem_strdup("the agent's work-dir or cache was removed while it ran");
+        ending.cause = mem_strdup(ev->spoiled);
     } else if (ev->unknown) {
         ended->end = END_FAILED;
         ending.cause = mem_strdup("the process that watched it was killed, so how it "
