@@ -16,6 +16,7 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
+#include "client/local_cluster/local_cluster.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
@@ -135,21 +136,35 @@ static int fetch(struct look *look, const json_t *files, const char *dir, bool b
 static enum err_code find_files(struct look *look,
                                 const struct opts *opts,
                                 json_t *chosen,
-                                bool *is_sweep_out,
+                                json_t **run_out,
                                 struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *files = NULL;
-    AUTO_JSON json_t *run = NULL;
     AUTO_JSON json_t *ref = json_object();
     json_put_str(args, "run", opts->args[0]);
     json_put_str(ref, "ref", opts->args[0]);
     if (look_query(look, "artifacts", args, &files, err) != ERR_OK
-        || look_query(look, "resolve", ref, &run, err) != ERR_OK) {
+        || look_query(look, "resolve", ref, run_out, err) != ERR_OK) {
         return err->code;
     }
-    *is_sweep_out = strcmp(json_text(run, "kind"), "sweep") == 0;
     return choose(files, opts, chosen, err);
+}
+
+static void
+advise_on_waiting(const struct where *where, const json_t *files, const char *sweep)
+{
+    bool lacks_some = false;
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        lacks_some |= strcmp(json_text(json_array_get(files, i), "state"), "here") != 0;
+    }
+    if (lacks_some && agent_dir_is_kept_for(where->home, sweep)) {
+        AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        where_add_options(where, &options);
+        output_say("some files are not stored yet; once there is space, repeat the "
+                   "sweep's command or run winnow resume %.8s%s",
+                   sweep, strbuf_cstr(&options));
+    }
 }
 
 static int cmd_artifacts(const struct opts *opts)
@@ -160,13 +175,16 @@ static int cmd_artifacts(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct where where;
     struct err err = { 0 };
-    bool is_sweep = false;
+    AUTO_JSON json_t *run = NULL;
     const char *dir = opts->values[OPT_TO];
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || look_open(&where, &look, &err) != ERR_OK
-        || find_files(look, opts, files, &is_sweep, &err) != ERR_OK) {
+        || find_files(look, opts, files, &run, &err) != ERR_OK) {
         return output_fail(&err);
+    }
+    if (!look_is_held(look)) {
+        advise_on_waiting(&where, files, json_text(run, "sweep_id"));
     }
     bool to_stdout = dir != NULL && strcmp(dir, STDOUT_NAME) == 0;
     if (to_stdout && json_array_size(files) != 1) {
@@ -179,7 +197,7 @@ static int cmd_artifacts(const struct opts *opts)
                    dir);
     }
     if (dir != NULL) {
-        return fetch(look, files, dir, is_sweep);
+        return fetch(look, files, dir, strcmp(json_text(run, "kind"), "sweep") == 0);
     }
     output_rows(files, columns, ARRAY_LEN(columns), format, output_width(), &out);
     return output_flush_as(&out, format);

@@ -9,7 +9,9 @@
 #include "client/launch/launch.h"
 #include "coordinator/collector.h"
 #include "store/copy.h"
+#include "store/home_files.h"
 #include "store/offloaded.h"
+#include "store/shared_home.h"
 #include "store/verify/verify.h"
 
 /* Snapshots of the database, before a home counts as changing too fast. */
@@ -36,6 +38,17 @@ copy_directory(const char *home, const char *to, const char *name, struct err *e
     return fsx_exists(from) ? fsx_copy_tree(from, copy, NULL, 0, err) : ERR_OK;
 }
 
+/* The copy has the home's pages, so the damage is the home's. */
+static enum err_code name_origin(const char *home, enum err_code code, struct err *err)
+{
+    return code != ERR_CORRUPT || home_is_shared(home)
+               ? code
+               : err_set(err, code,
+                         "'%s/store.db' is damaged and was not saved: check the home "
+                         "with winnow doctor",
+                         home);
+}
+
 struct homes {
     const char *origin, *copy;
 };
@@ -56,7 +69,7 @@ copy_database(const char *home, const char *to, bool keep_going, struct err *err
     for (int i = 0; i < SNAPSHOTS_MAX; i++) {
         enum err_code code = store_copy(home, db, on_snapshot, &homes, err);
         if (code != ERR_AGAIN) {
-            return code;
+            return name_origin(home, code, err);
         }
     }
     return keep_going
@@ -103,7 +116,8 @@ verify_copy(const char *home, const char *copy, bool keep_going, struct err *err
     AUTO_VERIFICATION struct verification result;
     char size[NUM_TEXT_SIZE];
     verification_init(&result);
-    enum err_code code = verify_backup(copy, home, &result, err);
+    enum err_code code =
+        name_origin(home, verify_backup(copy, home, &result, err), err);
     print_findings("warning: ", &result.warnings);
     if (result.pending > 0) {
         output_say("warning: the copy lacks files that the home has not received yet: "
@@ -147,7 +161,7 @@ back_up(const char *home, const char *to, bool keep_going, struct err *err)
     if (code != ERR_OK) {
         IGNORE_ERR(fsx_remove_tree(part, NULL), "the next one removes it");
     }
-    return code;
+    return owner_explain(home, HOME_NAMES, code, err);
 }
 
 static int cmd_backup(const struct opts *opts)

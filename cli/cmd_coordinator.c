@@ -76,7 +76,9 @@ static void on_signal(void *ctx, enum end_level level)
 
 static void on_fatal(void *ctx, const struct err *err)
 {
-    output_say("%s; restart the coordinator to resume", err->msg);
+    bool is_home_gone = err->code == ERR_STATE;
+    output_say("%s%s", err->msg,
+               is_home_gone ? "" : "; restart the coordinator to resume");
     serve_end(ctx, 1);
 }
 

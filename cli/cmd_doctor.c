@@ -2,14 +2,21 @@
 /* cmd_doctor.c – `winnow doctor`: prints the checks of this machine and a home. */
 #include "cli/io/io.h"
 
+#include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "client/doctor/doctor.h"
 
-static const struct output_column check_columns[] = {
-    { "check", "check", OUTPUT_TEXT },
-    { "status", "status", OUTPUT_TEXT },
-    { "detail", "detail", OUTPUT_TEXT },
-};
+/* Not as a table, which would cut the advice. */
+static void add_lines(const json_t *checks, struct strbuf *out)
+{
+    for (size_t i = 0; i < json_array_size(checks); i++) {
+        const json_t *check = json_array_get(checks, i);
+        strbuf_addf(out, "%-13s  %-4s  ", json_text(check, "check"),
+                    json_text(check, "status"));
+        output_clean(json_text(check, "detail"), out);
+        strbuf_addc(out, '\n');
+    }
+}
 
 static int cmd_doctor(const struct opts *opts)
 {
@@ -23,8 +30,11 @@ static int cmd_doctor(const struct opts *opts)
     }
     where_resolve_home(opts, &where);
     bool passed = doctor_check(where.home, checks);
-    output_rows(checks, check_columns, ARRAY_LEN(check_columns), format, output_width(),
-                &out);
+    if (format == OUTPUT_TABLE) {
+        add_lines(checks, &out);
+    } else {
+        output_rows(checks, NULL, 0, format, 0, &out);
+    }
     int status = output_flush_as(&out, format);
     return passed ? status : 1;
 }

@@ -333,11 +333,18 @@ static int print_sweep_table(const struct opts *opts, json_t *sweeps)
     struct where where;
     size_t hidden =
         opt_given(opts, OPT_INTERNAL) ? 0 : internal_rows_hide(sweeps, NULL);
+    where_resolve(opts, &where);
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        json_t *sweep = json_array_get(sweeps, i);
+        if (json_str(sweep, "next") != NULL) {
+            AUTO_FREE char *next = interrupted_next(&where, sweep);
+            json_put_str(sweep, "next", next);
+        }
+    }
     interrupted_show(sweeps);
     if (!opt_given(opts, OPT_COLUMNS)) {
         hide_default_experiment(sweeps);
     }
-    where_resolve(opts, &where);
     wait_reasons_add(&where, sweeps);
     int status = print_rows(opts, OUTPUT_TABLE, sweeps, &ls_view);
     internal_rows_hint(hidden);

@@ -46,9 +46,13 @@ static void on_signal(void *ctx, enum end_level level)
         if (workers->agent != NULL) {
             agent_status(workers->agent, &agent);
         }
-        output_say(
-            "waiting for %zu running trials to finish; press Ctrl-C again to stop them",
-            agent.running);
+        if (agent.running > 0) {
+            output_say("waiting for %zu running trials to finish; press Ctrl-C again "
+                       "to stop them",
+                       agent.running);
+        } else {
+            output_say("exiting; press Ctrl-C again if that takes too long");
+        }
         local_workers_end(workers, LOCAL_END_DRAIN);
     }
 }

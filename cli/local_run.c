@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/json_reader.h"
+#include "base/sys/anchor.h"
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "client/connection/where.h"
@@ -392,8 +393,10 @@ int local_run(const struct local_run_config *config)
     progress_init(&local.progress,
                   config->quiet && !(config->once && isatty(STDERR_FILENO)));
     int status = run(&local);
+    bool has_result =
+        local.sweep_id != NULL && anchor_check_path(local.command.home, NULL) == ERR_OK;
     bool is_last = command_workers_close(&local.command);
-    if (local.sweep_id != NULL && status != 2 && status != LOCAL_RUN_HANDED_OVER) {
+    if (has_result && status != 2 && status != LOCAL_RUN_HANDED_OVER) {
         status = print_result(&local, status);
     }
     if (is_last) {

@@ -146,7 +146,13 @@ enum err_code local_sweep_open(const struct local_run_config *config,
     }
     enum err_code code =
         config->sweep != NULL ? resume(attachment, id, false, out, err) : ERR_OK;
-    if (code == ERR_STATE && config->was_running) {
+    bool delivers = code == ERR_STATE && workers->agent != NULL
+                    && strcmp(json_text(earlier, "state"), "finished") == 0
+                    && agent_undelivered(workers->agent).files > 0;
+    if (delivers) {
+        *out = json_object_with("status", "finished");
+        output_say("the sweep has finished; storing the files that were still waiting");
+    } else if (code == ERR_STATE && config->was_running) {
         *out = find_earlier(config, attachment, err);
     } else if (code != ERR_OK) {
         return code;

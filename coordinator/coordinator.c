@@ -394,8 +394,10 @@ static void on_no_room(void *ctx, const char *why)
 {
     struct coordinator *c = ctx;
     char quoted[ERR_MSG_SIZE * 2];
-    COORDINATOR_LOG(c, LOG_LEVEL_WARN, "artifact_refused", "reason=%s",
-                    log_quote(str_from(why), quoted, sizeof quoted));
+    /* Commands have reported the full disk. */
+    bool is_known = c->holds.is_on_demand && c->disk != DISK_OK;
+    COORDINATOR_LOG(c, is_known ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, "artifact_refused",
+                    "reason=%s", log_quote(str_from(why), quoted, sizeof quoted));
 }
 
 static void on_bucket(void *ctx, const char *why, uint64_t files, uint64_t bytes)

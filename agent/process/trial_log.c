@@ -32,13 +32,13 @@ void trial_log_init(struct trial_log *log, char *path)
     strbuf_init(&log->head, HEAD_BYTES);
 }
 
-static void say_failed(struct trial_log *log, const char *reason)
+static void say_failed(struct trial_log *log, const struct err *err)
 {
     if (!log->failed) {
         log->failed = true;
         log_warn("log.write_failed",
-                 "path=%s reason=\"%s\" action=\"output is lost until there is space\"",
-                 log->path, reason);
+                 "path=%s reason=\"%s\" action=\"output is lost%s\"", log->path,
+                 err->msg, err->code == ERR_FULL ? " until there is space" : "");
     }
 }
 
@@ -46,8 +46,9 @@ static bool file_create(struct trial_log *log)
 {
     log->fd = open(log->path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (log->fd < 0) {
-        say_failed(log,
-                   strerror(errno)); /* NOLINT(concurrency-mt-unsafe): one thread */
+        struct err err = { 0 };
+        err_set_errno(&err, errno, "cannot create it");
+        say_failed(log, &err);
     }
     return log->fd >= 0;
 }
@@ -59,7 +60,7 @@ static bool file_append(struct trial_log *log, const char *bytes, size_t n, uint
     if (fsx_write_all(log->fd, bytes, n, &err) == ERR_OK) {
         return true;
     }
-    say_failed(log, err.msg);
+    say_failed(log, &err);
     IGNORE_ERR(ftruncate(log->fd, (off_t)at), "best effort");
     lseek(log->fd, (off_t)at, SEEK_SET);
     return false;

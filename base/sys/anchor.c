@@ -86,7 +86,7 @@ enum err_code anchor_check(const struct anchor *anchor, struct err *err)
     if (anchor != NULL
         && (entry_is_gone(&anchor->held)
             || (anchor->other.path != NULL && entry_is_gone(&anchor->other)))) {
-        return err_set(err, ERR_NOTFOUND, "the %s '%s' was deleted, moved or replaced",
+        return err_set(err, ERR_STATE, "the %s '%s' was deleted, moved or replaced",
                        anchor->noun, anchor->dir);
     }
     return ERR_OK;

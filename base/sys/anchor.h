@@ -20,7 +20,7 @@ struct anchor *anchor_create(const char *noun,
 /* Accepts NULL. */
 void anchor_destroy(struct anchor *anchor);
 
-/* ERR_NOTFOUND: the directory was deleted, moved or replaced. A file system that fails
+/* ERR_STATE: the directory was deleted, moved or replaced. A file system that fails
  * for a moment is no error. Accepts NULL. */
 enum err_code anchor_check(const struct anchor *anchor, struct err *err) MUST_USE;
 /* The same for each anchor of the process whose directory is at, above or below `path`.

@@ -417,7 +417,8 @@ static enum err_code read_piece(struct look *look,
     struct artifact_piece piece;
     enum err_code code = artifact_piece_parse(args, &piece, err);
     code = code == ERR_OK ? artifact_read(look->home, &piece, out, err) : code;
-    return code == ERR_NOTFOUND ? read_from_s3(look, &piece, args, out, err) : code;
+    return code == ERR_NOTFOUND ? read_from_s3(look, &piece, args, out, err)
+                                : owner_explain(look->home, HOME_NAMES, code, err);
 }
 
 enum err_code look_receive(struct look *look, const char *hash, int fd, struct err *err)

@@ -124,7 +124,7 @@ def lost_results_are_reported(lab):
     assert "the results of 2 trials are lost" in run.err(), run.err()
 
 
-def pending_files_arrive_later(lab):
+def pending_files_arrive_later(lab, again=RUN):
     disk = HomeDisk(lab, "32M")
     gated(lab, before=MODEL, trials=2)
     run = start_two(lab)
@@ -137,11 +137,46 @@ def pending_files_arrive_later(lab):
     for marker in glob.glob(os.path.join(lab.home, "artifacts", "*", "*.refused")):
         os.remove(marker)  # on a disk with even less space, it cannot be written
     assert "may still deliver" in lab.winnow("backup", "copy").err
+    assert "winnow resume" in lab.winnow("artifacts", "s/best").err
     disk.make_space()
-    assert "not stored" not in lab.winnow(*RUN).err
+    err = lab.winnow(*again).err
+    assert "not stored" not in err and (again == RUN or "storing the files" in err), err
+    equal(lab.winnow("artifacts", "s/best").err, "")
     lab.winnow("artifacts", "s/best", "--to", "out")
     equal(os.path.getsize(lab.path("out", "model")), 2000000)
     check_each_ran_once(lab, 2)
+
+
+def resume_delivers_pending_files(lab):
+    pending_files_arrive_later(lab, ("resume", "s", "--http", "none"))
+    lab.fails("resume", "s", "--http", "none", status=1, says=["finished"])
+
+
+def failed_saves_run_again(lab, disk, error):
+    gated(lab, after="head -c 6000000 /dev/zero >$WINNOW_ARTIFACTS/model-$$ || exit 1; ", trials=2)
+    run = start_two(lab)
+    disk.fill(error)
+    run.wait_err(WAITING)
+    lab.write("gate", "")
+    wait_for("both failures", lambda: lab.counts()["queued"] == 2)
+    disk.make_space()
+    equal(run.wait(), 0, run.err())
+    equal(run.err().count("a trial failed while the disk was full"), 1, run.err())
+    equal(lab.counts()["finished"], 2)
+    equal([file["size"] for file in lab.json("artifacts", "s")], [6000000] * 2)
+
+
+def interrupted_while_waiting(lab):
+    disk = HomeDisk(lab, "32M")
+    gated(lab, before=MODEL)
+    run = start_two(lab)
+    disk.fill()
+    run.wait_err(WAITING)
+    lab.write("gate", "")
+    wait_for("their results", lambda: lab.counts()["finished"] == 2)
+    run.signal(signal.SIGINT)
+    equal(run.wait(), 130)
+    assert not re.search("waiting for 0|artifact_refused", run.err()), run.err()
 
 
 def lost_files_are_reported(lab):
@@ -171,4 +206,5 @@ def every_call_names_a_quota(lab):
 small_disk.enter()
 main(*variants(keeps_results_and_continues), *variants(commands_without_a_coordinator),
      removal_behind_a_waiting_write, lost_results_are_reported, pending_files_arrive_later,
-     lost_files_are_reported, every_call_names_a_quota)
+     lost_files_are_reported, every_call_names_a_quota, resume_delivers_pending_files,
+     *variants(failed_saves_run_again)[:2], interrupted_while_waiting)

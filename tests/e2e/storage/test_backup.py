@@ -98,6 +98,8 @@ def damaged_database(lab):
         (page,), = db.execute("SELECT rootpage FROM sqlite_master WHERE name = 'events'")
     overwrite(path, (page - 1) * size, bytes(size))
     refused(lab, "database: ", "is damaged and was not saved")
+    overwrite(path, 100, bytes(size - 100))
+    refused(lab, f"'{path}' is damaged")
 
 
 def damaged_files(lab):

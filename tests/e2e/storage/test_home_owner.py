@@ -42,9 +42,19 @@ def after_a_run_as_root(lab):
     check = doctor(ada, 1)
     equal(check["status"], "fail")
     assert "sudo chown -R" in check["detail"], check
+    assert check["detail"] in ada.run("doctor", status=1)[0]
     repair(ada.run(*RUN, status=1)[1])
     ada.run(*RUN)
     equal(doctor(ada, 0)["status"], "ok")
+
+
+def reading_the_files_of_root(lab):
+    ada = User(lab, ADA)
+    ada.run(*RUN)
+    ada.write("s.yaml", grid("s", 1, 1, "echo >$WINNOW_ARTIFACTS/model; echo value=1"))
+    run_as_root(lab, ada)
+    for words in ("artifacts", "last/0", "--to", "-"), ("backup", ada.path("copy")):
+        assert "sudo chown -R" in ada.run(*words, status=1)[1], words
 
 
 def root_created_the_home_and_the_cache(lab):
@@ -100,4 +110,4 @@ if os.geteuid() != 0:
     sys.exit(0)
 main(after_a_run_as_root, root_created_the_home_and_the_cache,
      no_trial_starts_that_could_lose_its_files, the_work_directory_of_an_agent,
-     files_that_are_in_nobodys_way)
+     files_that_are_in_nobodys_way, reading_the_files_of_root)

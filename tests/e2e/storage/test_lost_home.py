@@ -2,10 +2,13 @@
 """A home is deleted, moved or replaced while it is in use. Its processes report that and exit,
 create nothing, and leave the next home alone."""
 
+import contextlib
+import glob
 import http.client
 import os
 import shutil
 import signal
+import sqlite3
 
 from lab import equal, grid, main, process_alive, wait_for
 from mlflow_http import Client, Refused
@@ -53,7 +56,9 @@ def start_waiting_sweep(lab):
 
 
 def ends_with_one_message(lab, command):
-    assert command.wait() != 0
+    equal(command.wait(), 1, command.err())
+    equal(command.err().splitlines()[-1].count("no winnow home"), 0, command.err())
+    assert "there is space" not in command.err(), command.err()
     equal(command.err().count(f"winnow: the home '{lab.home}' {GONE}"), 1, command.err())
     wait_for("the trial's end", lambda: not process_alive(int(lab.read("pid"))))
 
@@ -100,7 +105,7 @@ def the_next_command_starts_its_own_coordinator(lab):
         change(lab)
         run(lab, "new")
         equal(old.wait(), 1)
-        assert GONE in old.err(), old.err()
+        assert GONE in old.err() and "restart" not in old.err(), old.err()
         equal(finished(lab), expected, change.__name__)
 
 
@@ -174,7 +179,48 @@ def the_advice_for_a_damaged_database_works(lab):
     equal(finished(lab), ["new", "saved"])
 
 
-main(a_command_does_not_create_it_again, a_command_leaves_an_emptied_home_empty,
+def models_outlive_their_database(lab):
+    def save(name):
+        script = f"printf {name} >$WINNOW_ARTIFACTS/model; echo value=1"
+        return lab.winnow("run", lab.write("s.yaml", grid(name, 1, 1, script)), "--http", "none")
+
+    def stored():
+        return glob.glob(os.path.join(lab.home, "artifacts", "*", "*"))
+    database = os.path.join(lab.home, "store.db")
+    assert "was missing" not in save("a").err
+    lab.winnow("backup", "backup")
+    for name, warnings, change in (
+            ("b", 1, os.remove), ("c", 1, lambda db: os.truncate(db, 0)),
+            ("d", 0, lambda db: shutil.copy(lab.path("backup/store.db"), db))):
+        change(database)
+        equal(save(name).err.count("store.db was missing or empty"), warnings, name)
+    equal(lab.json("gc")["files"], 0)  # they are new
+    for path in stored():
+        os.utime(path, (0, 0))
+    equal((lab.json("gc", "--dry-run"), len(stored())), ({"files": 2, "bytes": 2}, 4))
+    lab.winnow("gc")
+    equal(sorted(lab.read(path) for path in stored()), ["a", "d"])
+
+
+def the_database_file_is_complete_beside_a_reader(lab):
+    run(lab, "first")
+    with contextlib.closing(sqlite3.connect(f"file:{lab.home}/store.db?mode=ro", uri=True)) as db:
+        db.execute("SELECT * FROM v_sweeps").fetchall()
+        run(lab, "second")
+    os.mkdir(lab.path("copy"))
+    shutil.copy(os.path.join(lab.home, "store.db"), lab.path("copy"))
+    equal([sweep["state"] for sweep in lab.json("ls", "--home", "copy")], ["finished"] * 2)
+
+
+def advice_names_the_home(lab):
+    start_waiting_sweep(lab).end()
+    os.rename(lab.home, lab.path("aside"))
+    assert "resume waits --home aside" in lab.winnow("ls", "--home", "aside").out
+
+
+main(models_outlive_their_database, the_database_file_is_complete_beside_a_reader,
+     advice_names_the_home,
+     a_command_does_not_create_it_again, a_command_leaves_an_emptied_home_empty,
      a_command_with_a_shared_home, a_moved_project_resumes, nothing_more_is_accepted,
      the_next_command_starts_its_own_coordinator, the_old_coordinator_leaves_the_new_files_alone,
      a_restored_database_gets_no_foreign_pages, an_agent_does_not_create_its_project_again,

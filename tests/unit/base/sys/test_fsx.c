@@ -330,7 +330,7 @@ static void never_recreates_an_anchored_directory(void **state)
     struct anchor *anchor = anchor_create("home", home, "mark", NULL);
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "project/home/logs"), 0700, &err), &err);
     assert_int_equal(rename(project, tmpdir_path(&dir, "renamed")), 0);
-    assert_code(fsx_mkdirs(tmpdir_path(&dir, "project/out"), 0700, &err), ERR_NOTFOUND);
+    assert_code(fsx_mkdirs(tmpdir_path(&dir, "project/out"), 0700, &err), ERR_STATE);
     assert_false(fsx_exists(project));
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "project-2"), 0700, &err), &err);
 
@@ -342,7 +342,7 @@ static void never_recreates_an_anchored_directory(void **state)
     assert_int_equal(mkdir(project, 0700) | mkdir(home, 0700), 0);
     assert_int_equal(mkdir(tmpdir_path(&dir, "project/home/mark"), 0700), 0);
     assert_int_equal(symlink(home, tmpdir_path(&dir, "link")), 0);
-    assert_code(fsx_mkdirs(tmpdir_path(&dir, "link/logs"), 0700, &err), ERR_NOTFOUND);
+    assert_code(fsx_mkdirs(tmpdir_path(&dir, "link/logs"), 0700, &err), ERR_STATE);
     anchor_destroy(anchor);
     assert_ok(fsx_mkdirs(tmpdir_path(&dir, "link/logs"), 0700, &err), &err);
 }
