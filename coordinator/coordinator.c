@@ -528,7 +528,7 @@ static void close_step(struct coordinator *c)
         c->http_ops->stop(c->pages.ptr[i]); /* what it has asked for is still written */
     }
     if (c->phase == PHASE_FLUSH && collector_finish(c->collector) && is_flushed(c)
-        && registry_webhooks_finish(c->webhooks)) {
+        && !holds_await_clients(c) && registry_webhooks_finish(c->webhooks)) {
         c->phase = PHASE_WORKERS;
         effects_drop_pending(c);
         queries_cancel(&c->queries);

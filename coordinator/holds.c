@@ -16,6 +16,8 @@
 #define TICK_MS 100
 /* For the command that started the coordinator to connect. */
 #define FIRST_HOLD_MS 5000
+/* For a client to read its response and disconnect. */
+#define LAST_RESPONSE_MS 2000
 /* That wait for a command which is suspended; later ones are dropped. */
 #define WARNINGS_MAX 1000
 
@@ -116,8 +118,25 @@ struct hold *holds_take(struct coordinator *c,
 void holds_give_up_home(struct coordinator *c)
 {
     if (c->holds.is_on_demand && c->phase == PHASE_RUN) {
+        c->holds.closing_since = clock_mono();
         c->cb.on_unneeded(c->ctx);
     }
+}
+
+bool holds_await_clients(const struct coordinator *c)
+{
+    size_t pos = 0;
+    void *item = NULL;
+    bool found = false;
+    while (!found && map_u64_next(&c->sessions.by_peer, &pos, NULL, &item)) {
+        const struct session *session = item;
+        found = session->is_client && session->agent_id == NULL
+                && session->transport != NULL
+                && (session->transport == c->links[LINK_CONTROL].transport
+                    || session->transport == c->links[LINK_TCP].transport);
+    }
+    return found
+           && mono_diff_ms(clock_mono(), c->holds.closing_since) < LAST_RESPONSE_MS;
 }
 
 void holds_end(struct coordinator *c, uint64_t peer)
@@ -232,6 +251,9 @@ static void end_silent_holds(struct coordinator *c)
 static void on_tick(uv_timer_t *timer)
 {
     struct coordinator *c = timer->data;
+    if (c->phase == PHASE_FLUSH) {
+        coordinator_wake(c); /* see holds_await_clients */
+    }
     if (c->phase != PHASE_RUN || c->failed) {
         return;
     }

@@ -32,6 +32,7 @@ struct holds {
     int marks;           /* see store_marks */
     struct hold own;     /* only the setting, and warnings for the first command */
     struct mono idle_at; /* from then on it is unneeded without a hold */
+    struct mono closing_since;
     struct err farewell; /* what clients are sent when it closes */
     uv_timer_t timer;
 };
@@ -54,6 +55,10 @@ struct hold *holds_take(struct coordinator *c,
 void holds_end(struct coordinator *c, uint64_t peer);
 /* Makes the owner of a coordinator on demand close it. */
 void holds_give_up_home(struct coordinator *c);
+/* While a coordinator on demand closes: true for a moment if a client on another
+ * machine is still connected. ZeroMQ drops a response that is unread at a disconnect.
+ */
+bool holds_await_clients(const struct coordinator *c);
 void holds_fail(struct coordinator *c, const struct err *err);
 
 /* For FX_HELD. */
