@@ -75,10 +75,10 @@ static void on_committed(void *ctx)
     }
 }
 
-static void on_disk(void *ctx, bool full, const struct err *err)
+static void on_disk(void *ctx, enum disk_state state, const struct err *err)
 {
     UNUSED(ctx);
-    if (full) {
+    if (state == DISK_BLOCKED) {
         fail(err);
     }
 }
