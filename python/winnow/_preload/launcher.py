@@ -6,8 +6,6 @@ Most attempts need only this module and `request`, so the others are imported la
 from __future__ import annotations
 
 import os
-import signal
-import socket
 import stat
 import sys
 
@@ -15,7 +13,12 @@ from .request import Channel, Request
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    import signal
+    import socket
     from typing import NoReturn
+else:
+    import _signal as signal
+    import _socket as socket
 
 # As in agent/helper/preload.h.
 LINK_FD = 3
@@ -66,11 +69,14 @@ def ask_waiting_process(request: Request) -> None:
         return
     ours, theirs = socket.socketpair()
     channel = Channel(ours)
-    with socket.socket(fileno=WAITING_FD) as waiting, theirs:
-        try:
-            socket.send_fds(waiting, [b"?"], [theirs.fileno(), 1, 2])
-        except OSError:
-            pass
+    waiting = socket.socket(fileno=WAITING_FD)
+    descriptors = b"".join(fd.to_bytes(4, sys.byteorder) for fd in (theirs.fileno(), 1, 2))
+    try:
+        waiting.sendmsg([b"?"], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, descriptors)])
+    except OSError:
+        pass
+    waiting.close()
+    theirs.close()
     if channel.send(vars(request)) and (forked := channel.receive()):
         hand_over(channel, *forked)
     channel.close()

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import marshal
 import os
-import socket
 import sys
 
-TYPE_CHECKING = False  # importing typing would take a third of the launcher's time
+# Importing typing, socket or signal would take much of the launcher's time.
+TYPE_CHECKING = False
 if TYPE_CHECKING:
+    import socket
     from typing import Any
+else:
+    import _socket as socket
 
 # The agent gives these another value in each trial. A difference in any other variable needs
 # another waiting process.
@@ -43,7 +46,7 @@ class Channel:
 
     def __init__(self, connection: socket.socket) -> None:
         self.connection = connection
-        self._input = connection.makefile("rb")
+        self._input = open(connection.fileno(), "rb", closefd=False)
 
     def send(self, message: Any) -> bool:
         try:

@@ -16,6 +16,7 @@ from .request import Request
 # The places of arg_start and arg_end in /proc/PID/stat, counted from the state.
 ARGUMENT_FIELDS = slice(45, 47)
 _launcher_main = sys.modules["__main__"]  # it is still running
+exit_status: int | None = None  # once the script has ended, unless a signal ends the process
 
 
 def create_main(request: Request) -> None:
@@ -62,7 +63,14 @@ def hide_launcher(traceback: types.TracebackType | None) -> None:
     sys.excepthook = report
 
 
+def status_of(error: BaseException) -> int | None:
+    if not isinstance(error, SystemExit):
+        return None if isinstance(error, KeyboardInterrupt) else 1
+    return error.code & 255 if isinstance(error.code, int) else int(error.code is not None)
+
+
 def run(request: Request) -> None:
+    global exit_status
     main = vars(sys.modules["__main__"])
     is_module = request.words[0] == "-m"
     if not (sys.flags.isolated or getattr(sys.flags, "safe_path", False)):
@@ -75,8 +83,9 @@ def run(request: Request) -> None:
             with open(main["__file__"], "rb") as file:
                 source = file.read()
             exec(compile(source, main["__file__"], "exec", dont_inherit=True), main)
-    except SystemExit:
-        raise
+        exit_status = 0
     except BaseException as error:
-        hide_launcher(error.__traceback__ and error.__traceback__.tb_next)
+        exit_status = status_of(error)
+        if not isinstance(error, SystemExit):
+            hide_launcher(error.__traceback__ and error.__traceback__.tb_next)
         raise

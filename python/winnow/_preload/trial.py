@@ -25,9 +25,24 @@ _preloaded_names: list[str] = []
 
 class Preloaded(NamedTuple):
     imports: Imports
-    modules: set[str]
     output: list[bytes]  # what the imports wrote to stdout and stderr
     paths: list[str]  # that they added to sys.path
+
+
+class _QuickExit:
+    """Is deleted with the attributes of `sys`, after all other modules. The rest of the
+    interpreter's finalisation would only free memory, and copy each shared page to do so."""
+
+    def __init__(self, status: int) -> None:
+        self.status = status
+        self.streams = sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__
+        self.exit = ctypes.pythonapi.exit  # C's, which runs the libraries' own handlers
+
+    def __del__(self) -> None:
+        for stream in self.streams:
+            if stream is not None and not getattr(stream, "closed", False):
+                stream.flush()
+        self.exit(self.status)
 
 
 @atexit.register  # before any library's handler, so it runs after them
@@ -48,6 +63,8 @@ def _skip_library_teardown() -> None:
     for reference in ctypes.py_object(main), ctypes.py_object(vars(main)):
         ctypes.pythonapi.PyObject_GC_UnTrack(reference)
         ctypes.pythonapi.PyObject_GC_Track(reference)
+    if script.exit_status is not None:
+        setattr(sys, "_winnow_exit", _QuickExit(script.exit_status))
 
 
 def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
@@ -78,5 +95,5 @@ def begin(request: Request, preloaded: Preloaded) -> None:
     for number, output in enumerate(preloaded.output, 1):
         with open(number, "wb", closefd=False) as stream:
             stream.write(output)
-    _preloaded_names.extend(preloaded.modules)
+    _preloaded_names.extend(sys.modules.keys() - {"__main__", "__mp_main__", "builtins", "sys"})
     Recorder(imports.plan, request, on_new_variable).install()

@@ -66,7 +66,6 @@ def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Pr
     if request.words[:2] == ["-m", "winnow.optuna_runner"]:
         importlib.import_module("winnow.optuna_runner.script_files").installed_files()
     imports = Imports(plan, request)
-    before = {*sys.modules, "__mp_main__"}
     output: list[bytes] = []
     with capturing(output), imports.observing():
         for index in range(len(plan.steps)):
@@ -74,7 +73,7 @@ def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Pr
             imports.load(index)
     imports.check_trial(request)
     os.chdir("/")  # the trial's copy of the project is about to be deleted
-    preloaded = trial.Preloaded(imports, sys.modules.keys() - before, output,
+    preloaded = trial.Preloaded(imports, output,
                                 [path for path in sys.path if path not in request.path])
     gc.collect()
     gc.freeze()  # or each trial's collector would copy all their pages
