@@ -64,6 +64,7 @@ WRITES = {
                 "resume random -q --slots 1", "trials random -o json",
                 "edit random --set budget.trials=40", "stop random -o json", "show random -o json"],
     "retry": ["retry failing --dry-run -o json", "retry failing -o json", "trials failing -o json"],
+    "exclude": ["exclude grid 1 -o json", "exclude grid 1 --undo -o json"],
     "confirm": ["confirm grid -k 2 --repeats 3 -q --slots 1 -o json", "best grid -o json"],
     "reproduce": ["reproduce grid/2 -q --slots 1 -o json"],
     "try": ["plan fresh.yaml --try", "init -o made.yaml python3 usage.py"],
