@@ -15,9 +15,10 @@ done
 dpkg --add-architecture arm64
 apt-get update -qq
 libraries=$(awk '$1 == "build" && $2 ~ /-dev$/ { print $2 ":arm64" }' scripts/packages)
+# Some manual pages differ between the architectures.
 # shellcheck disable=SC2086 # one word a package
 DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
-    gcc-aarch64-linux-gnu qemu-user $libraries >/dev/null
+    -o Dpkg::Options::=--force-overwrite gcc-aarch64-linux-gnu qemu-user $libraries >/dev/null
 
 echo "== building for aarch64"
 PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig:/usr/share/pkgconfig \
