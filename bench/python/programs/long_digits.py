@@ -6,7 +6,7 @@ import torch_digits
 
 
 def train(lr: float = 0.001, weight_decay: float = 0.01) -> float:
-    return torch_digits.train(lr, weight_decay, epochs=4000)
+    return torch_digits.train(lr, weight_decay, epochs=1200)
 
 
 if __name__ == "__main__":
