@@ -14,6 +14,7 @@ from lab import equal, main, wait_for
 
 AWAY_S = float(sys.argv[1]) if len(sys.argv) > 1 else 0.0
 STEPS = 9  # rungs at 1, 3 and 9
+LIMITS_GAP_S = 1.2  # more than LIMITS_GAP_MS
 BY_AGENT = 1 << 11  # of events.flags
 
 # Each trial notes what it printed and how it ended. `x` tells how good it is; those
@@ -108,6 +109,9 @@ def cut_off(lab):
              and ends(lab, 0, 1, 2) == ["whole"] * 3
              and ends(lab, *range(3, 13)).count("running") == 6
              and lab.counts(sweep)["finished"] == 3)
+    # Nothing shows that changed limits have arrived. They are sent before this response.
+    time.sleep(LIMITS_GAP_S)
+    lab.json("agents")
     gone = time.monotonic()
     coordinator.kill()
     for agent in agents:  # what they pass on before they know is the coordinator's to judge
