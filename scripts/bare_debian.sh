@@ -16,7 +16,7 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/winnow-bare
 certificates=/etc/ssl/certs/ca-certificates.crt
 
 # Every mount is made in a private namespace, and ends with it, as does every process.
-if [ $$ != 1 ]; then
+if [ -z "${WINNOW_BARE_DISK-}" ]; then
     scripts/bootstrap.sh bare
     mkdir -p "$cache/root" "$cache/ccache" build-bare
     chmod 777 "$cache/ccache"
