@@ -36,7 +36,7 @@ class _QuickExit:
     def __init__(self, status: int) -> None:
         self.status = status
         self.streams = sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__
-        self.exit = ctypes.pythonapi.exit  # C's, which runs the libraries' own handlers
+        self.exit = ctypes.pythonapi.exit  # C's, which runs the trial's own handlers
 
     def __del__(self) -> None:
         for stream in self.streams:
@@ -45,12 +45,19 @@ class _QuickExit:
         self.exit(self.status)
 
 
+def remove_openmp_file() -> None:
+    """LLVM's OpenMP creates it in each process, and leaves it to a destructor that is skipped."""
+    with contextlib.suppress(OSError):
+        os.unlink(f"/dev/shm/__KMP_REGISTERED_LIB_{os.getpid()}_{os.getuid()}")
+
+
 @atexit.register  # before any library's handler, so it runs after them
 def _skip_library_teardown() -> None:
     """Freeing PyTorch's objects takes longer than a short trial. The script's own objects are
     finalised as usual, but a library may hold one of its files."""
     if not _preloaded_names:
         return
+    remove_openmp_file()
     for item in gc.get_objects():
         if type(item) in FILE_TYPES:
             with contextlib.suppress(OSError, ValueError):
@@ -65,6 +72,15 @@ def _skip_library_teardown() -> None:
         ctypes.pythonapi.PyObject_GC_Track(reference)
     if script.exit_status is not None:
         setattr(sys, "_winnow_exit", _QuickExit(script.exit_status))
+
+
+def _skip_native_destructors() -> None:
+    """PyTorch's would take a third of a second. C runs exit handlers in reverse order, so this
+    skips only those of the preloaded libraries."""
+    libc = ctypes.CDLL(None)
+    if hasattr(libc, "on_exit"):
+        libc.on_exit(libc["_exit"], None)
+        libc["__cxa_atexit"](libc.fflush, None, None)
 
 
 def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
@@ -95,5 +111,6 @@ def begin(request: Request, preloaded: Preloaded) -> None:
     for number, output in enumerate(preloaded.output, 1):
         with open(number, "wb", closefd=False) as stream:
             stream.write(output)
+    _skip_native_destructors()
     _preloaded_names.extend(sys.modules.keys() - {"__main__", "__mp_main__", "builtins", "sys"})
     Recorder(imports.plan, request, on_new_variable).install()

@@ -32,6 +32,7 @@ def fork_orphan() -> bool:
     with warnings.catch_warnings():  # about the threads that Imports has found harmless
         warnings.simplefilter("ignore")
         if (middle := os.fork()) == 0 and os.fork() != 0:
+            trial.remove_openmp_file()
             os._exit(0)
     if middle != 0:
         os.waitpid(middle, 0)
@@ -71,6 +72,7 @@ def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Pr
         for index in range(len(plan.steps)):
             channel.send(index)
             imports.load(index)
+    trial.remove_openmp_file()
     imports.check_trial(request)
     os.chdir("/")  # the trial's copy of the project is about to be deleted
     preloaded = trial.Preloaded(imports, output,
