@@ -33,17 +33,20 @@ def train(trial):
 winnow.minimize(train, {"x": winnow.uniform(0, 1)}, trials=int(sys.argv[2]), name=sys.argv[1],
                 home="home")
 """
-# A batch system whose jobs are processes of this machine.
+# A batch system whose jobs are processes of this machine. A killed coordinator may never submit a
+# job, or never read its id; such a job must not seem to run forever.
 SITE = """#!/bin/bash
 verb=$1; shift
 case $verb in
 ask) setsid bash -c "$WINNOW_BEFORE
         exec '$WINNOW_PROGRAM' agent --slots 1 --idle-exit 60s --work-dir jobs/$WINNOW_JOB" \\
         </dev/null >/dev/null 2>&1 &
-     echo $! | tee "jobs/$WINNOW_JOB.pid" ;;
+     echo $! >"jobs/$WINNOW_JOB.pid"
+     echo $! ;;
 look) for name; do
-          grep -qs . "/proc/$(<"jobs/$name.pid")/cmdline" && state=runs || state=ended
-          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$(<"jobs/$name.pid")"
+          pid=$(cat "jobs/$name.pid" 2>/dev/null)
+          grep -qs . "/proc/${pid:-none}/cmdline" && state=runs || state=ended
+          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$pid"
       done ;;
 back) for name; do kill -- "-$(<"jobs/$name.pid")" 2>/dev/null; done; true ;;
 esac
