@@ -118,7 +118,12 @@ make_text(const struct opts *opts, struct edited *edited, struct err *err)
     }
     edited->whole = opts->args_len > 1;
     if (edited->whole) {
-        return spec_file_read_for(opts->args[1], edited->directory, &edited->file, err);
+        enum err_code code =
+            spec_file_read_for(opts->args[1], edited->directory, &edited->file, err);
+        if (code == ERR_OK) {
+            spec_file_use_mlproject(&edited->file, edited->text);
+        }
+        return code;
     }
     if (opts->repeats_len > 0 || opt_given(opts, OPT_RESUME)) {
         return change_keys(opts, edited, err);

@@ -36,6 +36,7 @@ static bool differs(const char *path, const json_t *sweep, struct strbuf *keys)
         != ERR_OK) {
         return false;
     }
+    spec_file_use_mlproject(&file, json_text(sweep, "text"));
     AUTO_SWEEP_SPEC struct sweep_spec *on_disk = edited_file_parse(&file, file.text);
     AUTO_SWEEP_SPEC struct sweep_spec *stored =
         edited_file_parse(&file, json_text(sweep, "text"));

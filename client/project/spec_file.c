@@ -16,6 +16,7 @@
 #include "client/project/project_check.h"
 #include "client/project/spec_load.h"
 #include "core/spec/spec_read.h"
+#include "core/spec/spec_set.h"
 #include "core/workflow/workflow.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -157,6 +158,24 @@ enum err_code spec_file_from_text(const char *text,
                                              .text_len = strlen(text),
                                              .source = mem_strdup(source) };
     return finish_for(&file, directory, out, err);
+}
+
+static bool names_program(const char *text)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    return yaml_parse(text, strlen(text), "", &root, NULL) != ERR_OK
+           || root->kind != YAML_MAP || yaml_get(root, "command") != NULL
+           || yaml_get(root, "project") != NULL;
+}
+
+void spec_file_use_mlproject(struct spec_file *file, const char *stored)
+{
+    if (file->mlproject != NULL && !names_program(file->text)
+        && (stored == NULL || names_program(stored))) {
+        IGNORE_ERR(spec_text_replace(&file->text, "project.path", ".", NULL),
+                   "the text has been parsed");
+        file->text_len = strlen(file->text);
+    }
 }
 
 /* Passes all faults but the last to `warn`, and returns the last. */

@@ -46,7 +46,11 @@ enum err_code spec_file_read_for(const char *path,
                                  const char *directory,
                                  struct spec_file *out,
                                  struct err *err) MUST_USE;
-/* The same for a text that is not in a file (copied). */
+/* Adds `project` to a file that has no command, but an MLproject file beside it. The
+ * key is stored, because a sweep with neither is an ask-tell study. `stored` is the
+ * text of the sweep that the file is for, or NULL; a study stays one. */
+void spec_file_use_mlproject(struct spec_file *file, const char *stored);
+/* As spec_file_read_for, for a text that is not in a file (copied). */
 enum err_code spec_file_from_text(const char *text,
                                   const char *source,
                                   const char *directory,

@@ -274,7 +274,11 @@ enum err_code spec_file_read_with(const char *path,
     /* spec_file_read has the messages for what is not a sweep file at all. */
     if (overrides->len == 0 || fsx_real_path(path, &real, NULL) != ERR_OK
         || fsx_read_text(real, &original, NULL) != ERR_OK || !is_yaml_map(&original)) {
-        return spec_file_read(path, out, err);
+        enum err_code code = spec_file_read(path, out, err);
+        if (code == ERR_OK) {
+            spec_file_use_mlproject(out, NULL);
+        }
+        return code;
     }
     AUTO_FREE char *text = mem_strdup(strbuf_cstr(&original));
     for (size_t i = 0; i < overrides->len; i++) {
@@ -290,6 +294,7 @@ enum err_code spec_file_read_with(const char *path,
     if (spec_file_from_text(text, source, directory, &file, err) != ERR_OK) {
         return err->code;
     }
+    spec_file_use_mlproject(&file, NULL);
     AUTO_FREE char *plain_source = mem_strdup(path);
     struct spec_file plain = file;
     plain.source = plain_source;

@@ -102,4 +102,14 @@ entry_points:
     assert "no file '/no/such'" in trial["cause"], trial
 
 
-main(no_value_is_code, a_shell_in_the_sweep_file, scripts, typed_parameters)
+def beside_the_sweep_file(lab):
+    lab.write("MLproject", "entry_points: {main: {parameters: {x: float}, command: 'echo value={x}'}}")
+    text = sweep({"x": {"choice": [1, 2]}}).replace("project: {path: project}\n", "")
+    lab.winnow("run", lab.write("sweep.yaml", text), "--http", "none")
+    equal(lab.json("best", "p")["value"], 2)
+    lab.winnow("edit", "p", lab.write("sweep.yaml", text.replace("[1, 2]", "[1, 2, 3]")))
+    lab.winnow("resume", "p", "--http", "none")
+    equal(lab.json("best", "p")["value"], 3)
+
+
+main(no_value_is_code, a_shell_in_the_sweep_file, scripts, typed_parameters, beside_the_sweep_file)
