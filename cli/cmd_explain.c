@@ -46,7 +46,7 @@ static void put_findings(struct look *look, json_t *sweep)
     if (forecast != NULL) {
         json_put(sweep, "forecast", json_incref(forecast));
     }
-    stop_warning_add_note(look, json_text(sweep, "id"), findings);
+    result_notes_add(look, sweep, NULL, findings);
     json_put(sweep, "findings", findings);
 }
 

@@ -43,11 +43,11 @@ static void say_state(const struct where *where, const json_t *sweep, const char
     }
 }
 
-static void remove_note(const json_t *findings, const char *kind)
+static void remove_notes(const json_t *findings, const json_t *kinds)
 {
     json_t *notes = json_object_get(findings, "notes");
-    for (size_t i = 0; kind != NULL && i < json_array_size(notes); i++) {
-        if (strcmp(json_text(json_array_get(notes, i), "kind"), kind) == 0) {
+    for (size_t i = json_array_size(notes); i-- > 0;) {
+        if (json_flag(kinds, json_text(json_array_get(notes, i), "kind"))) {
             IGNORE_ERR(json_array_remove(notes, i), "it is there");
         }
     }
@@ -57,7 +57,7 @@ int local_run_result_without(const struct where *where,
                              const char *sweep_id,
                              bool to_stdout,
                              bool quiet,
-                             const char *printed)
+                             const json_t *printed)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
@@ -75,12 +75,14 @@ int local_run_result_without(const struct where *where,
     }
     IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
                "an older coordinator has none");
-    stop_warning_add_note(look, sweep_id, findings);
-    remove_note(findings, printed);
+    AUTO_JSON json_t *importance = final_report_importance(look, sweep);
+    result_notes_add(look, sweep, importance, findings);
+    remove_notes(findings, printed);
     struct final_report ending = { .look = look,
                                    .where = where,
                                    .sweep = sweep,
                                    .findings = findings,
+                                   .importance = importance,
                                    .width = output_width(),
                                    .has_plot = commands_find("plot") != NULL };
     if (final_report_best(&ending, &found, &out, &err) != ERR_OK) {

@@ -352,9 +352,8 @@ static int print_result(struct local *local, int status)
         *config->sweep_id_out = mem_take(&local->sweep_id);
         return status;
     }
-    int of_sweep =
-        local_run_result_without(&where, local->sweep_id, true, config->quiet,
-                                 local_run_has_pool(local->config) ? NULL : "series");
+    int of_sweep = local_run_result_without(&where, local->sweep_id, true,
+                                            config->quiet, local->warnings.reported);
     if (status == 0 && of_sweep == 0) {
         suggest_preload(local, &where);
     }

@@ -149,11 +149,11 @@ int local_run_result(const struct where *where,
                      const char *sweep_id,
                      bool to_stdout,
                      bool quiet);
-/* The same without the notes of the kind `printed`, which may be NULL. */
+/* The same without the notes whose kinds are the keys of `printed`. */
 int local_run_result_without(const struct where *where,
                              const char *sweep_id,
                              bool to_stdout,
                              bool quiet,
-                             const char *printed);
+                             const json_t *printed);
 
 #endif

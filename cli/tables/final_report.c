@@ -124,21 +124,27 @@ static void add_headline(const json_t *result, bool named, struct strbuf *out)
     strbuf_addc(out, '\n');
 }
 
-/* "most important parameters: lr (61 %), depth (20 %)", if that is cheap to compute. */
-static void add_importance(const struct final_report *report,
-                           const json_t *best,
-                           struct strbuf *out)
+json_t *final_report_importance(struct look *look, const json_t *sweep)
 {
-    const json_t *trials = json_object_get(report->sweep, "trials");
-    int64_t values = (json_int(trials, "finished") + json_int(trials, "pruned"))
-                     * (int64_t)json_object_size(json_object_get(best, "params"));
-    AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *found = NULL;
-    json_put_str(args, "sweep", json_text(report->sweep, "id"));
-    if (values > VALUES_MAX
-        || look_query(report->look, "importance", args, &found, NULL) != ERR_OK) {
-        return;
+    const json_t *trials = json_object_get(sweep, "trials");
+    const char *id = json_text(sweep, "id");
+    AUTO_JSON json_t *best = NULL;
+    json_t *found = NULL;
+    if (look_ask(look, "best", "sweep", id, &best, NULL) != ERR_OK) {
+        return NULL;
     }
+    const json_t *trial = json_is_array(best) ? json_array_get(best, 0) : best;
+    int64_t values = (json_int(trials, "finished") + json_int(trials, "pruned"))
+                     * (int64_t)json_object_size(json_object_get(trial, "params"));
+    return values <= VALUES_MAX
+                   && look_ask(look, "importance", "sweep", id, &found, NULL) == ERR_OK
+               ? found
+               : NULL;
+}
+
+/* "most important parameters: lr (61 %), depth (20 %)" */
+static void add_importance(const json_t *found, struct strbuf *out)
+{
     const json_t *results = json_object_get(found, "objectives");
     if (results == NULL) {
         add_headline(found, false, out);
@@ -236,7 +242,7 @@ enum err_code final_report_best(const struct final_report *report,
         return code;
     } else if (json_object_get(report->sweep, "objectives") != NULL) {
         code = add_front(report, out, err);
-        add_importance(report, first, out);
+        add_importance(report->importance, out);
         return code;
     }
     strbuf_addf(out, "best trial %lld: ", (long long)json_int(first, "number"));
@@ -247,7 +253,7 @@ enum err_code final_report_best(const struct final_report *report,
     } else {
         code = add_both(report, first, json_array_get(best, 1), out, err);
     }
-    add_importance(report, first, out);
+    add_importance(report->importance, out);
     return code;
 }
 

@@ -36,11 +36,16 @@ int descendants_print(struct pages *pages, const struct opts *opts);
 struct final_report {
     struct look *look;
     const struct where *where;
-    const json_t *sweep;    /* as `show` gives it */
-    const json_t *findings; /* the response to `findings`; NULL: there is none */
-    size_t width;           /* of the screen; 0: there is none */
-    bool has_plot;          /* this program draws plots */
+    const json_t *sweep;      /* as `show` gives it */
+    const json_t *findings;   /* the response to `findings`; NULL: there is none */
+    const json_t *importance; /* see final_report_importance */
+    size_t width;             /* of the screen; 0: there is none */
+    bool has_plot;            /* this program draws plots */
 };
+
+/* The response to `importance`, owned; NULL if it is expensive or has too few trials.
+ */
+json_t *final_report_importance(struct look *look, const json_t *sweep) MUST_USE;
 
 /* Appends the best trials and the most important parameters. If no trial has a value,
  * appends nothing and sets *found_out to false. */

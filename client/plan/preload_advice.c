@@ -38,17 +38,13 @@ bool preload_would_help(const struct sweep_spec *spec,
                         const char *directory,
                         const json_t *trials)
 {
-    AUTO_VEC VEC(const char *) words = { 0 };
+    const struct command_template *words = spec->command;
     AUTO_FREE char *packages = NULL;
     struct python_command python;
     int64_t trial_ms = mean_duration_ms(trials);
-    for (size_t i = 0; spec->command != NULL && i < command_words_len(spec->command);
-         i++) {
-        vec_push(&words, command_word(spec->command, i));
-    }
     if (trial_ms < TRIAL_MS_MIN || trial_ms > TRIAL_MS_MAX
-        || sweep_spec_env(spec)->kind != ENV_SYSTEM
-        || !python_command_parse(words.ptr, words.len, &python)
+        || sweep_spec_env(spec)->kind != ENV_SYSTEM || words == NULL
+        || !python_command_of(words, &python)
         || python_code_unpack(&packages, NULL) != ERR_OK) {
         return false;
     }
@@ -56,7 +52,9 @@ bool preload_would_help(const struct sweep_spec *spec,
     AUTO_FREE char *limit = mem_printf("%lld", (long long)trial_ms / IMPORT_PART);
     const char *interpreter = "python3";
     for (size_t i = 0; i < python.target; i++) {
-        interpreter = python_is_interpreter(words.ptr[i]) ? words.ptr[i] : interpreter;
+        interpreter = python_is_interpreter(command_word(words, i))
+                          ? command_word(words, i)
+                          : interpreter;
     }
     const char *const argv[] = { interpreter,
                                  "-B",
@@ -64,9 +62,9 @@ bool preload_would_help(const struct sweep_spec *spec,
                                  "import_time",
                                  limit,
                                  directory,
-                                 words.ptr[python.target],
-                                 python.target + 1 < words.len
-                                     ? words.ptr[python.target + 1]
+                                 command_word(words, python.target),
+                                 python.target + 1 < command_words_len(words)
+                                     ? command_word(words, python.target + 1)
                                      : NULL,
                                  NULL };
     AUTO_STRBUF struct strbuf output = STRBUF_INIT(JSON_BYTES_MAX);

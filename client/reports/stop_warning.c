@@ -4,10 +4,8 @@
 #include "client/reports/live_warnings.h"
 
 #include "base/json_reader.h"
-#include "client/connection/where.h"
 #include "pruners/pruners.h"
 #include "pruners/registry.h"
-#include "samplers/registry.h"
 
 static char *warn_of_missing(const struct sweep_spec *spec, const json_t *metrics)
 {
@@ -51,57 +49,4 @@ char *stop_warning(const struct sweep_spec *spec, const json_t *metrics)
     }
     /* A missing objective has its own error. */
     return is_objective ? NULL : warn_of_missing(spec, metrics);
-}
-
-/* NULL if the text does not parse on its own. */
-static struct sweep_spec *spec_of(const json_t *sweep)
-{
-    const char *text = json_text(sweep, "text");
-    const struct sweep_spec_input input = { .text = text,
-                                            .text_len = strlen(text),
-                                            .source = "sweep.yaml",
-                                            .samplers = &sampler_registry_all,
-                                            .pruners = &pruner_registry_all,
-                                            .command_optional = true };
-    struct sweep_spec *spec = NULL;
-    struct err err = { 0 };
-    return sweep_spec_parse(&input, &spec, &err) == ERR_OK ? spec : NULL;
-}
-
-/* A pruned trial proves the warning wrong. After an edit the best trial may be of
- * another command, and a resumed one has only a part of its reports in each attempt. */
-static bool is_evidence(const json_t *sweep, const json_t *trial)
-{
-    const json_t *counts = json_object_get(sweep, "trials");
-    return json_int(counts, "pruned") == 0 && json_int(sweep, "revision") <= 1
-           && json_int(trial, "attempts") == 1;
-}
-
-void stop_warning_add_note(struct look *look, const char *sweep_id, json_t *findings)
-{
-    json_t *notes = json_object_get(findings, "notes");
-    AUTO_JSON json_t *sweep = NULL;
-    AUTO_JSON json_t *best = NULL;
-    AUTO_JSON json_t *metrics = NULL;
-    if (notes == NULL
-        || look_ask(look, "show", "ref", sweep_id, &sweep, NULL) != ERR_OK) {
-        return;
-    }
-    AUTO_SWEEP_SPEC struct sweep_spec *spec = spec_of(sweep);
-    if (spec == NULL || !sweep_spec_stops(spec)
-        || look_ask(look, "best", "sweep", sweep_id, &best, NULL) != ERR_OK) {
-        return;
-    }
-    const json_t *trial = json_is_array(best) ? json_array_get(best, 0) : best;
-    if (!is_evidence(sweep, trial)
-        || look_ask(look, "metrics", "run", json_text(trial, "run_id"), &metrics, NULL)
-               != ERR_OK) {
-        return;
-    }
-    AUTO_FREE char *text = stop_warning(spec, metrics);
-    if (text != NULL) {
-        json_t *note = json_object_with("kind", "stopping");
-        json_put_str(note, "text", text);
-        json_push(notes, note);
-    }
 }

@@ -2,6 +2,9 @@
 /* python_command.c – finds the script or module in a command that starts Python. */
 #include "core/spec/python_command.h"
 
+#include "base/base.h"
+#include "core/spec/command.h"
+
 #include <string.h>
 
 #include "base/str.h"
@@ -66,6 +69,7 @@ bool python_command_parse(const char *const *words,
     bool is_script = is_command(words, len, at, "script");
     at = is_script ? skip_assignments(words, len, at + 2) : at;
     out->has_interpreter = true;
+    out->sets_constants = is_script;
     if (is_command(words, len, at, "with-python")) {
         /* Whatever follows starts Python, perhaps after looking for it. */
         while (at < len && strcmp(words[at], "-m") != 0 && !script_is_file(words[at])) {
@@ -82,4 +86,14 @@ bool python_command_parse(const char *const *words,
     return at < len
            && (script_is_file(words[at])
                || (!is_script && at + 1 < len && strcmp(words[at], "-m") == 0));
+}
+
+bool python_command_of(const struct command_template *command,
+                       struct python_command *out)
+{
+    AUTO_VEC VEC(const char *) words = { 0 };
+    for (size_t i = 0; i < command_words_len(command); i++) {
+        vec_push(&words, command_word(command, i));
+    }
+    return python_command_parse(words.ptr, words.len, out);
 }

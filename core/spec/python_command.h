@@ -18,6 +18,7 @@ bool script_is_file(const char *word);
 struct python_command {
     size_t target;        /* index of the script, or of `-m` */
     bool has_interpreter; /* `winnow script` may leave it out */
+    bool sets_constants;  /* it is started by `winnow script` */
 };
 
 /* True for `python SCRIPT`, `python -m MODULE`, `winnow script` and `winnow
@@ -25,5 +26,9 @@ struct python_command {
 bool python_command_parse(const char *const *words,
                           size_t len,
                           struct python_command *out);
+/* The same for a sweep's command. */
+struct command_template;
+bool python_command_of(const struct command_template *command,
+                       struct python_command *out);
 
 #endif

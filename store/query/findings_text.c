@@ -22,10 +22,13 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
     const char *name = json_text(bound, "parameter");
     const char *side = json_text(bound, "side");
     UNUSED(findings);
+    if (json_flag(bound, "natural")) {
+        return; /* the range cannot be widened */
+    }
     if (json_object_get(bound, "objective") != NULL) {
         strbuf_addf(out, "for %s, ", json_text(bound, "objective"));
     }
-    if (json_flag(bound, "observed") && !json_flag(bound, "natural")) {
+    if (json_flag(bound, "observed")) {
         /* The range that was searched is unknown. */
         bool upper = strcmp(side, "upper") == 0;
         strbuf_addf(out,
@@ -43,8 +46,7 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
         strbuf_addf(out, "the best %s, %g, is near its %s bound, %g", name,
                     number_at(bound, "value"), side, number_at(bound, "bound"));
     }
-    strbuf_adds(out, json_flag(bound, "natural") ? ", which is a natural limit"
-                     : json_flag(bound, "last_step")
+    strbuf_adds(out, json_flag(bound, "last_step")
                          ? ": a wider range needs a smaller step"
                          : ": a wider range may give better results");
 }
@@ -173,8 +175,6 @@ static void print_gain(const json_t *findings, const json_t *guess, struct strbu
     if (json_flag(guess, "within_noise")) {
         strbuf_adds(out, ", which ");
         print_noise(findings, guess, out);
-    } else if (json_object_get(findings, "noise") == NULL) {
-        strbuf_adds(out, "; the noise is unknown, so that may be partly luck");
     }
 }
 
@@ -186,10 +186,10 @@ static void print_guess(const json_t *findings, const json_t *guess, struct strb
                        "confirm --guess)" },
         { "front", "is on the Pareto front" },
         { "infeasible", "violates a constraint" },
-        { "pruned", "was stopped early, so the gain over it is unknown" },
-        { "failed", "failed, so the gain over it is unknown" },
-        { "diverged", "diverged, so the gain over it is unknown" },
-        { "open", "has no result, so the gain over it is unknown" },
+        { "pruned", "was stopped early" },
+        { "failed", "failed" },
+        { "diverged", "diverged" },
+        { "open", "has no result" },
     };
     const char *outcome = json_text(guess, "outcome");
     const json_t *drawn = json_object_get(guess, "drawn");

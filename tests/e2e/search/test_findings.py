@@ -41,8 +41,9 @@ def bounds(lab):
 
     result = run(lab, "limit", 'print "y=" {dropout} + 0 * {width}',
                  "{dropout: [0.2, 0.1, 0.0], width: [8, 16, 32]}")
-    says(result.out, "the best dropout is on its lower bound, 0, which is a natural limit")
-    assert "wider" not in result.out + result.err and "best width" not in result.out, result
+    assert "wider" not in result.out + result.err and "bound" not in result.out, result
+    bound, = lab.json("explain", "limit")["findings"]["bounds"]
+    equal((bound["parameter"], bound["natural"]), ("dropout", True))
 
 
 def noise_and_guess(lab):
@@ -136,7 +137,8 @@ def stopped_trials_and_unknown_noise(lab):
     ask_tell(lab, file, [{"ask": True}, {"tell": 0, "value": 1}, {"ask": True},
                          {"report": 1, "step": 1, "value": 0.5}, {"tell": 1, "state": "pruned"},
                          {"ask": True}, {"tell": 2, "value": 2}])
-    says(lab.winnow("best", "peak").err, "the noise is unknown")
+    assert "noise" not in lab.json("explain", "peak")["findings"]
+    says(lab.winnow("best", "peak").err, "trial 1 is better by 0.5 (50 %)\n")
     says(confirm(lab, "peak", 3)[1], "trial 1 is number 1 in `winnow best`, but was stopped",
          "only 2 trials finished")
 
@@ -232,7 +234,18 @@ def other_reads(lab):
     assert "objective.read" not in curves("slow", "{x} == 1 ? 41 - i : 2 + 1 / i")
 
 
-main(bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
+def parameters_that_may_not_arrive(lab):
+    """The program ignores `idle`, and the result has a little noise."""
+    def summary(name, echo):
+        program = echo + 'print "y=" {x} + (ENVIRON["WINNOW_TRIAL"] * 7 % 11) / 1000 + 0 * {idle}'
+        return run(lab, name, program, "{x: {float: [0, 1]}, idle: {int: [100, 900]}}",
+                   "budget: {trials: 12}\nsearch: {sampler: random, seed: 1}").out
+
+    says(summary("silent", ""), "no effect of idle was seen")
+    assert "no effect" not in summary("printed", 'print "idle: {idle}"; ')
+
+
+main(parameters_that_may_not_arrive, bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
      stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
      rough_objective_with_repeats, collapsed_run, near_zero_and_edited, best_after_confirm,
      model_after_confirm,

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* result_notes.c – the notes on a sweep's result that need its parsed sweep file. */
+#include "client/reports/live_warnings.h"
+
+#include "base/json_reader.h"
+#include "client/connection/where.h"
+#include "pruners/registry.h"
+#include "samplers/registry.h"
+
+/* NULL if the text does not parse on its own. */
+static struct sweep_spec *spec_of(const json_t *sweep)
+{
+    const char *text = json_text(sweep, "text");
+    const struct sweep_spec_input input = { .text = text,
+                                            .text_len = strlen(text),
+                                            .source = "sweep.yaml",
+                                            .samplers = &sampler_registry_all,
+                                            .pruners = &pruner_registry_all,
+                                            .command_optional = true };
+    struct sweep_spec *spec = NULL;
+    struct err err = { 0 };
+    return sweep_spec_parse(&input, &spec, &err) == ERR_OK ? spec : NULL;
+}
+
+/* A pruned trial proves the warning wrong. After an edit the best trial may be of
+ * another command, and a resumed one has only a part of its reports in each attempt. */
+static char *warn_of_stopping(struct look *look,
+                              const struct sweep_spec *spec,
+                              const json_t *sweep,
+                              const json_t *trial)
+{
+    AUTO_JSON json_t *metrics = NULL;
+    bool is_evidence = json_int(json_object_get(sweep, "trials"), "pruned") == 0
+                       && json_int(sweep, "revision") <= 1
+                       && json_int(trial, "attempts") == 1;
+    if (!sweep_spec_stops(spec) || !is_evidence
+        || look_ask(look, "metrics", "run", json_text(trial, "run_id"), &metrics, NULL)
+               != ERR_OK) {
+        return NULL;
+    }
+    return stop_warning(spec, metrics);
+}
+
+static void add_note(json_t *notes, const char *kind, char *owned_text)
+{
+    AUTO_FREE char *text = owned_text;
+    if (text != NULL) {
+        json_t *note = json_object_with("kind", kind);
+        json_put_str(note, "text", text);
+        json_push(notes, note);
+    }
+}
+
+/* These already say that parameters may not arrive. */
+static bool doubts_arrival(const json_t *findings)
+{
+    const json_t *warnings = json_object_get(findings, "warnings");
+    return json_object_get(warnings, "identical") != NULL
+           || json_object_get(warnings, "logged") != NULL;
+}
+
+void result_notes_add(struct look *look,
+                      const json_t *sweep,
+                      const json_t *importance,
+                      json_t *findings)
+{
+    json_t *notes = json_object_get(findings, "notes");
+    AUTO_JSON json_t *best = NULL;
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = notes != NULL ? spec_of(sweep) : NULL;
+    if (spec == NULL
+        || look_ask(look, "best", "sweep", json_text(sweep, "id"), &best, NULL)
+               != ERR_OK) {
+        return;
+    }
+    const json_t *trial = json_is_array(best) ? json_array_get(best, 0) : best;
+    add_note(notes, "stopping", warn_of_stopping(look, spec, sweep, trial));
+    if (importance != NULL && strcmp(json_text(sweep, "state"), "finished") == 0
+        && !doubts_arrival(findings)) {
+        add_note(notes, "arrival", arrival_warning(look, spec, trial, importance));
+    }
+}
