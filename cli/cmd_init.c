@@ -6,8 +6,9 @@
 
 #include "base/base.h"
 #include "base/sys/fsx.h"
-#include "cli/init_objective.h"
+#include "cli/init_review.h"
 #include "cli/io/output.h"
+#include "cli/io/prompt.h"
 #include "cli/option_rules.h"
 #include "client/follow_up/follow_up.h"
 #include "client/init/init.h"
@@ -29,7 +30,7 @@ static bool init_has_from(char *const *words)
             return true;
         }
         bool has_value = strcmp(*words, "--force") != 0 && strcmp(*words, "--try") != 0
-                         && strchr(*words, '=') == NULL;
+                         && strcmp(*words, "--yes") != 0 && strchr(*words, '=') == NULL;
         words += has_value && words[1] != NULL;
     }
     return false;
@@ -49,7 +50,7 @@ static enum err_code read_from_options(const struct opts *raw,
     for (int i = -1; i < raw->raw_argc; i++) { /* from the command's name on */
         if (strcmp(raw->raw_argv[i], "--force") == 0) {
             *force = true;
-        } else {
+        } else if (strcmp(raw->raw_argv[i], "--yes") != 0) { /* it never asks */
             words[len++] = raw->raw_argv[i];
         }
     }
@@ -96,20 +97,18 @@ static int init_from(const struct opts *raw)
 
 struct init {
     struct infer_input input;
-    bool force;
+    bool force, yes;
     bool has_output;
     const char *limit; /* of the trial; NULL: none */
     struct infer_result draft;
-    json_t *reports, *effects;
-    char *answer; /* the metric that the user chose */
+    json_t *reports;
 };
 
 static void init_fini(struct init *init)
 {
     infer_result_fini(&init->draft);
     json_decref(init->reports);
-    json_decref(init->effects);
-    mem_free(init->answer);
+    json_decref(init->input.outputs);
 }
 
 static enum err_code
@@ -132,6 +131,7 @@ read_option(struct init *init, struct str name, const char *value, struct err *e
     }
     if (is_goal) {
         init->input.metric = value;
+        init->input.has_goal = true;
         init->input.max = str_eq_c(name, "--maximize");
     } else if (str_eq_c(name, "--timeout")) {
         init->limit = value;
@@ -157,6 +157,8 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
         }
         if (str_eq_c(word, "--force")) {
             init->force = true;
+        } else if (str_eq_c(word, "--yes")) {
+            init->yes = true;
         } else if (str_eq_c(word, "--try")) {
             init->input.is_tried = true;
         } else if (read_option(init, str_sub(word, 0, equals),
@@ -194,15 +196,9 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
     return ERR_OK;
 }
 
-/* The first draft has printed the warnings. */
-static void skip_warning(const char *format, ...)
-{
-    (void)format;
-}
-
 static enum err_code redraft(struct init *init, struct err *err)
 {
-    return infer_sweep_file(init->input, skip_warning, &init->draft, err);
+    return infer_sweep_file(init->input, NULL, &init->draft, err);
 }
 
 static const json_t *last_report(const struct init *init)
@@ -244,37 +240,24 @@ static enum err_code verify(struct init *init, struct err *err)
         "--maximize");
 }
 
-static enum err_code ask_objective(struct init *init, struct err *err)
+/* A script that was started from a terminal stops only for a doubtful objective. */
+static enum err_code review(struct init *init, struct err *err)
 {
-    bool max = false;
-    init->answer = init_objective_ask(&init->draft, &max);
-    if (init->answer == NULL) {
-        return ERR_OK;
+    const struct infer_result *draft = &init->draft;
+    size_t metrics = json_object_size(draft->metrics);
+    bool is_doubtful = (metrics > 1 && !draft->is_metric_known)
+                       || (metrics > 0 && !draft->is_goal_known);
+    if (init->input.is_reviewed || (!init->yes && is_doubtful && prompt_can_ask())) {
+        return init_review_ask(init->input, &init->draft, err);
     }
-    init->input.metric = init->answer;
-    init->input.max = max;
-    return redraft(init, err);
-}
-
-static enum err_code test_effects(struct init *init, struct err *err)
-{
-    if (last_report(init) == NULL) {
-        return ERR_OK;
-    }
-    init->input.effects = init->effects =
-        try_draft_effects(init->draft.text, last_report(init));
-    return init->effects != NULL ? redraft(init, err) : ERR_OK;
+    init_review_show(&init->draft);
+    return ERR_OK;
 }
 
 static enum err_code write_draft(const struct init *init, struct err *err)
 {
     const struct infer_result *draft = &init->draft;
     const char *file = init->input.file;
-    init_objective_say(draft);
-    if (draft->without_effect[0] != '\0') {
-        output_say("without effect on the result, so commented out: %s",
-                   draft->without_effect);
-    }
     if (strcmp(file, "-") == 0) {
         return print_file(draft->text, err);
     }
@@ -292,10 +275,14 @@ static enum err_code write_draft(const struct init *init, struct err *err)
 static enum err_code init_command(char **words, struct err *err)
 {
     CLEANUP(init_fini) struct init init = { .input = { .file = "sweep.yaml" } };
-    if (read_words(&init, words, err) != ERR_OK
-        || infer_sweep_file(init.input, output_say, &init.draft, err) != ERR_OK
+    if (read_words(&init, words, err) != ERR_OK) {
+        return err->code;
+    }
+    init.input.outputs = json_object();
+    init.input.is_reviewed = !init.yes && prompt_is_typed();
+    if (infer_sweep_file(init.input, output_say, &init.draft, err) != ERR_OK
         || (init.input.is_tried && verify(&init, err) != ERR_OK)
-        || ask_objective(&init, err) != ERR_OK || test_effects(&init, err) != ERR_OK) {
+        || review(&init, err) != ERR_OK) {
         return err->code;
     }
     return write_draft(&init, err);
@@ -317,18 +304,18 @@ const struct verb cli_init = {
     .text = "Runs COMMAND with --help (without a terminal, for at most 30 seconds) and writes\n"
             "sweep.yaml with the hyperparameters it finds and a range around each default.\n"
             "Values given in COMMAND replace the defaults. COMMAND can also be an MLproject\n"
-            "file, or a directory that contains one, followed by an entry point. On a\n"
-            "terminal it asks if the objective or its goal is a guess.\n\n"
+            "file, or a directory that contains one, followed by an entry point. Typed at\n"
+            "a prompt, it shows the objective and the settings for you to confirm or change.\n\n"
             "With --from instead of COMMAND, it writes a follow-up to SWEEP. Ranges are\n"
             "widened where the best value is on a bound and narrowed where the results allow.\n"
             "Parameters without effect are fixed, and the best trial becomes the initial\n"
             "guess. If sweep.yaml exists, the file is named after the new sweep.\n\n"
             "  -o, --output FILE      write FILE instead of sweep.yaml; - is stdout\n"
             "  --force                overwrite an existing file\n"
+            "  --yes                  do not ask; guesses are marked\n"
             "  --minimize METRIC      the objective, if lower is better\n"
             "  --maximize METRIC      the objective, if higher is better\n"
-            "  --try                  run the program in a copy, to verify the objective and, if\n"
-            "                         it is quick, that each setting has an effect\n"
+            "  --try                  run the program in a copy, to see what it reports\n"
             "  --timeout TIME         with --try: time limit of the first run\n"
             "  --from SWEEP           follow up on SWEEP; accepts --home, --connect and --key\n"
             "  --name NAME            with --from: name of the new sweep (default SWEEP-2)\n",

@@ -107,8 +107,7 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
 static void print_warnings(struct local *local, json_t *owned_texts)
 {
     AUTO_JSON json_t *texts = owned_texts;
-    for (size_t i = 0; i < json_array_size(texts) && !local->config->hides_warnings;
-         i++) {
+    for (size_t i = 0; i < json_array_size(texts); i++) {
         progress_clear(&local->progress);
         output_say("%s", json_string_value(json_array_get(texts, i)));
     }

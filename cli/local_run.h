@@ -42,7 +42,6 @@ struct local_run_config {
     const char *http; /* address of the web page; NULL: the usual one or, if that is
                        * taken, a free port; "none" */
     bool quiet;
-    bool hides_warnings;           /* about the results of trials */
     const struct spec_file *file;  /* to submit; NULL: resume `sweep` */
     const struct sweep_spec *spec; /* what stands in it */
     const struct origin *origin;   /* of its project; NULL: found out while it runs */

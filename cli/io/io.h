@@ -431,9 +431,6 @@ enum err_code try_draft(const char *text,
                         struct err *err) MUST_USE;
 /* Prints a report to standard error. */
 void try_draft_show(const json_t *report);
-/* As effects_find, after a trial with this report. Prints the reason if it returns
- * NULL. */
-json_t *try_draft_effects(const char *text, const json_t *report) MUST_USE;
 int cmd_import_mlflow(const struct opts *opts);
 int cmd_import_study(const struct opts *opts);
 int cmd_check(const struct opts *opts);

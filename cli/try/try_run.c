@@ -99,7 +99,6 @@ static int run_trial(struct try_run *run, struct err *err)
         .home = run->home,
         .http = run->sweep->http,
         .quiet = true,
-        .hides_warnings = run->sweep->quiet,
         .file = &run->single,
         .spec = run->spec,
         .origin = &sent.origin,
@@ -117,10 +116,8 @@ static int run_trial(struct try_run *run, struct err *err)
         return output_fail(err);
     }
     const char *limit = run->sweep->options.limit;
-    if (!run->sweep->quiet) {
-        output_say("running one trial%s%s; press Ctrl-C to stop it",
-                   limit != NULL ? " for at most " : "", limit != NULL ? limit : "");
-    }
+    output_say("running one trial%s%s; press Ctrl-C to stop it",
+               limit != NULL ? " for at most " : "", limit != NULL ? limit : "");
     return local_run(&config);
 }
 

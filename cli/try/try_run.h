@@ -13,7 +13,6 @@ struct try_sweep {
     struct spec_file file;   /* as the user wrote it */
     struct sweep_spec *spec; /* of that */
     struct try_options options;
-    bool quiet; /* an earlier trial has printed the messages */
     json_t *defaults;
     double *x; /* the point to try */
 };

@@ -11,15 +11,14 @@
 #include <math.h>
 
 enum {
-    PARTS_MAX = 8,         /* of an option that takes several values */
-    SEARCHED_MAX = 10,     /* a sweep of usual length cannot resolve more */
-    OFFERED_MAX = 60,      /* further ones are listed without a range */
-    LISTED_CHARS_MAX = 24, /* of a default in the list of skipped settings */
+    PARTS_MAX = 8,     /* of an option that takes several values */
+    SEARCHED_MAX = 10, /* a sweep of usual length cannot resolve more */
 };
 
 struct decision {
     struct range_choice choice;
-    const char *range; /* YAML */
+    const char *range; /* YAML; empty: there is none */
+    bool is_typed;     /* by the user */
 };
 
 struct writer {
@@ -29,8 +28,6 @@ struct writer {
     struct decision *decisions; /* parallel to the settings */
     size_t commands_left;       /* subcommands that are not written yet */
 };
-
-static const char no_effect[] = "changing it did not change the result";
 
 /* ---- deciding ---- */
 
@@ -73,24 +70,6 @@ static void constrain_widths(struct writer *w)
     }
 }
 
-/* Scripts with a choice of optimizers pass --momentum only to SGD. */
-static void doubt_momentum(struct writer *w)
-{
-    bool uses_adam = false;
-    for (size_t i = 0; i < w->settings->list.len; i++) {
-        const struct setting *setting = &w->settings->list.ptr[i];
-        uses_adam |= meaning_has_name(setting, "opt optim optimi[sz]er optimizer_name")
-                     && setting->choices_len == 0
-                     && contains_any(str_from(setting->default_value), "adam|Adam");
-    }
-    for (size_t i = 0; uses_adam && i < w->settings->list.len; i++) {
-        if (meaning_has_name(&w->settings->list.ptr[i], "momentum nesterov")) {
-            w->settings->list.ptr[i].doubt =
-                "the optimizer is Adam, which does not use it";
-        }
-    }
-}
-
 /* If the reported loss includes a penalty, the smallest weight always wins. */
 static void doubt_penalties(struct writer *w)
 {
@@ -103,9 +82,22 @@ static void doubt_penalties(struct writer *w)
             && (meaning->shape == SHAPE_DECAY || meaning->shape == SHAPE_PENALTY)
             && finds("(?im)^ *[\\w.]*(loss|cost)\\w* *\\+?=.*[+*]",
                      str_from(setting->uses))) {
-            setting->doubt = "it may be added to the loss that is compared";
+            setting->doubt = "may be added to the loss";
         }
     }
+}
+
+/* Of the keys `mnist.lr` and `cifar.lr`, the program may use only one. */
+static bool has_namesake(const struct writer *w, const struct setting *key)
+{
+    for (size_t i = 0; key->key != NULL && i < w->settings->list.len; i++) {
+        const struct setting *other = &w->settings->list.ptr[i];
+        if (other != key && other->key != NULL && other->excluded == NULL
+            && str_eq(setting_leaf(other), setting_leaf(key))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct decision decide(struct writer *w, const struct setting *setting)
@@ -113,16 +105,50 @@ static struct decision decide(struct writer *w, const struct setting *setting)
     struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
     struct decision decision = { .choice = search_range_choose(setting, &range) };
     decision.range = draft_keep(w->draft, "%s", strbuf_cstr(&range));
-    bool is_fixed_switch = setting->given && setting->form == FORM_SWITCH;
-    char *AUTO_FREE name = param_name(setting, "");
-    if (setting->assigned != NULL || is_fixed_switch) {
+    if (setting->assigned != NULL) {
         decision.choice.kind = RANGE_HIDE;
-    } else if (w->init->knows_effects
-               && json_is_false(json_object_get(w->init->input.effects, name))) {
-        decision.choice =
-            (struct range_choice){ .kind = RANGE_OFFER, .why = no_effect };
+    } else if (decision.choice.kind == RANGE_SEARCH) {
+        decision.choice.is_guess |= has_namesake(w, setting);
+        if (setting->given && setting->form == FORM_SWITCH) {
+            decision.choice.kind = RANGE_OFFER;
+        }
     }
     return decision;
+}
+
+static const json_t *answer_for(const struct writer *w, const struct setting *setting)
+{
+    return json_object_get(w->init->input.settings, setting->flag);
+}
+
+static enum err_code use_answer(struct writer *w, size_t index, struct err *err)
+{
+    const struct setting *setting = &w->settings->list.ptr[index];
+    const json_t *answer = answer_for(w, setting);
+    struct decision *decision = &w->decisions[index];
+    AUTO_STRBUF struct strbuf range = STRBUF_INIT(YAML_BYTES_MAX);
+    if (answer == NULL || decision->choice.kind > RANGE_OFFER) {
+        return ERR_OK;
+    }
+    if (json_is_string(answer)) {
+        if (search_range_parse(setting, str_from(json_string_value(answer)), &range,
+                               err)
+            != ERR_OK) {
+            return err->code;
+        }
+        decision->range = draft_keep(w->draft, "%s", strbuf_cstr(&range));
+        decision->is_typed = true;
+    }
+    decision->choice.kind = json_is_false(answer) ? RANGE_OFFER : RANGE_SEARCH;
+    decision->choice.is_guess = false;
+    return ERR_OK;
+}
+
+static bool is_given_number(const struct setting *setting)
+{
+    double number = 0;
+    return setting->given
+           && num_parse_f64(str_from(setting->default_value), &number) == ERR_OK;
 }
 
 static size_t count_searched(const struct writer *w)
@@ -134,7 +160,7 @@ static size_t count_searched(const struct writer *w)
     return searched;
 }
 
-/* Comments out the least important parameter that the user did not specify. */
+/* Unticks the least important parameter that the user did not specify. */
 static bool drop_one(struct writer *w)
 {
     struct range_choice *least = NULL;
@@ -148,35 +174,54 @@ static bool drop_one(struct writer *w)
         }
     }
     if (least != NULL) {
-        *least = (struct range_choice){ .kind = RANGE_OFFER,
-                                        .why = "too many options to search all" };
+        *least = (struct range_choice){ .kind = RANGE_OFFER };
     }
     return least != NULL;
 }
 
-static void decide_all(struct writer *w)
+/* If nothing else is searched and nobody can be asked, these are the best guess. */
+static void search_given_numbers(struct writer *w)
 {
-    double number = 0;
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        struct range_choice *choice = &w->decisions[i].choice;
+        if (choice->kind != RANGE_OFFER || choice->is_unlikely || setting->many
+            || w->decisions[i].range[0] == '\0' || !is_given_number(setting)) {
+            continue;
+        }
+        choice->kind = RANGE_SEARCH;
+        choice->is_guess = true;
+        if (!w->init->input.is_confirmed && answer_for(w, setting) == NULL) {
+            vec_push(&w->draft->command_notes,
+                     draft_keep(w->draft,
+                                DRAFT_CHECK "should %s be searched? If it changes the "
+                                            "problem itself, give it its value again.",
+                                setting->flag));
+        }
+    }
+}
+
+static enum err_code decide_all(struct writer *w, struct err *err)
+{
     meaning_apply_libraries(strbuf_str(&w->init->source), w->settings);
     constrain_widths(w);
-    doubt_momentum(w);
     doubt_penalties(w);
     for (size_t i = 0; i < w->settings->list.len; i++) {
         w->decisions[i] = decide(w, &w->settings->list.ptr[i]);
     }
     size_t searched = count_searched(w);
-    /* If nothing else is searched, search the numbers in the user's command. */
-    for (size_t i = 0; searched == 0 && i < w->settings->list.len; i++) {
-        const struct setting *setting = &w->settings->list.ptr[i];
-        if (w->decisions[i].choice.kind == RANGE_OFFER && setting->given
-            && w->decisions[i].choice.why != no_effect
-            && num_parse_f64(str_from(setting->default_value), &number) == ERR_OK) {
-            w->decisions[i].choice.kind = RANGE_SEARCH;
-        }
+    if (searched == 0 && !w->init->input.is_reviewed) {
+        search_given_numbers(w);
     }
     while (searched > SEARCHED_MAX && drop_one(w)) {
         searched--;
     }
+    for (size_t i = 0; i < w->settings->list.len; i++) {
+        if (use_answer(w, i, err) != ERR_OK) {
+            return err->code;
+        }
+    }
+    return ERR_OK;
 }
 
 /* ---- parameters ---- */
@@ -200,7 +245,10 @@ static struct str default_of(const struct setting *setting)
         return default_value;
     }
     if (setting->off == NULL) {
-        return STR_LIT("false"); /* the switch is not passed */
+        return str_from(setting->given ? "true" : "false");
+    }
+    if (setting->given) {
+        return STR_LIT(""); /* in either of its spellings */
     }
     /* click prints the name of the switch that is the default. */
     if (finds("^(?i:true)$", default_value)
@@ -275,7 +323,10 @@ static void write_value(struct writer *w,
 
 /* Adds a parameter for each value of --hidden 64 32. Returns false if their number
  * is unknown. */
-static bool write_many(struct writer *w, const struct setting *setting, struct str flag)
+static bool write_many(struct writer *w,
+                       const struct setting *setting,
+                       struct str flag,
+                       const struct decision *decision)
 {
     struct str parts[PARTS_MAX];
     size_t len =
@@ -294,8 +345,10 @@ static bool write_many(struct writer *w, const struct setting *setting, struct s
         char suffix[NUM_TEXT_SIZE + 1] = "_";
         num_format_i64((int64_t)i + 1, suffix + 1);
         search_range_for_number(setting, parts[i], &value);
-        draft_add_template(
-            w->draft, add_param(w, setting, suffix, strbuf_cstr(&value), parts[i]));
+        draft_add_template(w->draft, add_param(w, setting, suffix,
+                                               decision->is_typed ? decision->range
+                                                                  : strbuf_cstr(&value),
+                                               parts[i]));
     }
     return len > 0;
 }
@@ -305,19 +358,21 @@ static bool write_many(struct writer *w, const struct setting *setting, struct s
 static const char *write_searched(struct writer *w,
                                   const struct setting *setting,
                                   struct spelling spelling,
-                                  const char *range)
+                                  const struct decision *decision)
 {
     char *AUTO_FREE name = param_name(setting, "");
     bool is_lone_switch = setting->form == FORM_SWITCH && setting->off == NULL;
     if (setting->many) {
-        return write_many(w, setting, spelling.flag) ? NULL : "takes several values";
+        return write_many(w, setting, spelling.flag, decision) ? NULL
+                                                               : "takes several values";
     }
     if ((is_lone_switch || setting->key != NULL || setting->form == FORM_ENTRY)
         && draft_is_taken(w->draft, name)) {
         /* These settings are matched to their parameters by name. */
         return "its name collides with another parameter";
     }
-    const char *placeholder = add_param(w, setting, "", range, default_of(setting));
+    const char *placeholder =
+        add_param(w, setting, "", decision->range, default_of(setting));
     if (setting->form == FORM_SWITCH) {
         draft_add_template(w->draft, is_lone_switch
                                          ? draft_keep(w->draft, "{%s}", setting->flag)
@@ -361,7 +416,7 @@ static bool write_changed(struct writer *w, size_t index, const char *typed)
     if (decision->choice.kind != RANGE_SEARCH) {
         return false;
     }
-    const char *why = write_searched(w, setting, spelling, decision->range);
+    const char *why = write_searched(w, setting, spelling, decision);
     if (why != NULL) {
         decision->choice = (struct range_choice){ .kind = RANGE_SKIP, .why = why };
     }
@@ -391,14 +446,17 @@ static void write_word(struct writer *w, const char *word)
 
 static void write_given(struct writer *w, const struct given_argument *argument)
 {
-    if (argument->setting != GIVEN_NO_SETTING && argument->value != NULL
-        && !argument->overridden) {
+    if (argument->setting != GIVEN_NO_SETTING && !argument->overridden) {
         struct setting *setting = &w->settings->list.ptr[argument->setting];
-        if (setting->appends) { /* each occurrence has its own value */
+        /* Each occurrence has its own value. */
+        if (setting->appends && argument->value != NULL) {
             setting->default_value = argument->value;
-            w->decisions[argument->setting] = decide(w, setting);
+            if (answer_for(w, setting) == NULL) {
+                w->decisions[argument->setting] = decide(w, setting);
+            }
         }
-        if (write_changed(w, argument->setting, argument->words[0])) {
+        if ((argument->value != NULL || setting->form == FORM_SWITCH)
+            && write_changed(w, argument->setting, argument->words[0])) {
             return;
         }
     }
@@ -430,67 +488,49 @@ static void write_added(struct writer *w, enum place place)
             && !write_changed(w, i, NULL) && setting->required
             && w->decisions[i].choice.kind != RANGE_HIDE) {
             write_required(w, setting);
-            w->decisions[i].choice.kind = RANGE_HIDE;
         }
     }
 }
 
-/* ---- settings that are not searched ---- */
+/* ---- the settings, for the review ---- */
 
-static void
-add_offered(struct writer *w, const struct setting *setting, struct decision decision)
+static enum setting_rank rank_of(const struct setting *setting,
+                                 const struct decision *decision)
 {
-    struct draft *draft = w->draft;
-    char *AUTO_FREE name = param_name(setting, "");
-    struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
-    default_guess_add(decision.range, default_of(setting), &range);
-    const char *argument = "";
-    if (setting->form == FORM_SWITCH || setting->form == FORM_POSITIONAL) {
-        bool by_flag = setting->form == FORM_SWITCH && setting->off == NULL;
-        argument = draft_keep(draft, "{%s}; ", by_flag ? setting->flag : name);
-    } else if (setting->constant) {
-        argument =
-            draft_keep(draft, "%s={%s} after `winnow script`; ", setting->flag, name);
-    } else if (setting->form != FORM_ENTRY) {
-        argument = draft_keep(draft, "%s%s{%s}; ", setting->flag,
-                              setting->form == FORM_APART ? " " : "=", name);
+    bool has_range = decision->range[0] != '\0';
+    if (decision->choice.kind == RANGE_SEARCH) {
+        return SETTING_SEARCHED;
     }
-    struct draft_row row = {
-        .name = draft_keep(draft, "%s", name),
-        .value = draft_keep(draft, "%s", strbuf_cstr(&range)),
-        .note = draft_keep(draft, "%s%s", argument, decision.choice.why),
-    };
-    vec_push(&draft->offered, row);
-    if (decision.choice.why == no_effect) {
-        struct strbuf *names = &w->init->without_effect;
-        strbuf_addf(names, "%s%s", names->len > 0 ? ", " : "", name);
+    if ((has_range && is_given_number(setting))
+        || (!decision->choice.is_unlikely && meaning_find(setting) != NULL)) {
+        return SETTING_LIKELY;
     }
+    return !has_range                     ? SETTING_OTHER
+           : decision->choice.is_unlikely ? SETTING_UNLIKELY
+                                          : SETTING_POSSIBLE;
 }
 
-static void
-add_skipped(struct writer *w, const struct setting *setting, const char *why)
-{
-    const char *value = text_or(setting->default_value, "");
-    bool has_value = value[0] != '\0' && strlen(value) <= LISTED_CHARS_MAX
-                     && setting->form != FORM_SWITCH;
-    struct draft_row row = { .value = "", .note = why };
-    row.name = draft_keep(w->draft, "%s%s%s", setting->flag, has_value ? "=" : "",
-                          has_value ? value : "");
-    vec_push(&w->draft->skipped, row);
-}
-
-static void list_unsearched(struct writer *w)
+static void list_settings(struct writer *w)
 {
     for (size_t i = 0; i < w->settings->list.len; i++) {
         const struct setting *setting = &w->settings->list.ptr[i];
-        struct decision decision = w->decisions[i];
-        bool is_offer = decision.choice.kind == RANGE_OFFER;
-        if (is_offer && w->draft->offered.len < OFFERED_MAX) {
-            add_offered(w, setting, decision);
-        } else if ((is_offer || decision.choice.kind == RANGE_SKIP)
-                   && !setting->given) {
-            add_skipped(w, setting, decision.choice.why);
+        const struct decision *decision = &w->decisions[i];
+        if (decision->choice.kind == RANGE_HIDE
+            || !str_is_utf8(str_from(setting->flag))) {
+            continue;
         }
+        AUTO_FREE char *name = param_name(setting, "");
+        AUTO_FREE char *range = search_range_text(decision->range);
+        json_t *row = json_object();
+        json_put(row, "name", json_utf8(name));
+        json_put_i64(row, "rank", rank_of(setting, decision));
+        json_put(row, "range", json_utf8(range));
+        json_put(row, "default", json_utf8(text_or(setting->default_value, "")));
+        json_put(row, "note",
+                 json_utf8(text_or(decision->choice.why, setting->description)));
+        json_put_bool(row, "guess", decision->choice.is_guess);
+        json_put_bool(row, "unreachable", decision->choice.kind == RANGE_SKIP);
+        json_put(w->init->result->settings, setting->flag, row);
     }
 }
 
@@ -582,7 +622,25 @@ static void write_command(struct writer *w)
     write_added(w, PLACE_END);
 }
 
-static void write_draft(struct inference *init, bool has_command)
+/* Until the user ticks something, the draft only serves the trial of `--try`. Its space
+ * is open then, unless parameters arrive by name: that needs one, at its default. */
+static void hold_one_setting(struct writer *w)
+{
+    for (size_t i = 0; i < w->settings->list.len && w->draft->space.len == 0; i++) {
+        const struct setting *setting = &w->settings->list.ptr[i];
+        double number = 0;
+        if ((setting->form == FORM_ENTRY || setting->key != NULL)
+            && w->decisions[i].choice.kind == RANGE_OFFER
+            && num_parse_f64(str_from(setting->default_value), &number) == ERR_OK) {
+            add_param(w, setting, "",
+                      draft_keep(w->draft, "[%s]", setting->default_value),
+                      STR_LIT(""));
+        }
+    }
+}
+
+static enum err_code
+write_draft(struct inference *init, bool has_command, struct err *err)
 {
     struct decision *AUTO_FREE decisions =
         mem_alloc_array(init->settings.list.len, sizeof *decisions);
@@ -591,21 +649,25 @@ static void write_draft(struct inference *init, bool has_command)
                              .draft = &init->draft,
                              .commands_left = init->given.commands,
                              .decisions = decisions };
-    decide_all(&writer);
+    if (decide_all(&writer, err) != ERR_OK) {
+        return err->code;
+    }
     if (has_command) {
         write_command(&writer);
     } else {
         write_added(&writer, PLACE_OPTIONS);
     }
-    list_unsearched(&writer);
+    hold_one_setting(&writer);
+    list_settings(&writer);
+    return ERR_OK;
 }
 
-void command_draft(struct inference *init)
+enum err_code command_draft(struct inference *init, struct err *err)
 {
-    write_draft(init, true);
+    return write_draft(init, true, err);
 }
 
-void entry_draft(struct inference *init)
+enum err_code entry_draft(struct inference *init, struct err *err)
 {
-    write_draft(init, false);
+    return write_draft(init, false, err);
 }

@@ -7,8 +7,7 @@
 #include "base/sys/fsx.h"
 
 enum {
-    CANDIDATES_MAX = 16,
-    SELECTORS_MAX = 8 /* settings whose value names a section */
+    CANDIDATES_MAX = 16
 };
 
 struct candidate {
@@ -22,6 +21,7 @@ struct candidate {
 struct candidates {
     struct candidate list[CANDIDATES_MAX];
     size_t len;
+    bool any;           /* every key with a range counts as a hyperparameter */
     struct str wrapper; /* the shell script that starts the program, if any */
 };
 
@@ -68,15 +68,17 @@ static void add_candidate(struct inference *init,
     next->given = setting != GIVEN_NO_SETTING && init->settings.list.ptr[setting].given;
     settings_init(&next->keys);
     if (settings_tree_load(path, &next->keys, &err) != ERR_OK) {
-        if (next->given) {
+        if (next->given && !found->any) {
             init->warn("the keys of '%s' are not searched: %s", path, err.msg);
         }
         vec_reset(&next->keys.list);
     }
     for (size_t i = 0; i < next->keys.list.len; i++) {
         struct strbuf AUTO_STRBUF range = STRBUF_INIT(YAML_BYTES_MAX);
-        next->searched +=
-            search_range_choose(&next->keys.list.ptr[i], &range).kind == RANGE_SEARCH;
+        struct range_choice choice =
+            search_range_choose(&next->keys.list.ptr[i], &range);
+        next->searched += choice.kind == RANGE_SEARCH
+                          || (found->any && range.len > 0 && !choice.is_unlikely);
     }
     if (next->path == NULL && next->searched > 0) {
         init->warn(
@@ -194,72 +196,6 @@ static const struct candidate *best_of(const struct candidates *found)
         }
     }
     return best;
-}
-
-/* ---- sections that the program does not use ---- */
-
-/* The length of the key up to a section of that name; SIZE_MAX if it is in none. */
-static size_t find_section(const char *key, const char *name)
-{
-    for (const char *at = key; strchr(at, '.') != NULL; at = strchr(at, '.') + 1) {
-        if (text_has_head(at, name, '.')) {
-            return (size_t)(at - key);
-        }
-    }
-    return SIZE_MAX;
-}
-
-/* With `--dataset cifar`, the key `cifar.lr` makes `mnist.lr` an unused alternative. */
-static void doubt_alternatives(struct inference *init,
-                               const struct setting *selector,
-                               const char *selected,
-                               size_t section)
-{
-    const char *rest = strchr(selected + section, '.');
-    for (size_t i = 0; i < init->settings.list.len; i++) {
-        struct setting *other = &init->settings.list.ptr[i];
-        if (other->key == NULL || strncmp(other->key, selected, section) != 0
-            || strcmp(text_or(strchr(other->key + section, '.'), ""), rest) != 0) {
-            continue;
-        }
-        if (strcmp(other->key, selected) == 0) {
-            other->doubt = NULL;
-        } else if (other->doubt == NULL) {
-            other->doubt = draft_keep(&init->draft, "%s selects the section '%s'",
-                                      selector->flag, selector->default_value);
-        }
-    }
-}
-
-static void doubt_unselected(struct inference *init, const struct settings *keys)
-{
-    size_t selectors = 0;
-    for (size_t i = 0; i < init->settings.list.len && selectors < SELECTORS_MAX; i++) {
-        const struct setting *selector = &init->settings.list.ptr[i];
-        bool selects = false;
-        for (size_t k = 0; selector->default_value != NULL && k < keys->list.len; k++) {
-            const char *key = keys->list.ptr[k].flag;
-            size_t section = find_section(key, selector->default_value);
-            if (section != SIZE_MAX) {
-                selects = true;
-                doubt_alternatives(init, selector, key, section);
-            }
-        }
-        selectors += selects ? 1 : 0;
-    }
-}
-
-/* An anchor such as `defaults: &d` is usually read only through its aliases, and a
- * parameter does not change those. */
-static bool is_only_repeated(const struct inference *init, const struct setting *key)
-{
-    if (key->anchor == NULL || meaning_find(key) == NULL) {
-        return false;
-    }
-    char *AUTO_FREE uses =
-        mem_printf("\"%s\"|'%s'|.%s.|.%s)|.%s[", key->anchor, key->anchor, key->anchor,
-                   key->anchor, key->anchor);
-    return !contains_any(strbuf_str(&init->source), uses);
 }
 
 /* ---- its keys ---- */
@@ -418,11 +354,7 @@ static void add_keys(struct inference *init,
         struct setting *setting = add_key(init, &chosen->keys, key);
         exclude_overridden(init, found, chosen, setting);
         find_override(init, found->wrapper, setting);
-        if (is_only_repeated(init, key)) {
-            setting->doubt = "the sections that repeat it would keep their value";
-        }
     }
-    doubt_unselected(init, &chosen->keys);
     check_other_files(init, found, chosen);
     for (size_t i = 0; i < options; i++) {
         struct setting *option = &init->settings.list.ptr[i];
@@ -492,14 +424,14 @@ static void drop_options(struct inference *init)
     }
 }
 
-void config_draft_read(struct inference *init)
+void config_draft_read(struct inference *init, bool any)
 {
     struct strbuf AUTO_STRBUF wrapper = STRBUF_INIT(SOURCE_BYTES_MAX);
     const char *script = init->program.words[init->program.len - 1];
     if (str_ends(str_from(script), STR_LIT(".sh"))) {
         IGNORE_ERR(fsx_read_text(script, &wrapper, NULL), "then it shows no arguments");
     }
-    struct candidates found = { .wrapper = strbuf_str(&wrapper) };
+    struct candidates found = { .wrapper = strbuf_str(&wrapper), .any = any };
     find_named(init, &found);
     const struct candidate *chosen = best_of(&found);
     find_fixed(init, &found);

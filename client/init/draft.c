@@ -32,8 +32,6 @@ void draft_fini(struct draft *draft)
     vec_fini(&draft->words);
     vec_fini(&draft->objective_notes);
     vec_fini(&draft->space);
-    vec_fini(&draft->offered);
-    vec_fini(&draft->skipped);
     vec_fini(&draft->after_space);
     vec_fini(&draft->before_command);
 }
@@ -286,44 +284,6 @@ static void print_rows(const struct draft_row *rows,
     }
 }
 
-/* Each is valid YAML once its first `# ` is removed. */
-static void print_offered(const struct draft *draft, struct strbuf *out)
-{
-    if (draft->offered.len > 0) {
-        strbuf_adds(out,
-                    "  ## To search one of these, uncomment it and put its argument, "
-                    "if any, in the command:\n");
-    }
-    for (size_t i = 0; i < draft->offered.len; i++) {
-        const struct draft_row *row = &draft->offered.ptr[i];
-        strbuf_addf(out, "  # %s: %s  # ", row->name, row->value);
-        print_note(row->note, SIZE_MAX, out);
-        strbuf_addc(out, '\n');
-    }
-}
-
-/* One paragraph for each reason, as frameworks have a hundred options. */
-static void print_skipped(const struct draft *draft, struct strbuf *out)
-{
-    const struct draft_row *rows = draft->skipped.ptr;
-    bool *AUTO_FREE printed = mem_alloc_array(draft->skipped.len, sizeof *printed);
-    strbuf_adds(out, draft->skipped.len > 0 ? "\n# Not searched:\n" : "");
-    for (size_t i = 0; i < draft->skipped.len; i++) {
-        if (printed[i]) {
-            continue;
-        }
-        struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
-        for (size_t k = i; k < draft->skipped.len; k++) {
-            if (strcmp(rows[k].note, rows[i].note) == 0) {
-                strbuf_addf(&text, "%s%s", k > i ? ", " : "- ", rows[k].name);
-                printed[k] = true;
-            }
-        }
-        strbuf_addf(&text, ": %s", rows[i].note);
-        print_comment(strbuf_str(&text), out);
-    }
-}
-
 /* ---- the file ---- */
 
 void draft_print(const struct draft *draft, struct strbuf *out)
@@ -350,10 +310,8 @@ void draft_print(const struct draft *draft, struct strbuf *out)
         spec_print_text(draft->metric, out);
         strbuf_addf(out, ", goal: %s, read: %s}\n\n", draft->goal, draft->read);
     }
-    strbuf_adds(out, "space:\n");
+    strbuf_adds(out, draft->space.len > 0 ? "space:\n" : "space: open\n");
     print_rows(draft->space.ptr, draft->space.len, "  ", out);
-    print_offered(draft, out);
-    print_skipped(draft, out);
     strbuf_addc(out, '\n');
     print_rows(draft->after_space.ptr, draft->after_space.len, "", out);
 }

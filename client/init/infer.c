@@ -16,7 +16,6 @@ static void init_fini(struct inference *init)
     strbuf_fini(&init->source);
     json_decref(init->facts);
     strbuf_fini(&init->mlproject);
-    strbuf_fini(&init->without_effect);
     vec_fini(&init->given.list);
     vec_fini(&init->metrics);
 }
@@ -52,7 +51,7 @@ static void read_indirect_settings(struct inference *init)
         frameworks_read_classes(init);
         return;
     }
-    config_draft_read(init);
+    config_draft_read(init, false);
     const json_t *keys = json_object_get(init->facts, "wandb");
     if (json_is_array(keys)) {
         struct draft_row row = { .name = "wandb",
@@ -76,65 +75,54 @@ static void exclude_given(struct inference *init)
     }
 }
 
-static bool searches_nothing(const struct draft *draft)
+static bool has_hyperparameter(const struct settings *settings)
 {
-    for (size_t i = 0; i < draft->space.len; i++) {
-        if (strcmp(draft->space.ptr[i].value, "[FILL_IN]") != 0) {
-            return false;
+    for (size_t i = 0; i < settings->list.len; i++) {
+        AUTO_STRBUF struct strbuf range = STRBUF_INIT(YAML_BYTES_MAX);
+        if (search_range_choose(&settings->list.ptr[i], &range).kind == RANGE_SEARCH) {
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
-static enum err_code report_nothing_found(struct inference *init, struct err *err)
+/* Fails if nothing is searched, unless the user can still tick something. */
+static enum err_code check_searched(struct inference *init, struct err *err)
 {
-    struct strbuf AUTO_STRBUF names = STRBUF_INIT(YAML_BYTES_MAX);
-    const char *command = inference_command(init);
-    for (size_t i = 0; i < init->settings.list.len; i++) {
-        const struct setting *setting = &init->settings.list.ptr[i];
-        if (setting->excluded != NULL && meaning_find(setting) != NULL) {
-            init->warn("%s is not searched: %s", setting->flag, setting->excluded);
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
+    bool is_asked = init->input.is_reviewed || init->input.settings != NULL;
+    const char *flag = NULL;
+    json_t *row = NULL;
+    json_object_foreach(init->result->settings, flag, row)
+    {
+        bool is_reachable = !json_flag(row, "unreachable");
+        if (json_int(row, "rank") == SETTING_SEARCHED || (is_asked && is_reachable)) {
+            return ERR_OK;
+        }
+        if (is_reachable && json_text(row, "range")[0] != '\0' && names.len < 60) {
+            strbuf_addf(&names, "%s%s", names.len > 0 ? ", " : " among ", flag);
         }
     }
-    if (init->config == NULL
-        && contains_any(strbuf_str(&init->source),
-                        "json.load(|safe_load(|yaml.load(|OmegaConf.load(|toml.load(|"
-                        "tomllib.load(")) {
-        init->warn(
-            "if the program reads its hyperparameters from a YAML, JSON or TOML file, "
-            "write a sweep file with `config: FILE` and the file's keys in `space`");
+    json_object_foreach(init->result->settings, flag, row)
+    {
+        if (json_flag(row, "unreachable") && json_int(row, "rank") == SETTING_LIKELY) {
+            init->warn("%s is not searched: %s", flag, json_text(row, "note"));
+        }
     }
-    if (init->ignores_arguments && init->uses_script_runner) {
-        return err_set(
-            err, ERR_INVALID,
-            "found no known hyperparameter among the constants of '%s': write a sweep "
-            "file with the command `winnow script NAME={NAME} %s`",
-            command, command);
-    }
-    if (init->ignores_arguments) {
+    if (init->ignores_arguments && names.len == 0) {
         return err_set(
             err, ERR_INVALID,
             "'%.50s' does not read its command line, so it was not started: change "
             "it to read its hyperparameters from options, a config file or the "
             "WINNOW_PARAM_… environment variables",
-            command);
+            inference_command(init));
     }
-    for (size_t i = 0; i < init->draft.offered.len && names.len < 60; i++) {
-        strbuf_addf(&names, "%s%s", i > 0 ? ", " : " among ",
-                    init->draft.offered.ptr[i].name);
-    }
-    for (size_t i = 0; i < init->usage.words_len && init->draft.offered.len == 0; i++) {
-        strbuf_addf(&names, "%s%.*s", i == 0 ? ", which takes " : " ",
-                    STR_ARG(init->usage.words[i]));
-    }
-    return err_set(
-        err, ERR_INVALID,
-        "found no hyperparameter of '%s'%s: add the ones to search to the command "
-        "with typical values, such as %s",
-        command, strbuf_cstr(&names),
-        init->usage.words_len > 0 ? "0.1"
-        : init->is_hydra          ? "NAME=0.1"
-                                  : "--NAME=0.1");
+    return err_set(err, ERR_INVALID, "found no hyperparameter of '%.50s'%s: %s",
+                   inference_command(init), strbuf_cstr(&names),
+                   names.len > 0
+                       ? "run winnow init at a prompt, without --yes, to choose some"
+                       : "add the ones to search to the command, with typical "
+                         "values");
 }
 
 static void name_sweep(struct inference *init)
@@ -166,6 +154,10 @@ static enum err_code draft_program(struct inference *init, struct err *err)
         exclude_given(init);
     }
     constants_read(init);
+    if (init->input.is_reviewed && init->config == NULL && !init->is_hydra
+        && !has_hyperparameter(&init->settings)) {
+        config_draft_read(init, true);
+    }
     if (!is_xgboost(&init->program)) {
         init->objective = source_objective(source, init->facts);
     }
@@ -179,9 +171,8 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     frameworks_prepare(init);
     outputs_separate(init);
     config_draft_write(init);
-    command_draft(init);
     name_sweep(init);
-    return searches_nothing(&init->draft) ? report_nothing_found(init, err) : ERR_OK;
+    return command_draft(init, err);
 }
 
 /* ---- MLproject ---- */
@@ -207,7 +198,9 @@ read_entry_source(struct inference *init, const char *directory, struct str comm
             char *AUTO_FREE name = mem_strndup(word.ptr, word.len);
             char *AUTO_FREE path = fsx_path_join(directory, name);
             char *words[] = { path, NULL };
-            const struct program program = { .words = words, .len = 1 };
+            const struct program program = { .words = words,
+                                             .len = 1,
+                                             .outputs = init->input.outputs };
             json_decref(init->facts);
             init->facts = program_source(&program, "", &init->source);
         }
@@ -233,7 +226,6 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
     read_entry_source(init, directory, strbuf_str(&command));
     facts_describe(init);
     facts_find_uses(init);
-    entry_draft(init);
     char *AUTO_FREE real = NULL;
     if (fsx_real_path(directory, &real, err) != ERR_OK) {
         return err->code;
@@ -244,10 +236,7 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
                                draft_text(&init->draft, directory),
                                draft_text(&init->draft, entry));
     vec_push(&init->draft.before_command, project);
-    return init->draft.space.len > 0
-               ? ERR_OK
-               : err_set(err, ERR_INVALID, "%s: entry point '%s' has no hyperparameter",
-                         path, entry);
+    return entry_draft(init, err);
 }
 
 /* ---- the rest of the file ---- */
@@ -274,20 +263,37 @@ static void use_stated_objective(struct inference *init)
         objective->pattern[0] = '\0';
     }
     objective_rename(objective, init->input.metric);
-    objective->max = init->input.max;
-    objective->sure = objective->goal_known = true;
+    objective->sure = true;
+}
+
+/* The line of the source that reports the metric, or else one that names it. */
+static struct str find_source_line(struct str source, const char *metric)
+{
+    struct str found = STR_LIT("");
+    struct str line;
+    while (str_split_next(&source, '\n', &line)) {
+        if (str_contains(line, metric)
+            && (found.len == 0 || contains_any(line, "print|log|write|add_scalar"))) {
+            found = str_trim(line);
+        }
+    }
+    return found;
 }
 
 /* Without a trial, the metrics are those of the source. */
-static void list_source_metrics(const struct inferred_objective *objective,
-                                json_t *metrics)
+static void list_source_metrics(struct inference *init)
 {
-    AUTO_FREE char *all = mem_printf("%s,%s", objective->metric, objective->others);
+    AUTO_FREE char *all =
+        mem_printf("%s,%s", init->objective.metric, init->objective.others);
     struct str rest = str_from(all);
     struct str name;
     while (str_split_next(&rest, ',', &name) && name.len > 0) {
-        AUTO_FREE char *key = mem_printf("%.*s", STR_ARG(str_trim(name)));
-        json_put(metrics, key, json_null());
+        const char *key = draft_keep(&init->draft, "%.*s", STR_ARG(str_trim(name)));
+        struct str line = find_source_line(strbuf_str(&init->source), key);
+        json_t *row = json_object();
+        json_put(row, "line",
+                 json_utf8(draft_keep(&init->draft, "%.*s", STR_ARG(line))));
+        json_put(init->result->metrics, key, row);
     }
 }
 
@@ -298,9 +304,10 @@ static void draft_rest(struct inference *init)
         use_stated_objective(init);
     }
     if (json_array_size(init->input.reports) == 0) {
-        list_source_metrics(&init->objective, init->result->metrics);
+        list_source_metrics(init);
     }
     bool single_value = observed_objective(init);
+    init->result->is_read_known = single_value || init->input.read != NULL;
     const char *file = strcmp(init->input.file, "-") == 0 ? "FILE" : init->input.file;
     vec_push(&draft->title,
              draft_keep(draft, "Made by `winnow init %s`.", inference_command(init)));
@@ -346,25 +353,26 @@ static enum err_code
 draft_file(struct inference *init, struct strbuf *text, struct err *err)
 {
     char *AUTO_FREE mlproject = find_mlproject(init->program.words[0]);
-    observed_effects(init);
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
                                            : draft_program(init, err);
     if (code == ERR_OK && mlproject == NULL) {
         code = draft_project(init, err);
     }
-    if (code != ERR_OK) {
-        return code;
+    if (code != ERR_OK || check_searched(init, err) != ERR_OK) {
+        return err->code;
     }
     draft_rest(init);
     draft_print(&init->draft, text);
-    return sweep_check(strbuf_str(text), strbuf_str(&init->mlproject), err);
+    return init->draft.space.len == 0
+               ? ERR_OK
+               : sweep_check(strbuf_str(text), strbuf_str(&init->mlproject), err);
 }
 
 void infer_result_fini(struct infer_result *result)
 {
     mem_free(result->text);
     mem_free(result->searched);
-    mem_free(result->without_effect);
+    json_decref(result->settings);
     json_decref(result->metrics);
     *result = (struct infer_result){ .text = NULL };
 }
@@ -372,6 +380,11 @@ void infer_result_fini(struct infer_result *result)
 const char *infer_result_metric(const struct infer_result *result)
 {
     return json_object_iter_key(json_object_iter(result->metrics));
+}
+
+static void skip_warning(const char *format, ...)
+{
+    (void)format;
 }
 
 enum err_code infer_sweep_file(struct infer_input input,
@@ -383,15 +396,16 @@ enum err_code infer_sweep_file(struct infer_input input,
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
     struct inference init = { .input = input,
                               .result = result,
-                              .warn = warn,
+                              .warn = warn != NULL ? warn : skip_warning,
                               .program = { .words = input.command,
-                                           .len = program_len(input.command) },
+                                           .len = program_len(input.command),
+                                           .outputs = input.outputs },
                               .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
                               .source = STRBUF_INIT(SOURCE_BYTES_MAX),
-                              .mlproject = STRBUF_INIT(YAML_BYTES_MAX),
-                              .without_effect = STRBUF_INIT(YAML_BYTES_MAX) };
+                              .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };
     infer_result_fini(result);
     result->metrics = json_object();
+    result->settings = json_object();
     settings_init(&init.settings);
     draft_init(&init.draft);
     enum err_code code = draft_file(&init, &text, err);
@@ -400,7 +414,6 @@ enum err_code infer_sweep_file(struct infer_input input,
     }
     result->text = strbuf_take(&text);
     result->searched = strbuf_take(&names);
-    result->without_effect = strbuf_take(&init.without_effect);
     init_fini(&init);
     return code;
 }

@@ -45,8 +45,6 @@ struct draft {
     VEC(const char *) words; /* of the command, quoted; none: it has no command */
     VEC(const char *) objective_notes; /* paragraphs above the objective */
     VEC(struct draft_row) space;
-    VEC(struct draft_row) offered;        /* parameters that are commented out */
-    VEC(struct draft_row) skipped;        /* settings: flag, "", and the reason */
     VEC(struct draft_row) after_space;    /* other top-level keys */
     VEC(struct draft_row) before_command; /* likewise */
 };
@@ -172,9 +170,8 @@ struct setting {
     const char *uses; /* lines of the source that mention it */
     const char *key;  /* its key in the config file; NULL: none */
     const char *override; /* the user's argument that sets the key too; may be NULL */
-    const char *anchor;   /* its enclosing YAML anchor, if that has aliases; or NULL */
     const char *excluded; /* why it must not be searched; NULL: decided by name */
-    const char *doubt;    /* why it is commented out at best; NULL: decided by name */
+    const char *doubt;    /* why it starts unticked; NULL: decided by name */
     const char *assigned; /* a value, with placeholders, that trials get; NULL: none */
     const char *choices[SETTING_CHOICES_MAX];
     size_t choices_len;
@@ -275,23 +272,42 @@ struct usage help_usage(struct str text, struct settings *settings);
 struct infer_input {
     char *const *command; /* NULL-terminated, not empty */
     const char *file;     /* that the caller will write; "-": standard output */
-    const char *metric;   /* the objective that the user states; NULL: none */
-    bool max;             /* its goal */
     bool is_tried;        /* the caller runs the program */
+    bool is_reviewed; /* the user will be asked, so nothing needs to be searched yet */
     const json_t
-        *reports; /* of up to two complete trials, see `needs_trial`; or NULL */
-    const json_t *effects; /* whether each tested parameter has an effect; or NULL */
+        *reports;    /* of up to two complete trials, see `needs_trial`; or NULL */
+    json_t *outputs; /* see struct program */
+
+    /* What the user has stated or answered. */
+    const char *metric; /* the objective; may be NULL */
+    bool has_goal, max;
+    const char *read; /* may be NULL */
+    json_t
+        *settings; /* by flag: whether it is searched, or its range as typed; or NULL */
+    bool is_confirmed; /* the remaining guesses are right */
+};
+
+/* Where a setting comes in the review. */
+enum setting_rank {
+    SETTING_SEARCHED,
+    SETTING_LIKELY,   /* a known hyperparameter, or a number in the user's command */
+    SETTING_POSSIBLE, /* of unknown meaning */
+    SETTING_UNLIKELY, /* such as a seed */
+    SETTING_OTHER,    /* without a range, such as a path */
+    SETTING_RANK_NR
 };
 
 /* Zeroed: empty. */
 struct infer_result {
-    char *text;           /* a valid sweep file */
-    char *searched;       /* names of parameters, separated by commas */
-    char *without_effect; /* likewise; they are commented out */
-    json_t *metrics; /* the objective, then its alternatives, each with the value that
-                        a trial reported or null; empty if none was found */
+    char *text;     /* a sweep file, which is valid if something is searched */
+    char *searched; /* names of parameters, separated by commas */
+    /* By name, the objective and then its alternatives: {line, read}. Empty if none was
+     * found. */
+    json_t *metrics;
+    /* By flag: {name, rank, range, default, note, guess, unreachable}. */
+    json_t *settings;
     bool max;
-    bool is_metric_known, is_goal_known; /* or else guessed */
+    bool is_metric_known, is_goal_known, is_read_known; /* or else guessed */
     bool needs_trial; /* the first trial pointed to a metric source that it did not read
                        */
 };
@@ -299,7 +315,7 @@ void infer_result_fini(struct infer_result *result);
 /* NULL if no objective was found. */
 const char *infer_result_metric(const struct infer_result *result);
 
-/* Inspects the command, and replaces *result. `err` must not be NULL. */
+/* Inspects the command, and replaces *result. `warn` may be NULL, but not `err`. */
 enum err_code infer_sweep_file(struct infer_input input,
                                warn_fn *warn,
                                struct infer_result *result,
@@ -312,6 +328,7 @@ enum err_code infer_sweep_file(struct infer_input input,
 struct program {
     char *const *words; /* ends in NULL */
     size_t len;
+    json_t *outputs; /* an object that remembers what its runs printed; may be NULL */
 };
 
 /* How many words of a command run its program: 3 of `python -u train.py --lr 1`, 1 of

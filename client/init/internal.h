@@ -6,6 +6,7 @@
 #include "base/base.h"
 #include "base/json.h"
 #include "base/json_reader.h"
+#include "base/sys/command.h"
 #include "base/warn.h"
 #include "client/init/init.h"
 #include "core/spec/python_command.h"
@@ -63,12 +64,9 @@ struct inference {
     struct strbuf mlproject;
     struct inferred_objective objective;
     struct draft draft;
-    struct strbuf without_effect; /* as in the result */
-    bool ignores_arguments;       /* the source does not read the command line */
+    bool ignores_arguments;      /* the source does not read the command line */
     bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
                                   */
-    bool
-        knows_effects; /* some parameter changed the result, so the test is sensitive */
     bool is_hydra;
     bool uses_script_runner;      /* the command starts with `winnow script` */
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
@@ -81,8 +79,6 @@ struct inference {
 
 /* observed.c: excludes the options that the trial never read. */
 void observed_settings(struct inference *init);
-/* Sets `knows_effects`, or adds a comment. */
-void observed_effects(struct inference *init);
 /* Gives trials their own copies if the program wrote into the project. */
 void observed_files(struct inference *init);
 /* observed_objective.c: chooses among the reported metrics, and fills in the result's.
@@ -106,8 +102,9 @@ bool constants_are_options(const struct inference *init);
 /* Takes a notebook's code as the program's source. */
 enum err_code constants_read_notebook(struct inference *init, struct err *err) MUST_USE;
 
-/* config_draft.c: adds the keys of the config file that the program reads. */
-void config_draft_read(struct inference *init);
+/* config_draft.c: adds the keys of the config file that the program reads. With `any`,
+ * that need not have a known hyperparameter. */
+void config_draft_read(struct inference *init, bool any);
 /* Adds the key `config`. */
 void config_draft_write(struct inference *init);
 /* Whether the string names a YAML, JSON or TOML file. */
@@ -139,13 +136,13 @@ void objective_add_source(struct inference *init,
 /* ---- command_draft.c: drafts the command and the search space of a sweep file from
  * the user's command and the program's settings. */
 
-/* Fills in the command, the space and the lists of settings that are not searched. The
+/* Fills in the command, the space and the result's list of settings. The
  * user's arguments keep their order and spelling; hyperparameters among them are
  * searched around the given value. */
-void command_draft(struct inference *init);
+enum err_code command_draft(struct inference *init, struct err *err) MUST_USE;
 
 /* The same for an entry point of an MLproject file, which has the command. */
-void entry_draft(struct inference *init);
+enum err_code entry_draft(struct inference *init, struct err *err) MUST_USE;
 
 /* ---- default_guess.c: a program's default becomes the `guess` of a drafted parameter.
  */
@@ -203,7 +200,7 @@ struct meaning {
     double reach;        /* a penalty is searched at least up to this; 0: no minimum */
     double default_max;  /* a greater default rules out this row; 0: no limit */
     const char *context; /* for an ambiguous name: see contains_any; NULL: not needed */
-    const char *why;     /* why it is commented out; NULL: it is searched */
+    const char *why;     /* why it starts unticked; NULL: it is searched */
     int priority;        /* if there are too many, higher ones are searched */
 };
 
@@ -228,6 +225,12 @@ bool meaning_is_same(const struct setting *a, const struct setting *b);
 #define PROBE_TIMEOUT_MS 120000
 /* A program that trains instead of printing its help must not fill the disk. */
 #define HELP_FILE_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
+
+/* As command_run, but a command that the program's `outputs` has is not run again. */
+enum err_code probe_command(const struct program *program,
+                            const struct command *command,
+                            struct strbuf *output,
+                            struct err *err) MUST_USE;
 
 /* Uses the command's interpreter, or else python3. `arguments` begins with the module's
  * name and ends in NULL; `input` is its standard input. Errors are command_run's. */
@@ -260,20 +263,22 @@ const char *facts_file(struct inference *init, const char *key, size_t index);
 /* ---- search_range.c: decides whether a setting is searched, and in which range. */
 
 enum range_action {
-    RANGE_SEARCH, /* `value` is its range as YAML; empty if it takes several values */
-    RANGE_OFFER,  /* `value` is a range for the user to enable; `why` has the reason */
-    RANGE_SKIP,   /* `why` has the reason */
-    RANGE_HIDE    /* not listed either, such as --help */
+    RANGE_SEARCH,
+    RANGE_OFFER, /* the user may tick it */
+    RANGE_SKIP,  /* a value would not reach the program */
+    RANGE_HIDE   /* not listed either, such as --help */
 };
 
 struct range_choice {
     enum range_action kind;
-    const char *why; /* borrowed */
-    int priority;    /* if there are too many, higher ones are searched */
+    const char *why;  /* it is not searched; borrowed, and may be NULL */
+    int priority;     /* if there are too many, higher ones are searched */
+    bool is_guess;    /* it is searched, although its meaning is doubtful */
+    bool is_unlikely; /* its name is that of a seed, a path or the like */
 };
 
 /* Decides from the setting's name, type, default, choices and bounds. `value` must
- * be empty, and gets the range. */
+ * be empty, and gets the range as YAML if there is one. */
 struct range_choice search_range_choose(const struct setting *setting,
                                         struct strbuf *value);
 
@@ -281,6 +286,15 @@ struct range_choice search_range_choose(const struct setting *setting,
 void search_range_for_number(const struct setting *setting,
                              struct str default_value,
                              struct strbuf *value);
+
+/* Converts `LOW..HIGH [log|linear]` or `A,B,C` to YAML, if the setting can take that.
+ */
+enum err_code search_range_parse(const struct setting *setting,
+                                 struct str text,
+                                 struct strbuf *value,
+                                 struct err *err) MUST_USE;
+/* The reverse, for the ranges of this file. Owned. */
+char *search_range_text(const char *value) MUST_USE;
 
 /* ---- settings_tree.c: flattens a config file into settings with dotted names. */
 

@@ -11,10 +11,8 @@ enum {
     NAME_SIZE = 160
 };
 
-static const char schedule[] = "part of the learning rate schedule";
-static const char stable[] = "its default is rarely worth changing";
-static const char changes_loss[] =
-    "changes the loss itself, so losses would not be comparable";
+static const char schedule[] = "part of the schedule";
+static const char changes_loss[] = "may change the loss itself";
 static const char learning_rate[] = "learning rate|learning_rate|lr=|shrinkage";
 static const char penalty[] = "regulari|penalty|ridge|lasso|elasticnet|weight decay";
 
@@ -105,26 +103,12 @@ static const struct meaning meanings[] = {
     { "nesterov amsgrad bias use_bias bn use_bn batch_norm batchnorm use_batch_norm "
       "layer_norm residual",
       SHAPE_SWITCH, .priority = 2 },
-    { "lr_decay lr_gamma lr_factor lr_decay_rate lr_decay_factor", SHAPE_SHARE,
-      .default_max = 1, .why = schedule },
-    { "gamma factor", SHAPE_SHARE, .default_max = 1,
-      .context = "scheduler|steplr|learning rate|decay", .why = schedule },
-    { "*warmup* *scheduler* *schedule* sched lr_step* lr_drop milestones step_size",
-      SHAPE_NR, .why = schedule },
-    { "beta[12] beta_[12] adam_beta[12] b[12] rho ema_decay", SHAPE_NEAR_1,
-      .default_max = 0.99999, .why = stable },
-    { "eps epsilon *_eps *_epsilon tol tolerance", SHAPE_PENALTY, .default_max = 0.01,
-      .why = stable },
-    { "clip grad_clip clip_grad* max_grad_norm gradient_clip*", SHAPE_FACTOR, .why = stable },
     { "label_smoothing* smoothing", SHAPE_DROP, .default_max = 0.9, .why = changes_loss },
     { "*_weight *_coef *_coeff lambda lambda_* *_lambda margin temperature", SHAPE_FACTOR,
       .why = changes_loss },
     { "loss loss_fn loss_type criterion", SHAPE_CHOICE, .why = changes_loss },
     { "heads n_heads nb_heads num_heads nhead nheads n_head num_attention_heads", SHAPE_BATCH,
       .why = "must divide the layer width" },
-    { "model arch architecture backbone net model_type variant", SHAPE_CHOICE,
-      .why = "each model may need settings of its own" },
-    { "alpha beta gamma tau depth", SHAPE_NR, .why = "this name has several meanings" },
 };
 
 /* Applies to settings with these `names` if the source has `signs` and not `unless`. */
@@ -146,7 +130,7 @@ static const struct {
     const char *words;
     const char *why;
 } exclusions[] = {
-    { "*seed* random_state rng", "", "fixed, so that trials are comparable" },
+    { "*seed* random_state rng", "", "a seed" },
     { "epoch *epochs* nepoch n_epoch num_epoch max_epoch *iterations *iters *iter *rounds "
       "*timesteps updates *episodes steps max_steps total_steps num_steps n_steps "
       "*train_steps *training_steps patience",
@@ -154,7 +138,7 @@ static const struct {
     { "test_b* eval_b* val_b* valid_b* *_eval_batch_size", "", "does not affect training" },
     { "test_size val_size valid_size train_size val*_frac* test_frac* train_frac* *_split split *splits "
       "cv *fold *folds scoring metric metrics subset *_on_val *_on_test val_ratio test_ratio",
-      "", "changes the evaluation, so results would not be comparable" },
+      "", "changes the evaluation" },
     { "*classes *_class *labels *_outputs input_* output_size output_dim in_* out_features "
       "out_dim out_channels vocab_size n_vocab *num_features n_features channels nc image_size img_size "
       "*seq_len* max_length",
@@ -167,13 +151,13 @@ static const struct {
       "device devices gpu gpus cuda accel accelerator tpu cpu mps rank world nodes port host "
       "workers thread threads jobs processes fp16 bf16 tf32 amp precision half compile "
       "backend distributed dist ddp fsdp deepspeed pin prefetch master dataloader",
-      "a hardware or runtime setting" },
+      "hardware or runtime" },
     { "v q name *_name project entity experiment do_*",
       "verbose verbosity quiet silent debug log logs logging logger print progress plot "
       "wandb tensorboard mlflow interval freq frequency every report track tracking note "
       "notes tag tags dry demo dummy fake synthetic render eval evaluate test predict "
       "visualize save load restore push hub overwrite callbacks profile profiler",
-      "a logging, output or mode setting" },
+      "logging, output or mode" },
 };
 /* clang-format on */
 

@@ -143,9 +143,9 @@ static void write_sources(struct inference *init)
 
 /* A program that keeps its best epoch ends with worse ones by design, and the return of
  * one episode is mostly noise. */
-static const char *choose_read(const struct inference *init)
+static const char *objective_read(const struct inference *init, const char *name)
 {
-    struct str metric = str_from(init->objective.metric);
+    struct str metric = str_from(name);
     if (finds("(?i)reward|return", metric)
         && !finds("(?i)av(g|erage)|mean|running|eval|test", metric)) {
         return "mean20";
@@ -170,31 +170,32 @@ void objective_draft(struct inference *init)
         return;
     }
     draft->metric = draft_keep(draft, "%s", objective->metric);
-    draft->goal = objective->max ? "max" : "min";
-    draft->read = choose_read(init);
-    /* A metric of unknown origin has its own comment. */
-    bool is_settled =
-        objective->sure
-        || (objective->origin == ORIGIN_UNKNOWN && init->metrics.len == 0);
-    const char *note =
-        draft_keep(draft, "%s%s%s%s",
-                   is_settled ? "" : DRAFT_CHECK "is this the metric to optimise? ",
-                   objective->others[0] != '\0' ? "The program also reports " : "",
-                   objective->others, objective->others[0] != '\0' ? "." : "");
-    if (note[0] != '\0') {
-        vec_push(&draft->objective_notes, note);
-    }
+    const struct infer_input *input = &init->input;
     struct infer_result *result = init->result;
-    result->max = objective->max;
+    const char *name = NULL;
+    json_t *candidate = NULL;
+    json_object_foreach(result->metrics, name, candidate)
+    {
+        json_put_str(candidate, "read", objective_read(init, name));
+    }
+    result->max = input->has_goal ? input->max : objective->max;
     result->is_metric_known = objective->sure;
-    result->is_goal_known =
-        objective->goal_known || metric_goal_is_certain(str_from(draft->metric));
-    if (!result->is_goal_known) {
+    result->is_goal_known = input->has_goal || objective->goal_known
+                            || metric_goal_is_certain(str_from(draft->metric));
+    draft->goal = result->max ? "max" : "min";
+    draft->read = text_or(input->read, objective_read(init, draft->metric));
+    /* A metric of unknown origin has its own comment. */
+    if (!input->is_confirmed && !objective->sure
+        && (objective->origin != ORIGIN_UNKNOWN || init->metrics.len > 0)) {
+        vec_push(&draft->objective_notes,
+                 DRAFT_CHECK "is this the metric to optimise?");
+    }
+    if (!input->is_confirmed && !result->is_goal_known) {
         vec_push(&draft->objective_notes,
                  draft_keep(draft,
                             DRAFT_CHECK "is a %s '%s' better? If not, set `goal: %s`.",
-                            objective->max ? "higher" : "lower", draft->metric,
-                            objective->max ? "min" : "max"));
+                            result->max ? "higher" : "lower", draft->metric,
+                            result->max ? "min" : "max"));
     }
     write_sources(init);
 }

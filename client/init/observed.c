@@ -26,21 +26,6 @@ void observed_settings(struct inference *init)
     }
 }
 
-void observed_effects(struct inference *init)
-{
-    const char *name = NULL;
-    json_t *has_effect = NULL;
-    json_object_foreach(unconst(init->input.effects), name, has_effect)
-    {
-        init->knows_effects |= json_is_true(has_effect);
-    }
-    if (json_object_size(init->input.effects) > 0 && !init->knows_effects) {
-        vec_push(&init->draft.command_notes, DRAFT_CHECK
-                 "no tested setting changed the result. The program may ignore them, "
-                 "or the objective may be a constant or too coarse.");
-    }
-}
-
 void observed_files(struct inference *init)
 {
     bool separate = init->copy_project;

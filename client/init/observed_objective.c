@@ -3,8 +3,6 @@
  * `init --try` reported. */
 #include "client/init/internal.h"
 
-#include <stdio.h>
-
 #include "base/json_reader.h"
 #include "core/metric_name.h"
 
@@ -157,7 +155,7 @@ static void use_source(struct inference *init, struct unread unread)
 {
     vec_reset(&init->metrics);
     objective_add_source(init, unread.source, unread.path, "");
-    if (strcmp(unread.source, "pattern") == 0) {
+    if (strcmp(unread.source, "pattern") == 0 && !init->input.is_confirmed) {
         vec_push(&init->draft.objective_notes,
                  DRAFT_CHECK "does the pattern in `metrics` read the right number?");
     }
@@ -168,28 +166,25 @@ static void use_source(struct inference *init, struct unread unread)
 
 /* ---- the choice ---- */
 
+static void list_metric(json_t *listed, const json_t *metric)
+{
+    json_put(listed, json_text(metric, "key"),
+             json_object_with("line", json_text(metric, "line")));
+}
+
 static void list_metrics(struct inference *init, struct reported found)
 {
-    struct inferred_objective *objective = &init->objective;
     json_t *listed = init->result->metrics;
-    AUTO_STRBUF struct strbuf others = STRBUF_INIT(sizeof objective->others - 1);
-    json_copy_member(found.best, "value", listed, objective->metric);
+    list_metric(listed, found.best);
     for (int score = found.score; score > SCORE_NONE; score--) {
         for (size_t i = 0; i < json_array_size(found.metrics); i++) {
             const json_t *metric = json_array_get(found.metrics, i);
-            const char *name = json_text(metric, "key");
-            if (metric == found.best || json_object_size(listed) > ALTERNATIVES_MAX
-                || score_metric(init, metric) != score) {
-                continue;
-            }
-            json_copy_member(metric, "value", listed, name);
-            if (score >= SCORE_NAMED) {
-                strbuf_addf(&others, "%s%s", others.len > 0 ? ", " : "", name);
+            if (metric != found.best && json_object_size(listed) <= ALTERNATIVES_MAX
+                && score_metric(init, metric) == score) {
+                list_metric(listed, metric);
             }
         }
     }
-    (void)snprintf(objective->others, sizeof objective->others, "%s",
-                   strbuf_cstr(&others));
 }
 
 static void use_metric(struct inference *init, struct reported found)

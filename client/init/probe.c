@@ -2,8 +2,6 @@
 /* probe.c – runs a module of python/winnow/_probe and returns its result. */
 #include "client/init/internal.h"
 
-#include "base/sys/command.h"
-
 #define MARKER "\nwinnow-probe: "
 
 static enum err_code read_result(struct str output, json_t **out, struct err *err)
@@ -15,6 +13,36 @@ static enum err_code read_result(struct str output, json_t **out, struct err *er
     }
     struct str line = str_sub(output, at + strlen(MARKER), SIZE_MAX);
     return json_parse_within(str_sub(line, 0, str_chr(line, '\n')), &limits, out, err);
+}
+
+enum err_code probe_command(const struct program *program,
+                            const struct command *command,
+                            struct strbuf *output,
+                            struct err *err)
+{
+    if (program->outputs == NULL) {
+        return command_run(command, output, err);
+    }
+    AUTO_STRBUF struct strbuf key = STRBUF_INIT(SOURCE_BYTES_MAX);
+    for (size_t i = 0; command->argv[i] != NULL; i++) {
+        strbuf_addf(&key, "%s\n", command->argv[i]);
+    }
+    strbuf_add_str(&key, command->input);
+    json_t *run = json_object_get(program->outputs, strbuf_cstr(&key));
+    strbuf_reset(output);
+    if (run == NULL) {
+        struct err why = { 0 };
+        run = json_object();
+        json_put_i64(run, "code", command_run(command, output, &why));
+        json_put(run, "error", json_string_nocheck(why.msg));
+        json_put(run, "output", json_stringn_nocheck(strbuf_cstr(output), output->len));
+        json_object_set_new_nocheck(program->outputs, strbuf_cstr(&key), run);
+    } else {
+        const json_t *text = json_object_get(run, "output");
+        strbuf_add(output, json_string_value(text), json_string_length(text));
+    }
+    enum err_code code = (enum err_code)json_int(run, "code");
+    return code == ERR_OK ? code : err_set(err, code, "%s", json_text(run, "error"));
 }
 
 enum err_code probe_run(const struct program *program,
@@ -44,14 +72,14 @@ enum err_code probe_run(const struct program *program,
                                      .timeout_ms = PROBE_TIMEOUT_MS,
                                      .file_bytes_max = HELP_FILE_BYTES_MAX,
                                      .alone = true };
-    code = command_run(&command, &output, err);
+    code = probe_command(program, &command, &output, err);
     /* Falls back on python3: the command's interpreter may be missing, or a wrapper
      * that cannot run the probe. */
     if ((code == ERR_NOTFOUND && strcmp(argv.ptr[0], "python") == 0)
         || (code != ERR_OK && code != ERR_TIMEOUT
             && str_eq_c(str_from(arguments[0]), "describe"))) {
         argv.ptr[0] = "python3"; /* trials find it under both names too */
-        code = command_run(&command, &output, err);
+        code = probe_command(program, &command, &output, err);
     }
     return code == ERR_OK ? read_result(strbuf_str(&output), out, err) : code;
 }

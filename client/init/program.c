@@ -64,10 +64,10 @@ enum err_code program_help(const struct program *program,
                                      .timeout_ms = request->timeout_ms,
                                      .file_bytes_max = HELP_FILE_BYTES_MAX,
                                      .alone = true };
-    enum err_code code = command_run(&command, &raw, err);
+    enum err_code code = probe_command(program, &command, &raw, err);
     if (code == ERR_NOTFOUND && strcmp(argv.ptr[0], "python") == 0) {
         argv.ptr[0] = "python3"; /* trials find it under both names too */
-        code = command_run(&command, &raw, err);
+        code = probe_command(program, &command, &raw, err);
     }
     vec_fini(&argv);
     help_clean(strbuf_str(&raw), out);

@@ -162,20 +162,19 @@ static void put_shape(enum shape shape,
     UNREACHABLE();
 }
 
-/* Chooses the shape for an unknown name from the default's magnitude; SHAPE_NR if
- * there is none. */
+/* Chooses the shape for an unknown name from its default, which is not negative. */
 static enum shape shape_of_size(double default_value, bool integer)
 {
     if (integer) {
-        return default_value >= 1 ? SHAPE_COUNT : SHAPE_NR;
+        return SHAPE_COUNT;
     }
     if (default_value >= 0.9 && default_value < 1) {
         return SHAPE_NEAR_1;
     }
-    if (default_value >= 0.1 && default_value < 1) {
+    if (default_value == 0 || (default_value >= 0.1 && default_value < 1)) {
         return SHAPE_SHARE;
     }
-    return default_value > 0 ? SHAPE_PENALTY : SHAPE_NR;
+    return default_value < 0.1 ? SHAPE_PENALTY : SHAPE_FACTOR;
 }
 
 static bool is_integer_shape(enum shape shape)
@@ -233,33 +232,30 @@ static bool put_meant_number(const struct meaning *meaning,
     return true;
 }
 
-/* Appends a range for a number of unknown meaning. Returns false if there is none. */
-static bool
+static bool is_integer(const struct setting *setting, struct str text)
+{
+    int64_t ignored = 0;
+    return setting->type == SETTING_INT
+           || (setting->type == SETTING_ANY && num_parse_i64(text, &ignored) == ERR_OK);
+}
+
+/* Appends a range for a number of unknown meaning, if there is one. */
+static void
 put_any_number(const struct setting *setting, struct str text, struct strbuf *out)
 {
     double value = 0;
-    int64_t ignored = 0;
-    bool integer =
-        setting->type == SETTING_INT
-        || (setting->type == SETTING_ANY && num_parse_i64(text, &ignored) == ERR_OK);
-    if (setting->type == SETTING_TEXT
-        || meaning_has_name(setting,
-                            "*solver *type *mode *kind *method *algorithm *_id "
-                            "*index")) {
-        return false; /* an identifier, not a quantity */
-    }
+    bool integer = is_integer(setting, text);
+    const char *kind = integer ? "int" : "float";
     if (setting->low < setting->high) {
-        put_range(setting, integer ? "int" : "float", setting->low, setting->high,
-                  false, out);
-        return true;
+        put_range(setting, kind, setting->low, setting->high, false, out);
+    } else if (setting->type == SETTING_TEXT || num_parse_f64(text, &value) != ERR_OK
+               || !(fabs(value) <= 1e9)) {
+        return;
+    } else if (value < 0 || (value == 0 && integer)) {
+        put_range(setting, kind, 2 * value, value < 0 ? -2 * value : 4, false, out);
+    } else {
+        put_shape(shape_of_size(value, integer), setting, value, out);
     }
-    enum shape shape = num_parse_f64(text, &value) == ERR_OK && value <= 1e9
-                           ? shape_of_size(value, integer)
-                           : SHAPE_NR;
-    if (shape != SHAPE_NR) {
-        put_shape(shape, setting, value, out);
-    }
-    return shape != SHAPE_NR;
 }
 
 void search_range_for_number(const struct setting *setting,
@@ -268,6 +264,9 @@ void search_range_for_number(const struct setting *setting,
 {
     const struct meaning *meaning = meaning_find(setting);
     if (meaning == NULL || !put_meant_number(meaning, setting, default_value, value)) {
+        put_any_number(setting, default_value, value);
+    }
+    if (value->len == 0) {
         strbuf_addf(value, "[%.*s]", STR_ARG(default_value));
     }
 }
@@ -380,12 +379,6 @@ static bool put_meant(const struct meaning *meaning,
     return put_meant_number(meaning, setting, text, out);
 }
 
-static struct range_choice decline(const char *why, const struct strbuf *value)
-{
-    return (struct range_choice){ .kind = value->len > 0 ? RANGE_OFFER : RANGE_SKIP,
-                                  .why = why };
-}
-
 /* Why the setting cannot be searched at all; NULL if it can. */
 static const char *find_obstacle(const struct setting *setting)
 {
@@ -393,58 +386,152 @@ static const char *find_obstacle(const struct setting *setting)
         return setting->excluded;
     }
     if (setting->no_effect && setting->off == NULL) {
-        return "has no effect: it sets the default value";
+        return "it only sets the default";
     }
-    return setting->always_true ? "every value is parsed as true, even `False`" : NULL;
-}
-
-static struct range_choice choose_meant(const struct meaning *meaning,
-                                        const struct setting *setting,
-                                        struct strbuf *value)
-{
-    const struct range_choice search = { .kind = RANGE_SEARCH,
-                                         .priority = meaning->priority };
-    if (setting->many) {
-        return meaning->why == NULL && setting->doubt == NULL
-                       && meaning->shape == SHAPE_WIDTH
-                   ? search /* see search_range_for_number */
-                   : decline("takes several values", value);
-    }
-    if (!put_meant(meaning, setting, value)) {
-        const char *why = meaning->shape == SHAPE_CHOICE ? "its choices are unknown"
-                          : setting->default_value == NULL
-                              ? "its default is unknown"
-                              : "its type or default does not fit its name";
-        if (!put_all_values(setting, value)) {
-            put_any_number(setting, str_from(setting->default_value), value);
-        }
-        return decline(text_or(meaning->why, why), value);
-    }
-    const char *why = text_or(setting->doubt, meaning->why);
-    if (why != NULL || setting->choices_len > SEARCHED_CHOICES_MAX) {
-        return decline(text_or(why, "too many choices; keep a few"), value);
-    }
-    return search;
+    return setting->always_true ? "even `False` is parsed as true" : NULL;
 }
 
 struct range_choice search_range_choose(const struct setting *setting,
                                         struct strbuf *value)
 {
-    if (meaning_is_builtin(setting)) {
-        return (struct range_choice){ .kind = RANGE_HIDE };
+    const char *obstacle = find_obstacle(setting);
+    if (meaning_is_builtin(setting) || obstacle != NULL) {
+        return (struct range_choice){ .kind = meaning_is_builtin(setting) ? RANGE_HIDE
+                                                                          : RANGE_SKIP,
+                                      .why = obstacle };
     }
     const struct meaning *meaning = meaning_find(setting);
-    const char *why =
-        meaning == NULL || meaning->why != NULL ? meaning_excluded(setting) : NULL;
-    why = text_or(find_obstacle(setting), why);
-    if (why != NULL) {
-        return decline(why, value);
+    struct str text = str_from(setting->default_value);
+    bool fits = meaning != NULL
+                && (setting->many ? meaning->shape == SHAPE_WIDTH
+                                  : put_meant(meaning, setting, value));
+    if (setting->many) { /* the first value stands for all */
+        (void)setting_parts(text, &text, 1);
+        fits = fits && text.len > 0 && put_meant_number(meaning, setting, text, value);
     }
-    if (meaning != NULL) {
-        return choose_meant(meaning, setting, value);
+    if (!fits && (setting->many || !put_all_values(setting, value))) {
+        put_any_number(setting, text, value);
     }
-    if (!setting->many && !put_all_values(setting, value)) {
-        put_any_number(setting, str_from(setting->default_value), value);
+    const char *why = meaning != NULL ? meaning->why : NULL;
+    const char *unlikely =
+        meaning == NULL || why != NULL ? meaning_excluded(setting) : NULL;
+    why = text_or(unlikely, text_or(setting->doubt, why));
+    if (!fits || why != NULL || setting->choices_len > SEARCHED_CHOICES_MAX) {
+        return (struct range_choice){ .kind = RANGE_OFFER,
+                                      .why = why,
+                                      .is_unlikely = unlikely != NULL };
     }
-    return decline(text_or(setting->doubt, "not a known hyperparameter"), value);
+    return (struct range_choice){
+        .kind = RANGE_SEARCH,
+        .priority = meaning->priority,
+        .is_guess =
+            meaning->context != NULL && !meaning_has_name(setting, "*weight*decay wd"),
+    };
+}
+
+/* ---- ranges as the user types them ---- */
+
+static enum err_code
+check_value(const struct setting *setting, struct str text, struct err *err)
+{
+    AUTO_FREE char *word = mem_strndup(text.ptr, text.len);
+    double number = (double)NAN;
+    bool is_number = num_parse_f64(text, &number) == ERR_OK && isfinite(number);
+    bool is_int = setting->type == SETTING_INT;
+    bool fits = setting->choices_len > 0
+                    ? text_is_one_of(word, setting->choices, setting->choices_len)
+                : is_number
+                    ? !(number < setting->low) && !(number > setting->high)
+                          && (!is_int || setting->untyped || number == floor(number))
+                    : !is_int && setting->type != SETTING_FLOAT;
+    return fits ? ERR_OK
+                : err_set(err, ERR_USAGE, "%s does not take '%s'", setting->flag, word);
+}
+
+static enum err_code parse_interval(const struct setting *setting,
+                                    struct str text,
+                                    struct strbuf *value,
+                                    struct err *err)
+{
+    struct pattern_match match;
+    double low = 0;
+    double high = 0;
+    if (!find("^(?<low>\\S+?) *\\.\\. *(?<high>\\S+)(?<scale> +log| +linear|)$", text,
+              &match)
+        || num_parse_f64(match.groups[0], &low) != ERR_OK
+        || num_parse_f64(match.groups[1], &high) != ERR_OK || !(low < high)) {
+        return err_set(err, ERR_USAGE, "expected LOW..HIGH, such as 0.001..0.1");
+    }
+    if (setting->choices_len > 0) {
+        return err_set(err, ERR_USAGE, "%s takes only its choices", setting->flag);
+    }
+    if (check_value(setting, match.groups[0], err) != ERR_OK
+        || check_value(setting, match.groups[1], err) != ERR_OK) {
+        return err->code;
+    }
+    struct str example =
+        setting->many ? match.groups[0] : str_from(setting->default_value);
+    bool integer = is_integer(setting, example.len > 0 ? example : match.groups[0])
+                   && (finds("^-?\\d+ *\\.\\. *-?\\d+( |$)", text)
+                       || (setting->type == SETTING_INT && !setting->untyped));
+    bool log =
+        match.groups[2].len > 0 ? str_ends(text, STR_LIT("log")) : high >= 100 * low;
+    put_range(setting, integer ? "int" : "float", low, high, log, value);
+    return ERR_OK;
+}
+
+enum err_code search_range_parse(const struct setting *setting,
+                                 struct str text,
+                                 struct strbuf *value,
+                                 struct err *err)
+{
+    if (is_boolean(setting)) {
+        return err_set(err, ERR_USAGE, "%s is only on or off", setting->flag);
+    }
+    if (finds("^[^,/]*\\.\\.[^,/]*$", text)) {
+        return parse_interval(setting, text, value, err);
+    }
+    struct str part;
+    bool takes_numbers = setting->type != SETTING_TEXT && setting->choices_len == 0;
+    while (str_split_next(&text, ',', &part)) {
+        AUTO_FREE char *word = mem_printf("%.*s", STR_ARG(str_trim(part)));
+        double number = 0;
+        if (word[0] == '\0') {
+            continue;
+        }
+        if (check_value(setting, str_from(word), err) != ERR_OK) {
+            return err->code;
+        }
+        strbuf_adds(value, value->len > 0 ? ", " : "{choice: [");
+        if (takes_numbers && num_parse_f64(str_from(word), &number) == ERR_OK) {
+            strbuf_adds(value, word);
+        } else {
+            put_word(word, value);
+        }
+    }
+    if (value->len == 0) {
+        return err_set(err, ERR_USAGE, "expected values, such as a,b,c");
+    }
+    strbuf_adds(value, "]}");
+    return ERR_OK;
+}
+
+char *search_range_text(const char *value)
+{
+    struct pattern_match match;
+    if (find("^\\{(?:float|int): \\[(?<low>.*), (?<high>.*)\\]", str_from(value),
+             &match)) {
+        return mem_printf("%.*s..%.*s%s", STR_ARG(match.groups[0]),
+                          STR_ARG(match.groups[1]),
+                          str_ends(str_from(value), STR_LIT("log}")) ? " log" : "");
+    }
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *end = strrchr(value, ']');
+    for (const char *at = end != NULL ? strchr(value, '[') + 1 : NULL; at != end;
+         at++) {
+        if (*at != ' ' || at[-1] != ',') {
+            strbuf_addc(&text, *at);
+        }
+    }
+    return mem_strdup(strbuf_cstr(&text));
 }

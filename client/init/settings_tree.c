@@ -15,8 +15,6 @@ struct walk {
     const struct document *doc;
     struct settings *out;
     size_t visits;
-    const char *anchor; /* the innermost enclosing map that has aliases */
-    int aliases;        /* followed to get here */
 };
 
 static bool is_too_big(const struct walk *walk)
@@ -78,9 +76,6 @@ static void add_leaf(struct walk *walk, const char *name, uint32_t index)
     struct setting setting = setting_named(walk->out, str_from(name));
     setting.form = FORM_PLAIN;
     setting.untyped = true;
-    if (walk->anchor != NULL && walk->aliases == 0 && node->aliases == 0) {
-        setting.anchor = settings_keep(walk->out, str_from(walk->anchor));
-    }
     if (node->kind == DOC_LIST && node->len > 0) {
         text = print_list(walk, index, &list) ? strbuf_str(&list) : STR_LIT("[…]");
     }
@@ -133,18 +128,11 @@ static void add_entry(struct walk *walk, const char *name, uint32_t key, int dep
 {
     const struct doc_node *nodes = walk->doc->nodes.ptr;
     const char *text = text_or(node_at(walk, key)->text, "?");
-    const char *outer = walk->anchor;
     uint32_t value = document_resolve(walk->doc, nodes[key].after);
-    int is_alias = value != nodes[key].after ? 1 : 0;
+    bool is_alias = value != nodes[key].after;
     char *AUTO_FREE inner =
         mem_printf("%s%s%s", name, name[0] != '\0' ? "." : "", text);
-    if (nodes[value].kind == DOC_MAP && nodes[value].aliases > 0) {
-        walk->anchor = text;
-    }
-    walk->aliases += is_alias;
     add_node(walk, inner, value, depth + 1);
-    walk->aliases -= is_alias;
-    walk->anchor = outer;
     if (is_alias && nodes[value].kind == DOC_SCALAR) {
         exclude_alias(walk, inner, value);
     }
@@ -160,10 +148,8 @@ static void add_map(struct walk *walk, const char *name, uint32_t map, int depth
              key = nodes[nodes[key].after].after) {
             bool is_merge = strcmp(text_or(node_at(walk, key)->text, ""), "<<") == 0;
             if (is_merge && pass == 0) {
-                walk->aliases++;
                 add_merged(walk, name, document_resolve(walk->doc, nodes[key].after),
                            depth);
-                walk->aliases--;
             } else if (!is_merge && pass == 1) {
                 add_entry(walk, name, key, depth);
             }

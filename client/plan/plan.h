@@ -124,22 +124,6 @@ preview_json(const struct sweep_spec *spec, json_t *samples, const json_t *proje
 /* Appends {source, path, names?} to the array, if the file is of such a kind. */
 void result_files_add(json_t *files, const char *directory, const char *path);
 
-/* ---- effects.c: finds parameters without effect, by changing one at a time. */
-
-struct effect_test {
-    const struct sweep_spec *spec;
-    /* Runs a point. Returns its report, which is owned, or NULL if time is up. */
-    json_t *(*run)(void *ctx, const double *x);
-    void *ctx;
-};
-
-/* `earlier` is the report of a trial that may have had the point x. Returns an object
- * that maps the tested parameters to whether they change the results, or NULL if these
- * differ between runs anyway. */
-json_t *effects_find(const struct effect_test *test,
-                     const double *x,
-                     const json_t *earlier) MUST_USE;
-
 /* ---- saved_files.c: collects the settings files that a tried trial writes. */
 
 struct saved_files;

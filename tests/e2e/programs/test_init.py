@@ -26,7 +26,11 @@ class Draft:
         self.arguments = " ".join(folded.split()[2:])
         space = self.text.partition("\nspace:\n")[2].partition("\n\n")[0]
         self.searched = re.findall(r"(?m)^  ([\w.-]+):", space)
-        self.offered = re.findall(r"(?m)^  # ([\w.-]+):", space)
+        self.offered = re.findall(r"(?m)^ *\d+ \[ \]  (\S+)", self.err)
+        self.guessed = re.findall(r"(?m)^ *\d+ \[x\]\? (\S+)", self.err)
+
+    def refuses(self, name, why):
+        assert re.search(rf"\d  -   {name} .* {why}", self.err), self.err
 
     def has(self, *parts):
         flat = re.sub(r"\s*\n#? *", " ", self.text)
@@ -78,15 +82,12 @@ print(f"val_loss={args.lr + args.beta}")
 """)
     draft = Draft(lab)
     equal(draft.searched, ["lr", "gamma", "hidden", "act"])
-    equal(draft.offered, ["heads", "beta"])
-    draft.has("[12, 24, 48, 96]", '["025", "1.50", 7]', "--dropout=0.1: the source never reads it",
-              "--momentum=0.9: declared without type=", "--batch-size=32: the program overwrites",
-              "--bias=True: every value is parsed as true", "--dummy: a logging, output or mode")
+    equal((draft.offered, draft.guessed), (["heads", "beta", "dummy"], ["gamma"]))
+    draft.has("[12, 24, 48, 96]", '["025", "1.50", 7]')
+    for name, why in (("dropout", "the source never reads"), ("momentum", "declared without type"),
+                      ("batch_size", "the program overwrites"), ("bias", "even `False` is parsed")):
+        draft.refuses(name, why)
     assert "FILL_IN" not in draft.text, draft.text
-    lab.write("sweep.yaml", draft.text.replace("  # beta:", "  beta:")
-              .replace("train.py --lr", "train.py --beta={beta} --lr"))
-    sample = lab.json("plan", "sweep.yaml")["samples"][0]
-    equal(float(sample["argv"][2].partition("--beta=")[2]), sample["params"]["beta"])
 
 
 def nothing_is_trained(lab):
@@ -180,9 +181,10 @@ b: &b {lr: 0.2, dropout: 0.3}  # comment\r
 net: {<<: [*a, *b], dropout: !!float 0.4, batch_size: !ref <size>}\r
 """)
     script(lab, "import sys\nfit(**load(sys.argv[1]))\n")
-    Draft(lab, "base.yaml").has("net.lr: {float: [0.001, 1], scale: log, guess: 0.1}",
-                                "net.dropout: {float: [0, 0.5], guess: 0.4}",
-                                "net.batch_size=<size>: computed from other settings")
+    draft = Draft(lab, "base.yaml")
+    draft.has("net.lr: {float: [0.001, 1], scale: log, guess: 0.1}",
+              "net.dropout: {float: [0, 0.5], guess: 0.4}")
+    draft.refuses("net.batch_size", "computed from")
 
 
 def files_that_are_read_back(lab):
@@ -253,16 +255,15 @@ def output_without_a_default(lab):
 
 
 def unused_sections(lab):
-    for config, section, searched in (
-            ("defaults: &d {lr: 0.1}\nrun: {<<: *d}\n", "'run'", ["run.lr"]),
-            ("enc: &e {dropout: 0.1}\ndec: *e\n", "'enc'", ["enc.dropout", "dec.dropout"]),
-            ("lr: &lr 0.1\nrun: {lr: *lr}\n", "'run'", ["lr"]),
-            ("mnist: {lr: 0.1}\ncifar: {lr: 0.2}\n", "a.dataset", ["cifar.lr"]),
-            ("mnist: {lr: 0.1}\ncifar: &c {lr: 0.2}\nsvhn: *c\n", "a.dataset", ["cifar.lr"])):
+    for config, guessed, others in (
+            ("defaults: &d {lr: 0.1}\nrun: {<<: *d}\n", ["defaults.lr", "run.lr"], []),
+            ("lr: &lr 0.1\nrun: {lr: *lr}\n", [], ["lr"]),
+            ("mnist: {lr: 0.1}\ncifar: {lr: 0.2}\n", ["mnist.lr", "cifar.lr"], [])):
         lab.write("c.yaml", config)
         script(lab, options("'--dataset', default='cifar'")
-               + f"fit(**load(open('c.yaml'))[{section}])\n")
-        equal(Draft(lab).searched, searched, config)
+               + "fit(**load(open('c.yaml'))[a.dataset])\n")
+        draft = Draft(lab)
+        equal((draft.searched, draft.guessed), (guessed + others, guessed), config)
     lab.write("c.yaml", "lr: 0.1\ndropout: 0.2\n")
     script(lab, "import no_such_module\nclass Config:\n    lr: float\n    dropout: float\n"
            "class Agent:\n    def train(self):\n        loss.backward()\n"
@@ -296,7 +297,8 @@ def layered_files(lab):
            "c.update(json.load(open(f'{a.name}.json')))\nfit(**c)\n")
     draft = Draft(lab, "--name", "exp")
     equal(draft.searched, ["dropout"])
-    draft.has("exp.json sets it too", "CHECK: 'exp.json' has some of the same settings")
+    draft.refuses("lr", "exp.json sets it too")
+    draft.has("CHECK: 'exp.json' has some of the same settings")
     script(lab, "import json\nfit(**merge(load('base.json'), load('exp.json')))\n")
     equal(Draft(lab).searched, ["dropout"])
     script(lab, options("'--config', nargs='+'") + "fit(**merge(a.config))\n")
@@ -403,7 +405,8 @@ wandb.log({"train/loss": a, "val/loss": b})
 """)
     draft = Draft(lab)
     equal((draft.arguments, draft.searched), ("", ["learning_rate", "dropout", "batch_size"]))
-    draft.has("wandb: true", "metrics: [wandb]", "val/loss", "momentum=0.9: the source never reads")
+    draft.has("wandb: true", "metrics: [wandb]", "val/loss")
+    draft.refuses("momentum", "the source never reads")
     script(lab, options(LR) + "wandb.init(config=dict(vars(a), momentum=0.9, dropout=0.1))\n"
            "cfg = wandb.config\ndef net(h):\n    return h.dropout\n"
            "fit(a.lr, cfg.momentum)\nnet(cfg)\n")
@@ -471,7 +474,8 @@ Powered by Hydra (https://hydra.cc)
           "optimizer.lr={optimizer.lr} optimizer.weight_decay={optimizer.weight_decay} "
           f"logger=csv hydra.run.dir=outputs/{ATTEMPT}")
     equal(draft.offered, ["optimizer"])
-    draft.has("computed from other settings", "metrics.csv")
+    draft.refuses("head.lr", "computed")
+    draft.has("metrics.csv")
 
 
 def hugging_face(lab):

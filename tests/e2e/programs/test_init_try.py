@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """winnow init --try drafts from what one run shows."""
 
-import contextlib
 import json
 import os
-import pty
 import sys
 
-from lab import WINNOW, equal, main
+from lab import equal, main
 
 TRAIN = """
 import argparse, os, time
@@ -42,7 +40,7 @@ def escaped_options_stay(lab):
 def the_users_sitecustomize_runs(lab):
     lab.write("sitecustomize.py", "loaded = True")
     text = draft(lab, "from sitecustomize import loaded", env={"PYTHONPATH": lab.folder})
-    assert "never read" in text, text
+    assert "{num_layers}" not in text, text
 
 
 def cut_short_is_undecided(lab):
@@ -94,40 +92,9 @@ def goals(lab):
     for code, options, goal, is_guess in ((once, (), "max", True), (curve, (), "min", False),
                                           (once, ("--minimize", "CV score"), "min", False)):
         said = init(lab, code, *options).err
-        assert f"objective: {goal}imize CV score (" in said, said
         assert f"goal: {goal}," in key_of(lab, "objective")
-        equal(("CHECK" in lab.read("sweep.yaml"), "--minimize 'CV score'" in said),
+        equal(("CHECK" in lab.read("sweep.yaml"), f"? goal: {goal}" in said),
               (is_guess, is_guess), said)
-
-
-def converse(lab, *dialogue):
-    """Runs init on a terminal, and gives each answer after its question."""
-    pid, terminal = pty.fork()
-    if pid == 0:
-        os.chdir(lab.folder)
-        os.execve(WINNOW, [WINNOW, "init", "--try", "--force", "python3", "train.py"], lab.env)
-    for question, answer in dialogue:
-        shown = b""
-        while question.encode() not in shown:
-            shown += os.read(terminal, 4096)
-        os.write(terminal, answer.encode())
-    with contextlib.suppress(OSError):  # the end of a terminal's output
-        while os.read(terminal, 4096):
-            pass
-    os.close(terminal)
-    equal(os.waitpid(pid, 0)[1], 0)
-    return key_of(lab, "objective"), "CHECK" in lab.read("sweep.yaml")
-
-
-def questions(lab):
-    lab.write("train.py", LR % "lr = parser.parse_args().lr\n"
-              "print(f'precision={lr} recall={1 - lr} score={2 * lr}')")
-    objective = "objective: {metric: %s, goal: %s, read: last}"
-    equal(converse(lab, ("[1] ", "7\n"), ("[1] ", "recall\n")),
-          (objective % ("recall", "max"), False))
-    equal(converse(lab, ("[1] ", "3\n"), ("higher] ", "\n"), ("higher] ", "lower\n")),
-          (objective % ("score", "min"), False))
-    equal(converse(lab, ("[1] ", "\x04")), (objective % ("precision", "max"), True))
 
 
 def results_in_files(lab):
@@ -146,10 +113,10 @@ open(path, "w").write({text!r}.replace("LR", str(lr)))""")
 
 
 def a_bare_number(lab):
-    for options, objective in ((), "minimize result"), (("--maximize", "acc"), "maximize acc"):
+    for options, objective in ((), "result, goal: min"), (("--maximize", "acc"), "acc, goal: max"):
         said = init(lab, "print('n=3'); print(parser.parse_args().lr + 0.5)", *options).err
-        assert f"objective: {objective} (0.5" in said, said
-        equal("guess" in said, not options, said)
+        assert objective in key_of(lab, "objective")
+        equal("(*)?" in said, not options, said)
 
 
 def a_penalty_in_the_loss_is_not_searched(lab):
@@ -157,7 +124,7 @@ def a_penalty_in_the_loss_is_not_searched(lab):
 args = parser.parse_args()
 val_loss = args.lr + 5 * args.l2
 print(f"val_loss={val_loss}")""")
-    assert "# l2:" in lab.read("sweep.yaml")
+    assert "l2:" not in lab.read("sweep.yaml")
 
 
 def no_objective_no_file(lab):
@@ -165,22 +132,6 @@ def no_objective_no_file(lab):
         said = init(lab, "parser.parse_args().lr; " + code, *options, status=1).err
         assert "no file was written" in said and code[7:11] in said, said
         assert not os.path.exists(lab.path("sweep.yaml"))
-
-
-def effects(lab):
-    options = """parser.add_argument("--optimizer", choices=["adam", "sgd"], default="adam")
-parser.add_argument("--momentum", type=float, default=0.9)
-parser.add_argument("--n-neighbors", type=int, default=5)
-def train(lr, optimizer, momentum, n_neighbors):
-    print(f"n_neighbors={n_neighbors}\\nval_loss={%s}")
-train(**vars(parser.parse_args()))"""
-    for loss, message, is_kept in (
-            ("lr + (momentum if optimizer == 'sgd' else 0)", "commented out: n_neighbors\n", False),
-            ("lr + random.random()", "the result is random", True),
-            ("1", "no setting changed the result", True)):
-        said = init(lab, options % loss).err
-        assert message in said and "momentum" in said, said
-        equal("# n_neighbors:" not in lab.read("sweep.yaml"), is_kept, said)
 
 
 def toml_config(lab):
@@ -194,5 +145,5 @@ def toml_config(lab):
 
 main(data_beside_the_project, result_of_a_cell_beats_a_training_loss,
      observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
-     cut_short_is_undecided, goals, questions, results_in_files, no_objective_no_file, effects,
+     cut_short_is_undecided, goals, results_in_files, no_objective_no_file,
      toml_config, a_bare_number, a_penalty_in_the_loss_is_not_searched)

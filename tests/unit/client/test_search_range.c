@@ -10,8 +10,8 @@
 #include "client/init/internal.h"
 #include "core/metric_name.h"
 
-/* What is guessed for `flag` with that type and default: a range, "- why", "? why" for
- * an offer, or "". */
+/* What is guessed for `flag` with that type and default: a range, "? why" if it starts
+ * unticked ("- why" if it is also unlikely), or "". */
 static void expect(const char *flag,
                    enum setting_type type,
                    const char *default_value,
@@ -24,12 +24,10 @@ static void expect(const char *flag,
     setting.type = type;
     setting.default_value = default_value;
     struct range_choice choice = search_range_choose(&setting, &value);
-    if (choice.kind == RANGE_SKIP) {
-        strbuf_addf(&value, "- %s", choice.why);
-    }
     if (choice.kind == RANGE_OFFER) {
         strbuf_reset(&value);
-        strbuf_addf(&value, "? %s", choice.why);
+        strbuf_addf(&value, "%c %s", choice.is_unlikely ? '-' : '?',
+                    text_or(choice.why, ""));
     }
     assert_string_equal(strbuf_cstr(&value), want);
 }
@@ -75,8 +73,8 @@ static void what_is_no_hyperparameter_stays(void **state)
 {
     UNUSED(state);
     static const char files[] = "- a file or directory";
-    static const char runs[] = "- a hardware or runtime setting";
-    static const char says[] = "- a logging, output or mode setting";
+    static const char runs[] = "- hardware or runtime";
+    static const char says[] = "- logging, output or mode";
     static const char long_[] = "- training length";
     expect("--data-dir", SETTING_ANY, NULL, files);
     expect("--vocabulary", SETTING_ANY, "data/words.txt", files);
@@ -85,17 +83,16 @@ static void what_is_no_hyperparameter_stays(void **state)
     expect("--log-interval", SETTING_INT, "10", says);
     expect("--epochs", SETTING_INT, "14", long_);
     expect("--max_steps", SETTING_INT, "1000", long_);
-    expect("--seed", SETTING_INT, "1", "- fixed, so that trials are comparable");
-    expect("--activation", SETTING_ANY, "relu", "- its choices are unknown");
-    expect("--solver", SETTING_INT, "2", "- not a known hyperparameter");
+    expect("--seed", SETTING_INT, "1", "- a seed");
+    expect("--activation", SETTING_ANY, "relu", "? ");
+    expect("--solver", SETTING_INT, "2", "? ");
     expect("--help", SETTING_ANY, NULL, "");
 }
 
 static void the_evaluation_is_not_searched(void **state)
 {
     UNUSED(state);
-    static const char why[] =
-        "- changes the evaluation, so results would not be comparable";
+    static const char why[] = "- changes the evaluation";
     expect("--test-size", SETTING_FLOAT, "0.2", why);
     expect("--val-fraction", SETTING_FLOAT, "0.1", why);
     expect("--cv", SETTING_INT, "5", why);
@@ -107,25 +104,65 @@ static void the_evaluation_is_not_searched(void **state)
 static void only_known_meanings_are_searched(void **state)
 {
     UNUSED(state);
-    static const char misfit[] = "? its type or default does not fit its name";
-    static const char stable[] = "? its default is rarely worth changing";
-    expect("--flip-prob", SETTING_FLOAT, "0.5", "? not a known hyperparameter");
-    expect("--gamma", SETTING_FLOAT, "0.7", "? this name has several meanings");
-    expect("--beta2", SETTING_FLOAT, "0.999", stable);
-    expect("--eps", SETTING_FLOAT, "1e-8", stable);
-    expect("--temperature", SETTING_FLOAT, "0.07",
-           "? changes the loss itself, so losses would not be comparable");
-    expect("--min-lr", SETTING_FLOAT, "1e-6", "? part of the learning rate schedule");
-    expect("--lr_scheduler", SETTING_ANY, NULL, "- part of the learning rate schedule");
+    expect("--flip-prob", SETTING_FLOAT, "0.5", "? ");
+    expect("--gamma", SETTING_FLOAT, "0.7", "? ");
+    expect("--beta2", SETTING_FLOAT, "0.999", "? ");
+    expect("--eps", SETTING_FLOAT, "1e-8", "? ");
+    expect("--temperature", SETTING_FLOAT, "0.07", "? may change the loss itself");
+    expect("--min-lr", SETTING_FLOAT, "1e-6", "? part of the schedule");
+    expect("--lr_scheduler", SETTING_ANY, NULL, "? ");
     expect("--lr_scheduler.help", SETTING_ANY, NULL, "");
     expect("--num-heads", SETTING_INT, "8", "? must divide the layer width");
-    expect("--dropout", SETTING_INT, "1", misfit);
-    expect("--layers", SETTING_INT, "28", misfit);
-    expect("--batch-size", SETTING_INT, "-1",
-           "- its type or default does not fit its name");
+    expect("--dropout", SETTING_INT, "1", "? ");
+    expect("--layers", SETTING_INT, "28", "? ");
+    expect("--batch-size", SETTING_INT, "-1", "? ");
     expect("--net.input_size", SETTING_INT, "784", "- determined by the data");
-    expect("--ngpu", SETTING_INT, "1", "- a hardware or runtime setting");
-    expect("test.batch_size", SETTING_INT, "64", "- a logging, output or mode setting");
+    expect("--ngpu", SETTING_INT, "1", "- hardware or runtime");
+    expect("test.batch_size", SETTING_INT, "64", "- logging, output or mode");
+}
+
+static void ranges_are_offered_and_typed(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        enum setting_type type;
+        const char *default_value;
+        const char *typed; /* NULL: the range that is offered */
+        const char *want;  /* NULL: an error */
+    } cases[] = {
+        { SETTING_INT, "50", NULL, "{int: [12, 200], scale: log}" },
+        { SETTING_INT, "0", NULL, "{int: [0, 4]}" },
+        { SETTING_FLOAT, "0", NULL, "{float: [0, 1]}" },
+        { SETTING_FLOAT, "-1.5", NULL, "{float: [-3, 3]}" },
+        { SETTING_FLOAT, "30", NULL, "{float: [10, 90], scale: log}" },
+        { SETTING_FLOAT, "1", "0.001..0.1", "{float: [0.001, 0.1], scale: log}" },
+        { SETTING_FLOAT, "1", "1..500 linear", "{float: [1, 500]}" },
+        { SETTING_FLOAT, "1", "1e-3, 0.5", "{choice: [1e-3, 0.5]}" },
+        { SETTING_FLOAT, "1", "2..1", NULL },
+        { SETTING_FLOAT, "1", "a,b", NULL },
+        { SETTING_INT, "1", "2..8 log", "{int: [2, 8], scale: log}" },
+        { SETTING_INT, "1", "0.5..8", NULL },
+        { SETTING_ANY, "0.5", "0..1", "{float: [0, 1]}" },
+        { SETTING_TEXT, "a", "a,true,025", "{choice: [a, \"true\", \"025\"]}" },
+        { SETTING_BOOL, "true", "0..1", NULL },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AUTO_STRBUF struct strbuf value = STRBUF_INIT(YAML_BYTES_MAX);
+        AUTO_SETTINGS struct settings settings;
+        struct err err = { 0 };
+        settings_init(&settings);
+        struct setting setting = setting_named(&settings, STR_LIT("--cities"));
+        setting.type = cases[i].type;
+        setting.default_value = cases[i].default_value;
+        if (cases[i].typed == NULL) {
+            assert_int_equal(search_range_choose(&setting, &value).kind, RANGE_OFFER);
+        } else {
+            assert_int_equal(
+                search_range_parse(&setting, str_from(cases[i].typed), &value, &err),
+                cases[i].want != NULL ? ERR_OK : ERR_USAGE);
+        }
+        assert_string_equal(strbuf_cstr(&value), text_or(cases[i].want, ""));
+    }
 }
 
 static void goals_follow_the_metric(void **state)
@@ -165,6 +202,7 @@ int main(void)
         TEST(sizes_are_powers_of_two),          TEST(what_is_no_hyperparameter_stays),
         TEST(the_evaluation_is_not_searched),   TEST(goals_follow_the_metric),
         TEST(defaults_are_read_from_sentences), TEST(only_known_meanings_are_searched),
+        TEST(ranges_are_offered_and_typed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

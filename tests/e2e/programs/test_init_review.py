@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The review of `winnow init`, on a pseudo-terminal."""
+
+import os
+import pty
+import select
+import shlex
+import signal
+from typing import Any
+
+from lab import WINNOW, equal, main
+
+TRAIN = """import argparse
+p = argparse.ArgumentParser()
+%s
+a = p.parse_args()
+%s
+"""
+LR = "p.add_argument('--lr', type=float, default=0.01)\n"
+CITIES = "p.add_argument('-n', '--cities', type=int, required=True)\n"
+SCORES = "print(f'precision={a.lr} recall={1 - a.lr} score={2 * a.lr}')"
+LOSS = "print('val_loss=%s' % len(str(vars(a))))"
+
+
+def converse(lab: Any, words: str, *answers: str, status: int = 0,
+             shell: str = "exec %s") -> list[str]:
+    """Gives each answer at the next prompt. Returns the output between the answers."""
+    pid, terminal = pty.fork()
+    if pid == 0:
+        os.chdir(lab.folder)
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        command = shell % f"{shlex.quote(WINNOW)} init --force {words}"
+        os.execve("/bin/sh", ["sh", "-c", command], lab.env)
+    screens = [b""]
+    while True:
+        assert select.select([terminal], [], [], 120)[0], screens
+        try:
+            data = os.read(terminal, 4096)
+        except OSError:  # the end of a terminal's output
+            break
+        if not data:
+            break
+        screens[-1] += data
+        if screens[-1].endswith((b"accepts> ", b"which> ")):
+            assert len(screens) <= len(answers), screens
+            os.write(terminal, answers[len(screens) - 1].encode())
+            screens.append(b"")
+    equal((os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), len(screens) - 1),
+          (status, len(answers)), screens)
+    os.close(terminal)
+    return [screen.decode() for screen in screens]
+
+
+def has(text: str, *parts: str) -> None:
+    assert all(part in text for part in parts), text
+
+
+def objective(lab: Any) -> None:
+    lab.write("train.py", TRAIN % (LR, SCORES))
+    for answers, chosen, is_marked in (
+            (("2\n", "\n"), "recall, goal: max, read: last", False),
+            (("3 min best\n", "\n"), "score, goal: min, read: best", False),
+            (("min\n", "max nothing\n", "min recall\n", "1\n", "\n"),
+             "precision, goal: max", False),
+            (("\n",), "precision, goal: max", False),
+            (("\x04",), "precision, goal: max", True)):
+        screens = converse(lab, "--try python3 train.py", *answers)
+        has(screens[0], "1 (*)? precision  last  precision=0.01 recall=0.99")
+        has(lab.read("sweep.yaml"), "metric: " + chosen)
+        equal("CHECK" in lab.read("sweep.yaml"), is_marked)
+
+
+def settings(lab: Any) -> None:
+    lab.write("train.py", TRAIN % (LR + CITIES + """p.add_argument('--fast', action='store_true')
+p.add_argument('--kind', default='a')""", LOSS))
+    screens = converse(lab, "python3 train.py -n 50 --fast", "9\n", "2 what\n", "5\n", "3 0.5..9\n",
+                       "2 3 4\n", "3 10..20\n", "5 a,b\n", "\n")
+    equal([len(screen.splitlines()) for screen in screens[1:5]], [3] * 4, screens)
+    has(lab.read("sweep.yaml"), "train.py -n {cities} {--fast} --kind={kind}\n",
+        "cities: {int: [10, 20]}", "kind: {choice: [a, b], guess: a}", "guess: true")
+    lab.winnow("plan", "sweep.yaml")
+
+
+def help_is_read_once(lab: Any) -> None:
+    os.chmod(lab.write("bin/solver", "#!/bin/sh\necho x >>starts\n"
+                       "printf 'Options:\\n  --lr LR  rate (default: 0.1)\\n'\n"), 0o755)
+    lab.env["PATH"] = lab.path("bin") + os.pathsep + lab.env["PATH"]
+    converse(lab, "solver", "max Top score\n", "1 0.1,0.2\n", "\n")
+    has(lab.read("sweep.yaml"), "metric: Top score, goal: max", "choice: [0.1, 0.2]")
+    equal(lab.lines("starts"), ["x"])
+
+
+def no_known_hyperparameter(lab: Any) -> None:
+    lab.write("train.py", TRAIN % (CITIES + "p.add_argument('--restart', type=int, default=9)",
+                                   LOSS))
+    converse(lab, "python3 train.py -n 50", "\x04", status=2)
+    converse(lab, "python3 train.py -n 50", "\x03", status=-signal.SIGINT)
+    assert not os.path.exists(lab.path("sweep.yaml"))
+    screens = converse(lab, "--try python3 train.py -n 50", "\n", "3\n", "\n")
+    has(screens[0], "2 [ ]  cities", "Nothing is ticked")
+    has(lab.read("sweep.yaml"), "train.py -n 50 --restart={restart}\n")
+    has(converse(lab, "--yes python3 train.py -n 50")[0], "[x]? cities")
+    has(lab.read("sweep.yaml"), "CHECK: should --cities be searched?")
+    lab.write("c.json", '{"cities": 50, "restart": 9}')
+    lab.write("train.py",
+              "import json\nprint('val_loss=%s' % json.load(open('c.json'))['restart'])")
+    converse(lab, "--try python3 train.py", "2\n", "\n")
+    equal(list(lab.json("plan", "sweep.yaml")["samples"][0]["params"]), ["restart"])
+
+
+def scripts_are_asked_only_about_the_objective(lab: Any) -> None:
+    lab.write("train.py", TRAIN % (LR, LOSS))
+    has(converse(lab, "python3 train.py", shell="%s; exit")[0], "[x]  lr")
+    converse(lab, "python3 train.py </dev/null")
+    lab.write("train.py", TRAIN % (LR, SCORES))
+    converse(lab, "--try python3 train.py", "\n", shell="%s; exit")
+    converse(lab, "--try --yes python3 train.py", shell="%s; exit")
+
+
+def many_options_fit_the_screen(lab: Any) -> None:
+    lab.write("train.py", TRAIN % (LR + """for i in range(100):
+    p.add_argument(f'--knob{i}', type=int, default=3, help='word ' * 30)""", LOSS))
+    screens = converse(lab, "python3 train.py", "all\n", "102\n", "\n")
+    for lines in screens[0].splitlines(), screens[2].splitlines()[2:]:
+        assert len(lines) <= 24 and max(map(len, lines)) < 80, lines
+    has(screens[1], "102 [ ]  knob99")
+    has(screens[2], "102 [x]  knob99")
+
+
+main(objective, settings, help_is_read_once, no_known_hyperparameter,
+     scripts_are_asked_only_about_the_objective, many_options_fit_the_screen)
