@@ -657,7 +657,9 @@ write_draft(struct inference *init, bool has_command, struct err *err)
     } else {
         write_added(&writer, PLACE_OPTIONS);
     }
-    hold_one_setting(&writer);
+    if (init->input.is_reviewed) {
+        hold_one_setting(&writer);
+    }
     list_settings(&writer);
     return ERR_OK;
 }

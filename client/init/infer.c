@@ -93,6 +93,9 @@ static enum err_code check_searched(struct inference *init, struct err *err)
     bool is_asked = init->input.is_reviewed || init->input.settings != NULL;
     const char *flag = NULL;
     json_t *row = NULL;
+    if (init->mlproject.len > 0 && init->draft.space.len > 0) {
+        return ERR_OK; /* it may have only parameters to fill in */
+    }
     json_object_foreach(init->result->settings, flag, row)
     {
         bool is_reachable = !json_flag(row, "unreachable");
@@ -273,7 +276,8 @@ static struct str find_source_line(struct str source, const char *metric)
     struct str line;
     while (str_split_next(&source, '\n', &line)) {
         if (str_contains(line, metric)
-            && (found.len == 0 || contains_any(line, "print|log|write|add_scalar"))) {
+            && (found.len == 0
+                || contains_any(line, "print|.log|log(|write|add_scalar"))) {
             found = str_trim(line);
         }
     }

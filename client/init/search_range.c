@@ -424,8 +424,9 @@ struct range_choice search_range_choose(const struct setting *setting,
     return (struct range_choice){
         .kind = RANGE_SEARCH,
         .priority = meaning->priority,
-        .is_guess =
-            meaning->context != NULL && !meaning_has_name(setting, "*weight*decay wd"),
+        /* A library settles the meaning of a name; nearby words only suggest it. */
+        .is_guess = meaning->context != NULL
+                    && !contains_any(str_from(meaning->context), "xgb|adamw"),
     };
 }
 

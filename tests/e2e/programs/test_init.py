@@ -522,6 +522,8 @@ def mlproject_names(lab):
     for sample in lab.json("plan", "sweep.yaml")["samples"]:
         equal(list(sample["params"]), ["max-depth", "learning-rate", "batch_size"])
         equal([float(word) for word in sample["argv"][2:]], list(sample["params"].values()))
+    lab.write("MLproject", "entry_points: {main: {parameters: {k: string}, command: 'ls {k}'}}")
+    assert "k: [FILL_IN]" in lab.winnow("init", "-o", "-", "MLproject").out
 
 
 main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_shown,
