@@ -128,7 +128,7 @@ static void taking_run(uv_work_t *work)
         capture_open(&taking->capture, taking->fd, taking->as);
     } else {
         if (taking->scan.trials > 0) {
-            write_scan_run(&taking->scan, taking->trial->prepared->shared_dir);
+            work_files_scan(taking->trial, &taking->scan);
         }
         take_outputs(taking);
         take_what_is_left(taking->trial, &taking->capture);

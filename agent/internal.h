@@ -228,6 +228,8 @@ void work_files_take(const struct trial *trial,
 
 /* After an attempt: whether to scan the directory that trials share. */
 bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out);
+/* Blocking; any thread. */
+void work_files_scan(const struct trial *trial, struct write_scan *scan);
 /* Warns if the scan shows that trials overwrite each other's file. */
 void work_files_report_shared(struct trial *trial, struct write_scan *scan);
 

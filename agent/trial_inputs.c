@@ -91,7 +91,9 @@ static void add_by_weight(const struct trial *trial,
 static void link_large_entries(const struct trial *trial)
 {
     const struct prepared *prepared = trial->prepared;
-    bool implied = trial->sweep->spec->project.copying == PROJECT_COPYING_AUTO;
+    const struct sweep_spec *spec = trial->sweep->spec;
+    bool implied = spec->project.copying == PROJECT_COPYING_AUTO;
+    bool follows_links = sweep_spec_env(spec)->kind != ENV_DOCKER;
     struct ignore *ignore = read_ignore(prepared->directory);
     AUTO_DIR struct dir dir = dir_open(prepared->directory);
     while (dir_next(&dir)) {
@@ -99,13 +101,11 @@ static void link_large_entries(const struct trial *trial)
         if (ignore_matches(NULL, dir.name, true)) { /* .git, __pycache__ */
             continue;
         }
-        bool for_config = trial->sweep->spec->project.needs_copy;
-        bool is_data =
-            for_config && fsx_is_dir(path) && ignore_matches(ignore, dir.name, true);
-        if (is_home(trial->agent, path)
-            || (implied && (is_data || entry_is_environment(path)))) {
+        bool is_data = fsx_is_dir(path) && ignore_matches(ignore, dir.name, true);
+        if (is_home(trial->agent, path) || (implied && entry_is_environment(path))
+            || (implied && is_data && !spec->project.keeps_files)) {
             work_copies_add(prepared->copies, dir.name, path, ENTRY_LINKED);
-        } else if (implied && !for_config) {
+        } else if (implied && follows_links && (is_data || !spec->project.needs_copy)) {
             add_by_weight(trial, prepared->directory, dir.name, &(uint64_t){ 0 });
         }
     }
@@ -151,8 +151,10 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     }
     if (prepared->copies == NULL) {
         AUTO_FREE char *parent = fsx_path_join(trial->agent->work_dir, "attempts");
-        prepared->copies =
-            work_copies_create(trial->agent->loop, prepared->directory, parent, err);
+        bool is_directory = project->git == NULL && project->archive == NULL;
+        prepared->copies = work_copies_create(
+            trial->agent->loop, prepared->directory,
+            is_directory ? trial->sweep->directory : NULL, parent, err);
         if (prepared->copies == NULL) {
             return err->code;
         }

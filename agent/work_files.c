@@ -21,10 +21,12 @@
 #include "package/show.h"
 
 #define NAMES_SHOWN_MAX 3
+#define PARENT_NAME     "__parent__/" /* an artifact's name cannot have ".." */
 #define OPEN_FILE       (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
 
 struct found {
     char *path; /* relative to the directory */
+    char *name; /* among the artifacts */
     struct stat status;
 };
 
@@ -51,20 +53,41 @@ static bool is_declared(const struct sweep_spec *spec, const char *path, bool is
     return found;
 }
 
-static void find_files(struct search *search)
+/* Searches `dir`, except for the directory `searched` in it. */
+static void find_below(struct search *search,
+                       const char *dir,
+                       const char *searched,
+                       const char *prefix)
 {
     const struct trial *trial = search->trial;
-    AUTO_WALK struct walk walk = walk_open(search->dir);
+    AUTO_WALK struct walk walk = walk_open(dir);
     while (walk_next(&walk)) {
         bool is_dir = S_ISDIR(walk.status.st_mode);
-        if (entry_is_incidental(walk.path, is_dir)
-            || is_declared(trial->sweep->spec, walk.relative, is_dir)) {
+        AUTO_FREE char *name = mem_printf("%s%s", prefix, walk.relative);
+        if (strcmp(walk.path, searched) == 0 || entry_is_incidental(walk.path, is_dir)
+            || (prefix[0] == '\0' && is_declared(trial->sweep->spec, name, is_dir))) {
             walk_prune(&walk);
         } else if (S_ISREG(walk.status.st_mode)
-                   && !work_copy_has_original(trial->project, walk.relative)) {
-            struct found file = { mem_strdup(walk.relative), walk.status };
+                   && !work_copy_has_original(trial->project, name)) {
+            struct found file = { mem_strdup(walk.path + strlen(search->dir) + 1),
+                                  mem_take(&name), walk.status };
             vec_push(&search->files, file);
         }
+    }
+}
+
+/* A new file such as ../model.pkl is in the mirror, and is removed with it. */
+static void find_files(struct search *search)
+{
+    const struct mirror *mirror = work_copy_mirror(search->trial->project);
+    size_t levels = mirror_is_unchanged(mirror) ? 0 : mirror->levels.len;
+    AUTO_STRBUF struct strbuf prefix = STRBUF_INIT(SIZE_MAX / 2);
+    const char *searched = mirror->end;
+    find_below(search, mirror->end, "", "");
+    for (size_t i = 0; i < levels; i++) {
+        strbuf_adds(&prefix, PARENT_NAME);
+        find_below(search, mirror->levels.ptr[i].dir, searched, strbuf_cstr(&prefix));
+        searched = mirror->levels.ptr[i].dir;
     }
 }
 
@@ -81,6 +104,7 @@ static void find_checkpoint_files(struct search *search)
         }
         if (S_ISREG(file.status.st_mode)) {
             file.path = mem_strdup(walk.relative);
+            file.name = mem_strdup(walk.relative);
             vec_push(&search->files, file);
         }
     }
@@ -104,7 +128,7 @@ static const char *take_file(const struct search *search,
 {
     AUTO_FREE char *path = fsx_path_join(search->dir, file->path);
     AUTO_FREE char *as = fsx_path_join(
-        search->is_checkpoint ? CHECKPOINT_FILES_DIR : WORK_FILES_DIR, file->path);
+        search->is_checkpoint ? CHECKPOINT_FILES_DIR : WORK_FILES_DIR, file->name);
     size_t before = capture->files.len;
     /* Half of the space is left for the artifacts of other attempts. */
     if ((uint64_t)file->status.st_size > capture->room / 2) {
@@ -162,7 +186,7 @@ static char *take_all(const struct search *search, struct capture *capture)
             left -= size;
         } else if (discarded++ < NAMES_SHOWN_MAX) {
             strbuf_addf(&names, "%s'%s'", names.len > 0 ? ", " : "",
-                        show_path(file->path).text);
+                        show_path(file->name).text);
             first_reason = text_or(first_reason, reason);
         }
     }
@@ -191,6 +215,9 @@ static void take_directory(struct search *search,
                                             : mem_take(&warning);
     }
     result->written += search->files.len;
+    for (size_t i = 0; i < search->files.len; i++) {
+        mem_free(search->files.ptr[i].name);
+    }
     vec_free_members(&search->files, path);
 }
 
@@ -198,7 +225,8 @@ void work_files_take(const struct trial *trial,
                      struct capture *capture,
                      struct work_files *result)
 {
-    struct search search = { .trial = trial, .dir = trial->launch.work_dir };
+    struct search search = { .trial = trial,
+                             .dir = work_copy_mirror(trial->project)->top };
     take_directory(&search, capture, result);
 }
 
@@ -252,21 +280,36 @@ bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out
                   && run_of_number(trial->key.trial).run == 1;
     bool is_as_by_hand = trial->agent->slots == 1 && trial->agent->job == NULL
                          && runs_optuna_script(trial);
-    return counts && !is_as_by_hand && trial->prepared->shared_dir != NULL
+    return counts && !is_as_by_hand
+           && (trial->prepared->shared_dir != NULL || trial->project != NULL)
            && trial->sweep->spec->keep_files.best > 0
            && write_watch_trial_finished(
                write_watch_of(&trial->agent->write_watches, trial->key.sweep),
                scan_out);
 }
 
-static const char *remedy(const struct trial *trial)
+void work_files_scan(const struct trial *trial, struct write_scan *scan)
+{
+    if (trial->project != NULL) {
+        mirror_scan_writes(work_copy_mirror(trial->project), scan);
+    }
+    if (trial->prepared->shared_dir != NULL) {
+        scan->entries = 0; /* data beside the project must not use up its share */
+        write_scan_run(scan, trial->prepared->shared_dir, "");
+    }
+}
+
+static const char *remedy(const struct trial *trial, const char *path)
 {
     if (runs_optuna_script(trial)) {
         return "put trial.number in its name, or pass --slots 1";
     }
+    if (text_has_head(path, "..", '/')) {
+        return "write to {artifacts}, or to a path inside the project";
+    }
     return trial->project == NULL
                ? "write to {artifacts}, or add `keep_files: true` to run trials in "
-                 "copies of the project (paths that leave it must then be absolute)"
+                 "copies of the project"
                : "write to {artifacts}, or add `project: {copy: true}`";
 }
 
@@ -279,7 +322,7 @@ void work_files_report_shared(struct trial *trial, struct write_scan *scan)
         AUTO_FREE char *text =
             mem_printf("'%s' was overwritten by several trials, so it may not be the "
                        "best trial's, and concurrent trials may read each other's; %s",
-                       show_path(path).text, remedy(trial));
+                       show_path(path).text, remedy(trial, path));
         trial_set_tag(trial, TAG_FILES_SHARED, text);
     }
 }

@@ -61,11 +61,39 @@ bool stamp_take(int at, const char *path, struct stamp *stamp_out) MUST_USE;
 /* Nothing was done to it. A stamp that was never taken does not hold. */
 bool stamp_holds(int at, const char *path, const struct stamp *stamp) MUST_USE;
 
+/* ---- mirror.c: the directories above a working copy. They repeat the project's path,
+ * and their other entries are links to the originals, so `../data` leads where it does
+ * from the project. Blocking; any thread. */
+
+struct mirror_level {
+    char *dir;
+    struct stamp stamp;
+};
+
+struct mirror {
+    char *top;                       /* stands for "/" */
+    char *end;                       /* the place of the copy */
+    VEC(struct mirror_level) levels; /* from the parent of `end` up to `top` */
+    bool has_links, is_complete;
+};
+
+struct write_scan;
+
+/* `original` is the real path of the project; NULL: there is nothing to link to. */
+void mirror_init(struct mirror *mirror, const char *top, const char *original);
+/* Call after `end` is created or removed. Only the first call makes links. */
+void mirror_complete(struct mirror *mirror);
+/* Whether no entry was added, replaced or removed since mirror_complete. */
+bool mirror_is_unchanged(const struct mirror *mirror);
+/* Scans the targets of the links that attempts have followed. */
+void mirror_scan_writes(const struct mirror *mirror, struct write_scan *scan);
+void mirror_fini(struct mirror *mirror);
+
 /* ---- work_copy.c: copies of a project, one for each running attempt.
  *
  * Copying and removing a small project costs several times as much as a short trial. So
  * a copy that an attempt left completely unchanged is reused for the next attempt; any
- * other is removed.
+ * other is removed. Its mirror is reused even then, unless that has changed too.
  *
  * Everything runs on the loop's thread, except where noted. */
 
@@ -76,9 +104,11 @@ struct work_copies;
 struct work_copy;
 
 /* `from` does not change while there are copies of it, `parent` is a folder of the
- * agent's own. NULL and err when there is no place for copies. */
+ * agent's own. `original` is the user's directory that `from` stands for; may be NULL
+ * or missing. NULL and err when there is no place for copies. */
 struct work_copies *work_copies_create(struct uv_loop_s *loop,
                                        const char *from,
+                                       const char *original,
                                        const char *parent,
                                        struct err *err) MUST_USE;
 /* Copies get `source` at this relative path, instead of a top-level entry of that name.
@@ -100,6 +130,7 @@ void work_copies_close(struct work_copies *copies);
 struct work_copy *work_copy_take(struct work_copies *copies) MUST_USE;
 /* Absolute; there once the copy is made. */
 const char *work_copy_dir(const struct work_copy *copy);
+const struct mirror *work_copy_mirror(const struct work_copy *copy);
 bool work_copy_is_made(const struct work_copy *copy);
 /* Makes it; any thread. */
 enum err_code work_copy_make(struct work_copy *copy, struct err *err) MUST_USE;
@@ -126,7 +157,8 @@ void work_copy_release(struct work_copy *copy);
 /* The files of a directory that were written since some time. */
 struct write_scan {
     VEC(struct written_file) files;
-    size_t trials; /* at least so many had finished */
+    size_t trials;  /* at least so many had finished */
+    size_t entries; /* read so far */
     struct timespec since;
 };
 
@@ -148,8 +180,9 @@ struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep
 void write_watch_trial_started(struct write_watch *watch, struct timespec now);
 /* True if the caller is to run the scan and pass it to write_watch_compare. */
 bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out);
-/* Reads a bounded number of entries, nearest to the top. Blocking; any thread. */
-void write_scan_run(struct write_scan *scan, const char *dir);
+/* Adds a file, or those of a directory under `name`, which may be empty. A scan reads a
+ * bounded number of entries, nearest to the top. Blocking; any thread. */
+void write_scan_run(struct write_scan *scan, const char *path, const char *name);
 /* Empties the scan. Returns the relative path of the largest shared file, at most once
  * (owned); NULL: none. */
 char *write_watch_compare(struct write_watch *watch, struct write_scan *scan) MUST_USE;

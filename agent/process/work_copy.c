@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include <uv.h>
@@ -35,7 +36,8 @@ struct entry {
 
 struct work_copy {
     struct work_copies *copies;
-    char *dir;
+    struct mirror mirror;
+    const char *dir; /* the end of the mirror */
     bool is_made;
     bool is_stamped;  /* `entries` has all of them */
     bool can_be_kept; /* … and it is small */
@@ -54,9 +56,10 @@ struct addition {
 struct work_copies {
     struct uv_loop_s *loop;
     char *from;
-    char *dir;     /* of all copies */
-    uint64_t last; /* number of the newest */
-    size_t taken;  /* by attempts */
+    char *original; /* real path; NULL: not on this machine */
+    char *dir;      /* of all copies */
+    uint64_t last;  /* number of the newest */
+    size_t taken;   /* by attempts */
     bool is_closed;
     bool has_outer_links; /* possibly; a package has none */
     VEC(struct work_copy *) kept;
@@ -103,7 +106,8 @@ static void stamp_all(struct work_copy *copy)
 static bool is_unchanged(const struct work_copy *copy)
 {
     AUTO_FD int root = open(copy->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    bool unchanged = root >= 0 && copy->is_stamped;
+    bool unchanged =
+        root >= 0 && copy->is_stamped && mirror_is_unchanged(&copy->mirror);
     for (size_t i = 0; unchanged && i < copy->entries.len; i++) {
         const struct entry *entry = &copy->entries.ptr[i];
         unchanged = stamp_holds(root, entry->path, &entry->stamp);
@@ -141,16 +145,24 @@ bool work_copy_has_original(const struct work_copy *copy, const char *path)
 static void work_copy_free(struct work_copy *copy)
 {
     vec_free_members(&copy->entries, path);
-    mem_free(copy->dir);
+    mirror_fini(&copy->mirror);
     mem_free(copy);
 }
 
 /* A cleaner may have been at work since it was kept. */
 static bool is_still_usable(const struct work_copy *copy)
 {
+    if (!copy->is_made) {
+        return mirror_is_unchanged(&copy->mirror);
+    }
     return mono_diff_ms(clock_mono(), copy->kept_at) < SCRATCH_TRUST_MS
                ? fsx_is_dir(copy->dir)
                : is_unchanged(copy);
+}
+
+static char *unused_path(struct work_copies *copies)
+{
+    return mem_printf("%s/%llu", copies->dir, (unsigned long long)++copies->last);
 }
 
 struct work_copy *work_copy_take(struct work_copies *copies)
@@ -162,18 +174,25 @@ struct work_copy *work_copy_take(struct work_copies *copies)
             kept->is_checked = false;
             return kept;
         }
-        tree_remove_later(copies->loop, mem_take(&kept->dir));
+        tree_remove_later(copies->loop, mem_take(&kept->mirror.top));
         work_copy_free(kept);
     }
     struct work_copy *copy = mem_alloc(sizeof *copy);
     copy->copies = copies;
-    copy->dir = mem_printf("%s/%llu", copies->dir, (unsigned long long)++copies->last);
+    AUTO_FREE char *top = unused_path(copies);
+    mirror_init(&copy->mirror, top, copies->original);
+    copy->dir = copy->mirror.end;
     return copy;
 }
 
 const char *work_copy_dir(const struct work_copy *copy)
 {
     return copy->dir;
+}
+
+const struct mirror *work_copy_mirror(const struct work_copy *copy)
+{
+    return &copy->mirror;
 }
 
 bool work_copy_is_made(const struct work_copy *copy)
@@ -260,11 +279,14 @@ void work_copy_accept(struct work_copy *copy)
 
 enum err_code work_copy_make(struct work_copy *copy, struct err *err)
 {
-    enum err_code code = fsx_mkdirs(copy->copies->dir, 0700, err); /* if removed */
+    enum err_code code = fsx_mkdirs(copy->mirror.levels.ptr[0].dir, 0700, err);
     if (code == ERR_OK) {
         code = copy_and_link(copy, err);
     }
     copy->is_made = code == ERR_OK;
+    if (copy->is_made) {
+        mirror_complete(&copy->mirror);
+    }
     if (copy->is_made && copy->copies->has_outer_links) {
         repoint_links(copy);
     }
@@ -284,6 +306,7 @@ static void copies_free(struct work_copies *copies)
     }
     vec_free_members(&copies->additions, path);
     mem_free(copies->from);
+    mem_free(copies->original);
     mem_free(copies);
 }
 
@@ -293,20 +316,35 @@ static void check_run(uv_work_t *work)
     (void)work_copy_is_unchanged(copy);
 }
 
+/* Removes the copy from its mirror, which may have taken longer to make. */
+static bool keep_only_mirror(struct work_copy *copy)
+{
+    AUTO_FREE char *aside = unused_path(copy->copies);
+    if (!mirror_is_unchanged(&copy->mirror) || rename(copy->dir, aside) != 0) {
+        return false;
+    }
+    tree_remove_later(copy->copies->loop, mem_take(&aside));
+    mirror_complete(&copy->mirror);
+    vec_free_members(&copy->entries, path);
+    copy->is_made = copy->is_stamped = copy->can_be_kept = false;
+    return true;
+}
+
 static void check_done(uv_work_t *work, int status)
 {
     UNUSED(status);
     struct work_copy *copy = container_of(work, struct work_copy, look);
     struct work_copies *copies = copy->copies;
     copies->taken--;
-    if (copy->can_be_kept && copy->is_unchanged && !copies->is_closed) {
+    if (!copies->is_closed
+        && ((copy->can_be_kept && copy->is_unchanged) || keep_only_mirror(copy))) {
         copy->kept_at = clock_mono();
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&copies->kept, copy);
         return;
     }
-    if (copy->is_made && !copies->is_closed) { /* else it goes with the others */
-        tree_remove_later(copies->loop, mem_take(&copy->dir));
+    if (!copies->is_closed) { /* else it goes with the others */
+        tree_remove_later(copies->loop, mem_take(&copy->mirror.top));
     }
     work_copy_free(copy);
     if (copies->is_closed && copies->taken == 0) {
@@ -331,6 +369,7 @@ void work_copy_release(struct work_copy *copy)
 
 struct work_copies *work_copies_create(struct uv_loop_s *loop,
                                        const char *from,
+                                       const char *original,
                                        const char *parent,
                                        struct err *err)
 {
@@ -343,6 +382,10 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
     copies->loop = loop;
     copies->from = mem_strdup(from);
     copies->dir = mem_take(&dir);
+    if (original != NULL && fsx_real_path(original, &copies->original, NULL) == ERR_OK
+        && strcmp(copies->original, "/") == 0) {
+        mem_free(mem_take(&copies->original));
+    }
     return copies;
 }
 

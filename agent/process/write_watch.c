@@ -47,36 +47,46 @@ static bool may_be_result(const char *name)
         ' ', extension(name));
 }
 
-static void add_file(struct write_scan *scan, const struct walk *walk)
+static void add_if_written(struct write_scan *scan,
+                           const char *path,
+                           const char *name,
+                           const struct stat *status)
 {
-    struct written_file file = { .depth = walk->depth,
-                                 .size = walk->status.st_size,
-                                 .modified = walk->status.st_mtim };
-    AUTO_FD int fd = open(walk->path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (!S_ISREG(status->st_mode) || is_before(status->st_mtim, scan->since)
+        || !may_be_result(name) || scan->files.len == FILES_MAX) {
+        return;
+    }
+    struct written_file file = { .size = status->st_size, .modified = status->st_mtim };
+    for (const char *at = name; *at != '\0'; at++) {
+        file.depth += *at == '/';
+    }
+    AUTO_FD int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     size_t wanted = file.size < HEAD_BYTES ? (size_t)file.size : HEAD_BYTES;
     ssize_t len = fd >= 0 ? read(fd, file.head, wanted) : -1;
     if (len >= 0) {
         file.head_len = (size_t)len;
-        file.path = mem_strdup(walk->relative);
+        file.path = mem_strdup(name);
         vec_push(&scan->files, file);
     }
 }
 
-void write_scan_run(struct write_scan *scan, const char *dir)
+void write_scan_run(struct write_scan *scan, const char *path, const char *name)
 {
-    AUTO_WALK struct walk walk = walk_open(dir);
-    for (size_t seen = 0;
-         seen < ENTRIES_MAX && scan->files.len < FILES_MAX && walk_next(&walk);
-         seen++) {
-        const struct stat *status = &walk.status;
+    struct stat status;
+    if (lstat(path, &status) == 0) {
+        add_if_written(scan, path, name, &status);
+    }
+    AUTO_WALK struct walk walk = walk_open(path);
+    for (; scan->entries < ENTRIES_MAX && walk_next(&walk); scan->entries++) {
+        AUTO_FREE char *inner =
+            mem_printf("%s%s%s", name, name[0] != '\0' ? "/" : "", walk.relative);
         if (walk.depth > 0 && walk.index == SIBLINGS_MAX) {
             walk_skip_siblings(&walk);
         }
-        if (entry_is_incidental(walk.path, S_ISDIR(status->st_mode))) {
+        if (entry_is_incidental(walk.path, S_ISDIR(walk.status.st_mode))) {
             walk_prune(&walk);
-        } else if (S_ISREG(status->st_mode) && !is_before(status->st_mtim, scan->since)
-                   && may_be_result(walk.name)) {
-            add_file(scan, &walk);
+        } else {
+            add_if_written(scan, walk.path, inner, &walk.status);
         }
     }
 }

@@ -21,7 +21,6 @@ open_draft(const char *text, struct try_sweep *sweep, struct err *err)
 {
     AUTO_FREE char *here = NULL;
     sweep->http = "127.0.0.1:0";
-    sweep->options.copy = true;
     where_resolve(&(struct opts){ .args_len = 0 }, &sweep->where);
     if (fsx_real_path(".", &here, err) != ERR_OK
         || spec_file_from_text(text, "sweep.yaml", here, &sweep->file, err) != ERR_OK

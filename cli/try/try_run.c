@@ -47,7 +47,7 @@ static enum err_code make_file(struct try_run *run, const double *x, struct err 
 {
     const struct spec_file *file = &run->sweep->file;
     AUTO_FREE char *text = NULL;
-    run->files = saved_files_create(run->sweep->spec, run->sweep->options.copy);
+    run->files = saved_files_create(run->sweep->spec);
     if (try_sweep_text(str_from_n(file->text, file->text_len), run->sweep->spec, x,
                        &run->sweep->options, &text, err)
             != ERR_OK

@@ -309,7 +309,8 @@ static void draft_rest(struct inference *init)
                                        "start the sweep with `winnow run %s`.",
                                        file, file));
     objective_draft(init);
-    observed_files(init);
+    draft_add_key(draft, "keep_files", "true",
+                  "trials run in copies; the best five keep their files");
     if (!single_value) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
@@ -332,8 +333,7 @@ static enum err_code draft_project(struct inference *init, struct err *err)
     }
     /* The user typed a command for the present environment, not for an MLproject's. */
     const char *keys =
-        draft_keep(draft, "%s%s%s", path, init->copy_project ? ", copy: true" : "",
-                   mlproject != NULL ? ", env: system" : "");
+        draft_keep(draft, "%s%s", path, mlproject != NULL ? ", env: system" : "");
     if (keys[0] != '\0') {
         struct draft_row project = { .name = "project", .note = "" };
         project.value = draft_keep(draft, "{%s}", keys + strlen(", "));

@@ -74,8 +74,7 @@ struct inference {
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
     const char *config;   /* the file that each trial gets a copy of; NULL: none */
     bool config_in_place; /* the copy replaces it in the trial's working copy */
-    bool shares_file;  /* that trials write and read back, so they run one at a time */
-    bool copy_project; /* write `copy: true` */
+    bool shares_file; /* that trials write and read back, so they run one at a time */
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };
 
@@ -83,8 +82,6 @@ struct inference {
 void observed_settings(struct inference *init);
 /* Sets `knows_effects`, or adds a comment. */
 void observed_effects(struct inference *init);
-/* Gives trials their own copies if the program wrote into the project. */
-void observed_files(struct inference *init);
 /* observed_objective.c: chooses among the reported metrics, and fills in the result's.
  * Returns whether the objective had only one value. */
 bool observed_objective(struct inference *init);
@@ -123,8 +120,6 @@ void frameworks_prepare(struct inference *init);
 
 /* outputs.c: gives each attempt its own output files. */
 void outputs_separate(struct inference *init);
-/* Whether the program uses paths above the project, which a copy would lack. */
-bool outputs_leave_project(struct inference *init);
 
 /* objective_draft.c: writes the objective and the metric source that reports it. */
 void objective_draft(struct inference *init);

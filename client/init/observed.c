@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* observed.c – replaces guesses about settings and files with the observations of `init
+/* observed.c – replaces guesses about settings with the observations of `init
  * --try`. */
 #include "client/init/internal.h"
 
@@ -38,18 +38,5 @@ void observed_effects(struct inference *init)
         vec_push(&init->draft.command_notes, DRAFT_CHECK
                  "no tested setting changed the result. The program may ignore them, "
                  "or the objective may be a constant or too coarse.");
-    }
-}
-
-void observed_files(struct inference *init)
-{
-    bool separate = init->copy_project;
-    for (size_t i = 0; i < init->draft.after_space.len; i++) {
-        separate |= strcmp(init->draft.after_space.ptr[i].name, "keep_files") == 0;
-    }
-    if (!separate && json_flag(first_report(init), "wrote_files")
-        && !outputs_leave_project(init)) {
-        draft_add_key(&init->draft, "keep_files", "true",
-                      "the program writes files, so each trial runs in its own copy");
     }
 }

@@ -1,24 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* outputs.c – keeps the files of concurrent trials apart. A setting that names an
- * output gets a value for each attempt. A program that reads back a file at a fixed
- * path would evaluate another trial's model, so it gets a working copy or runs alone.
- */
+/* outputs.c – keeps apart the files that working copies do not. A setting that names
+ * such an output gets a value for each attempt. A program that reads back such a file
+ * at a fixed path would evaluate another trial's model, so it runs alone. */
 #include "client/init/internal.h"
 
-#include <sys/stat.h>
-
 #include "base/sys/fsx.h"
-#include "base/sys/walk.h"
-#include "package/ignore.h"
 #include "package/package.h"
-
-/* A larger project takes too long to copy for each trial. */
-#define COPY_BYTES_MAX  ((int64_t)256 * 1024 * 1024)
-#define ENTRY_BYTES_MIN ((int64_t)32 * 1024) /* the cost of creating a file */
 
 static const char writes[] =
     "save|makedirs(|mkdir(|Writer(|Logger(|dump(|to_csv(|\"w|'w|"
     "\"a\"|'a'|.write_";
+
+/* Whether each working copy has its own file or directory at this path. */
+static bool is_private(const char *path)
+{
+    enum entry_placement placement = ENTRY_SPLIT;
+    struct str rest = str_from(path);
+    struct str part;
+    if (path[0] == '/' || path[0] == '~' || strstr(path, "..") != NULL) {
+        return false;
+    }
+    while (placement == ENTRY_SPLIT && str_split_next(&rest, '/', &part)) {
+        AUTO_FREE char *head = mem_strndup(path, (size_t)(part.ptr - path) + part.len);
+        if (!str_eq_c(part, ".") && fsx_exists(head)) {
+            placement = ignored_data_place(".", head, &(uint64_t){ 0 });
+        }
+    }
+    return placement != ENTRY_LINKED;
+}
 
 /* ---- settings that name outputs ---- */
 
@@ -96,6 +105,16 @@ static bool is_created_with_parents(const struct inference *init,
     return false;
 }
 
+/* Another value can break the program, so a private path stays, unless a new directory
+ * is sure to work and hides the files of an earlier run. */
+static bool needs_other_path(const struct inference *init,
+                             const struct setting *setting)
+{
+    const char *value = text_or(setting->default_value, "");
+    return value[0] == '\0' || !is_private(value)
+           || (fsx_is_dir(value) && is_created_with_parents(init, setting));
+}
+
 /* A path like the current one. It is not known whether the program creates directories,
  * except that it must if the current one is missing. */
 static const char *separate_path(struct inference *init, const struct setting *setting)
@@ -155,7 +174,9 @@ static void separate_checkpoint(struct inference *init, struct setting *setting)
             return;
         }
     }
-    if (in_output || (resumes && (has_extension(path) || fsx_exists(path)))) {
+    if (in_output
+        || (resumes
+            && (fsx_exists(path) || (has_extension(path) && !is_private(path))))) {
         vec_push(&init->draft.command_notes,
                  draft_keep(&init->draft,
                             DRAFT_CHECK
@@ -197,80 +218,18 @@ static const char *find_shared_file(struct inference *init)
     return NULL;
 }
 
-static bool is_small_project(void)
-{
-    AUTO_WALK struct walk walk = walk_open(".");
-    int64_t bytes = 0;
-    while (bytes <= COPY_BYTES_MAX && walk_next(&walk)) {
-        bytes += walk.status.st_size > ENTRY_BYTES_MIN ? walk.status.st_size
-                                                       : ENTRY_BYTES_MIN;
-    }
-    return bytes <= COPY_BYTES_MAX;
-}
-
-/* The copy that `config` makes only links the top-level directories in .winnowignore,
- * so trials would still share the file. */
-static bool is_linked(const char *path)
-{
-    struct strbuf AUTO_STRBUF text = STRBUF_INIT(YAML_BYTES_MAX);
-    char *AUTO_FREE top = mem_strndup(path, strcspn(path, "/"));
-    struct ignore *rules = NULL;
-    bool linked = fsx_is_dir(top)
-                  && fsx_read_text(".winnowignore", &text, NULL) == ERR_OK
-                  && ignore_parse(strbuf_str(&text), &rules, NULL) == ERR_OK
-                  && ignore_matches(rules, top, true);
-    ignore_destroy(rules);
-    return linked;
-}
-
-static bool is_inside(const char *path)
-{
-    return path[0] != '/' && path[0] != '~' && strstr(path, "..") == NULL;
-}
-
-bool outputs_leave_project(struct inference *init)
-{
-    return contains_any(
-               strbuf_str(&init->source),
-               "../|\"..\"|'..'|.parent.parent|.parents[|dirname(os.path.dirname(")
-           || strstr(inference_command(init), "../") != NULL;
-}
-
-/* Each trial would overwrite a model that the program saves under a fixed name. */
-static void keep_saved_model(struct inference *init)
-{
-    const char *path = NULL;
-    const char *note = NULL;
-    for (size_t i = 0; (path = facts_file(init, "written", i)) != NULL; i++) {
-        if (strpbrk(path, "{*") == NULL && is_inside(path)
-            && entry_is_saved_model(path)) {
-            note =
-                draft_keep(&init->draft,
-                           "trials run in copies; the best five keep their %s", path);
-        }
-    }
-    if (note != NULL && !outputs_leave_project(init)) {
-        draft_add_key(&init->draft, "keep_files", "true", note);
-    }
-}
-
 static void protect_shared_file(struct inference *init, const char *path)
 {
     struct draft *draft = &init->draft;
-    if (is_inside(path)
-        && (init->config_in_place
-            || (!outputs_leave_project(init) && is_small_project()))) {
-        init->copy_project = !init->config_in_place || is_linked(path);
-        vec_push(
-            &draft->command_notes,
-            draft_keep(
-                draft,
-                "%sThe program writes and reads back '%s', so each trial runs in a "
-                "temporary copy of the project.%s",
-                fsx_exists(path) ? DRAFT_CHECK : "", path,
-                fsx_exists(path) ? " Move the existing file away, or trials may "
-                                   "resume from it."
-                                 : ""));
+    if (is_private(path)) {
+        if (fsx_exists(path)) {
+            vec_push(&draft->command_notes,
+                     draft_keep(draft,
+                                DRAFT_CHECK
+                                "the program writes and reads back '%s'. Move the "
+                                "existing file away, or trials may resume from it.",
+                                path));
+        }
         return;
     }
     init->shares_file = true;
@@ -283,53 +242,6 @@ static void protect_shared_file(struct inference *init, const char *path)
                         path));
 }
 
-/* ---- trials that run in a copy ---- */
-
-/* The copy is deleted after the trial, so its outputs must be stored. */
-static void keep_outputs(struct inference *init)
-{
-    struct strbuf AUTO_STRBUF list = STRBUF_INIT(YAML_BYTES_MAX);
-    struct draft *draft = &init->draft;
-    for (size_t i = 0; i < init->settings.list.len; i++) {
-        const char *path = text_or(init->settings.list.ptr[i].assigned, "");
-        const char *name = strstr(path, ATTEMPT_NAME);
-        if (name == NULL || path[0] == '/' || strstr(path, "..") != NULL) {
-            continue;
-        }
-        path += text_has_head(path, ".", '/') ? 2 : 0;
-        const char *rest = name + strlen(ATTEMPT_NAME);
-        const char *pattern =
-            draft_text(draft, draft_keep(draft, "%.*s*-*-*%s", (int)(name - path), path,
-                                         rest[0] == '.' ? rest : "/**/*"));
-        if (strstr(strbuf_cstr(&list), pattern) == NULL) {
-            strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", pattern);
-        }
-    }
-    if (list.len > 0) {
-        draft_add_key(draft, "artifacts", draft_keep(draft, "[%s]", strbuf_cstr(&list)),
-                      "kept from each trial's temporary copy of the project");
-    }
-}
-
-static void check_outer_paths(struct inference *init)
-{
-    struct pattern_match match = { .end = 0 };
-    find("[\"'](?<path>\\.\\./[^\"'\\n]{0,80})", strbuf_str(&init->source), &match);
-    struct str path = match.groups[0];
-    for (size_t i = 0; i < init->settings.list.len; i++) {
-        const char *value = text_or(init->settings.list.ptr[i].default_value, "");
-        path = text_has_head(value, "..", '/') ? str_from(value) : path;
-    }
-    if (path.len > 0) {
-        vec_push(&init->draft.command_notes,
-                 draft_keep(&init->draft,
-                            DRAFT_CHECK
-                            "trials run in a copy of the project, where '%.*s' is "
-                            "missing. Make such paths absolute.",
-                            STR_ARG(path)));
-    }
-}
-
 void outputs_separate(struct inference *init)
 {
     if (init->hydra_changes_directory) {
@@ -340,7 +252,8 @@ void outputs_separate(struct inference *init)
         bool holds_config =
             init->config_in_place
             && path_below(init->config, text_or(setting->default_value, "")) != NULL;
-        if (is_settable(setting) && !holds_config && is_output(init, setting)) {
+        if (is_settable(setting) && !holds_config && is_output(init, setting)
+            && needs_other_path(init, setting)) {
             setting->assigned = separate_path(init, setting);
         }
     }
@@ -358,11 +271,5 @@ void outputs_separate(struct inference *init)
     const char *shared = uses_run_directory ? NULL : find_shared_file(init);
     if (shared != NULL) {
         protect_shared_file(init, shared);
-    } else if (!uses_run_directory && !init->config_in_place) {
-        keep_saved_model(init);
-    }
-    if (init->config_in_place || init->copy_project) {
-        keep_outputs(init);
-        check_outer_paths(init);
     }
 }

@@ -145,8 +145,7 @@ json_t *effects_find(const struct effect_test *test,
 struct saved_files;
 
 /* Borrows the spec. */
-struct saved_files *saved_files_create(const struct sweep_spec *spec,
-                                       bool links_siblings) MUST_USE;
+struct saved_files *saved_files_create(const struct sweep_spec *spec) MUST_USE;
 /* Accepts NULL. */
 void saved_files_destroy(struct saved_files *files);
 
@@ -196,7 +195,6 @@ json_t *try_value_json(const struct space *space, size_t i, double x) MUST_USE;
 
 struct try_options {
     const char *limit; /* replaces `run.time_limit`; may be NULL */
-    bool copy;         /* run in a copy of the project */
 };
 
 /* Rewrites a sweep file to run the point x with a time limit, without pruning, retries,

@@ -8,7 +8,6 @@
 #include "client/plan/plan.h"
 
 #include <fcntl.h>
-#include <glob.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -32,8 +31,7 @@ struct saved_file {
 
 struct saved_files {
     size_t changed; /* files, in all directories */
-    bool links_siblings;
-    bool wrote; /* in the working directory */
+    bool wrote;     /* in the working directory */
     struct trial_observer observer;
     const struct sweep_spec *spec;
     json_t *stamps;       /* absolute path → its state before the program started */
@@ -200,32 +198,9 @@ static void search_tree(struct saved_files *files, const char *root, enum pass p
 
 /* ---- the observer ---- */
 
-/* Gives a copy of the current directory its neighbours, for paths such as ../data. */
-static void link_siblings(const char *copy)
-{
-    glob_t found = { 0 };
-    AUTO_FREE char *here = NULL;
-    if (fsx_real_path(".", &here, NULL) != ERR_OK) {
-        return;
-    }
-    (void)glob("../*", 0, NULL, &found); /* NOLINT(concurrency-mt-unsafe): no tilde */
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        AUTO_FREE char *target = NULL;
-        AUTO_FREE char *link = fsx_path_join(copy, found.gl_pathv[i]);
-        if (fsx_real_path(found.gl_pathv[i], &target, NULL) == ERR_OK) {
-            IGNORE_ERR(symlink(strcmp(target, here) == 0 ? copy : target, link),
-                       "the program reports what it lacks");
-        }
-    }
-    globfree(&found);
-}
-
 static void on_starting(void *ctx, const struct trial_directories *directories)
 {
     struct saved_files *files = ctx;
-    if (files->links_siblings) {
-        link_siblings(directories->work);
-    }
     AUTO_JSON json_t *paths = input_files(files->spec);
     for (size_t i = 0; i < json_array_size(paths); i++) {
         add_input(files, directories->work,
@@ -245,13 +220,11 @@ static void on_exited(void *ctx, const struct trial_directories *directories)
     search_tree(ctx, directories->checkpoint, PASS_COLLECT);
 }
 
-struct saved_files *saved_files_create(const struct sweep_spec *spec,
-                                       bool links_siblings)
+struct saved_files *saved_files_create(const struct sweep_spec *spec)
 {
     struct saved_files *files = mem_alloc(sizeof *files);
     files->observer = (struct trial_observer){ on_starting, on_exited, files };
     files->spec = spec;
-    files->links_siblings = links_siblings;
     files->stamps = json_object();
     files->results = json_array();
     return files;

@@ -72,7 +72,6 @@ enum err_code try_sweep_text(struct str original,
         { "import", "[]", spec->imports_len > 0 },
         { "run.retry", "{failed: 0}", true },
         { "run.time_limit", options->limit, options->limit != NULL },
-        { "project.copy", "true", options->copy },
         { "run.grace", "2s", spec->run.grace_ms > 2 * MS_PER_S },
         { "run.checkpoint", "local", spec->run.checkpoint != CHECKPOINT_NONE },
     };

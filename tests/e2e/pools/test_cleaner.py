@@ -82,7 +82,10 @@ def single_files_go_between_trials(lab):
     lab.write("go", "")
     wait_for("a rest", lambda: lab.counts().get("running", 0) == 0)
     work = lab.path("agents", "a")
-    for path in glob.glob(f"{work}/attempts/project.*/*/data") + [f"{work}/bin/winnow"]:
+    copied = [f"{parent}/data" for top in glob.glob(f"{work}/attempts/project.*")
+              for parent, _, names in os.walk(top)
+              if "data" in names and not os.path.islink(f"{parent}/data")]
+    for path in copied + [f"{work}/bin/winnow"]:
         os.unlink(path)
     for path in glob.glob(f"{work}/attempts/*/artifacts"):
         os.rmdir(path)

@@ -59,6 +59,11 @@ def data_link(lab, project):
     return f"{PYTHON} train.py", "factor = int(open('data/factor').read())"
 
 
+def data_beside(lab, project):
+    lab.write("beside/factor", "7")
+    return f"{PYTHON} train.py", "factor = int(open('../beside/factor').read())"
+
+
 def shell_wrapper(lab, project):
     lab.write(f"{project}/run.sh", f'export FACTOR=7\n{PYTHON} train.py "$@"\nexit $?\n')
     return "bash run.sh", "factor = int(os.environ['FACTOR'])"
@@ -75,7 +80,8 @@ def editable_package(lab, project):
     return ".venv/bin/python train.py", "from mine import factor"
 
 
-PROJECTS = (fixed_output_path, data_link, shell_wrapper, virtual_environment, editable_package)
+PROJECTS = (fixed_output_path, data_link, data_beside, shell_wrapper, virtual_environment,
+            editable_package)
 
 
 def write_project(lab, project, command, code, more=""):
@@ -242,6 +248,28 @@ def test_local_trials_keep_files_on_request(lab):
     equal(files(lab), {x: ["out/model.pt"] for x in (4, 1, 3)})
 
 
+def test_files_beside_the_project(lab):
+    lab.write("a/shared/result", "")
+    other = lab.write("a/other/result", "")
+    lab.write("factor", "7")
+    code = f"""factor = int(open("../../factor").read())
+os.mkdir("../new")
+for path in ("../new/m.pkl", "../../top.txt", {other!r}):
+    open(path, "w").write(str(x))
+"""
+    for site in (None, Site(lab.path("site")).build()):
+        write_project(lab, "a/p", f"{PYTHON} train.py", code, "keep_files: true")
+        assert "overwritten" not in run(lab, "a/p", "--new", site=site)
+        equal(values(lab), {4: 28, 1: 7, 3: 21})
+        kept = ["__parent__/__parent__/top.txt", "__parent__/new/m.pkl", "out/model.pt"]
+        equal({x: sorted(paths) for x, paths in files(lab).items()}, {x: kept for x in (4, 1, 3)})
+        write_project(lab, "a/p", f"{PYTHON} train.py",
+                      "factor = 1\ntime.sleep(0.02)  # a tick of the file system's clock\n"
+                      "open('../shared/result', 'w').write(str(x))", "keep_files: true")
+        assert "'../shared/result' was overwritten" in run(lab, "a/p", "--new", site=site)
+        assert lab.read("a/shared/result") in ("4", "1", "3")
+
+
 def test_checkpoints_are_not_copied(lab):
     lab.write("p/.winnowignore", "/saved\n")
     os.mkdir(lab.path("p/saved"))
@@ -335,7 +363,8 @@ def test_copies_keep_the_group(lab):
 
 TESTS = (*map(the_same_everywhere, PROJECTS), test_which_files_are_kept, test_large_ignored_data,
          test_ignored_models_of_an_earlier_run, test_local_trials_keep_files_on_request,
-         test_checkpoints_are_not_copied, test_which_checkpoints_are_kept,
+         test_files_beside_the_project, test_checkpoints_are_not_copied,
+         test_which_checkpoints_are_kept,
          test_checkpoints_that_are_too_large, test_git_ignores_the_home,
          test_workflow_with_a_link, test_copies_keep_the_group)
 with ThreadPoolExecutor(4) as threads:  # they mostly wait for jobs

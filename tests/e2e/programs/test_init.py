@@ -167,7 +167,7 @@ def config_files(lab):
         script(lab, "import argparse, json, os, sys\nfrom record import record\n" + head + TRAIN)
         draft = Draft(lab, *words)
         equal((draft.arguments, draft.searched), (arguments, ["optim.lr", "batch-size"]), name)
-        draft.has("out/" + ATTEMPT)
+        assert ATTEMPT not in draft.text, draft.text
         lab.write("sweep.yaml", draft.text.replace("name: train", f"name: {name}"))
         for trial in run_and_compare(lab):
             equal(trial["value"], trial["params"]["optim.lr"], name)
@@ -198,11 +198,10 @@ with open(PATH, "w") as file:
 record(lr=args.lr)
 print(f"val_loss={open(PATH).read()}")
 """
-    for name, path, part in (("option", "args.save", f"--save=model-{ATTEMPT}.pt"),
-                             ("fixed", "'best.pt'", "project: {copy: true}")):
+    for name, path in (("option", "args.save"), ("fixed", "'best.pt'")):
         script(lab, text.replace("PATH", path))
         draft = Draft(lab)
-        draft.has(part)
+        equal(draft.arguments, "--lr={lr}")
         lab.write("sweep.yaml", draft.text.replace("name: train", f"name: {name}"))
         run_and_compare(lab)
     script(lab, text.replace("PATH", "'../best.pt'"))
@@ -324,16 +323,27 @@ json.dump(c['lr'], open('tmp/best', 'w'))
 record(lr=c['lr'])
 print(f"val_loss={json.load(open('tmp/best'))}")
 """)
-    Draft(lab).has("path: exp/params.json", "project: {copy: true}")
+    Draft(lab).has("path: exp/params.json", "keep_files: true")
     run_and_compare(lab)
     assert "/model.json" in lab.winnow("artifacts", "last/1").out
-    lab.write("exp/params.json", '{"lr": 0.1, "data_dir": "../data"}')
-    Draft(lab).has("CHECK: trials run in a copy of the project, where '../data' is missing")
+
+
+def output_directories(lab):
+    """A path stays as it is wherever working copies keep it apart."""
+    os.truncate(lab.write("large/events", ""), 17 << 20)
+    lab.write("small/events", "")
+    for path, added in (("small", ""), ("missing", ""), ("large", " --save_dir={artifacts}"),
+                        ("../out", f" --save_dir=../out-{ATTEMPT}")):
+        script(lab, options(LR, f"'--save_dir', default='{path}'") + "save(fit(a.lr), a.save_dir)")
+        equal(Draft(lab).arguments, "--lr={lr}" + added)
 
 
 def checkpoints_to_resume(lab):
     script(lab, options(LR, "'--out', default='runs/exp'", "'--resume', default='runs/exp/last.pt'")
            + "os.makedirs(a.out)\nsave(fit(a.lr, a.resume), a.out)\n")
+    assert "--resume is" not in Draft(lab).text
+    lab.write("runs/exp/last.pt", "")
+    lab.write("old.pt", "")
     Draft(lab).has(f"--out=runs/exp/{ATTEMPT} --resume=runs/exp/{ATTEMPT}/last.pt")
     Draft(lab, "--resume", "old.pt").has("CHECK: --resume is 'old.pt' in every trial")
 
@@ -524,4 +534,5 @@ main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_sh
      declarations_without_help, config_files, config_with_anchors, files_that_are_read_back,
      unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
      objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
-     xgboost_command_line, mlproject_names, real_parsers, output_without_a_default)
+     xgboost_command_line, mlproject_names, real_parsers, output_without_a_default,
+     output_directories)

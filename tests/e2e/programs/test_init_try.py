@@ -36,7 +36,7 @@ def observations_replace_guesses(lab):
 
 def escaped_options_stay(lab):
     text = draft(lab, "print('val_loss=%s' % vars(args)['num_layers'])")
-    assert "{num_layers}" in text and "pruner" in text and "keep_files" not in text, text
+    assert "{num_layers}" in text and "pruner" in text, text
 
 
 def the_users_sitecustomize_runs(lab):
@@ -60,8 +60,11 @@ def data_beside_the_project(lab):
     init = lab.start("init", "--try", "python3", "train.py", within=("env", "-C", "p"))
     equal(init.wait(), 0, init.err())
     text = lab.read("p/sweep.yaml")
-    assert "env: system" in text and "keep_files" not in text, text
+    assert "env: system" in text and "keep_files: true" in text, text
     equal((lab.read("data/rows"), os.path.exists(lab.path("p/out"))), ("val_loss=1", False))
+    lab.winnow("run", "p/sweep.yaml", "--set", "budget.trials=2", "--http", "none")
+    equal([trial["state"] for trial in lab.json("trials", "last")], ["finished"] * 2)
+    assert not os.path.exists(lab.path("p/out"))
 
 
 def result_of_a_cell_beats_a_training_loss(lab):

@@ -27,13 +27,15 @@ static int setup(void **state)
     assert_int_equal(mkdir(tmpdir_path(&f->dir, "from"), 0755), 0);
     assert_int_equal(mkdir(tmpdir_path(&f->dir, "from/lib"), 0755), 0);
     assert_int_equal(mkdir(tmpdir_path(&f->dir, "attempts"), 0755), 0);
+    assert_int_equal(mkdir(tmpdir_path(&f->dir, "beside"), 0755), 0);
+    tmpdir_write(&f->dir, "beside/data", "12345");
     tmpdir_write(&f->dir, "from/run.sh", "echo\n");
     tmpdir_write(&f->dir, "from/lib/data", "12345");
     assert_int_equal(symlink("lib/data", tmpdir_path(&f->dir, "from/link")), 0);
     uv_loop_init(&f->loop);
     AUTO_FREE char *from = mem_strdup(tmpdir_path(&f->dir, "from"));
-    f->copies =
-        work_copies_create(&f->loop, from, tmpdir_path(&f->dir, "attempts"), &err);
+    f->copies = work_copies_create(&f->loop, from, from,
+                                   tmpdir_path(&f->dir, "attempts"), &err);
     assert_non_null(f->copies);
     *state = f;
     return 0;
@@ -46,6 +48,9 @@ static int teardown(void **state)
     uv_run(&f->loop, UV_RUN_DEFAULT);
     assert_int_equal(uv_loop_close(&f->loop), 0);
     assert_int_equal(rmdir(tmpdir_path(&f->dir, "attempts")), 0); /* nothing is left */
+    /* No removal has followed a link. */
+    assert_true(fsx_exists(tmpdir_path(&f->dir, "beside/data")));
+    assert_true(fsx_exists(tmpdir_path(&f->dir, "from/lib/data")));
     tmpdir_fini(&f->dir);
     mem_free(f);
     return 0;
@@ -122,7 +127,10 @@ static void test_touched_copy_is_never_handed_on(void **state)
         "ln -sfn run.sh link",
         "chmod 700 run.sh",
         "chmod 500 .",
-        "ln lib/data ../../held",
+        "ln lib/data ../beside/held",
+        "touch ../new",
+        "touch ../../new",
+        "rm ../beside",
         "mkdir lib/__pycache__",
         "rm -rf \"$PWD\"",
         "mv lib/data lib/d; mv lib/d lib/data",
@@ -139,8 +147,27 @@ static void test_touched_copy_is_never_handed_on(void **state)
             fail_msg("handed on after: %s", deeds[i]);
         }
         release(f, next);
-        unlink(tmpdir_path(&f->dir, "attempts/held"));
+        unlink(tmpdir_path(&f->dir, "beside/held"));
     }
+}
+
+static void test_paths_that_leave_the_copy(void **state)
+{
+    struct fixture *f = *state;
+    assert_int_equal(mkdir(tmpdir_path(&f->dir, ".git"), 0755), 0);
+    struct work_copy *copy = take_made(f);
+    AUTO_FREE char *dir = mem_strdup(work_copy_dir(copy));
+    shell(dir,
+          "test -f ../beside/data; test ! -e ../.git; touch ../from/new; test -f new");
+    assert_false(fsx_exists(tmpdir_path(&f->dir, "from/new")));
+    release(f, copy);
+    copy = take_made(f); /* a new copy in the same mirror */
+    assert_string_equal(work_copy_dir(copy), dir);
+    shell(dir, "test -f ../beside/data; test ! -e new; touch ../new");
+    release(f, copy);
+    copy = take_made(f);
+    shell(work_copy_dir(copy), "test -f ../beside/data; test ! -e ../new");
+    release(f, copy);
 }
 
 /* More entries than are looked at without the thread pool. */
@@ -195,6 +222,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_untouched_copy_serves_the_next_attempt,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_touched_copy_is_never_handed_on, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_paths_that_leave_the_copy, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_large_project, setup, teardown),
         cmocka_unit_test_setup_teardown(test_close_while_a_copy_is_in_use, setup,
