@@ -55,8 +55,8 @@ def project_modules(request: Request, directories: list[str]) -> set[str]:
 
 
 class Plan:
-    """Paths are relative to the trial's directory if they are below it, since each trial may work
-    in another copy of the project."""
+    """Paths are relative to the trial's directory, since each trial may work in another copy of
+    the project, with its own parent directories."""
 
     def __init__(self, request: Request) -> None:
         identity: list[object] = list(map(checksum, scripts(request)))

@@ -144,7 +144,7 @@ class Recorder:
         return None
 
     def relative(self, path: str) -> str:
-        return os.path.abspath(path).removeprefix(f"{self.request.directory}/")
+        return os.path.relpath(path, self.request.directory)
 
     def add_project_file(self, path: str) -> None:
         if self.relative(path) not in self.plan.checksums:

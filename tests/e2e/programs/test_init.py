@@ -323,7 +323,7 @@ json.dump(c['lr'], open('tmp/best', 'w'))
 record(lr=c['lr'])
 print(f"val_loss={json.load(open('tmp/best'))}")
 """)
-    Draft(lab).has("path: exp/params.json", "keep_files: true")
+    Draft(lab).has("config: exp/params.json", "keep_files: true")
     run_and_compare(lab)
     assert "/model.json" in lab.winnow("artifacts", "last/1").out
 
@@ -384,7 +384,7 @@ args = p.parse_args()
 """
     for text, part in (
             ("w = SummaryWriter(args.log_dir)\nw.add_scalar('Loss/val', args.lr)\n",
-             f"logs/{ATTEMPT}"),
+             "[{tensorboard: logs}]"),
             ("w = SummaryWriter()\nw.add_scalar('Loss/val', args.lr)\n", "[{tensorboard: runs}]"),
             ("w = SummaryWriter(where())\nw.add_scalar('Loss/val', args.lr)\n",
              "CHECK: the metric goes to TensorBoard")):
