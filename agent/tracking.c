@@ -62,6 +62,17 @@ void tracking_forward(struct tracking *tracking,
     forward_ask(tracking->forwards, &question);
 }
 
+static void record_note(struct trial *trial,
+                        enum note_kind kind,
+                        const char *name,
+                        const char *value)
+{
+    struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
+    event.as.note =
+        (struct agent_ev_note){ .kind = kind, .name = name, .value = value };
+    agent_feed(trial->agent, &event);
+}
+
 /* Who waits for the answer to a request that was forwarded as it was. */
 struct asker {
     struct tracking *tracking;
@@ -75,8 +86,12 @@ static void on_forwarded(void *ctx, enum err_code code, struct strbuf *answer)
     struct asker *asker = ctx;
     struct trial *trial =
         code == ERR_OK ? tracking_trial(asker->tracking, asker->name) : NULL;
-    if (trial != NULL) {
-        mirror_learn(tracking_mirror(trial), asker->endpoint, strbuf_cstr(answer));
+    AUTO_FREE char *experiment =
+        trial != NULL
+            ? mirror_learn(tracking_mirror(trial), asker->endpoint, strbuf_cstr(answer))
+            : NULL;
+    if (experiment != NULL) {
+        record_note(trial, NOTE_TAG, "winnow.set_experiment", experiment);
     }
     if (code == ERR_OK) {
         tracking_answer(asker->tracking, asker->ticket, strbuf_take(answer));
@@ -203,17 +218,6 @@ static void record_points(struct trial *trial, const struct mirror_answer *said)
     }
     trial_record_points(trial, POINT_LOGGED, points.ptr, points.len);
     vec_fini(&points);
-}
-
-static void record_note(struct trial *trial,
-                        enum note_kind kind,
-                        const char *name,
-                        const char *value)
-{
-    struct agent_event event = { .kind = AGENT_EV_NOTE, .serial = trial->serial };
-    event.as.note =
-        (struct agent_ev_note){ .kind = kind, .name = name, .value = value };
-    agent_feed(trial->agent, &event);
 }
 
 void tracking_record(struct trial *trial, enum endpoint_id id, const char *request)

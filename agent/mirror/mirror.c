@@ -559,12 +559,12 @@ bool mirror_has_failed(const struct mirror *mirror)
 
 /* ---- what the coordinator told ---- */
 
-void mirror_learn(struct mirror *mirror, enum endpoint_id endpoint, const char *answer)
+char *mirror_learn(struct mirror *mirror, enum endpoint_id endpoint, const char *answer)
 {
     AUTO_JSON json_t *said = NULL;
     if ((endpoint != EP_EXPERIMENT_GET && endpoint != EP_EXPERIMENT_GET_BY_NAME)
         || json_parse(answer, strlen(answer), &said, NULL) != ERR_OK) {
-        return;
+        return NULL;
     }
     const json_t *experiment = json_object_get(said, "experiment");
     const char *id = json_text(experiment, "experiment_id");
@@ -575,6 +575,10 @@ void mirror_learn(struct mirror *mirror, enum endpoint_id endpoint, const char *
                      json_text(experiment, "artifact_location"));
         show_in(map_str_get(&mirror->runs, str_from(mirror->own.hex)), id);
     }
+    bool is_other =
+        strcmp(id, mirror->experiment) != 0 && strcmp(id, DEFAULT_EXPERIMENT) != 0;
+    return is_other && !mirror->taken ? mem_strdup(json_text(experiment, "name"))
+                                      : NULL;
 }
 
 bool mirror_takes_files(const struct mirror *mirror, struct str id)

@@ -93,8 +93,12 @@ char *
 mirror_note(json_t *request, int64_t time_ms, const struct run_id *new_id) MUST_USE;
 /* The coordinator's answer to what was forwarded. The program now knows an experiment:
  * runs can be made in it, and the trial's is shown there, because clients start no run
- * beside the experiment that they have set. */
-void mirror_learn(struct mirror *mirror, enum endpoint_id endpoint, const char *answer);
+ * beside the experiment that they have set. Returns the name of the experiment
+ * (mem_free) if the program chose another than the sweep's before it started its run;
+ * else NULL. */
+char *mirror_learn(struct mirror *mirror,
+                   enum endpoint_id endpoint,
+                   const char *answer) MUST_USE;
 
 /* Whether it is a run or logged model that is there and can be given files. */
 bool mirror_takes_files(const struct mirror *mirror, struct str id);

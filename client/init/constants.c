@@ -14,7 +14,8 @@ list_constants(struct inference *init, json_t **out, struct err *err)
 {
     AUTO_VEC VEC(const char *) arguments = { 0 };
     vec_push(&arguments, "constants");
-    vec_push(&arguments, file_of(init));
+    AUTO_FREE char *path = program_python_file(&init->program);
+    vec_push(&arguments, path);
     for (char *const *word = init->program.words + init->program.len; *word != NULL;
          word++) {
         if (script_is_file(*word) && strchr(*word, '=') == NULL) {
@@ -90,7 +91,10 @@ void constants_read(struct inference *init)
 {
     AUTO_JSON json_t *result = NULL;
     struct err err = { 0 };
-    if (!script_is_file(file_of(init))
+    const struct program *program = &init->program;
+    bool is_local_module = init->facts != NULL && program->len > 2
+                           && strcmp(program->words[program->len - 2], "-m") == 0;
+    if (!(script_is_file(file_of(init)) || is_local_module)
         || (has_hyperparameters(init) && !constants_are_options(init))) {
         return;
     }

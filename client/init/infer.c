@@ -300,7 +300,7 @@ static void draft_rest(struct inference *init)
     if (json_array_size(init->input.reports) == 0) {
         list_source_metrics(&init->objective, init->result->metrics);
     }
-    bool single_value = observed_objective(init);
+    bool has_no_curve = observed_objective(init);
     const char *file = strcmp(init->input.file, "-") == 0 ? "FILE" : init->input.file;
     vec_push(&draft->title,
              draft_keep(draft, "Made by `winnow init %s`.", inference_command(init)));
@@ -309,8 +309,9 @@ static void draft_rest(struct inference *init)
                                        "start the sweep with `winnow run %s`.",
                                        file, file));
     objective_draft(init);
+    observed_experiment(init);
     observed_files(init);
-    if (!single_value) {
+    if (!has_no_curve) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
     draft_add_key(draft, "budget", "{trials: 60}", "");

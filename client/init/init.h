@@ -333,6 +333,8 @@ enum err_code program_help(const struct program *program,
                            struct strbuf *out,
                            struct err *err) MUST_USE;
 
+/* The Python file that the command runs. Owned; NULL for other programs. */
+char *program_python_file(const struct program *program) MUST_USE;
 /* Whether the program is interpreted rather than compiled. */
 bool program_is_script(const struct program *program);
 /* Also true for a shell script that only wraps a Python script. */

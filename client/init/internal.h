@@ -81,13 +81,18 @@ struct inference {
 
 /* observed.c: excludes the options that the trial never read. */
 void observed_settings(struct inference *init);
+/* Adds `experiment` if the program calls mlflow.set_experiment. */
+void observed_experiment(struct inference *init);
 /* Sets `knows_effects`, or adds a comment. */
 void observed_effects(struct inference *init);
 /* Gives trials their own copies if the program wrote into the project. */
 void observed_files(struct inference *init);
 /* observed_objective.c: chooses among the reported metrics, and fills in the result's.
- * Returns whether the objective had only one value. */
+ * Returns whether a pruner has no curve to judge: the objective had one value, or those
+ * of several fits. */
 bool observed_objective(struct inference *init);
+/* A metric's entry in the latest report that has it; NULL if there is none. */
+const json_t *observed_metric(const struct inference *init, const char *name);
 
 /* inspect.c: the command as it was typed, for comments and messages. */
 const char *inference_command(struct inference *init);
@@ -128,6 +133,9 @@ bool outputs_leave_project(struct inference *init);
 
 /* objective_draft.c: writes the objective and the metric source that reports it. */
 void objective_draft(struct inference *init);
+/* The value of `objective.read` that suits a metric, which need not be the objective.
+ */
+const char *objective_read(const struct inference *init, const char *metric);
 /* Replaces the objective that was inferred from the source. */
 void objective_rename(struct inferred_objective *objective, const char *metric);
 /* Adds `{KIND: DIRECTORY/BELOW}` to `metrics`. */

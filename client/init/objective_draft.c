@@ -143,17 +143,26 @@ static void write_sources(struct inference *init)
 
 /* A program that keeps its best epoch ends with worse ones by design, and the return of
  * one episode is mostly noise. */
-static const char *choose_read(const struct inference *init)
+const char *objective_read(const struct inference *init, const char *metric)
 {
-    struct str metric = str_from(init->objective.metric);
-    if (finds("(?i)reward|return", metric)
-        && !finds("(?i)av(g|erage)|mean|running|eval|test", metric)) {
+    const json_t *seen = observed_metric(init, metric);
+    /* The best of several fits would be the luckiest. */
+    if (json_flag(seen, "summary") || json_int(seen, "fits") > 1
+        || json_int(seen, "count") == 1) {
+        return "last";
+    }
+    if (finds("(?i)reward|return", str_from(metric))
+        && !finds("(?i)av(g|erage)|mean|running|eval|test", str_from(metric))) {
         return "mean20";
     }
-    return contains_any(
-               strbuf_str(&init->source),
-               "restore_best_weights=True|load_best_model_at_end=True|save_best_only="
-               "True|early_stopping_rounds=|.early_stopping(|load_state_dict(best")
+    /* A trial shows nothing if its last epoch was the best, or is restored in memory.
+     */
+    return json_flag(seen, "keeps_best")
+                   || contains_any(strbuf_str(&init->source),
+                                   "restore_best_weights=True|load_best_model_at_end="
+                                   "True|save_best_only="
+                                   "True|early_stopping_rounds=|.early_stopping(|load_"
+                                   "state_dict(best")
                ? "best"
                : "last";
 }
@@ -169,9 +178,14 @@ void objective_draft(struct inference *init)
                  "prints.");
         return;
     }
-    draft->metric = draft_keep(draft, "%s", objective->metric);
+    /* Other sources than the output have names of their own. */
+    const char *series =
+        init->metrics.len == 0
+            ? json_str(observed_metric(init, objective->metric), "series")
+            : NULL;
+    draft->metric = draft_keep(draft, "%s", text_or(series, objective->metric));
     draft->goal = objective->max ? "max" : "min";
-    draft->read = choose_read(init);
+    draft->read = objective_read(init, objective->metric);
     /* A metric of unknown origin has its own comment. */
     bool is_settled =
         objective->sure
@@ -188,7 +202,7 @@ void objective_draft(struct inference *init)
     result->max = objective->max;
     result->is_metric_known = objective->sure;
     result->is_goal_known =
-        objective->goal_known || metric_goal_is_certain(str_from(draft->metric));
+        objective->goal_known || metric_goal_is_certain(str_from(objective->metric));
     if (!result->is_goal_known) {
         vec_push(&draft->objective_notes,
                  draft_keep(draft,

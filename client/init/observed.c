@@ -26,6 +26,17 @@ void observed_settings(struct inference *init)
     }
 }
 
+void observed_experiment(struct inference *init)
+{
+    /* Without such a call, the program has only looked an experiment up. */
+    const char *literal = facts_item(init->facts, "experiments", 0);
+    const char *name = text_or(json_str(first_report(init), "experiment"), literal);
+    if (literal != NULL && name[0] != '\0') {
+        draft_add_key(&init->draft, "experiment", draft_text(&init->draft, name),
+                      "as in the program's mlflow.set_experiment");
+    }
+}
+
 void observed_effects(struct inference *init)
 {
     const char *name = NULL;

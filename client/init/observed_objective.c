@@ -17,6 +17,8 @@ enum {
     SCORE_NAMED,
     SCORE_TENSORBOARD =
         SCORE_NAMED + 2 * METRIC_ROLE_RESULT, /* its names are not known */
+    /* Printed once after several fits. It adds one unless it is of the test data. */
+    SCORE_SUMMARY = SCORE_NAMED + 2 * (METRIC_ROLE_OBJECTIVE + 1),
     SCORE_STATED = 100
 };
 
@@ -68,6 +70,10 @@ static int score_metric(const struct inference *init, const json_t *metric)
     const char *name = json_text(metric, "key");
     int score = score_name(init, name, str_from(json_text(metric, "line")));
     bool is_guess = strcmp(name, init->objective.metric) == 0;
+    if (json_flag(metric, "summary") && score >= SCORE_HELD_OUT
+        && score < SCORE_STATED) {
+        return SCORE_SUMMARY + (metric_role_of(str_from(name)) != METRIC_ROLE_TEST);
+    }
     return !is_guess && never_changes(metric) && is_setting(init, name) ? SCORE_NONE
                                                                         : score;
 }
@@ -204,6 +210,10 @@ static void use_metric(struct inference *init, struct reported found)
                           && found.rivals == 0 && !is_constant;
     objective->sure |=
         found.score >= SCORE_NAMED + 2 * METRIC_ROLE_TEST || is_only_result;
+    if (found.score < SCORE_STATED
+        && (found.score >= SCORE_SUMMARY || json_int(found.best, "fits") > 1)) {
+        objective->sure = found.score >= SCORE_SUMMARY && found.rivals == 0;
+    }
     if (trend != NULL && !objective->goal_known) {
         objective->max = strcmp(trend, "rises") == 0;
         objective->goal_known = true;
@@ -235,5 +245,20 @@ bool observed_objective(struct inference *init)
         use_metric(init, found);
     }
     /* A result may be both printed and written. */
-    return never_changes(found.best) && json_int(found.best, "count") <= 2;
+    return (never_changes(found.best) && json_int(found.best, "count") <= 2)
+           || json_flag(found.best, "summary") || json_int(found.best, "fits") > 1;
+}
+
+const json_t *observed_metric(const struct inference *init, const char *name)
+{
+    for (size_t r = json_array_size(init->input.reports); r > 0; r--) {
+        const json_t *metrics =
+            json_object_get(json_array_get(init->input.reports, r - 1), "metrics");
+        for (size_t i = 0; i < json_array_size(metrics); i++) {
+            if (strcmp(json_text(json_array_get(metrics, i), "key"), name) == 0) {
+                return json_array_get(metrics, i);
+            }
+        }
+    }
+    return NULL;
 }

@@ -149,8 +149,7 @@ static char *wrapped_script(const char *path)
     return fsx_exists(script) ? mem_take(&script) : NULL;
 }
 
-/* The Python file that the command runs. Owned; NULL for other programs. */
-static char *python_script(const struct program *program)
+char *program_python_file(const struct program *program)
 {
     const char *last = program->words[program->len - 1];
     if (is_module(program)) {
@@ -166,7 +165,7 @@ static char *python_script(const struct program *program)
 
 bool program_is_python(const struct program *program)
 {
-    char *AUTO_FREE script = python_script(program);
+    char *AUTO_FREE script = program_python_file(program);
     return script != NULL;
 }
 
@@ -192,7 +191,7 @@ static enum err_code probe_script(const struct program *program,
                                   json_t **out,
                                   struct err *err)
 {
-    char *AUTO_FREE script = python_script(program);
+    char *AUTO_FREE script = program_python_file(program);
     if (!fsx_exists(script)) {
         return err_set(err, ERR_NOTFOUND, "'%s' does not exist", script);
     }

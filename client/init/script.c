@@ -9,6 +9,16 @@
 #include "base/sys/fsx.h"
 #include "core/spec/command.h"
 
+/* Whether the word starts `FILE` or `-m MODULE`. A launcher such as `-m
+ * torch.distributed.run` is part of PYTHON. */
+static bool is_target(char *const *word)
+{
+    char python[] = "python";
+    char *const words[] = { python, word[0], word[1], NULL };
+    return script_is_file(*word)
+           || (strcmp(*word, "-m") == 0 && program_len(words) == 3);
+}
+
 enum err_code script_exec(char *const *words, struct err *err)
 {
     char *AUTO_FREE directory = NULL;
@@ -18,11 +28,11 @@ enum err_code script_exec(char *const *words, struct err *err)
     }
     AUTO_VEC VEC(char *) argv = { 0 };
     char *const *word = words + assignments;
-    for (; *word != NULL && !script_is_file(*word); word++) {
+    for (; *word != NULL && !is_target(word); word++) {
         vec_push(&argv, *word);
     }
     if (*word == NULL) {
-        return err_set(err, ERR_USAGE, "expected a .py or .ipynb file");
+        return err_set(err, ERR_USAGE, "expected a .py or .ipynb file, or -m MODULE");
     }
     if (python_code_unpack(&directory, err) != ERR_OK) {
         return err->code;
@@ -72,16 +82,19 @@ enum err_code script_check(const struct command_template *command,
         }
     }
     vec_push(&arguments, NULL);
-    char *AUTO_FREE python = mem_strdup(command_word(command, at));
-    while (at + 1 < len && !script_is_file(command_word(command, at))) {
-        at++;
+    AUTO_VEC VEC(char *) words = { 0 };
+    for (; at < len; at++) {
+        vec_push(&words, unconst(command_word(command, at)));
     }
-    const char *file = command_word(command, at);
+    vec_push(&words, NULL);
+    const struct program program = { words.ptr, program_len(words.ptr) };
+    char *AUTO_FREE file = program_python_file(&program);
+    if (file == NULL) {
+        return ERR_OK;
+    }
     char *AUTO_FREE path =
         file[0] == '/' ? mem_strdup(file) : fsx_path_join(folder, file);
     arguments.ptr[1] = path;
-    char *words[] = { python, NULL };
-    const struct program program = { .words = words, .len = 1 };
     AUTO_JSON json_t *result = NULL;
     struct err ignored = { 0 };
     /* The interpreter or the file may exist only on agents, where trials check again.

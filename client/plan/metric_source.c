@@ -9,6 +9,7 @@
 #include "base/printable.h"
 #include "base/times.h"
 #include "core/output_guess.h"
+#include "core/spec/spec_sections.h"
 #include "metrics/metric_line.h"
 
 /* The parser emits a value at most this many lines after reading it. */
@@ -40,8 +41,14 @@ static struct str trace(struct str output, size_t end, const char *name)
     return line;
 }
 
-static void
-put_points(struct str output, size_t end, struct metric_points *points, json_t *lines)
+/* Takes the points that the parser emitted at the line that ends at `end`. */
+typedef void
+points_fn(struct str output, size_t end, const struct metric_points *points, void *ctx);
+
+static void put_points(struct str output,
+                       size_t end,
+                       const struct metric_points *points,
+                       void *lines)
 {
     for (size_t i = 0; i < points->items.len; i++) {
         const char *name = points->items.ptr[i].name;
@@ -53,13 +60,13 @@ put_points(struct str output, size_t end, struct metric_points *points, json_t *
         json_put_f64(source, "value", points->items.ptr[i].value);
         json_put(lines, name, source);
     }
-    vec_reset(&points->items);
 }
 
 static void read_lines(const struct metric_rules *rules,
                        struct metric_names *names,
                        struct str output,
-                       json_t *lines)
+                       points_fn *take,
+                       void *ctx)
 {
     struct metric_points points = { .items = { 0 } };
     size_t begin = 0;
@@ -74,12 +81,13 @@ static void read_lines(const struct metric_rules *rules,
         if (len > 0 && !output_is_winnows(line)) {
             time_ms += MS_PER_S;
             metric_line(rules, names, line, time_ms, &points);
-            put_points(output, begin + len, &points, lines);
+            take(output, begin + len, &points, ctx);
+            vec_reset(&points.items);
         }
         begin += len + 1;
     }
     metric_line_end(rules, names, time_ms, &points);
-    put_points(output, output.len, &points, lines);
+    take(output, output.len, &points, ctx);
     vec_fini(&points.items);
 }
 
@@ -96,10 +104,67 @@ enum err_code metric_source_lines(const struct sweep_spec *spec,
     }
     struct metric_names *names = metric_names_for_sweep(spec, rules);
     *lines_out = json_object();
-    read_lines(rules, names, output, *lines_out);
+    read_lines(rules, names, output, put_points, *lines_out);
     metric_names_destroy(names);
     metric_rules_destroy(rules);
     return ERR_OK;
+}
+
+struct curve_reader {
+    const char *name;
+    struct printed_curve curve;
+};
+
+static void add_to_curve(struct str output,
+                         size_t end,
+                         const struct metric_points *points,
+                         void *ctx)
+{
+    struct curve_reader *reader = ctx;
+    (void)output;
+    for (size_t i = 0; i < points->items.len; i++) {
+        const struct agent_point *from = &points->items.ptr[i];
+        if (strcmp(from->name, reader->name) == 0) {
+            struct printed_point point = { end, from->step, from->value };
+            vec_push(&reader->curve.points, point);
+        }
+    }
+}
+
+struct printed_curve
+metric_source_curve(const struct sweep_spec *spec, struct str output, const char *name)
+{
+    struct curve_reader reader = { .name = name };
+    struct metric_rules *rules = NULL;
+    struct metric_note note;
+    if (metric_rules_create(spec->metrics, spec->metrics_len, &rules, NULL) != ERR_OK) {
+        return reader.curve;
+    }
+    struct metric_names *names = metric_names_create();
+    names->splits_epochs = sweep_spec_splits_epochs(spec);
+    metric_names_want(names, name);
+    metric_names_want_groups(names, rules);
+    read_lines(rules, names, output, add_to_curve, &reader);
+    while (metric_names_take_note(names, &note)) {
+        reader.curve.has_note = true;
+        mem_free(note.text);
+    }
+    const struct series *chosen =
+        names->wanted.len > 0 ? names->wanted.ptr[0].choices[ORIGIN_OUTPUT].chosen
+                              : NULL;
+    if (chosen != NULL) {
+        reader.curve.series = mem_strdup(chosen->full_name);
+        reader.curve.is_of_parts = chosen->traits.part;
+    }
+    metric_names_destroy(names);
+    metric_rules_destroy(rules);
+    return reader.curve;
+}
+
+void printed_curve_fini(struct printed_curve *curve)
+{
+    vec_fini(&curve->points);
+    mem_free(curve->series);
 }
 
 struct str metric_source_excerpt(const char *name, struct str line)

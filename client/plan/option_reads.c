@@ -49,6 +49,28 @@ static bool searches_alternatives(const json_t *delivery)
     return false;
 }
 
+json_t *option_reads_saves(const char *home)
+{
+    AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);
+    json_t *saves = json_object();
+    struct str rest =
+        input_file_read(home, "events", &events) ? strbuf_str(&events) : STR_LIT("");
+    struct str line;
+    struct str word;
+    while (str_split_next(&rest, '\n', &line)) {
+        if (str_split_next(&line, ' ', &word) && str_eq_c(word, "saved")
+            && str_split_next(&line, ' ', &word)) {
+            AUTO_FREE char *file = mem_strndup(word.ptr, word.len);
+            AUTO_FREE char *text = mem_strndup(line.ptr, line.len);
+            json_t *save = json_object_with("after", text);
+            json_put_i64(save, "count",
+                         json_int(json_object_get(saves, file), "count") + 1);
+            json_put(saves, file, save);
+        }
+    }
+    return saves;
+}
+
 void option_reads_mark(const char *home, json_t *delivery)
 {
     AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);

@@ -60,11 +60,39 @@ enum err_code metric_source_lines(const struct sweep_spec *spec,
                                   json_t **lines_out,
                                   struct err *err) MUST_USE;
 
+struct printed_point {
+    size_t end; /* of its line in the output */
+    int64_t step;
+    double value;
+};
+
+/* What a sweep with this metric as its objective would read from the output. */
+struct printed_curve {
+    VEC(struct printed_point) points;
+    char *series;     /* the full name of the series that the parser chose; or NULL */
+    bool has_note;    /* the parser would report its choice */
+    bool is_of_parts; /* each value is that of one fold */
+};
+void printed_curve_fini(struct printed_curve *curve);
+struct printed_curve metric_source_curve(const struct sweep_spec *spec,
+                                         struct str output,
+                                         const char *name) MUST_USE;
+
 /* The part of a metric's line that begins with its name, or all of it. */
 struct str metric_source_excerpt(const char *name, struct str line);
 
 /* The key of `names` that most resembles `metric`; NULL if none is similar. */
 const char *metric_similar_name(const char *metric, json_t *names);
+
+/* ---- curves.c: finds several fits, and a best epoch that is kept, in a trial's
+ * output. Pure. */
+
+/* Adds `series`, `fits`, `summary` and `keeps_best` (docs/reference/json.md) to the
+ * report's `metrics`. `saves` is from option_reads_saves. */
+void curves_describe(const struct sweep_spec *spec,
+                     struct str output,
+                     json_t *saves,
+                     json_t *metrics);
 
 /* ---- option_reads.c: finds the argparse options that a tried program never reads. */
 
@@ -73,6 +101,9 @@ enum err_code option_reads_watch(const char *home, struct err *err) MUST_USE;
 /* Sets `unread` in rows of the report's `delivery`. The trial must have run to its end.
  */
 void option_reads_mark(const char *home, json_t *delivery);
+/* Maps the files that the program saved to {count, after}, where `after` is the last
+ * line with a number that it had printed before the last save. Owned. */
+json_t *option_reads_saves(const char *home) MUST_USE;
 
 /* ---- parallel_warning.c: warns when most trials would start before the first result.
  */

@@ -459,6 +459,12 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
     put_last_lines(&log, report);
     AUTO_JSON json_t *names = put_metrics(run->spec, found, lines, report);
     put_trends(look, id, json_object_get(report, "metrics"));
+    AUTO_JSON json_t *saves = option_reads_saves(run->home);
+    curves_describe(run->spec, strbuf_str(&log), saves,
+                    json_object_get(report, "metrics"));
+    json_put_optional(
+        report, "experiment",
+        json_str(json_object_get(trial, "tags"), "winnow.set_experiment"));
     put_objective(run->original, strbuf_str(&log), names, report);
     put_stop_warning(run, report);
     put_delivery(run, json_object_get(listed, "params"), trial, strbuf_str(&log),

@@ -195,6 +195,19 @@ static void check_suggest(const json_t *run, json_t *warnings)
     }
 }
 
+static void check_experiment(const json_t *tags, json_t *warnings)
+{
+    const char *name = json_str(tags, "winnow.set_experiment");
+    if (name != NULL) {
+        AUTO_FREE char *text = mem_printf(
+            "the program selects the MLflow experiment '%s', but its trials stay in "
+            "the "
+            "sweep's; for a new sweep, set `experiment` to that name in the sweep file",
+            name);
+        put_first(warnings, "experiment", text);
+    }
+}
+
 static void check_trial(struct sample *sample,
                         const json_t *trial,
                         bool all_params,
@@ -216,6 +229,7 @@ static void check_trial(struct sample *sample,
     AUTO_FREE char *logged = warn_of_logged(sample, trial, run);
     put_first(warnings, "logged", logged);
     put_first(warnings, "series", json_str(tags, "winnow.metric_note"));
+    check_experiment(tags, warnings);
     if (strcmp(json_text(trial, "state"), "finished") == 0) {
         json_put_i64(run, "number", json_int(trial, "number"));
         check_series(sample, run, warnings);

@@ -6,17 +6,20 @@ from __future__ import annotations
 import ast
 import collections
 import json
+import keyword
 import os
 import re
 import tokenize
-from typing import Any, Callable, Iterator, NamedTuple
+from typing import Any, Callable, Iterator, NamedTuple, Tuple
 
-from . import notebook
+from . import keywords, notebook
 from .source import Source
 
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 ASSIGNED_ELSEWHERE = "the program also assigns it elsewhere"
 SETTINGS_MODULE = r"(?i)conf|cfg|settings|param|constants"
+Position = Tuple[int, int]  # row and byte
+Edit = Tuple[Position, Position, str]
 
 
 class Place(NamedTuple):
@@ -24,6 +27,7 @@ class Place(NamedTuple):
     node: ast.expr
     owner: ast.AST  # the assignment, dict or call
     scope: ast.AST
+    added: str = ""  # a keyword that the call lacks; `node` is then its default, if known
 
 
 class BadName(Exception):
@@ -74,8 +78,8 @@ def named_children(node: ast.AST, is_named: bool) -> dict[Any, list[str]]:
     return {}
 
 
-def find_places(tree: ast.AST) -> list[Place]:
-    """Returns the places in source order, with unique names."""
+def named_nodes(tree: ast.AST) -> list[Place]:
+    """The literals that have a name, and all calls, in source order."""
     names: dict[ast.AST, tuple[list[str], ast.AST]] = {}
 
     def visit(node: ast.AST, path: list[str], scope: ast.AST) -> Iterator[Place]:
@@ -86,13 +90,44 @@ def find_places(tree: ast.AST) -> list[Place]:
             if is_literal(node):
                 yield Place(".".join(path), node, names[node][1], scope)
                 return
+        if isinstance(node, ast.Call):
+            callee = [] if node in names else path_of(node.func)[-1:]
+            yield Place(".".join(path + callee), node, node, scope)
         children = named_children(node, node in names)
         names.update({child: (parts, node) for child, parts in children.items() if parts})
         if not isinstance(node, ast.JoinedStr):  # unreliable positions before Python 3.12
             for child in ast.iter_child_nodes(node):
                 yield from visit(child, path, scope)
 
-    places = sorted(visit(tree, [], tree), key=lambda p: (p.node.lineno, p.node.col_offset))
+    return sorted(visit(tree, [], tree), key=lambda p: (p.node.lineno, p.node.col_offset))
+
+
+def find_places(tree: ast.AST, wanted: str = "") -> list[Place]:
+    """The literals, then the keywords that calls lack: the usual ones, and `wanted`. Names are
+    unique, and those of literals do not depend on the keywords."""
+    found = named_nodes(tree)
+    literals = [place for place in found if not isinstance(place.node, ast.Call)]
+    imports = keywords.imported_names(tree)
+    lacking = [one for place in found for one in lacking_keywords(place, imports, wanted)]
+    return numbered(literals) + numbered(literals + lacking)[len(literals):]
+
+
+def lacking_keywords(place: Place, imports: dict[str, str], wanted: str) -> Iterator[Place]:
+    call = place.node
+    if not isinstance(call, ast.Call) or path_of(call.func) == ["dict"]:  # it takes any typo
+        return
+    defaults: dict[str, float | None] = dict(keywords.left_out(call, imports))
+    if (wanted.isidentifier() and not keyword.iskeyword(wanted)
+            and wanted not in (word.arg for word in call.keywords)
+            and not keywords.is_misspelt(wanted, list(keywords.usual(call, imports)[1]))):
+        defaults.setdefault(wanted, None)
+    for name, default in defaults.items():
+        node = ast.copy_location(ast.Constant(default), call)
+        yield Place(f"{place.name}.{name}", node, call, place.scope, name)
+
+
+def numbered(places: list[Place]) -> list[Place]:
+    places = list(places)
     total = collections.Counter(place.name for place in places)
     seen: dict[str, int] = collections.Counter()
     for i, place in enumerate(places):
@@ -103,12 +138,18 @@ def find_places(tree: ast.AST) -> list[Place]:
 
 
 def matching(places: list[Place], name: str) -> list[Place]:
-    return ([place for place in places if place.name == name]
-            or [place for place in places if place.name.endswith("." + name)])
+    """Literals take precedence."""
+    for some in ([place for place in places if not place.added], places):
+        if found := ([place for place in some if place.name == name]
+                     or [place for place in some if place.name.endswith("." + name)]):
+            break
+    return found
 
 
-def resolve(places: list[Place], name: str) -> Place:
-    found = matching(places, name)
+def resolve(tree: ast.AST, places: list[Place], name: str) -> Place:
+    """Any keyword can be added to a call that the name includes."""
+    call, _, wanted = name.rpartition(".")
+    found = matching(places, name) or (matching(find_places(tree, wanted), name) if call else [])
     if len(found) == 1:
         return found[0]
     if found:
@@ -146,24 +187,49 @@ def config_loaders(tree: ast.AST) -> list[ast.Expr]:
             and isinstance(node.value, ast.Call) and path_of(node.value.func) == ["exec"]]
 
 
+def span(node: ast.expr) -> tuple[Position, Position]:
+    return ((node.lineno - 1, node.col_offset),
+            ((node.end_lineno or node.lineno) - 1, node.end_col_offset or 0))
+
+
+def literal_edits(literals: dict[Place, str]) -> Iterator[Edit]:
+    for place, literal in literals.items():
+        start, end = span(place.node)
+        if not place.added:
+            yield start, end, "(" + literal + "\n" * (end[0] - start[0]) + ")"
+
+
+def keyword_edits(literals: dict[Place, str]) -> Iterator[Edit]:
+    """Wraps the callee, so `SVC()` becomes `partial(SVC, C=2)()`."""
+    calls = {place.owner for place in literals if place.added and isinstance(place.owner, ast.Call)}
+    # In `a().b()`, both callees start at `a`, and the outer wrapper must come first.
+    for call in sorted(calls, key=lambda call: span(call.func)[1], reverse=True):
+        own = [place for place in literals if place.added and place.owner is call]
+        # Usual keywords need no check, so they also work in a function that joblib sends away.
+        is_usual = all(ast.literal_eval(place.node) is not None for place in own)
+        start, end = span(call.func)
+        yield start, start, ("__import__('functools').partial(" if is_usual
+                             else f"__import__('sys').modules[{keywords.__name__!r}].override(")
+        yield end, end, "".join(f", {place.added}={literals[place]}" for place in own) + ")"
+
+
 def replace(text: str, tree: ast.AST, values: dict[str, str]) -> str:
     """Returns the text with new literals. Every line keeps its number."""
     places = find_places(tree)
-    chosen = {resolve(places, name): value for name, value in values.items()}
-    if len(chosen) < len(values):
+    named = [resolve(tree, places, name) for name in values]
+    chosen = {place: literal_for(value, place) for place, value in zip(named, values.values())}
+    if len({place.name for place in named}) < len(values):
         raise BadName("two names match the same constant")
     lines = text.encode().split(b"\n")  # columns count bytes
     for loader in config_loaders(tree):
-        again = "".join(f"; {place.name} = {literal_for(value, place)}"
-                        for place, value in chosen.items()
+        again = "".join(f"; {place.name} = {literal}"
+                        for place, literal in chosen.items()
                         if place.name.isidentifier() and place.node.lineno < loader.lineno)
         row, end = (loader.end_lineno or loader.lineno) - 1, loader.end_col_offset
         lines[row] = lines[row][:end] + again.encode() + lines[row][end:]
-    for place in filter(chosen.__contains__, reversed(places)):
-        node = place.node
-        first, last = node.lineno - 1, (node.end_lineno or node.lineno) - 1
-        literal = "(" + literal_for(chosen[place], place) + "\n" * (last - first) + ")"
-        new = lines[first][:node.col_offset] + literal.encode() + lines[last][node.end_col_offset:]
+    edits = sorted([*keyword_edits(chosen), *literal_edits(chosen)], key=lambda edit: edit[0])
+    for (first, start), (last, stop), code in reversed(edits):
+        new = lines[first][:start] + code.encode() + lines[last][stop:]
         lines[first:last + 1] = new.split(b"\n")
     return b"\n".join(lines).decode()
 
@@ -241,13 +307,13 @@ def describe(tree: ast.AST, configs: list[str], reads: set[object]) -> Iterator[
         kinds = (int, float) if incidental else (int, float, bool, str)
         if type(value) in kinds and place.name.replace(".", "_").isidentifier():
             yield {"name": place.name, "default": str(value), "type": type(value).__name__,
-                   "call": callee and callee + "()", "incidental": incidental,
+                   "call": callee and callee + "()", "incidental": incidental and not place.added,
                    "excluded": why_no_effect(place, reads)}
 
 
 def describe_modules(script: str, tree: ast.AST) -> Iterator[dict[str, Any]]:
     """Keyword arguments and local variables of modules are details of the model, unless the
-    module is there to hold the settings."""
+    module is there to hold the settings. The usual keywords of libraries are not."""
     trees = {name: ast.parse(read_code(path)) for name, path in own_modules(script).items()}
     nodes = [node for one in (tree, *trees.values()) for node in ast.walk(one)]
     reads = names_read(tree).union(*map(names_read, trees.values()))

@@ -9,7 +9,7 @@ from typing import Any
 from .declarations import Declarations
 from .metrics import describe_metrics
 from .paths import describe_paths
-from .source import Source
+from .source import Source, argument, string
 from .start import judge
 from .uses import describe_uses, wandb_keys
 
@@ -27,6 +27,8 @@ def main(arguments: list[str]) -> dict[str, Any]:
     except (SyntaxError, ValueError, OSError) as error:
         return {"start": "unreadable", "start_line": str(error)}
     start, line = judge(source)
+    experiments = [string(source.resolve(argument(call, "experiment_name", 0)))
+                   for call in source.calls("set_experiment")]
     return {
         "source": source.text, "start": start, "start_line": line,
         "has_live_parser": bool(source.calls(r"add_argument|ArgumentParser|click\.\w+"))
@@ -34,5 +36,6 @@ def main(arguments: list[str]) -> dict[str, Any]:
         "parser": Declarations(source, words).parser(start == "fire"),
         "optional_logging": [source.line[call] for call in source.calls(r"\w+")
                              if re.search(LOGGING_OPTION, source.conditions(call))],
+        "experiments": experiments,  # "" for a computed name
         "wandb": wandb_keys(source), **describe_uses(source), **describe_paths(source),
         **describe_metrics(source)}

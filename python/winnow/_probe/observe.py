@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Records which argparse options a tried program reads.
+"""Records which argparse options a tried program reads, and when it saves files.
 
 It is loaded through a link named sitecustomize.py, and appends to `events` next to that link.
 Events are written at once, because forked workers run no exit handlers.
@@ -9,11 +9,13 @@ import argparse
 import contextlib
 import importlib
 import os
+import re
 import sys
-from typing import Any, Set
+from typing import Any, Callable, Set, Tuple
 
 DIRECTORY = os.path.dirname(__file__)
 recorded: Set[str] = set()
+printed = ""  # the end of the output
 real_parse = argparse.ArgumentParser.parse_known_args
 
 
@@ -43,6 +45,40 @@ def read(self: argparse.Namespace, name: str) -> Any:
     return object.__getattribute__(self, name)
 
 
+def remembering(write: Callable[[str], int]) -> Callable[[str], int]:
+    def remember(text: str) -> int:
+        global printed
+        count = write(text)
+        printed = (printed + text)[-2000:]
+        return count
+    return remember
+
+
+def record_save(path: Any) -> None:
+    """The last line with a number places the save in the output, however fast the program is.
+    Names that differ only in numbers, such as those of epochs, count as one file."""
+    lines = [line.strip() for line in printed.splitlines() if re.search(r"\d", line)]
+    if lines and isinstance(path, (str, os.PathLike)) and "__pycache__" not in str(path):
+        record("saved " + re.sub(r"[\d\s]+", "#", str(path)) + " " + lines[-1])
+
+
+def audit(event: str, args: Tuple[Any, ...]) -> None:
+    if event == "open" and args[2] & os.O_TRUNC:
+        record_save(args[0])
+    # torch.save opens its file in C++.
+    elif event == "exec":
+        watch_torch(sys.modules.get("torch.serialization"))
+
+
+def watch_torch(module: Any) -> None:
+    real = getattr(module, "_open_zipfile_writer", None)
+    if real is not None and real.__name__ != "open_writer":
+        def open_writer(path: Any, *args: Any, **kwargs: Any) -> Any:
+            record_save(path)
+            return real(path, *args, **kwargs)
+        module._open_zipfile_writer = open_writer
+
+
 def load_next_sitecustomize() -> None:
     sys.path[:] = [path for path in sys.path if path != DIRECTORY]
     own = sys.modules.pop(__name__)
@@ -58,4 +94,8 @@ def load_next_sitecustomize() -> None:
 if __name__ == "sitecustomize":
     setattr(argparse.ArgumentParser, "parse_known_args", parse)
     setattr(argparse.Namespace, "__getattribute__", read)
+    for stream in filter(None, (sys.stdout, sys.stderr)):
+        setattr(stream, "write", remembering(stream.write))
+    if hasattr(sys, "addaudithook"):  # from Python 3.8
+        sys.addaudithook(audit)
     load_next_sitecustomize()

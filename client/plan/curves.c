@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* curves.c – judges the order of a trial's printed values and saved files. It uses
+ * positions in the output, because a quick program's times are all the same. */
+#include "client/plan/plan.h"
+
+#include "base/json_reader.h"
+#include "core/metric_name.h"
+
+#define AUTO_CURVE CLEANUP(printed_curve_fini)
+
+static struct printed_point last_of(const struct printed_curve *curve)
+{
+    return curve->points.ptr[curve->points.len - 1];
+}
+
+/* A step that goes back starts a fit only if the curve continues from there: LightGBM
+ * repeats its best iteration at the end. */
+static size_t count_fits(const struct printed_curve *curve)
+{
+    const struct printed_point *points = curve->points.ptr;
+    size_t restarts = 0;
+    for (size_t i = 1; i + 1 < curve->points.len; i++) {
+        restarts +=
+            points[i].step < points[i - 1].step && points[i + 1].step > points[i].step;
+    }
+    return restarts == 0 && curve->is_of_parts ? curve->points.len : restarts + 1;
+}
+
+static size_t find_best(const struct printed_curve *curve, bool max)
+{
+    const struct printed_point *points = curve->points.ptr;
+    size_t best = 0;
+    for (size_t i = 1; i < curve->points.len; i++) {
+        if (max ? points[i].value > points[best].value
+                : points[i].value < points[best].value) {
+            best = i;
+        }
+    }
+    return best;
+}
+
+/* The end of the last occurrence; 0 if there is none. */
+static size_t find_last_end(struct str output, struct str text)
+{
+    size_t end = 0;
+    while (text.len > 0) {
+        struct str rest = str_sub(output, end, SIZE_MAX);
+        size_t at = str_find(rest, text);
+        if (at == rest.len) {
+            break;
+        }
+        end += at + text.len;
+    }
+    return end;
+}
+
+/* Whether the program went back to its best step, or saved a file for the last time
+ * next to it and trained on. A file that it saves at every step shows nothing. */
+static bool keeps_best(const struct printed_curve *curve,
+                       bool max,
+                       struct str output,
+                       json_t *saves)
+{
+    const struct printed_point *points = curve->points.ptr;
+    size_t len = curve->points.len;
+    size_t best = find_best(curve, max);
+    if (len > 1 && points[len - 1].step < points[len - 2].step
+        && points[len - 1].value == points[best].value) {
+        return true;
+    }
+    if (best + 1 == len) {
+        return false;
+    }
+    /* A program may save before it prints, but earlier files are not from training. */
+    size_t from = points[best > 0 ? best - 1 : 0].end;
+    const char *file = NULL;
+    json_t *save = NULL;
+    json_object_foreach(saves, file, save)
+    {
+        size_t end = find_last_end(output, str_from(json_text(save, "after")));
+        if (end >= from && end < points[best + 1].end
+            && (size_t)json_int(save, "count") < len) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If the name matches several series, the curve is that of the one that the parser
+ * would choose, provided that its full name leaves the parser nothing to report. W&B's
+ * values are found only under the plain name. */
+static struct printed_curve
+read_curve(const struct sweep_spec *spec, struct str output, json_t *metric)
+{
+    struct printed_curve curve =
+        metric_source_curve(spec, output, json_text(metric, "key"));
+    if (!curve.has_note || curve.series == NULL || curve.points.len == 0
+        || spec->wandb != NULL) {
+        return curve;
+    }
+    struct printed_curve one = metric_source_curve(spec, output, curve.series);
+    if (one.has_note || one.points.len == 0
+        || last_of(&one).value != last_of(&curve).value) {
+        printed_curve_fini(&one);
+        return curve;
+    }
+    json_put_str(metric, "series", curve.series);
+    printed_curve_fini(&curve);
+    return one;
+}
+
+void curves_describe(const struct sweep_spec *spec,
+                     struct str output,
+                     json_t *saves,
+                     json_t *metrics)
+{
+    /* Where each result with one value is printed; SIZE_MAX if it is only logged. */
+    AUTO_FREE size_t *once_at =
+        mem_alloc_array(json_array_size(metrics) + 1, sizeof *once_at);
+    size_t fits_end = SIZE_MAX;
+    bool kept = false;
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        json_t *metric = json_array_get(metrics, i);
+        struct str name = str_from(json_text(metric, "key"));
+        enum metric_role role = metric_role_of(name);
+        once_at[i] = 0;
+        if (role <= METRIC_ROLE_UNKNOWN && !str_eq_c(name, spec->objective.metric)) {
+            continue;
+        }
+        AUTO_CURVE struct printed_curve curve = read_curve(spec, output, metric);
+        size_t fits = count_fits(&curve);
+        bool known = false;
+        if (curve.points.len == 0) {
+            once_at[i] = json_int(metric, "count") == 1 ? SIZE_MAX : 0;
+        } else if (curve.points.len == 1) {
+            once_at[i] = last_of(&curve).end;
+        } else if (fits == 1) {
+            kept |= keeps_best(&curve, metric_is_max(name, &known), output, saves);
+        } else {
+            json_put_i64(metric, "fits", (int64_t)fits);
+            /* The steps of a training loss may be the batches of each epoch. */
+            size_t end = role > METRIC_ROLE_LOSS ? last_of(&curve).end : SIZE_MAX;
+            fits_end = end < fits_end ? end : fits_end;
+        }
+    }
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        if (once_at[i] > fits_end) {
+            json_put_bool(json_array_get(metrics, i), "summary", true);
+        } else if (kept && once_at[i] == 0) {
+            json_put_bool(json_array_get(metrics, i), "keeps_best", true);
+        }
+    }
+}
