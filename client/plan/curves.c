@@ -86,27 +86,46 @@ static bool keeps_best(const struct printed_curve *curve,
     return false;
 }
 
-/* If the name matches several series, the curve is that of the one that the parser
- * would choose, provided that its full name leaves the parser nothing to report. W&B's
- * values are found only under the plain name. */
+/* Whether one of the curve's series gives the right result under its full name, and
+ * leaves the parser nothing to report. */
+static bool can_replace(const struct printed_curve *curve,
+                        const struct printed_curve *one,
+                        bool is_summary)
+{
+    if (one->has_note || one->points.len == 0) {
+        return false;
+    }
+    return is_summary ? one->points.len == 1 && last_of(one).end > last_of(curve).end
+                      : last_of(one).value == last_of(curve).value;
+}
+
+/* If the name matches several series, takes a summary after several fits, or else the
+ * parser's choice. W&B's values are found only under the plain name. */
 static struct printed_curve
 read_curve(const struct sweep_spec *spec, struct str output, json_t *metric)
 {
-    struct printed_curve curve =
-        metric_source_curve(spec, output, json_text(metric, "key"));
-    if (!curve.has_note || curve.series == NULL || curve.points.len == 0
-        || spec->wandb != NULL) {
+    const char *key = json_text(metric, "key");
+    struct printed_curve curve = metric_source_curve(spec, output, key);
+    if (!curve.has_note || curve.points.len == 0 || spec->wandb != NULL) {
         return curve;
     }
-    struct printed_curve one = metric_source_curve(spec, output, curve.series);
-    if (one.has_note || one.points.len == 0
-        || last_of(&one).value != last_of(&curve).value) {
+    /* The other series of the trial's objective are metrics of their own already. */
+    bool needs_summary =
+        count_fits(&curve) > 1 && strcmp(key, spec->objective.metric) != 0;
+    for (size_t i = json_array_size(curve.series); i > 0; i--) {
+        const char *name = json_string_value(json_array_get(curve.series, i - 1));
+        if (i > 1 && !needs_summary) {
+            continue;
+        }
+        struct printed_curve one = metric_source_curve(spec, output, name);
+        if (can_replace(&curve, &one, i > 1)) {
+            json_put_str(metric, "series", name);
+            printed_curve_fini(&curve);
+            return one;
+        }
         printed_curve_fini(&one);
-        return curve;
     }
-    json_put_str(metric, "series", curve.series);
-    printed_curve_fini(&curve);
-    return one;
+    return curve;
 }
 
 void curves_describe(const struct sweep_spec *spec,

@@ -131,6 +131,18 @@ static void add_to_curve(struct str output,
     }
 }
 
+static json_t *list_series(const struct series *chosen)
+{
+    json_t *names = json_array();
+    json_push(names, json_utf8(chosen->full_name));
+    for (size_t i = 0; i < chosen->choice->all.len; i++) {
+        if (chosen->choice->all.ptr[i] != chosen) {
+            json_push(names, json_utf8(chosen->choice->all.ptr[i]->full_name));
+        }
+    }
+    return names;
+}
+
 struct printed_curve
 metric_source_curve(const struct sweep_spec *spec, struct str output, const char *name)
 {
@@ -153,7 +165,7 @@ metric_source_curve(const struct sweep_spec *spec, struct str output, const char
         names->wanted.len > 0 ? names->wanted.ptr[0].choices[ORIGIN_OUTPUT].chosen
                               : NULL;
     if (chosen != NULL) {
-        reader.curve.series = mem_strdup(chosen->full_name);
+        reader.curve.series = list_series(chosen);
         reader.curve.is_of_parts = chosen->traits.part;
     }
     metric_names_destroy(names);
@@ -164,7 +176,7 @@ metric_source_curve(const struct sweep_spec *spec, struct str output, const char
 void printed_curve_fini(struct printed_curve *curve)
 {
     vec_fini(&curve->points);
-    mem_free(curve->series);
+    json_decref(curve->series);
 }
 
 struct str metric_source_excerpt(const char *name, struct str line)

@@ -69,7 +69,8 @@ struct printed_point {
 /* What a sweep with this metric as its objective would read from the output. */
 struct printed_curve {
     VEC(struct printed_point) points;
-    char *series;     /* the full name of the series that the parser chose; or NULL */
+    json_t
+        *series; /* full names of those that match; the chosen one first. May be NULL */
     bool has_note;    /* the parser would report its choice */
     bool is_of_parts; /* each value is that of one fold */
 };

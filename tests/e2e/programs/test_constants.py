@@ -50,9 +50,12 @@ model = xgboost.XGBRegressor(max_depth=4, learning_rate=LR)
 plot(params, batch_size, alpha=0.5)
 """)
     lab.winnow("init", PYTHON, "train.py")
-    equal(searched(lab), ["LR", "params.gamma", "params.max_depth", "model.max_depth"])
+    equal(searched(lab), ["LR", "params.gamma", "params.max_depth", "model.max_depth",
+                          "model.n_estimators", "model.min_child_weight", "model.subsample",
+                          "model.colsample_bytree", "model.reg_lambda"])
     text = lab.read("sweep.yaml")
-    for name, says in (("max_depth", "model.max_depth (line 7)"), ("lr", "closest names: LR")):
+    for name, says in (("max_depth", "model.max_depth (line 7)"), ("lr", "closest names: LR"),
+                       ("model.reg_lamda", "closest names: model.reg_lambda")):
         lab.write("sweep.yaml", text.replace("LR=", name + "="))
         for command in ("plan", "run"):
             lab.fails(command, "sweep.yaml", says=[says])
@@ -110,4 +113,61 @@ print(f"val_loss={config.LR} {DROPOUT} {HIDDEN_SIZE}")
     lab.fails("script", "config.LRR=1", PYTHON, "train.py", status=1, says="matches no constant")
 
 
-main(imported_modules, executed_config, same_as_an_edited_script, choice_and_wrong_names, notebook)
+def added_keywords(lab):
+    lab.write("train.py", """\
+class Base:
+    def __init__(self, depth=1, rate=2): self.values = depth, rate
+    def get_params(self): pass
+    def fit(self, rounds=3): print(*self.values, rounds)
+class Model(Base):
+    def __init__(self, **kwargs): super().__init__(**kwargs)
+def log(level=0, **kwargs): print(kwargs)
+params = {"rate": 4}
+a = Base(5)
+b = Model(**params,
+          )
+c = Base(depth=len(params))
+log(), a.fit(), b.fit(), Model().fit()
+""")
+    values = ("a.depth=6", "a.rate=7", "b.rate=8", "Model.depth=9", "no3.fit.rounds=0", "log.x=y")
+    equal(lab.winnow("script", *values, PYTHON, "train.py").out,
+          "{'x': 'y'}\n6 7 3\n1 8 3\n9 2 0\n")
+    for name, says in (("a.dpth", "no parameter 'dpth'"), ("b.other", "no parameter 'other'"),
+                       ("log.levell", "closest names: level"), ("c.depth", "matches no constant"),
+                       ("params.other", "matches no constant"), ("fit.rounds", "several places")):
+        lab.fails("script", name + "=1", PYTHON, "train.py", status=1, says=says)
+
+
+def usual_keywords(lab):
+    lab.write("train.py", """\
+import argparse, keras, lightgbm as lgb
+from sklearn.svm import SVC
+from torch import optim
+parser = argparse.ArgumentParser()
+parser.add_argument("--data")
+parser.parse_args()
+pipe = make_pipeline(Scaler(), SVC())
+def configure(self):
+    return optim.Adam(self.parameters())
+a = optim.SGD(weights, 0.1, weight_decay=decay)
+b = keras.optimizers.Adam()
+c = lgb.LGBMClassifier(**params)
+""")
+    lab.winnow("init", PYTHON, "train.py")
+    equal(searched(lab), ["pipe.SVC.C", "configure.Adam.lr", "configure.Adam.weight_decay",
+                          "a.momentum"])
+
+
+def module_of_a_package(lab):
+    lab.write("net/__init__.py", "")
+    lab.write("net/sizes.py", "WIDTH = 3\n")
+    lab.write("net/train.py", "from .sizes import WIDTH\nLR = 0.1\nprint(f'val_loss={LR * WIDTH}')")
+    lab.winnow("init", PYTHON, "-m", "net.train")
+    equal(searched(lab), ["LR"])
+    equal(lab.winnow("script", "LR=2", PYTHON, "-m", "net.train").out, "val_loss=6.0\n")
+    lab.write("sweep.yaml", lab.read("sweep.yaml").replace("LR=", "LRR="))
+    lab.fails("plan", "sweep.yaml", says="matches no constant")
+
+
+main(added_keywords, usual_keywords, module_of_a_package, imported_modules,
+     executed_config, same_as_an_edited_script, choice_and_wrong_names, notebook)

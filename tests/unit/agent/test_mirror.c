@@ -174,15 +174,17 @@ static void an_experiment_that_is_not_known_is_the_coordinators(void **state)
                         "forward");
     AUTO_FREE char *sent = json_dump_line(s.args);
     assert_has(sent, OWN); /* it stands below the trial all the same */
-    mirror_learn(s.mirror, EP_EXPERIMENT_GET_BY_NAME,
-                 "{\"experiment\": {\"experiment_id\": \"7\", \"lifecycle_stage\": "
-                 "\"active\", \"artifact_location\": \"s3://b/7\"}}");
+    /* After the start of the run, it is only a look-up. */
+    assert_null(
+        mirror_learn(s.mirror, EP_EXPERIMENT_GET_BY_NAME,
+                     "{\"experiment\": {\"experiment_id\": \"7\", \"lifecycle_stage\": "
+                     "\"active\", \"artifact_location\": \"s3://b/7\"}}"));
     assert_has(ask(&s, EP_RUN_CREATE, "{\"experiment_id\": \"7\"}"),
                "s3://b/7/" CHILD "/artifacts");
     /* Clients compare it with the experiment that they have set. */
     assert_has(ask(&s, EP_RUN_GET, "{\"run_id\": \"" OWN "\"}"),
                "\"experiment_id\":\"7\"");
-    mirror_learn(s.mirror, EP_EXPERIMENT_GET, "no JSON");
+    assert_null(mirror_learn(s.mirror, EP_EXPERIMENT_GET, "no JSON"));
     scene_fini(&s);
 }
 

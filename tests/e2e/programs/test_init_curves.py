@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: Apache-2.0
+"""winnow init --try follows a trial's fits, saved files, series and MLflow experiment."""
+
+import sys
+
+from lab import equal, main
+
+LR = """\
+import argparse
+parser = argparse.ArgumentParser()
+parser.add_argument("--lr", type=float, default=0.01)
+%s
+"""
+
+
+def init(lab, code):
+    lab.write("train.py", LR % code)
+    return lab.winnow("init", "--try", "--force", sys.executable, "train.py")
+
+
+def key_of(lab, key):
+    return next(line for line in lab.lines("sweep.yaml") if line.startswith(key + ":"))
+
+
+FOLDS = """lr = parser.parse_args().lr
+for fold in range(%d):
+    for i in (10, 20, 30, 20):  # the last is the best iteration
+        print(f"[{i}]\\tvalid_0's auc: {0.7 + fold / 10 - abs(i - 20) / 1000 - lr / 100:.6f}")
+    %s
+%s"""
+
+
+def several_fits(lab):
+    fold = "print(f'Fold {fold} AUC: {0.7 + fold / 10}')"
+    for each, last in (("", "print(f'Mean AUC: {lr}')"), (fold, "print(f'OOF AUC: {lr}')"),
+                       (fold, "print('OOF ' + 'CUA'[::-1] + ': ' + str(lr))"),
+                       (fold.replace("AUC", "{\"CUA\"[::-1]}"), "print('OOF A' 'UC:', lr)")):
+        init(lab, FOLDS % (3, each, last))
+        text = lab.read("sweep.yaml")
+        assert "read: last" in text and "pruner" not in text and "CHECK" not in text, text
+        ran = lab.winnow("run", "sweep.yaml", "--new", "--set", "budget.trials=1", "--http", "none")
+        assert "series" not in ran.err, str(ran)
+        equal([trial["value"] for trial in lab.json("trials", "last")], [0.01], text)
+    for folds, parts in ((3, ["read: last", "CHECK"]), (1, ["read: best", "pruner"])):
+        init(lab, FOLDS % (folds, "", ""))
+        text = lab.read("sweep.yaml")
+        equal([p for p in ("read: last", "read: best", "CHECK", "pruner") if p in text], parts)
+
+
+def best_epoch(lab):
+    for before, after, read in (("", "if i <= 2: save('best.pt')", "best"),
+                                ("if i <= 2: save(f'{i}.pt')", "save('last.pt')", "best"),
+                                ("", "if i <= 4: save('model.pt')", "last"),
+                                ("save(f'{i}.pt')", "", "last")):
+        init(lab, f"""lr = parser.parse_args().lr
+def save(path): open(path, 'wb').close()
+for i in range(6):
+    {before}
+    print(f'epoch {{i}} val_loss: {{lr + abs(i - 2)}}')
+    {after}""")
+        assert f"read: {read}" in key_of(lab, "objective"), (before, after)
+
+
+def the_series_is_settled(lab):
+    init(lab, """lr = parser.parse_args().lr
+for epoch in range(3):
+    print(f"Train results : accuracy: {lr + epoch + 1}")
+    print(f"Eval results : accuracy: {lr + epoch}")""")
+    ran = lab.winnow("run", "sweep.yaml", "--set", "budget.trials=1", "--http", "none")
+    assert "results :" not in ran.err + ran.out, str(ran)
+    equal(lab.json("trials", "last")[0]["value"], 2.01)
+
+
+def experiment(lab):
+    lab.write("mlflow.py", """import json, os, urllib.request
+def set_experiment(name):
+    def ask(path, body=None):
+        return json.load(urllib.request.urlopen(urllib.request.Request(
+            os.environ["MLFLOW_TRACKING_URI"] + "/api/2.0/mlflow/experiments/" + path, body,
+            {"Authorization": "Bearer " + os.environ["MLFLOW_TRACKING_TOKEN"],
+             "Content-Type": "application/json"})))
+    try:
+        ask("create", json.dumps({"name": name}).encode())
+    except OSError:
+        pass  # it exists
+    ask("get-by-name?experiment_name=" + name)
+""")
+    code = """import mlflow
+mlflow.set_experiment(%s)
+print(f"val_loss={parser.parse_args().lr}")"""
+    lab.write("train.py", LR % code % "'digits'")
+    assert "\nexperiment: digits " in lab.winnow("init", "-o", "-", "python3", "train.py").out
+    lab.write("train.py", LR % code % "'digits' + str(2)")
+    lab.winnow("init", "--try", sys.executable, "train.py")
+    run = ("run", "sweep.yaml", "--new", "--set", "budget.trials=2", "--http", "127.0.0.1:0")
+    for options, times in ((), 0), (("--set", "experiment=other"), 1):
+        ran = lab.winnow(*run, *options)
+        equal((ran.err + ran.out).count("MLflow experiment 'digits2'"), times, str(ran))
+
+
+main(several_fits, best_epoch, the_series_is_settled, experiment)
