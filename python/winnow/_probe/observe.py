@@ -71,7 +71,7 @@ def audit(event: str, args: Tuple[Any, ...]) -> None:
 
 
 def watch_torch(module: Any) -> None:
-    real = getattr(module, "_open_zipfile_writer", None)
+    real: Any = getattr(module, "_open_zipfile_writer", None)
     if real is not None and real.__name__ != "open_writer":
         def open_writer(path: Any, *args: Any, **kwargs: Any) -> Any:
             record_save(path)
