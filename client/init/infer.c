@@ -310,8 +310,8 @@ static void draft_rest(struct inference *init)
     if (json_array_size(init->input.reports) == 0) {
         list_source_metrics(init);
     }
-    bool single_value = observed_objective(init);
-    init->result->is_read_known = single_value || init->input.read != NULL;
+    bool has_no_curve = observed_objective(init);
+    init->result->is_read_known = has_no_curve || init->input.read != NULL;
     const char *file = strcmp(init->input.file, "-") == 0 ? "FILE" : init->input.file;
     vec_push(&draft->title,
              draft_keep(draft, "Made by `winnow init %s`.", inference_command(init)));
@@ -320,9 +320,10 @@ static void draft_rest(struct inference *init)
                                        "start the sweep with `winnow run %s`.",
                                        file, file));
     objective_draft(init);
+    observed_experiment(init);
     draft_add_key(draft, "keep_files", "true",
                   "trials run in copies; the best five keep their files");
-    if (!single_value) {
+    if (!has_no_curve) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
     draft_add_key(draft, "budget", "{trials: 60}", "");

@@ -78,9 +78,14 @@ struct inference {
 
 /* observed.c: excludes the options that the trial never read. */
 void observed_settings(struct inference *init);
+/* Adds `experiment` if the program calls mlflow.set_experiment. */
+void observed_experiment(struct inference *init);
 /* observed_objective.c: chooses among the reported metrics, and fills in the result's.
- * Returns whether the objective had only one value. */
+ * Returns whether a pruner has no curve to judge: the objective had one value, or those
+ * of several fits. */
 bool observed_objective(struct inference *init);
+/* A metric's entry in the latest report that has it; NULL if there is none. */
+const json_t *observed_metric(const struct inference *init, const char *name);
 
 /* inspect.c: the command as it was typed, for comments and messages. */
 const char *inference_command(struct inference *init);
