@@ -76,18 +76,19 @@ static void find_below(struct search *search,
     }
 }
 
-/* A new file such as ../model.pkl is in the mirror, and is removed with it. */
+/* A new file such as ../model.pkl is in an ancestor, and is removed with that. */
 static void find_files(struct search *search)
 {
-    const struct mirror *mirror = work_copy_mirror(search->trial->project);
-    size_t levels = mirror_is_unchanged(mirror) ? 0 : mirror->levels.len;
+    const struct ancestors *ancestors = work_copy_ancestors(search->trial->project);
+    size_t levels = ancestors_is_unchanged(ancestors) ? 0 : ancestors->levels.len;
     AUTO_STRBUF struct strbuf prefix = STRBUF_INIT(SIZE_MAX / 2);
-    const char *searched = mirror->end;
-    find_below(search, mirror->end, "", "");
+    const char *searched = ancestors->end;
+    find_below(search, ancestors->end, "", "");
     for (size_t i = 0; i < levels; i++) {
         strbuf_adds(&prefix, PARENT_NAME);
-        find_below(search, mirror->levels.ptr[i].dir, searched, strbuf_cstr(&prefix));
-        searched = mirror->levels.ptr[i].dir;
+        find_below(search, ancestors->levels.ptr[i].dir, searched,
+                   strbuf_cstr(&prefix));
+        searched = ancestors->levels.ptr[i].dir;
     }
 }
 
@@ -226,7 +227,7 @@ void work_files_take(const struct trial *trial,
                      struct work_files *result)
 {
     struct search search = { .trial = trial,
-                             .dir = work_copy_mirror(trial->project)->top };
+                             .dir = work_copy_ancestors(trial->project)->top };
     take_directory(&search, capture, result);
 }
 
@@ -291,7 +292,7 @@ bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out
 void work_files_scan(const struct trial *trial, struct write_scan *scan)
 {
     if (trial->project != NULL) {
-        mirror_scan_writes(work_copy_mirror(trial->project), scan);
+        ancestors_scan_writes(work_copy_ancestors(trial->project), scan);
     }
     if (trial->prepared->shared_dir != NULL) {
         scan->entries = 0; /* data beside the project must not use up its share */

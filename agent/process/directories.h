@@ -61,39 +61,39 @@ bool stamp_take(int at, const char *path, struct stamp *stamp_out) MUST_USE;
 /* Nothing was done to it. A stamp that was never taken does not hold. */
 bool stamp_holds(int at, const char *path, const struct stamp *stamp) MUST_USE;
 
-/* ---- mirror.c: the directories above a working copy. They repeat the project's path,
- * and their other entries are links to the originals, so `../data` leads where it does
- * from the project. Blocking; any thread. */
+/* ---- ancestors.c: the directories above a working copy. They repeat the project's
+ * path, and their other entries are links to the originals, so `../data` leads where it
+ * does from the project. Blocking; any thread. */
 
-struct mirror_level {
+struct ancestor {
     char *dir;
     struct stamp stamp;
 };
 
-struct mirror {
-    char *top;                       /* stands for "/" */
-    char *end;                       /* the place of the copy */
-    VEC(struct mirror_level) levels; /* from the parent of `end` up to `top` */
+struct ancestors {
+    char *top;                   /* stands for "/" */
+    char *end;                   /* the place of the copy */
+    VEC(struct ancestor) levels; /* from the parent of `end` up to `top` */
     bool has_links, is_complete;
 };
 
 struct write_scan;
 
 /* `original` is the real path of the project; NULL: there is nothing to link to. */
-void mirror_init(struct mirror *mirror, const char *top, const char *original);
+void ancestors_init(struct ancestors *ancestors, const char *top, const char *original);
 /* Call after `end` is created or removed. Only the first call makes links. */
-void mirror_complete(struct mirror *mirror);
-/* Whether no entry was added, replaced or removed since mirror_complete. */
-bool mirror_is_unchanged(const struct mirror *mirror);
+void ancestors_complete(struct ancestors *ancestors);
+/* Whether no entry was added, replaced or removed since ancestors_complete. */
+bool ancestors_is_unchanged(const struct ancestors *ancestors);
 /* Scans the targets of the links that attempts have followed. */
-void mirror_scan_writes(const struct mirror *mirror, struct write_scan *scan);
-void mirror_fini(struct mirror *mirror);
+void ancestors_scan_writes(const struct ancestors *ancestors, struct write_scan *scan);
+void ancestors_fini(struct ancestors *ancestors);
 
 /* ---- work_copy.c: copies of a project, one for each running attempt.
  *
  * Copying and removing a small project costs several times as much as a short trial. So
  * a copy that an attempt left completely unchanged is reused for the next attempt; any
- * other is removed. Its mirror is reused even then, unless that has changed too.
+ * other is removed. Its ancestors are reused even then, unless they changed too.
  *
  * Everything runs on the loop's thread, except where noted. */
 
@@ -130,7 +130,7 @@ void work_copies_close(struct work_copies *copies);
 struct work_copy *work_copy_take(struct work_copies *copies) MUST_USE;
 /* Absolute; there once the copy is made. */
 const char *work_copy_dir(const struct work_copy *copy);
-const struct mirror *work_copy_mirror(const struct work_copy *copy);
+const struct ancestors *work_copy_ancestors(const struct work_copy *copy);
 bool work_copy_is_made(const struct work_copy *copy);
 /* Makes it; any thread. */
 enum err_code work_copy_make(struct work_copy *copy, struct err *err) MUST_USE;

@@ -36,8 +36,8 @@ struct entry {
 
 struct work_copy {
     struct work_copies *copies;
-    struct mirror mirror;
-    const char *dir; /* the end of the mirror */
+    struct ancestors ancestors;
+    const char *dir; /* below its ancestors */
     bool is_made;
     bool is_stamped;  /* `entries` has all of them */
     bool can_be_kept; /* … and it is small */
@@ -107,7 +107,7 @@ static bool is_unchanged(const struct work_copy *copy)
 {
     AUTO_FD int root = open(copy->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     bool unchanged =
-        root >= 0 && copy->is_stamped && mirror_is_unchanged(&copy->mirror);
+        root >= 0 && copy->is_stamped && ancestors_is_unchanged(&copy->ancestors);
     for (size_t i = 0; unchanged && i < copy->entries.len; i++) {
         const struct entry *entry = &copy->entries.ptr[i];
         unchanged = stamp_holds(root, entry->path, &entry->stamp);
@@ -145,7 +145,7 @@ bool work_copy_has_original(const struct work_copy *copy, const char *path)
 static void work_copy_free(struct work_copy *copy)
 {
     vec_free_members(&copy->entries, path);
-    mirror_fini(&copy->mirror);
+    ancestors_fini(&copy->ancestors);
     mem_free(copy);
 }
 
@@ -153,7 +153,7 @@ static void work_copy_free(struct work_copy *copy)
 static bool is_still_usable(const struct work_copy *copy)
 {
     if (!copy->is_made) {
-        return mirror_is_unchanged(&copy->mirror);
+        return ancestors_is_unchanged(&copy->ancestors);
     }
     return mono_diff_ms(clock_mono(), copy->kept_at) < SCRATCH_TRUST_MS
                ? fsx_is_dir(copy->dir)
@@ -174,14 +174,14 @@ struct work_copy *work_copy_take(struct work_copies *copies)
             kept->is_checked = false;
             return kept;
         }
-        tree_remove_later(copies->loop, mem_take(&kept->mirror.top));
+        tree_remove_later(copies->loop, mem_take(&kept->ancestors.top));
         work_copy_free(kept);
     }
     struct work_copy *copy = mem_alloc(sizeof *copy);
     copy->copies = copies;
     AUTO_FREE char *top = unused_path(copies);
-    mirror_init(&copy->mirror, top, copies->original);
-    copy->dir = copy->mirror.end;
+    ancestors_init(&copy->ancestors, top, copies->original);
+    copy->dir = copy->ancestors.end;
     return copy;
 }
 
@@ -190,9 +190,9 @@ const char *work_copy_dir(const struct work_copy *copy)
     return copy->dir;
 }
 
-const struct mirror *work_copy_mirror(const struct work_copy *copy)
+const struct ancestors *work_copy_ancestors(const struct work_copy *copy)
 {
-    return &copy->mirror;
+    return &copy->ancestors;
 }
 
 bool work_copy_is_made(const struct work_copy *copy)
@@ -279,13 +279,13 @@ void work_copy_accept(struct work_copy *copy)
 
 enum err_code work_copy_make(struct work_copy *copy, struct err *err)
 {
-    enum err_code code = fsx_mkdirs(copy->mirror.levels.ptr[0].dir, 0700, err);
+    enum err_code code = fsx_mkdirs(copy->ancestors.levels.ptr[0].dir, 0700, err);
     if (code == ERR_OK) {
         code = copy_and_link(copy, err);
     }
     copy->is_made = code == ERR_OK;
     if (copy->is_made) {
-        mirror_complete(&copy->mirror);
+        ancestors_complete(&copy->ancestors);
     }
     if (copy->is_made && copy->copies->has_outer_links) {
         repoint_links(copy);
@@ -316,15 +316,15 @@ static void check_run(uv_work_t *work)
     (void)work_copy_is_unchanged(copy);
 }
 
-/* Removes the copy from its mirror, which may have taken longer to make. */
-static bool keep_only_mirror(struct work_copy *copy)
+/* Removes the copy from its ancestors, which may have taken longer to make. */
+static bool keep_only_ancestors(struct work_copy *copy)
 {
     AUTO_FREE char *aside = unused_path(copy->copies);
-    if (!mirror_is_unchanged(&copy->mirror) || rename(copy->dir, aside) != 0) {
+    if (!ancestors_is_unchanged(&copy->ancestors) || rename(copy->dir, aside) != 0) {
         return false;
     }
     tree_remove_later(copy->copies->loop, mem_take(&aside));
-    mirror_complete(&copy->mirror);
+    ancestors_complete(&copy->ancestors);
     vec_free_members(&copy->entries, path);
     copy->is_made = copy->is_stamped = copy->can_be_kept = false;
     return true;
@@ -337,14 +337,14 @@ static void check_done(uv_work_t *work, int status)
     struct work_copies *copies = copy->copies;
     copies->taken--;
     if (!copies->is_closed
-        && ((copy->can_be_kept && copy->is_unchanged) || keep_only_mirror(copy))) {
+        && ((copy->can_be_kept && copy->is_unchanged) || keep_only_ancestors(copy))) {
         copy->kept_at = clock_mono();
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&copies->kept, copy);
         return;
     }
     if (!copies->is_closed) { /* else it goes with the others */
-        tree_remove_later(copies->loop, mem_take(&copy->mirror.top));
+        tree_remove_later(copies->loop, mem_take(&copy->ancestors.top));
     }
     work_copy_free(copy);
     if (copies->is_closed && copies->taken == 0) {

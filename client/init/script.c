@@ -87,7 +87,8 @@ enum err_code script_check(const struct command_template *command,
         vec_push(&words, unconst(command_word(command, at)));
     }
     vec_push(&words, NULL);
-    const struct program program = { .words = words.ptr, .len = program_len(words.ptr) };
+    const struct program program = { .words = words.ptr,
+                                     .len = program_len(words.ptr) };
     char *AUTO_FREE file = program_python_file(&program);
     if (file == NULL) {
         return ERR_OK;

@@ -161,7 +161,7 @@ static void test_paths_that_leave_the_copy(void **state)
           "test -f ../beside/data; test ! -e ../.git; touch ../from/new; test -f new");
     assert_false(fsx_exists(tmpdir_path(&f->dir, "from/new")));
     release(f, copy);
-    copy = take_made(f); /* a new copy in the same mirror */
+    copy = take_made(f); /* a new copy below the same ancestors */
     assert_string_equal(work_copy_dir(copy), dir);
     shell(dir, "test -f ../beside/data; test ! -e new; touch ../new");
     release(f, copy);

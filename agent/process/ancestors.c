@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* mirror.c – reproduces the directories above a project around its working copy. */
+/* ancestors.c – reproduces the directories above a project around its working copy. */
 #include "agent/process/directories.h"
 
 #include <fcntl.h>
@@ -13,14 +13,15 @@
 #define PARENT_LINKS_MAX   20000
 #define ANCESTOR_LINKS_MAX 1000
 
-void mirror_init(struct mirror *mirror, const char *top, const char *original)
+void ancestors_init(struct ancestors *ancestors, const char *top, const char *original)
 {
-    *mirror = (struct mirror){ .top = mem_strdup(top), .has_links = original != NULL };
-    mirror->end = mem_printf("%s%s", top, text_or(original, "/project"));
-    for (size_t len = strlen(mirror->end); len-- > strlen(top);) {
-        if (mirror->end[len] == '/') {
-            struct mirror_level level = { .dir = mem_strndup(mirror->end, len) };
-            vec_push(&mirror->levels, level);
+    *ancestors =
+        (struct ancestors){ .top = mem_strdup(top), .has_links = original != NULL };
+    ancestors->end = mem_printf("%s%s", top, text_or(original, "/project"));
+    for (size_t len = strlen(ancestors->end); len-- > strlen(top);) {
+        if (ancestors->end[len] == '/') {
+            struct ancestor level = { .dir = mem_strndup(ancestors->end, len) };
+            vec_push(&ancestors->levels, level);
         }
     }
 }
@@ -35,10 +36,10 @@ static bool has_more_entries(const char *path, size_t max)
     return count > max;
 }
 
-static void link_level(const struct mirror *mirror, size_t index)
+static void link_level(const struct ancestors *ancestors, size_t index)
 {
-    const char *dir = mirror->levels.ptr[index].dir;
-    AUTO_FREE char *original = mem_printf("%s/", dir + strlen(mirror->top));
+    const char *dir = ancestors->levels.ptr[index].dir;
+    AUTO_FREE char *original = mem_printf("%s/", dir + strlen(ancestors->top));
     if (has_more_entries(original,
                          index == 0 ? PARENT_LINKS_MAX : ANCESTOR_LINKS_MAX)) {
         return;
@@ -55,24 +56,24 @@ static void link_level(const struct mirror *mirror, size_t index)
     }
 }
 
-void mirror_complete(struct mirror *mirror)
+void ancestors_complete(struct ancestors *ancestors)
 {
-    for (size_t i = 0; i < mirror->levels.len; i++) {
-        struct mirror_level *level = &mirror->levels.ptr[i];
-        if (mirror->has_links && !mirror->is_complete) {
-            link_level(mirror, i);
+    for (size_t i = 0; i < ancestors->levels.len; i++) {
+        struct ancestor *level = &ancestors->levels.ptr[i];
+        if (ancestors->has_links && !ancestors->is_complete) {
+            link_level(ancestors, i);
         }
         IGNORE_ERR(!stamp_take(AT_FDCWD, level->dir, &level->stamp),
                    "then it counts as changed");
     }
-    mirror->is_complete = true;
+    ancestors->is_complete = true;
 }
 
-bool mirror_is_unchanged(const struct mirror *mirror)
+bool ancestors_is_unchanged(const struct ancestors *ancestors)
 {
-    bool unchanged = mirror->is_complete;
-    for (size_t i = 0; unchanged && i < mirror->levels.len; i++) {
-        const struct mirror_level *level = &mirror->levels.ptr[i];
+    bool unchanged = ancestors->is_complete;
+    for (size_t i = 0; unchanged && i < ancestors->levels.len; i++) {
+        const struct ancestor *level = &ancestors->levels.ptr[i];
         unchanged = stamp_holds(AT_FDCWD, level->dir, &level->stamp);
     }
     return unchanged;
@@ -89,17 +90,17 @@ static bool is_followed_link(const struct dir *dir)
 }
 
 /* The other links lead to files that are none of the sweep's business. */
-void mirror_scan_writes(const struct mirror *mirror, struct write_scan *scan)
+void ancestors_scan_writes(const struct ancestors *ancestors, struct write_scan *scan)
 {
     AUTO_STRBUF struct strbuf up = STRBUF_INIT(SIZE_MAX / 2);
-    for (size_t i = 0; i < mirror->levels.len; i++) {
-        const char *dir = mirror->levels.ptr[i].dir;
+    for (size_t i = 0; i < ancestors->levels.len; i++) {
+        const char *dir = ancestors->levels.ptr[i].dir;
         AUTO_DIR struct dir entries = dir_open(dir);
         strbuf_adds(&up, "../");
         while (dir_next(&entries)) {
             if (is_followed_link(&entries)) {
                 AUTO_FREE char *target =
-                    mem_printf("%s/%s", dir + strlen(mirror->top), entries.name);
+                    mem_printf("%s/%s", dir + strlen(ancestors->top), entries.name);
                 AUTO_FREE char *name = fsx_path_join(strbuf_cstr(&up), entries.name);
                 write_scan_run(scan, target, name);
             }
@@ -107,9 +108,9 @@ void mirror_scan_writes(const struct mirror *mirror, struct write_scan *scan)
     }
 }
 
-void mirror_fini(struct mirror *mirror)
+void ancestors_fini(struct ancestors *ancestors)
 {
-    vec_free_members(&mirror->levels, dir);
-    mem_free(mirror->top);
-    mem_free(mirror->end);
+    vec_free_members(&ancestors->levels, dir);
+    mem_free(ancestors->top);
+    mem_free(ancestors->end);
 }
