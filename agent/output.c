@@ -329,6 +329,9 @@ static void report_note(struct trial *trial, const struct metric_note *note)
         (struct agent_ev_note){ NOTE_TAG, "winnow.metric_note", note->text };
     log_say(trial, note->text);
     agent_feed(agent, &event);
+    if (agent->observer != NULL) {
+        return; /* it reads the tag, and may settle the matter itself */
+    }
     uint64_t key = note->key ^ str_hash64(str_from(trial->sweep->spec->name));
     for (size_t i = 0; i < ARRAY_LEN(agent->notes_shown); i++) {
         if (agent->notes_shown[i] == key) {

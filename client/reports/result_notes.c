@@ -7,6 +7,9 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
+/* With fewer trials, even a strong effect is often not seen. */
+#define EFFECT_TRIALS_MIN 8
+
 /* NULL if the text does not parse on its own. */
 static struct sweep_spec *spec_of(const json_t *sweep)
 {
@@ -51,6 +54,14 @@ static void add_note(json_t *notes, const char *kind, char *owned_text)
     }
 }
 
+static bool could_show_effects(const json_t *sweep)
+{
+    const json_t *counts = json_object_get(sweep, "trials");
+    return strcmp(json_text(sweep, "state"), "finished") == 0
+           && json_int(counts, "finished") + json_int(counts, "pruned")
+                  >= EFFECT_TRIALS_MIN;
+}
+
 /* These already say that parameters may not arrive. */
 static bool doubts_arrival(const json_t *findings)
 {
@@ -74,8 +85,7 @@ void result_notes_add(struct look *look,
     }
     const json_t *trial = json_is_array(best) ? json_array_get(best, 0) : best;
     add_note(notes, "stopping", warn_of_stopping(look, spec, sweep, trial));
-    if (importance != NULL && strcmp(json_text(sweep, "state"), "finished") == 0
-        && !doubts_arrival(findings)) {
+    if (importance != NULL && could_show_effects(sweep) && !doubts_arrival(findings)) {
         add_note(notes, "arrival", arrival_warning(look, spec, trial, importance));
     }
 }
