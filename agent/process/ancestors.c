@@ -48,7 +48,6 @@ static void link_level(const struct ancestors *ancestors, size_t index)
     AUTO_DIR struct dir entries = dir_open(original);
     while (dir_next(&entries)) {
         AUTO_FREE char *target = mem_printf("%s%s", original, entries.name);
-        /* git would take the links for changes to the user's repository. */
         if (strcmp(entries.name, ".git") != 0) {
             IGNORE_ERR(symlinkat(target, fd, entries.name),
                        "it leads to the copy, or the program reports what it lacks");
@@ -56,12 +55,26 @@ static void link_level(const struct ancestors *ancestors, size_t index)
     }
 }
 
+/* Programs find their root by `.git`, and would otherwise climb into the user's own
+ * directory. git ignores an empty one, whereas a link would let it change the user's.
+ */
+static void mark_repository(const struct ancestors *ancestors, const char *dir)
+{
+    AUTO_FREE char *mark = fsx_path_join(dir, ".git");
+    if (ancestors->has_links && fsx_exists(mark + strlen(ancestors->top))
+        && fsx_is_dir(dir)) {
+        IGNORE_ERR(mkdir(mark, 0777), "it is there already");
+    }
+}
+
 void ancestors_complete(struct ancestors *ancestors)
 {
+    mark_repository(ancestors, ancestors->end);
     for (size_t i = 0; i < ancestors->levels.len; i++) {
         struct ancestor *level = &ancestors->levels.ptr[i];
         if (ancestors->has_links && !ancestors->is_complete) {
             link_level(ancestors, i);
+            mark_repository(ancestors, level->dir);
         }
         IGNORE_ERR(!stamp_take(AT_FDCWD, level->dir, &level->stamp),
                    "then it counts as changed");

@@ -489,6 +489,10 @@ enum err_code search_range_parse(const struct setting *setting,
     if (is_boolean(setting)) {
         return err_set(err, ERR_USAGE, "%s is only on or off", setting->flag);
     }
+    if (str_starts(text, STR_LIT("["))) { /* lists, which the draft's check parses */
+        strbuf_addf(value, "{choice: [%.*s]}", STR_ARG(text));
+        return ERR_OK;
+    }
     if (finds("^[^,/]*\\.\\.[^,/]*$", text)) {
         return parse_interval(setting, text, value, err);
     }

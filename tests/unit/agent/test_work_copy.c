@@ -155,10 +155,11 @@ static void test_paths_that_leave_the_copy(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(mkdir(tmpdir_path(&f->dir, ".git"), 0755), 0);
+    tmpdir_write(&f->dir, ".git/HEAD", "x");
     struct work_copy *copy = take_made(f);
     AUTO_FREE char *dir = mem_strdup(work_copy_dir(copy));
-    shell(dir,
-          "test -f ../beside/data; test ! -e ../.git; touch ../from/new; test -f new");
+    shell(dir, "test -d ../.git; test ! -e ../.git/HEAD");
+    shell(dir, "test -f ../beside/data; touch ../from/new; test -f new");
     assert_false(fsx_exists(tmpdir_path(&f->dir, "from/new")));
     release(f, copy);
     copy = take_made(f); /* a new copy below the same ancestors */
