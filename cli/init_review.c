@@ -134,6 +134,7 @@ static size_t show_objective(const struct review *review)
     const char *read =
         text_or(review->input.read,
                 json_text(json_object_get(draft->metrics, objective), "read"));
+    bool is_guess = !draft->is_metric_known || draft->is_metric_a_choice;
     size_t shown = 0;
     print_line(review, "Objective (? marks a guess)");
     if (json_object_get(review->metrics, objective) == NULL) {
@@ -145,7 +146,7 @@ static size_t show_objective(const struct review *review)
         bool chosen = is_objective(review, name);
         if (i < METRICS_SHOWN || chosen || review->shows_all) {
             print_line(review, "%3zu (%c)%c %-*s  %-4s  %s", i + 1, chosen ? '*' : ' ',
-                       chosen && !draft->is_metric_known ? '?' : ' ',
+                       chosen && is_guess ? '?' : ' ',
                        column_width(review->metrics, NULL), name,
                        chosen ? read : json_text(row, "read"), json_text(row, "line"));
             shown++;

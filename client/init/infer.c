@@ -262,7 +262,8 @@ static void draft_run(struct inference *init)
 static void use_stated_objective(struct inference *init)
 {
     struct inferred_objective *objective = &init->objective;
-    if (strcmp(init->input.metric, objective->metric) != 0) {
+    const char *group = draft_keep(&init->draft, "(?<%s>", init->input.metric);
+    if (strstr(objective->pattern, group) == NULL) {
         objective->pattern[0] = '\0';
     }
     objective_rename(objective, init->input.metric);

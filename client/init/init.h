@@ -308,6 +308,7 @@ struct infer_result {
     json_t *settings;
     bool max;
     bool is_metric_known, is_goal_known, is_read_known; /* or else guessed */
+    bool is_metric_a_choice; /* among several validation or test metrics */
     bool needs_trial; /* the first trial pointed to a metric source that it did not read
                        */
 };

@@ -13,7 +13,7 @@ enum {
 
 static const char schedule[] = "part of the schedule";
 static const char changes_loss[] = "may change the loss itself";
-static const char learning_rate[] = "learning rate|learning_rate|lr=|shrinkage";
+static const char learning_rate[] = "learning rate|learning_rate|lr=|shrinkage|descent";
 static const char penalty[] = "regulari|penalty|ridge|lasso|elasticnet|weight decay";
 
 /* The first match applies. */

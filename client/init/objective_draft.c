@@ -167,6 +167,17 @@ static const char *objective_read(const struct inference *init, const char *metr
                : "last";
 }
 
+/* A plain name, such as `loss`, has the phase that its line names before it. */
+static bool is_held_out(struct str name, struct str line)
+{
+    enum metric_role role = metric_role_of(name);
+    size_t at = str_find(line, name);
+    if ((role == METRIC_ROLE_LOSS || role == METRIC_ROLE_RESULT) && at < line.len) {
+        role = metric_role_of(str_sub(line, 0, at + name.len));
+    }
+    return role == METRIC_ROLE_VALIDATION || role == METRIC_ROLE_TEST;
+}
+
 void objective_draft(struct inference *init)
 {
     const struct inferred_objective *objective = &init->objective;
@@ -188,10 +199,13 @@ void objective_draft(struct inference *init)
     struct infer_result *result = init->result;
     const char *name = NULL;
     json_t *candidate = NULL;
+    size_t held_out = 0;
     json_object_foreach(result->metrics, name, candidate)
     {
         json_put_str(candidate, "read", objective_read(init, name));
+        held_out += is_held_out(str_from(name), str_from(json_text(candidate, "line")));
     }
+    result->is_metric_a_choice = held_out > 1 && input->metric == NULL;
     result->max = input->has_goal ? input->max : objective->max;
     result->is_metric_known = objective->sure;
     result->is_goal_known = input->has_goal || objective->goal_known

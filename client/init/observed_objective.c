@@ -63,11 +63,24 @@ static bool never_changes(const json_t *metric)
     return json_equal(json_object_get(metric, "min"), json_object_get(metric, "max"));
 }
 
+/* Whole numbers that count up from 0 or 1 are labels, such as those of classes. */
+static bool counts_up(const json_t *metric)
+{
+    double first = json_num(metric, "min");
+    double last = json_num(metric, "value");
+    json_int_t count = json_int(metric, "count");
+    return count > 2 && (first == 0 || first == 1) && last == json_num(metric, "max")
+           && last == first + (double)(count - 1);
+}
+
 static int score_metric(const struct inference *init, const json_t *metric)
 {
     const char *name = json_text(metric, "key");
     int score = score_name(init, name, str_from(json_text(metric, "line")));
     bool is_guess = strcmp(name, init->objective.metric) == 0;
+    if (score < SCORE_STATED && counts_up(metric)) {
+        return SCORE_NONE;
+    }
     if (json_flag(metric, "summary") && score >= SCORE_HELD_OUT
         && score < SCORE_STATED) {
         return SCORE_SUMMARY + (metric_role_of(str_from(name)) != METRIC_ROLE_TEST);

@@ -115,6 +115,12 @@ static void add_candidate(struct scan *scan,
                               .max = metric_is_max(meaning, &known),
                               .goal_known = metric_goal_is_certain(meaning) };
     next.rank = rank_of(scan, meaning, str_sub(line, 0, (size_t)(name.ptr - line.ptr)));
+    /* In "Test Accuracy of %s: %d", a class follows the name, and not its value. */
+    struct str after =
+        str_sub(line, (size_t)(name.ptr - line.ptr) + name.len, SIZE_MAX);
+    if (next.rank > RANK_OTHER && finds("^ *(\\{[^}]*\\}|%[-0-9]*[ds]) *:", after)) {
+        next.rank = RANK_OTHER;
+    }
     if (origin == ORIGIN_UNKNOWN && next.rank != RANK_NONE) {
         bool may_be_printed = scan->prints_items && next.rank == RANK_OTHER;
         next.rank =

@@ -296,11 +296,39 @@ def names_read(tree: ast.AST) -> set[object]:
                     if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load)}
 
 
-def describe(tree: ast.AST, configs: list[str], reads: set[object]) -> Iterator[dict[str, Any]]:
-    """The settings for `winnow init`."""
+def signatures(tree: ast.AST, prefix: str = "") -> dict[str, list[str]]:
+    """The positional parameters of the top-level functions and classes."""
+    found = {}
+    for node in ast.iter_child_nodes(tree):
+        if isinstance(node, ast.FunctionDef):
+            found[prefix + node.name] = [one.arg for one in node.args.posonlyargs + node.args.args]
+        elif isinstance(node, ast.ClassDef):
+            found[prefix + node.name] = signatures(node).get("__init__", [])[1:]
+    return found
+
+
+def positional_places(tree: ast.AST, imported: dict[str, list[str]]) -> Iterator[Place]:
+    """The literals that the program passes by position to its own functions and classes. They
+    are set as added keywords, so they do not affect the names of other places."""
+    imports, known = keywords.imported_names(tree), {**imported, **signatures(tree)}
+    passed = {(call, name): value for call in ast.walk(tree) if isinstance(call, ast.Call)
+              and not any(isinstance(node, ast.Starred) for node in call.args)
+              for name, value in zip(known.get(keywords.full_name(call, imports), []), call.args)
+              if is_literal(value)}
+    for wanted in dict.fromkeys(name for _, name in passed):
+        for place in find_places(tree, wanted):
+            if place.added == wanted and (place.owner, wanted) in passed:
+                yield place._replace(node=passed[place.owner, wanted], added="")
+
+
+def describe(tree: ast.AST, configs: list[str], reads: set[object],
+             imported: dict[str, list[str]]) -> Iterator[dict[str, Any]]:
+    """The settings for `winnow init`. `imported` has the signatures in the program's modules."""
     loaded = {place.name: place for path in configs if config_loaders(tree)
               for place in find_places(ast.parse(read_code(path)))}
-    for place in find_places(tree):
+    imports, places = keywords.imported_names(tree), find_places(tree)
+    places += [one for one in positional_places(tree, imported) if not matching(places, one.name)]
+    for place in places:
         value = ast.literal_eval(loaded.get(place.name, place).node)
         callee = ".".join(path_of(place.owner.func)) if isinstance(place.owner, ast.Call) else ""
         incidental = callee not in ("", "dict") or isinstance(place.scope, FUNCTIONS)
@@ -308,13 +336,19 @@ def describe(tree: ast.AST, configs: list[str], reads: set[object]) -> Iterator[
         if type(value) in kinds and place.name.replace(".", "_").isidentifier():
             yield {"name": place.name, "default": str(value), "type": type(value).__name__,
                    "call": callee and callee + "()", "incidental": incidental and not place.added,
+                   "of_library": (isinstance(place.owner, ast.Call)
+                                  and bool(keywords.usual(place.owner, imports)[1])),
                    "excluded": why_no_effect(place, reads)}
 
 
-def describe_modules(script: str, tree: ast.AST) -> Iterator[dict[str, Any]]:
-    """Keyword arguments and local variables of modules are details of the model, unless the
-    module is there to hold the settings. The usual keywords of libraries are not."""
-    trees = {name: ast.parse(read_code(path)) for name, path in own_modules(script).items()}
+def describe_program(script: str, tree: ast.AST, configs: list[str]) -> Iterator[dict[str, Any]]:
+    """Arguments and local variables of modules are details of the model, unless the module is
+    there to hold the settings. Those of known libraries are not."""
+    modules = {} if config_loaders(tree) else own_modules(script)  # exec() imports nothing
+    trees = {name: ast.parse(read_code(path)) for name, path in modules.items()}
+    imported = {name: parameters for module, one in trees.items()
+                for name, parameters in signatures(one, module + ".").items()}
+    yield from describe(tree, configs, names_read(tree), imported)
     nodes = [node for one in (tree, *trees.values()) for node in ast.walk(one)]
     reads = names_read(tree).union(*map(names_read, trees.values()))
     reads.update(node.name for node in nodes if isinstance(node, ast.alias))
@@ -322,11 +356,11 @@ def describe_modules(script: str, tree: ast.AST) -> Iterator[dict[str, Any]]:
     assigned = {".".join(path_of(node)) for node in nodes
                 if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store)}
     for module, its_tree in trees.items():
-        for found in describe(its_tree, [], reads):
+        for found in describe(its_tree, [], reads, imported):
             name = f"{module}.{found['name']}"
             if f"{module.rpartition('.')[2]}.{found['name']}" in assigned:
                 found["excluded"] = ASSIGNED_ELSEWHERE
-            if not found["incidental"] or re.search(SETTINGS_MODULE, module):
+            if not found["incidental"] or found["of_library"] or re.search(SETTINGS_MODULE, module):
                 yield dict(found, name=name)
 
 
@@ -338,9 +372,7 @@ def main(arguments: list[str]) -> dict[str, object]:
         code = read_code(path)
         tree = ast.parse(code, path)
         if not assignments:
-            # The files that exec() loads are not imported.
-            modules = [] if config_loaders(tree) else describe_modules(path, tree)
-            return {"constants": [*describe(tree, words, names_read(tree)), *modules]}
+            return {"constants": list(describe_program(path, tree, words))}
         values = {word.partition("=")[0]: "0" for word in assignments}
         replace(code, tree, split_values(path, tree, values)[0])
     except BadName as error:

@@ -52,13 +52,17 @@ def imported_names(tree: ast.AST) -> dict[str, str]:
     return names
 
 
+def full_name(call: ast.Call, imports: dict[str, str]) -> str:
+    """The callee with its module; empty for a method of a call's result."""
+    first, dot, rest = dotted(call).partition(".")
+    is_method = any(isinstance(node, ast.Call) for node in ast.walk(call.func))
+    return "" if is_method else imports.get(first, first) + dot + rest
+
+
 def usual(call: ast.Call, imports: dict[str, str]) -> tuple[int | None, dict[str, float]]:
     """The call's row of USUAL. Imports tell PyTorch's Adam from that of Keras."""
-    first, dot, rest = dotted(call).partition(".")
-    name = imports.get(first, first) + dot + rest
-    is_method = any(isinstance(node, ast.Call) for node in ast.walk(call.func))
-    return next((row[1:] for row in USUAL if re.fullmatch(row[0], name) and not is_method),
-                (None, {}))
+    name = full_name(call, imports)
+    return next((row[1:] for row in USUAL if re.fullmatch(row[0], name)), (None, {}))
 
 
 def left_out(call: ast.Call, imports: dict[str, str]) -> dict[str, float]:

@@ -40,10 +40,23 @@ def xgboost_metric(source: Source) -> Iterator[dict[str, Any]]:
         yield {"name": f"{data}-{name}", "meaning": name, "sure": data != "train"}
 
 
+def worded_metrics(source: Source) -> Iterator[dict[str, Any]]:
+    """For "Validation loss decreased ({} --> {})" and "Test Accuracy (Overall): {}". One pattern
+    reads them all, so that each can be chosen."""
+    label = r"(?i)[\"'](?:\\n)?((?:val|test)[a-z]{0,7}[ _][a-z]\w{1,15})"
+    forms = ((r"( (?:decreased|increased|improved) \()[{%]\S* (-+>) ", r"{}\S+ {} "),
+             (r"( \(\w+\))(:) *[{%]", "{}{} *"))
+    patterns = {match[1].replace(" ", "_"): match[1] + before.format(re.escape(match[2]), match[3])
+                for form, before in forms for match in re.finditer(label + form, source.text)}
+    pattern = "|".join(rf"{before}(?<{name}>[^\s%),]+)" for name, before in [*patterns.items()][:3])
+    for name in [*patterns][:3]:  # more might not fit init's limit for a pattern
+        yield {"name": name, "meaning": name, "pattern": pattern.replace("\\ ", " ")}
+
+
 def describe_metrics(source: Source) -> dict[str, Any]:
     strings = set(map(string, source.nodes(ast.Constant)))
     keys = [key for key in ("loss", "accuracy", "acc", "return", "reward") if key in strings]
-    staged, implied = [], []
+    staged, implied = [], list(worded_metrics(source))
     for call in source.calls(r"self\.log"):  # in a step that all of Lightning's stages share
         if match := re.fullmatch(r"{\w+}([/_]\w+)", template(argument(call, "name", 0))):
             staged.append({"name": ("valid" if "valid" in strings else "val") + match[1],

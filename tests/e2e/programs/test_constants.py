@@ -158,6 +158,26 @@ c = lgb.LGBMClassifier(**params)
                           "a.momentum"])
 
 
+def positions_and_library_calls(lab):
+    lab.write("nets.py", """\
+class Net:
+    def __init__(self, hidden_size): print(hidden_size)
+def unused():
+    from xgboost import XGBClassifier
+    return XGBClassifier(max_depth=9, **more), Block(dropout=0.1)
+""")
+    lab.write("train.py", """\
+from nets import Net
+def fit(data, lr): print(lr)
+net = Net(64)
+fit([], len("a")), fit([], 0.1)
+""")
+    lab.winnow("init", PYTHON, "train.py")
+    equal(searched(lab), ["net.hidden_size", "no2.fit.lr", "nets.unused.XGBClassifier.max_depth"])
+    equal(lab.winnow("script", "net.hidden_size=8", "no2.fit.lr=0.5", PYTHON, "train.py").out,
+          "8\n1\n0.5\n")
+
+
 def module_of_a_package(lab):
     lab.write("net/__init__.py", "")
     lab.write("net/sizes.py", "WIDTH = 3\n")
@@ -170,4 +190,5 @@ def module_of_a_package(lab):
 
 
 main(added_keywords, usual_keywords, module_of_a_package, imported_modules,
-     executed_config, same_as_an_edited_script, choice_and_wrong_names, notebook)
+     executed_config, same_as_an_edited_script, choice_and_wrong_names, notebook,
+     positions_and_library_calls)

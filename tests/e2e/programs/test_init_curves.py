@@ -71,6 +71,27 @@ for epoch in range(3):
     equal(lab.json("trials", "last")[0]["value"], 2.01)
 
 
+def several_held_out_metrics(lab):
+    for line, is_marked in (("val_acc={lr} val_auc={lr}", True), ("loss={lr} val_acc={lr}", False),
+                            ("Test loss: {lr}, Test accuracy: {lr}", True)):
+        said = init(lab, f"lr = parser.parse_args().lr\nprint(f'{line}')").err
+        equal(("(*)?" in said, "CHECK" in lab.read("sweep.yaml")), (is_marked, False), said)
+
+
+def class_labels(lab):
+    classes = """lr = parser.parse_args().lr
+print(f"loss={lr}")
+for i in range(10):
+    print('Test Accuracy of %5s: %2d%% (126/144)' % (i, 87))
+"""
+    overall = "print('\\nTest Accuracy (Overall): %2d%% (1171/1280)' % 91)\n"
+    decreased = "print(f'Validation loss decreased ({1:.6f} --> {lr:.6f}).Saving')\n"
+    for code, value in (("", 0.01), (overall, 91), (overall + decreased, 0.01)):
+        init(lab, classes + code)
+        lab.winnow("run", "sweep.yaml", "--new", "--set", "budget.trials=1", "--http", "none")
+        equal(lab.json("trials", "last")[0]["value"], value, lab.read("sweep.yaml"))
+
+
 def experiment(lab):
     lab.write("mlflow.py", """import json, os, urllib.request
 def set_experiment(name):
@@ -98,4 +119,5 @@ print(f"val_loss={parser.parse_args().lr}")"""
         equal(ran.out.count("MLflow experiment 'digits2'"), times, str(ran))
 
 
-main(several_fits, best_epoch, the_series_is_settled, experiment)
+main(several_fits, best_epoch, the_series_is_settled, experiment, several_held_out_metrics,
+     class_labels)

@@ -98,6 +98,7 @@ def no_known_hyperparameter(lab: Any) -> None:
     assert not os.path.exists(lab.path("sweep.yaml"))
     screens = converse(lab, "--try python3 train.py -n 50", "\n", "3\n", "\n")
     has(screens[0], "2 [ ]  cities", "Nothing is ticked")
+    assert "no parameters" not in screens[0], screens[0]
     has(lab.read("sweep.yaml"), "train.py -n 50 --restart={restart}\n")
     has(converse(lab, "--yes python3 train.py -n 50")[0], "[x]? cities")
     has(lab.read("sweep.yaml"), "CHECK: should --cities be searched?")
