@@ -441,7 +441,7 @@ static void write_word(struct writer *w, const char *word)
                                                word, value));
         return;
     }
-    draft_add_word(w->draft, str_from(word));
+    shell_line_add_word(&w->init->line, w->draft, word);
 }
 
 static void write_given(struct writer *w, const struct given_argument *argument)
@@ -588,13 +588,14 @@ static void write_command(struct writer *w)
     const struct given *given = &w->init->given;
     size_t leading = count_leading(w);
     AUTO_VEC VEC(size_t) moved = { 0 };
+    shell_line_begin(&w->init->line, w->draft);
     if (w->init->uses_script_runner) {
         draft_add_word(w->draft, STR_LIT("winnow"));
         draft_add_word(w->draft, STR_LIT("script"));
         write_added(w, PLACE_CONSTANTS);
     }
     for (size_t i = 0; i < w->init->program.len; i++) {
-        draft_add_word(w->draft, str_from(w->init->program.words[i]));
+        shell_line_add_word(&w->init->line, w->draft, w->init->program.words[i]);
     }
     for (size_t i = 0; i < leading; i++) {
         if (given->list.ptr[i].is_command) {
@@ -620,6 +621,7 @@ static void write_command(struct writer *w)
     }
     write_added(w, PLACE_POSITIONALS);
     write_added(w, PLACE_END);
+    shell_line_end(&w->init->line, w->draft);
 }
 
 /* Until the user ticks something, the draft only serves the trial of `--try`. Its space

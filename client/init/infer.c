@@ -5,11 +5,13 @@
 
 #include <strings.h>
 
+#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "client/init/internal.h"
 
 static void init_fini(struct inference *init)
 {
+    shell_line_fini(&init->line);
     settings_fini(&init->settings);
     draft_fini(&init->draft);
     strbuf_fini(&init->help);
@@ -111,6 +113,15 @@ static enum err_code check_searched(struct inference *init, struct err *err)
         if (json_flag(row, "unreachable") && json_int(row, "rank") == SETTING_LIKELY) {
             init->warn("%s is not searched: %s", flag, json_text(row, "note"));
         }
+    }
+    struct pattern_match match;
+    if (init->ignores_arguments && init->facts == NULL
+        && find("(?m)^[ \\t]*(?<line>(?:\\w+=\\S* +)*python[\\d.]* .*\\.py\\b.*)",
+                strbuf_str(&init->source), &match)) {
+        return err_set(err, ERR_INVALID,
+                       "'%.50s' passes no arguments on: add \"$@\" to its Python "
+                       "command, or use: winnow init --try %.*s",
+                       inference_command(init), STR_ARG(match.groups[0]));
     }
     if (init->ignores_arguments && names.len == 0) {
         return err_set(
@@ -313,8 +324,13 @@ static void draft_rest(struct inference *init)
     bool has_no_curve = observed_objective(init);
     init->result->is_read_known = has_no_curve || init->input.read != NULL;
     const char *file = strcmp(init->input.file, "-") == 0 ? "FILE" : init->input.file;
+    AUTO_STRBUF struct strbuf typed = STRBUF_INIT(YAML_BYTES_MAX);
+    for (char *const *word = init->input.command; *word != NULL; word++) {
+        strbuf_addc(&typed, ' ');
+        shell_word_add(*word, " ", &typed);
+    }
     vec_push(&draft->title,
-             draft_keep(draft, "Made by `winnow init %s`.", inference_command(init)));
+             draft_keep(draft, "Made by `winnow init%s`.", strbuf_cstr(&typed)));
     vec_push(&draft->title, draft_keep(draft,
                                        "Check this file with `winnow plan %s`, and "
                                        "start the sweep with `winnow run %s`.",
@@ -357,7 +373,18 @@ static enum err_code draft_project(struct inference *init, struct err *err)
 static enum err_code
 draft_file(struct inference *init, struct strbuf *text, struct err *err)
 {
-    char *AUTO_FREE mlproject = find_mlproject(init->program.words[0]);
+    char *const *words = init->program.words;
+    if (finds("(?s)(?:^|[;&(\\n]) *cd .*python",
+              str_from(words[shell_line_index(words)]))
+        && words[shell_line_index(words) + 1] == NULL) {
+        return err_set(err, ERR_USAGE,
+                       "init does not follow `cd`: run it in that directory instead");
+    }
+    if (init->line.is_from_script) {
+        init->warn("the script passes no arguments on, so its only command is used: %s",
+                   inference_command(init));
+    }
+    char *AUTO_FREE mlproject = find_mlproject(words[0]);
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
                                            : draft_program(init, err);
     if (code == ERR_OK && mlproject == NULL) {
@@ -392,19 +419,18 @@ static void skip_warning(const char *format, ...)
     (void)format;
 }
 
-enum err_code infer_sweep_file(struct infer_input input,
-                               warn_fn *warn,
-                               struct infer_result *result,
-                               struct err *err)
+/* Drafts the file for the Python command that follows `skip` others. */
+static enum err_code infer_command(struct infer_input input,
+                                   size_t skip,
+                                   warn_fn *warn,
+                                   struct infer_result *result,
+                                   struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
     struct inference init = { .input = input,
                               .result = result,
                               .warn = warn != NULL ? warn : skip_warning,
-                              .program = { .words = input.command,
-                                           .len = program_len(input.command),
-                                           .outputs = input.outputs },
                               .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
                               .source = STRBUF_INIT(SOURCE_BYTES_MAX),
                               .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };
@@ -413,6 +439,12 @@ enum err_code infer_sweep_file(struct infer_input input,
     result->settings = json_object();
     settings_init(&init.settings);
     draft_init(&init.draft);
+    shell_line_split(&init.draft, input.command, skip, &init.line);
+    init.program = (struct program){ .words = init.line.words,
+                                     .len = program_len(init.line.words),
+                                     .outputs = input.outputs,
+                                     .environment = init.line.environment.ptr,
+                                     .environment_len = init.line.environment.len };
     enum err_code code = draft_file(&init, &text, err);
     for (size_t i = 0; i < init.draft.space.len; i++) {
         strbuf_addf(&names, "%s%s", i > 0 ? ", " : "", init.draft.space.ptr[i].name);
@@ -421,4 +453,50 @@ enum err_code infer_sweep_file(struct infer_input input,
     result->searched = strbuf_take(&names);
     init_fini(&init);
     return code;
+}
+
+static bool has_python_command(char *const *command, size_t skip)
+{
+    CLEANUP(draft_fini) struct draft draft;
+    CLEANUP(shell_line_fini) struct shell_line line = { .words = NULL };
+    draft_init(&draft);
+    return shell_line_split(&draft, command, skip, &line);
+}
+
+/* 2 for a known hyperparameter, 1 for a guess, 0 if nothing is searched. It ignores
+ * trials and answers, so that every draft is for the same command. */
+static int rate_command(const struct infer_input *input, size_t skip)
+{
+    const struct infer_input plain = { .command = input->command,
+                                       .file = input->file,
+                                       .outputs = input->outputs };
+    CLEANUP(infer_result_fini) struct infer_result result = { .text = NULL };
+    struct err ignored = { 0 };
+    const char *flag = NULL;
+    json_t *row = NULL;
+    int rating = infer_command(plain, skip, NULL, &result, &ignored) == ERR_OK;
+    json_object_foreach(result.settings, flag, row)
+    {
+        if (json_int(row, "rank") == SETTING_SEARCHED && !json_flag(row, "guess")) {
+            return 2;
+        }
+    }
+    return rating;
+}
+
+enum err_code infer_sweep_file(struct infer_input input,
+                               warn_fn *warn,
+                               struct infer_result *result,
+                               struct err *err)
+{
+    size_t chosen = 0;
+    int best = has_python_command(input.command, 1) ? rate_command(&input, 0) : 2;
+    for (size_t i = 1; best < 2 && has_python_command(input.command, i); i++) {
+        int rating = rate_command(&input, i);
+        if (rating > best) {
+            best = rating;
+            chosen = i;
+        }
+    }
+    return infer_command(input, chosen, warn, result, err);
 }

@@ -329,6 +329,8 @@ struct program {
     char *const *words; /* ends in NULL */
     size_t len;
     json_t *outputs; /* an object that remembers what its runs printed; may be NULL */
+    const char *const *environment; /* NAME=VALUE, for its runs */
+    size_t environment_len;
 };
 
 /* How many words of a command run its program: 3 of `python -u train.py --lr 1`, 1 of

@@ -248,6 +248,9 @@ static enum err_code read_by_starting(struct inference *init, struct err *err)
 static struct start judge_start(const struct inference *init)
 {
     struct str source = strbuf_str(&init->source);
+    if (shell_line_index(init->program.words) > 0) {
+        return (struct start){ .kind = START_NO_HELP }; /* it would run its line */
+    }
     if (init->facts != NULL) {
         return facts_start(init->facts);
     }

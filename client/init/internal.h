@@ -42,6 +42,37 @@ void given_read(const struct program *program,
 /* The first argument if it may be a subcommand, or NULL. */
 const char *given_first_word(const struct program *program);
 
+/* ---- shell_line.c: what surrounds the program in the user's command: assignments, and
+ * the other commands of a shell's line. Strings belong to the command or the draft. */
+
+struct shell_line {
+    char *const *words;            /* the program and its arguments */
+    VEC(const char *) environment; /* NAME=VALUE */
+    size_t outer_len;              /* how many of those precede the shell */
+    VEC(const char *) shell;       /* `sh -c`; empty: there is no shell */
+    struct str before, after;      /* the rest of the shell's line */
+    VEC(char *) parsed;            /* the words between them */
+    VEC(const char *) expanded;    /* those that the shell expands, as typed */
+    bool is_from_script;           /* it was the only command of a shell script */
+};
+
+/* The index of LINE in `sh -c LINE`; 0 for other commands. */
+size_t shell_line_index(char *const *words);
+/* Fills in a zeroed *line for the Python command that follows `skip` others. If there
+ * is none, returns false, and only leading assignments are split off. */
+bool shell_line_split(struct draft *draft,
+                      char *const *command,
+                      size_t skip,
+                      struct shell_line *line);
+void shell_line_fini(struct shell_line *line);
+/* To be called before and after the program's command is drafted. */
+void shell_line_begin(const struct shell_line *line, struct draft *draft);
+void shell_line_end(const struct shell_line *line, struct draft *draft);
+/* As draft_add_word, but a word that the shell expands stays unquoted. */
+void shell_line_add_word(const struct shell_line *line,
+                         struct draft *draft,
+                         const char *word);
+
 /* ---- inference: the state of one `winnow init`, and its steps in the order in which
  * infer.c takes them. Internal to this directory. Blocking. */
 
@@ -54,6 +85,7 @@ struct inference {
     struct infer_input input;
     struct infer_result *result;
     warn_fn *warn;
+    struct shell_line line;
     struct program program;
     struct settings settings;
     struct usage usage; /* points into `help` or `source` */
@@ -87,7 +119,7 @@ bool observed_objective(struct inference *init);
 /* A metric's entry in the latest report that has it; NULL if there is none. */
 const json_t *observed_metric(const struct inference *init, const char *name);
 
-/* inspect.c: the command as it was typed, for comments and messages. */
+/* inspect.c: the program and its arguments, for comments and messages. */
 const char *inference_command(struct inference *init);
 /* Finds the program's settings. It starts the program only to print its help. */
 enum err_code inspect_program(struct inference *init, struct err *err) MUST_USE;

@@ -15,13 +15,31 @@ static enum err_code read_result(struct str output, json_t **out, struct err *er
     return json_parse_within(str_sub(line, 0, str_chr(line, '\n')), &limits, out, err);
 }
 
+static enum err_code run_in_environment(const struct program *program,
+                                        struct command command,
+                                        struct strbuf *output,
+                                        struct err *err)
+{
+    AUTO_VEC VEC(const char *) environment = { 0 };
+    for (size_t i = 0; i < program->environment_len; i++) {
+        vec_push(&environment, program->environment[i]);
+    }
+    for (size_t i = 0; command.environment != NULL && command.environment[i] != NULL;
+         i++) {
+        vec_push(&environment, command.environment[i]);
+    }
+    vec_push(&environment, NULL);
+    command.environment = environment.ptr;
+    return command_run(&command, output, err);
+}
+
 enum err_code probe_command(const struct program *program,
                             const struct command *command,
                             struct strbuf *output,
                             struct err *err)
 {
     if (program->outputs == NULL) {
-        return command_run(command, output, err);
+        return run_in_environment(program, *command, output, err);
     }
     AUTO_STRBUF struct strbuf key = STRBUF_INIT(SOURCE_BYTES_MAX);
     for (size_t i = 0; command->argv[i] != NULL; i++) {
@@ -33,7 +51,7 @@ enum err_code probe_command(const struct program *program,
     if (run == NULL) {
         struct err why = { 0 };
         run = json_object();
-        json_put_i64(run, "code", command_run(command, output, &why));
+        json_put_i64(run, "code", run_in_environment(program, *command, output, &why));
         json_put(run, "error", json_string_nocheck(why.msg));
         json_put(run, "output", json_stringn_nocheck(strbuf_cstr(output), output->len));
         json_object_set_new_nocheck(program->outputs, strbuf_cstr(&key), run);

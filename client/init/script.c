@@ -67,16 +67,19 @@ enum err_code script_check(const struct command_template *command,
                            struct err *err)
 {
     size_t len = command != NULL && folder != NULL ? command_words_len(command) : 0;
-    if (len < 3 || strcmp(text_base_name(command_word(command, 0)), "winnow") != 0
-        || strcmp(command_word(command, 1), "script") != 0) {
+    size_t at = len > 0 && strcmp(text_base_name(command_word(command, 0)), "env") == 0;
+    while (at > 0 && at < len && strchr(command_word(command, at), '=') != NULL) {
+        at++;
+    }
+    if (len < at + 3 || strcmp(text_base_name(command_word(command, at)), "winnow") != 0
+        || strcmp(command_word(command, at + 1), "script") != 0) {
         return ERR_OK;
     }
     AUTO_VEC VEC(const char *) arguments = { 0 };
     vec_push(&arguments, "constants");
     vec_push(&arguments, NULL); /* the path */
-    size_t at = 2;
-    for (; at + 1 < len && finds("=|^[][]$", str_from(command_word(command, at)));
-         at++) {
+    for (at += 2;
+         at + 1 < len && finds("=|^[][]$", str_from(command_word(command, at))); at++) {
         if (finds("^[^{=]+=", str_from(command_word(command, at)))) {
             vec_push(&arguments, command_word(command, at));
         }

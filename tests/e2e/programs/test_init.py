@@ -536,9 +536,40 @@ def mlproject_names(lab):
     assert "k: [FILL_IN]" in lab.winnow("init", "-o", "-", "MLproject").out
 
 
+def shell_commands(lab):
+    lab.write("prepare.py", "open('started', 'w')\n")
+    lab.write("fixed.py", "LR = 0.1\nprint(f'val_loss={LR}')\n")
+    lab.write("lib/needed.py", "")
+    script(lab, "import needed\n" + options("'--lr', default=0.1, type=float", "'--data'")
+           + "print(f'val_loss={a.lr}')\n")
+    lab.write("run.sh", "#!/bin/sh\n\nA=1 python3 \\\n  \"fixed.py\"\n")
+    fixed = "winnow script LR={LR} python3 fixed.py"
+    line = 'python3 prepare.py && env PYTHONPATH=lib python3 train.py --data "$D"%s 2>&1 | cat'
+    for words, command in [
+        (["A=1", "python3", "fixed.py"], f"env A=1 {fixed}"),
+        (["env", "A=1", "python3", "fixed.py"], f"env A=1 {fixed}"),
+        (["PYTHONPATH=lib", "python3", "train.py"],
+         "env PYTHONPATH=lib python3 train.py --lr={lr}"),
+        (["A=1 python3 fixed.py"], f"env A=1 {fixed}"),
+        (["sh", "run.sh"], f"env A=1 {fixed}"),
+        ([line % ""], "sh -c '%s'" % (line % " --lr={lr}")),
+        (["A=1", "bash", "-ec", "python3 fixed.py; echo ${A}"],
+         f"env A=1 bash -ec '{fixed}; echo ${{{{A}}}}'"),
+    ]:
+        done = lab.winnow("init", "-o", "-", *words)
+        equal(" ".join(re.search(r"(?s)command: >-(.*?)\n\n", done.out)[1].split()), command)
+        assert "failed" not in done.err, done.err
+    lab.write("run.sh", "touch started\npython3 fixed.py\n")
+    for words, advice in [(["sh", "-c", "touch started"], "not started"),
+                          (["sh", "-c", "cd lib && python3 prepare.py"], "`cd`"),
+                          (["sh", "run.sh"], "winnow init --try python3 fixed.py")]:
+        assert advice in lab.winnow("init", "-o", "-", *words, status=None).err
+    assert not os.path.exists(lab.path("started"))
+
+
 main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_shown,
      declarations_without_help, config_files, config_with_anchors, files_that_are_read_back,
      unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
      objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
      xgboost_command_line, mlproject_names, real_parsers, output_without_a_default,
-     output_directories)
+     output_directories, shell_commands)
