@@ -366,6 +366,9 @@ static const char *write_searched(struct writer *w,
         return write_many(w, setting, spelling.flag, decision) ? NULL
                                                                : "takes several values";
     }
+    if (is_lone_switch && w->init->line.shell.len > 0) {
+        return "a shell's line cannot have an optional switch";
+    }
     if ((is_lone_switch || setting->key != NULL || setting->form == FORM_ENTRY)
         && draft_is_taken(w->draft, name)) {
         /* These settings are matched to their parameters by name. */

@@ -542,6 +542,8 @@ def shell_commands(lab):
     lab.write("lib/needed.py", "")
     script(lab, "import needed\n" + options("'--lr', default=0.1, type=float", "'--data'")
            + "print(f'val_loss={a.lr}')\n")
+    lab.write("switch.py", options("'--lr', default=0.1, type=float",
+                                   "'--nesterov', action='store_true'") + "fit(**vars(a))\n")
     lab.write("run.sh", "#!/bin/sh\n\nA=1 python3 \\\n  \"fixed.py\"\n")
     fixed = "winnow script LR={LR} python3 fixed.py"
     line = 'python3 prepare.py && env PYTHONPATH=lib python3 train.py --data "$D"%s 2>&1 | cat'
@@ -552,6 +554,7 @@ def shell_commands(lab):
          "env PYTHONPATH=lib python3 train.py --lr={lr}"),
         (["A=1 python3 fixed.py"], f"env A=1 {fixed}"),
         (["sh", "run.sh"], f"env A=1 {fixed}"),
+        (["python3 switch.py && date"], "sh -c 'python3 switch.py --lr={lr} && date'"),
         ([line % ""], "sh -c '%s'" % (line % " --lr={lr}")),
         (["A=1", "bash", "-ec", "python3 fixed.py; echo ${A}"],
          f"env A=1 bash -ec '{fixed}; echo ${{{{A}}}}'"),
