@@ -366,6 +366,9 @@ static const char *write_searched(struct writer *w,
         return write_many(w, setting, spelling.flag, decision) ? NULL
                                                                : "takes several values";
     }
+    if (is_lone_switch && w->init->line.shell.len > 0) {
+        return "a shell's line cannot have an optional switch";
+    }
     if ((is_lone_switch || setting->key != NULL || setting->form == FORM_ENTRY)
         && draft_is_taken(w->draft, name)) {
         /* These settings are matched to their parameters by name. */
@@ -441,7 +444,7 @@ static void write_word(struct writer *w, const char *word)
                                                word, value));
         return;
     }
-    draft_add_word(w->draft, str_from(word));
+    shell_line_add_word(&w->init->line, w->draft, word);
 }
 
 static void write_given(struct writer *w, const struct given_argument *argument)
@@ -588,13 +591,14 @@ static void write_command(struct writer *w)
     const struct given *given = &w->init->given;
     size_t leading = count_leading(w);
     AUTO_VEC VEC(size_t) moved = { 0 };
+    shell_line_begin(&w->init->line, w->draft);
     if (w->init->uses_script_runner) {
         draft_add_word(w->draft, STR_LIT("winnow"));
         draft_add_word(w->draft, STR_LIT("script"));
         write_added(w, PLACE_CONSTANTS);
     }
     for (size_t i = 0; i < w->init->program.len; i++) {
-        draft_add_word(w->draft, str_from(w->init->program.words[i]));
+        shell_line_add_word(&w->init->line, w->draft, w->init->program.words[i]);
     }
     for (size_t i = 0; i < leading; i++) {
         if (given->list.ptr[i].is_command) {
@@ -620,6 +624,7 @@ static void write_command(struct writer *w)
     }
     write_added(w, PLACE_POSITIONALS);
     write_added(w, PLACE_END);
+    shell_line_end(&w->init->line, w->draft);
 }
 
 /* Until the user ticks something, the draft only serves the trial of `--try`. Its space
