@@ -25,7 +25,7 @@ def play(lab, name, is_there):
     lab.env["PATH"] = folder + os.pathsep + lab.env["PATH"]
 
 
-def sweep(lab, example, *command, trials=30):
+def sweep(lab, example, *command, trials=30, guesses=0):
     """Writes the sweep file, leaves it as it is but for its budget, and runs it."""
     shutil.copytree(repo("examples", example), lab.folder, dirs_exist_ok=True)
     if "cpp" in example:
@@ -36,7 +36,7 @@ def sweep(lab, example, *command, trials=30):
         subprocess.run([compiler, "train.cpp", "-o", "train"], check=True, cwd=lab.folder)
     lab.winnow("init", "--force", *command)  # xgboost-digits has a sweep.yaml of its own
     text = lab.read("sweep.yaml")
-    assert "CHECK" not in text, text
+    assert text.count("CHECK") == guesses, text
     lab.winnow("plan", "sweep.yaml")
     lab.write("sweep.yaml", text.replace("trials: 60", f"trials: {trials}"))
     lab.winnow("run", "sweep.yaml", "--quiet")
@@ -57,7 +57,7 @@ def keras(lab):
 
 def r(lab):
     play(lab, "Rscript", shutil.which("Rscript"))
-    best = sweep(lab, "first-sweep/r", "Rscript", "train.R", "2")
+    best = sweep(lab, "first-sweep/r", "Rscript", "train.R", "2", guesses=1)  # its meaning
     assert best["params"] == {"arg1": 3}, best
 
 

@@ -116,7 +116,7 @@ print(f"val_loss={parser.parse_args().lr}")"""
     run = ("run", "sweep.yaml", "--new", "--set", "budget.trials=2", "--http", "127.0.0.1:0")
     for options, times in ((), 0), (("--set", "experiment=other"), 1):
         ran = lab.winnow(*run, *options)
-        equal(ran.out.count("MLflow experiment 'digits2'"), times, str(ran))
+        equal((ran.out + ran.err).count("MLflow experiment 'digits2'"), times, str(ran))
 
 
 main(several_fits, best_epoch, the_series_is_settled, experiment, several_held_out_metrics,
