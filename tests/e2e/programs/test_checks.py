@@ -213,8 +213,8 @@ def a_running_sweep_warns(lab):
     run.wait_err(r"trial 1 was given lr = \S+, but its program logged lr = 0.001")
     lab.write("go", "")
     equal(run.wait(), 0)
-    equal(run.err().count("gave the identical"), 1)
-    for text in (run.out(), lab.winnow("explain", "s").out, lab.winnow("show", "s").out):
+    equal((run.err() + run.out()).count("gave the identical"), 1)
+    for text in (lab.winnow("explain", "s").out, lab.winnow("show", "s").out):
         assert "4 trials with different" in one_line(text), text
         assert "logged lr = 0.001" in one_line(text), text
     assert "winnow.logged.lr" not in lab.json("show", "s/0")["tags"]

@@ -4,6 +4,8 @@ import csv
 import io
 import sys
 
+import re
+
 from lab import equal, main, wait_for
 
 TRAIN_AND_VALID = """\
@@ -72,7 +74,7 @@ def the_choice_is_reported_once(lab):
     equal(curves(lab, "both", "loss [epoch]"), [[(1, 4.2), (2, 3.1)]] * 3)
     assert "Using 'val loss'" in lab.winnow("logs", "both/2").out
     tried = lab.winnow("plan", lab.path("both.yaml"), "--try")
-    equal(tried.err.count("'loss' matches several series"), 1, tried)
+    equal(len(re.findall("(?m)^'loss' matches several series", tried.out + tried.err)), 1, tried)
 
     result = run(lab, "other", "cat log", "{metric: 'loss [epoch]', read: best}")
     assert "series" not in result.err, result

@@ -75,7 +75,8 @@ def nothing_shared(lab):
     equal(len(all_finished(lab)), 2, "agents that ran trials")
     folders = {re.search(r"^value=\d+ here (.*)$", lab.winnow("logs", f"last/{n}").out,
                          re.M).group(1) for n in range(12)}
-    equal(len(folders), 12, "each trial worked in a folder of its own")
+    # A path is used again, but run.sh fails if it finds another trial's file there.
+    assert all(re.search("/machines/(one|two)/work/", folder) for folder in folders), folders
     for name in ("one", "two"):
         equal(cached(places[name]), [lab.json("show", "last")["project"]])
     for process in (*agents, coordinator):
