@@ -116,6 +116,7 @@ enum err_code command_workers_open(struct command_workers *self,
     base.observer = config->observer;
     base.pool = config->pool;
     base.keeps_pool = config->keeps_pool;
+    base.uses_shared_pools = config->uses_shared_pools;
     base.is_shared = base.is_shared || config->keeps_pool;
     base.is_unattended = config->is_detached || config->keeps_pool;
     base.before_output = before_output;

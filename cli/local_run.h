@@ -18,6 +18,8 @@
 /* The exit status after a signal. */
 #define LOCAL_RUN_INTERRUPTED 130
 
+struct launch;
+
 /* Each may be NULL. */
 struct local_run_hooks {
     /* The sweep is in the store and has work to do. An error ends the run. */
@@ -66,10 +68,13 @@ struct local_run_config {
                          be NULL */
     bool keeps_pool;  /* its jobs outlive the run, and it survives outages of the batch
                          system */
-    const char *job_lines;    /* start each of their scripts; may be NULL */
-    const char *listen;       /* for their agents; NULL: all addresses */
-    const char *cache_dir;    /* NULL: the usual one */
-    uint64_t cache_bytes_max; /* 0: the usual size */
+    bool uses_shared_pools;     /* see struct local_workers_config */
+    const struct launch *place; /* of its trials; needed with `continues_others` */
+    const char *place_note;     /* printed once it has work to do; may be NULL */
+    const char *job_lines;      /* start each of their scripts; may be NULL */
+    const char *listen;         /* for their agents; NULL: all addresses */
+    const char *cache_dir;      /* NULL: the usual one */
+    uint64_t cache_bytes_max;   /* 0: the usual size */
     /* Gets the sweep's id (mem_free) and nothing is printed of how it ended; NULL: it
      * is told. */
     char **sweep_id_out;

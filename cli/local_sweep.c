@@ -237,6 +237,16 @@ static char *find_obstacle(const struct local_workers *workers,
                               : NULL;
 }
 
+/* A sweep without a launch was submitted to an earlier command, or is from a release
+ * that recorded no launch on this machine. */
+static bool has_same_place(const struct local_run_config *config, const char *id)
+{
+    AUTO_LAUNCH struct launch other;
+    return launch_read_sweep(config->home, id, &other)
+               ? place_is_same(config->place, &other)
+               : config->place->first_pool == NULL || config->uses_shared_pools;
+}
+
 void local_sweep_adopt_others(const struct local_run_config *config,
                               struct local_workers *workers,
                               const json_t *own)
@@ -254,7 +264,7 @@ void local_sweep_adopt_others(const struct local_run_config *config,
             && strcmp(launch.sweep_id, text_or(config->launch_id, own_id)) == 0;
         bool has_jobs = launch.job_pool != NULL && launch.halted == NULL;
         bool is_free = config->continues_others && workers->is_primary && !has_jobs
-                       && !json_flag(sweep, "replaced")
+                       && !json_flag(sweep, "replaced") && has_same_place(config, id)
                        && !agent_dir_is_kept_for(config->home, id);
         if (strcmp(id, own_id) == 0 || !(is_ours || is_free)) {
             continue;

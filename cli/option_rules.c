@@ -64,8 +64,6 @@ static bool lists_pools(const struct opts *opts)
 /* The first rule that applies to an option is reported. */
 /* clang-format off */
 static const struct option_rule rules[] = {
-    { "run", OPTS(POOL_KEY_OPTIONS), .without = OPTS(OPT_POOL),
-      .why = "without --pool" },
     { "plan", OPTS(OPT_HTTP, OPT_TIMEOUT), .without = OPTS(OPT_TRY),
       .why = "without --try" },
     { "plan", OPTS(OPT_RULES, OPT_TRIALS, OPT_PARALLEL, OPT_SEEDS), .with = OPTS(OPT_TRY),

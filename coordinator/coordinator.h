@@ -165,6 +165,10 @@ enum err_code coordinator_offline_steer(const char *home,
                                         char **json_out,
                                         struct err *err) MUST_USE;
 
+/* The definition of the home's pools_first_shared; owned, or NULL. It only reads, but
+ * replays the home's events. */
+char *coordinator_first_pool(const char *home) MUST_USE;
+
 /* Whether the request has an offline handler in core/requests.def. */
 bool coordinator_has_offline(const char *verb);
 /* Runs that handler on a home without a coordinator. Errors are as above. */

@@ -4,7 +4,7 @@
 #include "cli/pool/pool_options.h"
 
 #include "base/base.h"
-#include "base/json.h"
+#include "base/json_reader.h"
 #include "cli/term/term.h"
 #include "core/spec/pool_spec.h"
 
@@ -71,6 +71,40 @@ put_set(json_t *pool, const struct opts *opts, const char *text, struct err *err
     return ERR_OK;
 }
 
+static void put_options(json_t *pool, const struct opts *opts)
+{
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        if (opt_given(opts, keys[i].id)) {
+            put(pool, keys[i].key, opts->values[keys[i].id]);
+        }
+    }
+}
+
+static enum err_code print_checked(const json_t *pool, char **out, struct err *err)
+{
+    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    AUTO_FREE char *text = json_dump_line(pool);
+    enum err_code code = pool_spec_parse(text, "pool", &spec, err);
+    if (code == ERR_OK) {
+        *out = mem_take(&text);
+    }
+    return code;
+}
+
+enum err_code
+pool_text_change(const struct opts *opts, const char *text, char **out, struct err *err)
+{
+    AUTO_JSON json_t *pool = NULL;
+    /* That of a workflow's file is not JSON. */
+    if (json_parse(text, strlen(text), &pool, NULL) != ERR_OK) {
+        opt_warn_unused(opts, OPTS(POOL_KEY_OPTIONS), "without --pool");
+        *out = mem_strdup(text);
+        return ERR_OK;
+    }
+    put_options(pool, opts);
+    return print_checked(pool, out, err);
+}
+
 enum err_code pool_text(const struct opts *opts,
                         const char *kind,
                         const char *const *words,
@@ -78,15 +112,9 @@ enum err_code pool_text(const struct opts *opts,
                         char **out,
                         struct err *err)
 {
-    AUTO_JSON json_t *pool = json_object();
-    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    AUTO_JSON json_t *pool = json_object_with("kind", kind);
     enum err_code code = ERR_OK;
-    json_put_str(pool, "kind", kind);
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        if (opt_given(opts, keys[i].id)) {
-            put(pool, keys[i].key, opts->values[keys[i].id]);
-        }
-    }
+    put_options(pool, opts);
     for (size_t i = 0; i < opts->repeats_len && code == ERR_OK; i++) {
         const char *item = opts->repeats[i].value;
         if (!opt_given(opts, OPT_POOL) || pool_has_key(opts, item)) {
@@ -103,14 +131,7 @@ enum err_code pool_text(const struct opts *opts,
             json_push(args, json_string(words[i]));
         }
     }
-    AUTO_FREE char *text = json_dump_line(pool);
-    if (code == ERR_OK) {
-        code = pool_spec_parse(text, "pool", &spec, err);
-    }
-    if (code == ERR_OK) {
-        *out = mem_take(&text);
-    }
-    return code;
+    return code == ERR_OK ? print_checked(pool, out, err) : code;
 }
 
 bool pool_text_shares_files(const char *text)

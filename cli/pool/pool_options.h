@@ -24,6 +24,12 @@ enum err_code pool_text(const struct opts *opts,
                         char **out,
                         struct err *err) MUST_USE;
 
+/* A result of pool_text, with the values of the POOL_KEY_OPTIONS that are given. */
+enum err_code pool_text_change(const struct opts *opts,
+                               const char *text,
+                               char **out,
+                               struct err *err) MUST_USE;
+
 /* pool_spec_shares_files for a result of pool_text; true for NULL. */
 bool pool_text_shares_files(const char *text);
 

@@ -8,6 +8,7 @@
 #include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
+#include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
 #include "client/project/inputs.h"
@@ -273,7 +274,7 @@ static enum err_code check_project(const struct opts *opts,
         return err->code;
     }
     if (!confirm_runs_here(where, steer, &since_ms)
-        || resume_is_in_pool(opts, where->home, steer->sweep)) {
+        || place_is_pool(opts, where->home, steer->sweep)) {
         opt_warn_unused(opts, OPTS(OPT_CURRENT),
                         "unless the repeats run in the project directory");
         return ERR_OK;
@@ -359,7 +360,7 @@ static int cmd_confirm(const struct opts *opts)
     struct opt_reader r = { .opts = opts, .err = &err };
     opt_u32(&r, OPT_TOP, 1, &steer.confirm.best);
     opt_u32(&r, OPT_REPEATS, 2, &steer.confirm.runs);
-    enum err_code code = r.code;
+    enum err_code code = r.code == ERR_OK ? place_check_options(opts, &err) : r.code;
     if (code == ERR_OK
         && (steer.confirm.best > RUNS_MAX || steer.confirm.runs >= RUNS_MAX)) {
         code =
@@ -385,13 +386,18 @@ static int cmd_confirm(const struct opts *opts)
         code = queue_repeats(&where, steer, !held, &response, &err);
     }
     if (code == ERR_OK && held) {
-        offer_warn_unused(opts, OPT_HTTP);
+        place_warn_unused(opts);
     }
     if (code == ERR_OK && !held
         && strcmp(json_text(response, "state"), "running") == 0) {
         AUTO_FREE char *id = NULL;
         status =
             resume_sweep(opts, &where, json_text(response, "id"), runs_package, &id);
+        if (status == 0 && opt_given(opts, OPT_DETACH)) {
+            output_say(
+                "once the repeats have finished, the same command prints the result");
+            return 0;
+        }
     }
     if (code == ERR_OK && status == 0) {
         code = confirm_read(&where, response, &confirm, &err);
@@ -406,10 +412,13 @@ static int cmd_confirm(const struct opts *opts)
 
 /* clang-format off */
 const struct verb cli_confirm = {
-    .name = "confirm", .fn = cmd_confirm, .args = "SWEEP", .args_min = 1, .args_max = 1,
-    .options = OPTS(QUERY_OPTIONS, OPT_TOP, OPT_REPEATS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT,
-                    OPT_GUESS, OPT_HTTP, OPT_QUIET),
-    .says = { { OPT_TOP, "number of trials to compare (default 5)" },
+    .name = "confirm", .fn = cmd_confirm, .args = "SWEEP [-- ARG...]", .args_min = 1,
+    .args_max = OPT_ARGS_MAX,
+    .options = OPTS(QUERY_OPTIONS, OPT_TOP, OPT_REPEATS, OPT_SLOTS, OPT_CURRENT, OPT_GUESS, OPT_HTTP,
+                    OPT_QUIET),
+    .groups = { PLACE_GROUPS },
+    .says = { PLACE_SAYS,
+              { OPT_TOP, "number of trials to compare (default 5)" },
               { OPT_CURRENT, "run the current project files, not the stored ones" } },
     .summary = "Repeat the best trials to test whether the winner is significant",
     .text = "Runs each of the best trials with new seeds until it has --repeats additional\n"

@@ -12,6 +12,7 @@
 #include "cli/io/output.h"
 #include "cli/local_run.h"
 #include "cli/offer.h"
+#include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
 #include "client/project/inputs.h"
@@ -261,6 +262,7 @@ static int run(struct reproduction *repro, const struct opts *opts)
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     struct err err = { 0 };
     AUTO_FREE char *cache_dir = NULL;
+    AUTO_FREE char *pool = NULL;
     const char *package = json_text(repro->revision, "project");
     struct origin origin = { .package = package };
     struct local_run_config config = {
@@ -272,7 +274,7 @@ static int run(struct reproduction *repro, const struct opts *opts)
         .force_new = true,
         .sweep_id_out = &repro->new_id,
     };
-    if (offer_read(opts, &config.offer, &err) != ERR_OK
+    if (place_read_pool(opts, &pool, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
         || spec_file_parse(repro->file, output_say, &spec, &err) != ERR_OK
         || inputs_send(&repro->where, repro->file, spec, &err) != ERR_OK) {
@@ -280,10 +282,11 @@ static int run(struct reproduction *repro, const struct opts *opts)
     }
     config.cache_dir = cache_dir;
     config.spec = spec;
+    config.pool = pool;
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
     AUTO_FREE char *blobs = fsx_path_join(config.home, BLOB_FOLDER);
     const char *original = json_text(repro->sweep, "id");
-    if (config.origin == NULL && resume_is_in_pool(opts, config.home, original)) {
+    if (config.origin == NULL && place_is_pool(opts, config.home, original)) {
         struct spec_file shared = *repro->file;
         shared.is_local = true;
         if (project_pack(&shared, spec, blobs, NULL, &sent, &err) != ERR_OK) {
@@ -291,7 +294,12 @@ static int run(struct reproduction *repro, const struct opts *opts)
         }
         config.origin = &sent.origin;
     }
-    return resume_run_like(opts, original, &config);
+    int status = place_start(opts, original, &config);
+    if (status == 0 && opt_given(opts, OPT_DETACH)) {
+        output_say("once the trial has finished: winnow compare %.8s/%lld %s/0",
+                   original, (long long)number_of(repro->trial), spec->name);
+    }
+    return status;
 }
 
 /* The coordinator makes the file by itself; with the files of now it gets both. */
@@ -320,7 +328,7 @@ static int run_there(struct reproduction *repro, const struct opts *opts)
 {
     AUTO_JSON json_t *answer = NULL;
     struct err err = { 0 };
-    offer_warn_unused(opts, OPT_HTTP);
+    place_warn_unused(opts);
     if (submit(repro, opt_given(opts, OPT_CURRENT), &answer, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -451,6 +459,7 @@ static int cmd_reproduce(const struct opts *opts)
     struct err err = { 0 };
     where_resolve(opts, &repro.where);
     bool done = output_format_get(opts, &format, &err) == ERR_OK
+                && place_check_options(opts, &err) == ERR_OK
                 && find(&repro, opts->args[0], &err) == ERR_OK
                 && open_files(&repro, opt_given(opts, OPT_CURRENT), &err) == ERR_OK;
     int status = !done        ? output_fail(&err)
@@ -467,13 +476,16 @@ static int cmd_reproduce(const struct opts *opts)
 
 /* clang-format off */
 const struct verb cli_reproduce = {
-    .name = "reproduce", .fn = cmd_reproduce, .args = "RUN", .args_min = 1, .args_max = 1,
-    .options = OPTS(QUERY_OPTIONS, OFFER_OPTIONS, CACHE_OPTIONS, OPT_CURRENT, OPT_HTTP, OPT_QUIET),
+    .name = "reproduce", .fn = cmd_reproduce, .args = "RUN [-- ARG...]", .args_min = 1,
+    .args_max = OPT_ARGS_MAX,
+    .options = OPTS(QUERY_OPTIONS, OPT_SLOTS, OPT_CURRENT, OPT_HTTP, OPT_QUIET),
+    .groups = { PLACE_GROUPS },
+    .says = { PLACE_SAYS },
     .summary = "Run a trial again and compare the results",
     .text = "Starts a one-trial sweep with the parameters and project files of RUN, without\n"
             "early stopping. It then compares the metrics point by point, and lists\n"
             "differences in the host, the environment and the project files. The trial runs\n"
-            "on the agents of `winnow coordinator` if it has any, or else on this machine.\n\n"
+            "on the agents of `winnow coordinator` if it has any, or else where its sweep did.\n\n"
             "Exit status: 0 if the metrics are identical, 1 if they differ.\n\n"
             REF_TEXT,
     .example = "  winnow reproduce last/3\n",

@@ -87,12 +87,11 @@ static bool is_same(const char *given, const char *stored)
 }
 
 /* The command's pool if it is the launch's with other options; else NULL. */
-static const char *
-changed_pool(const struct opts *opts, const char *pool, const struct launch *launch)
+static const char *changed_pool(const char *pool, const struct launch *launch)
 {
     AUTO_POOL_SPEC struct pool_spec *given = NULL;
     AUTO_POOL_SPEC struct pool_spec *stored = NULL;
-    if (!opt_given(opts, OPT_POOL) || is_same(pool, launch->pool)) {
+    if (pool == NULL || is_same(pool, launch->pool)) {
         return NULL;
     }
     if (launch->pool != NULL && launch->command == NULL
@@ -110,10 +109,19 @@ static int record_pool(const char *home, const json_t *sweep, const char *pool)
 {
     AUTO_LAUNCH struct launch launch;
     struct err err = { 0 };
-    output_say("the pool's new jobs use the changed options");
+    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    AUTO_FREE char *job_pool = NULL;
+    output_say("the pool's new and pending jobs use the changed options");
     if (!launch_read_for(home, sweep, &launch)) {
         return 0;
     }
+    if (launch.job_pool != NULL
+        && (pool_spec_parse(pool, "pool", &spec, &err) != ERR_OK
+            || coordinator_job_describe(spec, launch.job_args, &job_pool, &err)
+                   != ERR_OK)) {
+        return output_fail(&err);
+    }
+    launch.job_pool = job_pool;
     launch.first_pool = pool;
     launch.pool = pool;
     return launch_record(home, launch.sweep_id, &launch, &err) == ERR_OK
@@ -185,7 +193,7 @@ static int join(const struct opts *opts,
 {
     const struct where where = { .home = config->home };
     AUTO_FREE char *text = coordinator_job_status_text(job);
-    const char *pool = changed_pool(opts, config->pool, launch);
+    const char *pool = changed_pool(config->pool, launch);
     int status = submit_again(config, launch, pool);
     if (status == 0 && pool != NULL) {
         status = record_pool(config->home, sweep, pool);
@@ -203,6 +211,18 @@ static int join(const struct opts *opts,
     }
     attach_print_help(config->home, json_text(sweep, "name"), false);
     return 0;
+}
+
+/* Whether the command asks for another job than the launch's queued one. */
+static bool corrects_job(const struct opts *opts,
+                         const struct local_run_config *config,
+                         const struct launch *launch)
+{
+    const char *args = opts->values[OPT_COORDINATOR_ARGS];
+    return launch->command == NULL
+           && (!place_is_same(config->place, launch)
+               || (args != NULL && !is_same(args, launch->job_args))
+               || is_same(opts->values[OPT_COORDINATOR], "here"));
 }
 
 bool attach(const struct opts *opts,
@@ -225,6 +245,13 @@ bool attach(const struct opts *opts,
                    err.msg, launch.sweep_id);
         *status_out = 1;
         return true;
+    }
+    if (job.queued && corrects_job(opts, config, &launch)) {
+        output_say("cancelling the coordinator's queued job %s, which has the former "
+                   "options",
+                   job.id);
+        coordinator_job_withdraw(&launch);
+        return false;
     }
     /* Otherwise it runs in another terminal, and this command is probably a mistake. */
     bool may_join = opt_given(opts, OPT_DETACH) || launch.detached

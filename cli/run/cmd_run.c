@@ -6,6 +6,7 @@
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
 #include "cli/run/internal.h"
+#include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "client/plan/plan.h"
 #include "client/project/inputs.h"
@@ -36,20 +37,6 @@ read_limits(const struct opts *opts, struct local_run_config *config, struct err
     opt_size_bytes(&r, OPT_LOG_LIMIT, &config->coordinator.log_limit_bytes);
     opt_duration_ms(&r, OPT_LOG_AGE, &config->coordinator.log_age_ms);
     return r.code;
-}
-
-/* Arguments after FILE are for the batch system's submit command. */
-static enum err_code read_pool(const struct opts *opts, char **out, struct err *err)
-{
-    if (opt_given(opts, OPT_POOL)) {
-        return pool_text(opts, opts->values[OPT_POOL], opts->args + 1,
-                         opts->args_len - 1, out, err);
-    }
-    return opts->args_len == 1
-               ? ERR_OK
-               : err_set(err, ERR_USAGE,
-                         "run: unexpected argument '%s', see winnow run --help",
-                         opts->args[1]);
 }
 
 /* Two programs that write one file would give the best trial another's model. */
@@ -91,13 +78,16 @@ static int cmd_run(const struct opts *opts)
     if (offer_read(opts, &config.offer, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
         || read_limits(opts, &config, &err) != ERR_OK
-        || read_pool(opts, &pool, &err) != ERR_OK) {
+        || place_read_pool(opts, &pool, &err) != ERR_OK) {
         return output_fail(&err);
     }
     config.pool = pool;
     config.listen = opts->values[OPT_LISTEN];
     config.cache_dir = cache_dir;
     if (workflow_file_is(opts->args[0])) {
+        if (pool == NULL) {
+            opt_warn_unused(opts, OPTS(POOL_KEY_OPTIONS), "without --pool");
+        }
         return workflow_run(opts, &where, &config);
     }
     if (sweep_option_read(opts, &file, &err) != ERR_OK) {
@@ -148,7 +138,7 @@ const struct verb cli_run = {
     .summary = "Run a sweep or a workflow, or resume it",
     .text = "Runs the trials on this machine, shows progress, and prints the\n"
             "best trial. If the home has a sweep of the same name, it is resumed with the\n"
-            "file's changes and in its last pool, or shown if it has finished. After it\n"
+            "file's changes and in its last place, or shown if it has finished. After it\n"
             "has finished, a file with another space starts a new sweep; to widen the old\n"
             "one, raise its budget too and use `winnow edit NAME FILE`, then `winnow resume`.\n"
             "Sweeps with different names can run at once in one directory; --slots limits\n"

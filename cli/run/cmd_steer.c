@@ -6,6 +6,7 @@
 #include "cli/io/output.h"
 #include "cli/offer.h"
 #include "cli/run/internal.h"
+#include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "client/project/inputs.h"
 #include "core/cause.h"
@@ -163,6 +164,7 @@ static int cmd_resume(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
+        || place_check_options(opts, &err) != ERR_OK
         || where_check_home(&where, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -187,9 +189,12 @@ static int cmd_resume(const struct opts *opts)
     if (only_asks && json_flag(service, "needs_agent")) {
         output_say("the sweep waits for an agent; without -o, this command runs it");
     }
-    enum err_code code = !only_asks && where_needs_workers(&where, opts->args[0])
-                             ? ERR_CLOSED
-                             : where_request(&where, "resume", args, &answer, &err);
+    bool changes_pool = place_names_pool(opts) && json_flag(service, "has_command")
+                        && where.connect == NULL;
+    enum err_code code =
+        changes_pool || (!only_asks && where_needs_workers(&where, opts->args[0]))
+            ? ERR_CLOSED
+            : where_request(&where, "resume", args, &answer, &err);
     if (code == ERR_CLOSED && where.connect == NULL) {
         opt_warn_unused(
             opts, OPTS(OPT_OUTPUT),
@@ -202,7 +207,7 @@ static int cmd_resume(const struct opts *opts)
     if (code != ERR_OK) {
         return output_fail(&err);
     }
-    offer_warn_unused(opts, OPT_HTTP);
+    place_warn_unused(opts);
     if (where.connect == NULL) {
         resume_warn_of_changes(opts, where.home, opts->args[0]);
     }
@@ -219,18 +224,19 @@ const struct verb cli_pause = {
 };
 
 const struct verb cli_resume = {
-    .name = "resume", .fn = cmd_resume, .args = "SWEEP", .args_min = 1, .args_max = 1,
+    .name = "resume", .fn = cmd_resume, .args = "SWEEP [-- ARG...]", .args_min = 1,
+    .args_max = OPT_ARGS_MAX,
     .options = OPTS(QUERY_OPTIONS, OPT_SLOTS, OPT_HTTP, OPT_QUIET),
-    .groups = { { "background options", OPTS(START_OPTIONS) },
-                { "resource options", OPTS(RESOURCE_OPTIONS) },
-                { "storage options", OPTS(CACHE_OPTIONS) } },
+    .groups = { PLACE_GROUPS },
+    .says = { PLACE_SAYS },
     .summary = "Resume a paused, stopped or interrupted sweep",
     .text = "Unless another command or the agents of `winnow coordinator` run the sweep, this\n"
             "runs it, as `winnow run` does.\n"
-            "Trials run in the pool that the sweep last used. They run on this machine if it\n"
-            "had no pool or if --slots is given.\n\n"
+            "Trials run where they last did: in the same pool, or with the same limits on this\n"
+            "machine. Options change that, also for later commands; --slots leaves a pool.\n\n"
             REF_TEXT,
-    .example = "  winnow resume last\n",
+    .example = "  winnow resume last\n"
+               "  winnow resume last --time 4h --detach\n",
 };
 
 const struct verb cli_stop = {

@@ -2,6 +2,7 @@
 /* cmd_submit.c – `winnow submit FILE`: give a sweep to whoever holds the place, and
  * with
  * --follow wait for its end. Does not know how sweeps run. */
+#include "base/sys/fsx.h"
 #include "cli/io/io.h"
 
 #include <string.h>
@@ -102,6 +103,8 @@ static int run_beside(const struct opts *opts,
                                    .directory = launch->directory,
                                    .first_pool = launch->pool,
                                    .pool = launch->pool,
+                                   .machine = launch->machine,
+                                   .limits = launch->limits,
                                    .job_pool = launch->job_pool,
                                    .json = launch->json };
     }
@@ -118,6 +121,26 @@ static int run_beside(const struct opts *opts,
         launch->job_pool != NULL && launch->pool != NULL ? "job" : "here";
     AUTO_FREE char *unused = NULL;
     return needs_workers ? resume_sweep(&detached, where, id, false, &unused) : 0;
+}
+
+/* For the commands that continue the sweep once this coordinator has ended. Other users
+ * cannot write to the home, and cannot run those commands either. */
+static int record_submitted(const struct where *where, const json_t *sweep)
+{
+    const char *id = json_text(sweep, "id");
+    AUTO_JSON json_t *service =
+        where->connect == NULL ? where_service(where, id) : NULL;
+    AUTO_FREE char *here = NULL;
+    if (service != NULL && !json_flag(service, "has_command")
+        && strcmp(json_text(sweep, "state"), "running") == 0
+        && fsx_real_path(".", &here, NULL) == ERR_OK) {
+        const struct launch launch = { .sweep_id = id,
+                                       .sweep_name = json_text(sweep, "name"),
+                                       .directory = here,
+                                       .is_submitted = true };
+        IGNORE_ERR(launch_record(where->home, id, &launch, NULL), "see above");
+    }
+    return 0;
 }
 
 /* total_out: trials of the sweep, 0 when only time bounds it. */
@@ -193,7 +216,7 @@ static int cmd_submit(const struct opts *opts)
                          || json_get_str(answer, "id", "", &id, &err) != ERR_OK
                      ? output_fail(&err)
                  : neighbour.exists ? run_beside(opts, &where, &neighbour, answer)
-                                    : 0;
+                                    : record_submitted(&where, answer);
     launch_fini(&neighbour.launch);
     if (status != 0) {
         return status;

@@ -58,11 +58,9 @@ char *job_command_configure(struct local_run_config *config,
 /* ---- start.c: where a sweep, a workflow or an Optuna script runs: in the foreground,
  * in the background, in batch jobs, or nowhere because it is running already. */
 
-/* Starts or continues the sweep that `config` names; returns the exit status. earlier:
- * the launch that is being resumed; NULL: none. */
-int start_sweep(const struct opts *opts,
-                const struct launch *earlier,
-                struct local_run_config *config);
+/* Starts or continues the sweep that `config` names in config->place; returns the exit
+ * status. */
+int start_sweep(const struct opts *opts, struct local_run_config *config);
 
 /* Continues a sweep with the pool that it was launched with, and with the options that
  * `config` leaves open. Borrows. */
@@ -72,8 +70,7 @@ struct start {
     /* Set by the caller; borrowed. */
     const struct opts *opts;
     const struct local_run_config *config;
-    const struct launch *earlier; /* that a sweep continues; NULL: none */
-    char **script;                /* the rest of `winnow optuna`; else NULL */
+    char **script; /* the rest of `winnow optuna`; else NULL */
     /* Owned. */
     char *id, *name;
     char *first_pool, *job_pool, *directory; /* as in struct launch */

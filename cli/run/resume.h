@@ -8,7 +8,7 @@
 #include "cli/local_run.h"
 #include "client/launch/launch.h"
 
-/* For a sweep that needs workers: in the sweep's pool, else on this machine.
+/* For a sweep that needs workers: in the sweep's place.
  * runs_package and sweep_id_out as in struct local_run_config. */
 int resume_sweep(const struct opts *opts,
                  const struct where *where,
@@ -20,17 +20,9 @@ int resume_sweep(const struct opts *opts,
  * a Python study or another ask-and-tell sweep. */
 bool revision_has_program(const json_t *revision);
 
-/* Whether resume_sweep would use a pool, whose agents run the packaged project. */
-bool resume_is_in_pool(const struct opts *opts, const char *home, const char *sweep);
-
-/* Starts the sweep of config->file. One that it continues stays in its last pool,
+/* Starts the sweep of config->file. One that it continues stays in its place,
  * unless the options say otherwise. */
 int resume_or_start(const struct opts *opts, struct local_run_config *config);
-
-/* Runs config->file, which is packaged, where `sweep` last ran. */
-int resume_run_like(const struct opts *opts,
-                    const char *sweep,
-                    struct local_run_config *config);
 
 /* For a sweep that was stopped, whose jobs would otherwise keep running. Changes the
  * working directory. */

@@ -38,6 +38,7 @@ void start_config_from(const struct launch *launch, struct local_run_config *con
 {
     config->has_pool = launch->first_pool != NULL;
     config->pool = launch->pool;
+    config->uses_shared_pools = launch->is_submitted;
     config->listen = config->listen != NULL ? config->listen : launch->listen;
     config->http = config->http != NULL ? config->http : launch->http;
     if (config->coordinator.artifact_quota_bytes == 0) {
@@ -52,22 +53,17 @@ void start_config_from(const struct launch *launch, struct local_run_config *con
     }
 }
 
-/* Owned; NULL: the sweep has no pool. */
-static char *first_pool(const struct local_run_config *config,
-                        const struct launch *earlier)
+static const char *job_args(const struct start *start)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    if (earlier != NULL || config->pool != NULL || !config->has_pool) {
-        return mem_strdup(earlier != NULL ? earlier->first_pool : config->pool);
-    }
-    pool_spec_print(config->spec->pools[0], &text);
-    return strbuf_take(&text);
+    const struct launch *place = start->config->place;
+    return text_or(start->opts->values[OPT_COORDINATOR_ARGS],
+                   place != NULL ? place->job_args : NULL);
 }
 
 static enum err_code choose_job_pool(struct start *start, struct err *err)
 {
     const struct opts *opts = start->opts;
-    const struct launch *earlier = start->earlier;
+    const struct launch *earlier = start->config->place;
     AUTO_POOL_SPEC struct pool_spec *pool = NULL;
     if (start->first_pool != NULL
         && pool_spec_parse(start->first_pool, "pool", &pool, err) != ERR_OK) {
@@ -105,13 +101,15 @@ static enum err_code choose_job_pool(struct start *start, struct err *err)
         start->job_pool = mem_strdup(earlier->job_pool);
         return ERR_OK;
     }
-    return coordinator_job_describe(pool, args, &start->job_pool, err);
+    return coordinator_job_describe(pool, job_args(start), &start->job_pool, err);
 }
 
 /* Borrows from `start`. */
 static struct launch describe_launch(const struct start *start)
 {
     const struct local_run_config *config = start->config;
+    const struct launch *place =
+        config->place != NULL ? config->place : &(struct launch){ .json = NULL };
     AUTO_LAUNCH struct launch last;
     IGNORE_ERR(launch_read(config->home, start->id, &last),
                "then jobs are numbered from 1");
@@ -122,6 +120,10 @@ static struct launch describe_launch(const struct start *start)
         .directory = start->directory,
         .first_pool = start->first_pool,
         .pool = config->pool,
+        .is_submitted = place->is_submitted,
+        .machine = place->machine,
+        .limits = place->limits,
+        .job_args = job_args(start),
         .listen = config->listen,
         .http = config->http,
         .artifact_quota_bytes = (int64_t)config->coordinator.artifact_quota_bytes,
@@ -311,17 +313,10 @@ record_launch(struct start *start, const char *id, const char *name, struct err 
     start->id = mem_strdup(id);
     start->name = mem_strdup(name);
     const struct launch launch = describe_launch(start);
-    return start->config->has_pool || launch.detached || launch_is_any(home)
-               ? launch_record(home, id, &launch, err)
-               : ERR_OK;
-}
-
-static void say_earlier_pool(const struct start *start)
-{
-    if (start->earlier != NULL && !start->config->quiet) {
-        output_say("continuing in the sweep's pool; with --slots N trials run on this "
-                   "machine");
+    if (start->config->place_note != NULL) {
+        output_say("%s", start->config->place_note);
     }
+    return launch_record(home, id, &launch, err);
 }
 
 static enum err_code
@@ -331,7 +326,6 @@ on_started(void *ctx, const char *id, const char *name, struct err *err)
     if (start->id != NULL) { /* it could not move into a job */
         return ERR_OK;
     }
-    say_earlier_pool(start);
     if (record_launch(start, id, name, err) != ERR_OK) {
         return err->code;
     }
@@ -381,7 +375,6 @@ static int start_in_job(struct start *start)
     if (!local_run_announce(config, sweep)) {
         return local_run_result(&where, id, true, config->quiet);
     }
-    say_earlier_pool(start);
     return record_launch(start, id, json_text(sweep, "name"), &err) == ERR_OK
                ? start_submit_job(start)
                : output_fail(&err);
@@ -419,15 +412,13 @@ on_started_in_command(void *ctx, const char *id, const char *name, struct err *e
                : ERR_OK;
 }
 
-int start_sweep(const struct opts *opts,
-                const struct launch *earlier,
-                struct local_run_config *config)
+int start_sweep(const struct opts *opts, struct local_run_config *config)
 {
     CLEANUP(start_fini)
-    struct start start = { .opts = opts, .config = config, .earlier = earlier };
+    struct start start = { .opts = opts, .config = config };
     struct err err = { 0 };
     int status = 0;
-    start.first_pool = first_pool(config, earlier);
+    start.first_pool = mem_strdup(config->place->first_pool);
     if (choose_job_pool(&start, &err) != ERR_OK
         || fsx_real_path(".", &start.directory, &err) != ERR_OK) {
         return output_fail(&err);

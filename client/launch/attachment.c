@@ -192,6 +192,7 @@ attach(struct attachment *self, struct client *client, struct err *err)
     state->has_started =
         self->child != 0 && self->child == json_int(self->response, "pid");
     state->is_on_demand = json_flag(self->response, "on_demand");
+    state->has_shared_pools = json_flag(self->response, "shared_pools");
     state->http = json_str(self->response, "http");
     state->interrupted = json_object_get(self->response, "interrupted");
     return ERR_OK;

@@ -79,8 +79,9 @@ struct attachment_state {
     bool is_disk_full;    /* as last reported */
     bool has_started;     /* this command started the coordinator */
     bool is_on_demand;
-    bool is_older;    /* an earlier release, which has only the `guest` request */
-    const char *http; /* "HOST:PORT" of the web page; NULL: there is none */
+    bool has_shared_pools; /* the home has pools of `winnow coordinator` */
+    bool is_older;         /* an earlier release, which has only the `guest` request */
+    const char *http;      /* "HOST:PORT" of the web page; NULL: there is none */
     const json_t *interrupted; /* sweeps that it could adopt, as {"id", "name"} */
     const struct control_address *address; /* NULL: it is not connected now */
 };

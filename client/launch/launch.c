@@ -41,6 +41,10 @@ static bool read_file(const char *home, const char *name, struct launch *out)
     out->directory = json_read_str(&r, "directory");
     json_read_opt_str(&r, "first_pool", &out->first_pool);
     json_read_opt_str(&r, "pool", &out->pool);
+    json_read_opt_bool(&r, "submitted", &out->is_submitted);
+    json_read_opt_str(&r, "machine", &out->machine);
+    out->limits = json_object_get(out->json, "limits");
+    json_read_opt_str(&r, "job_args", &out->job_args);
     json_read_opt_str(&r, "listen", &out->listen);
     json_read_opt_str(&r, "http", &out->http);
     out->artifact_quota_bytes = json_read_i64(&r, "artifact_quota_bytes");
@@ -151,6 +155,12 @@ static enum err_code write_file(const char *home,
     }
     json_put_optional(object, "first_pool", launch->first_pool);
     json_put_optional(object, "pool", launch->pool);
+    json_put_bool(object, "submitted", launch->is_submitted);
+    json_put_optional(object, "machine", launch->machine);
+    if (launch->limits != NULL) {
+        json_put(object, "limits", json_deep_copy(launch->limits));
+    }
+    json_put_optional(object, "job_args", launch->job_args);
     json_put_optional(object, "listen", launch->listen);
     json_put_optional(object, "http", launch->http);
     json_put_i64(object, "artifact_quota_bytes", launch->artifact_quota_bytes);
@@ -185,7 +195,11 @@ enum err_code launch_record(const char *home,
     AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
     enum err_code code = fsx_mkdirs(dir, 0700, err);
     code = code == ERR_OK ? write_file(home, name, launch, err) : code;
+    /* A sweep in the foreground has no state, unless that of earlier jobs remains. */
+    AUTO_LAUNCH struct launch state = { .json = NULL };
     return code == ERR_OK && strcmp(sweep_id, launch->sweep_id) == 0
+                   && (launch->first_pool != NULL || launch->detached
+                       || launch_read(home, sweep_id, &state))
                ? launch_write(home, launch, err)
                : code;
 }

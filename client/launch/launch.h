@@ -11,8 +11,8 @@
 #include "client/connection/connection.h"
 #include "store/journal/journal.h"
 
-/* ---- launch.c: how sweeps with a pool or with --detach were started, so that a
- * coordinator job or `winnow resume` continues them in the same way.
+/* ---- launch.c: where and how sweeps were started, so that a coordinator job or
+ * another command continues them in the same place.
  *
  *   HOME/launches/SWEEP_ID    the launch that this sweep was last part of
  *   HOME/launch.d/ID          a launch, with the state of its jobs
@@ -28,11 +28,15 @@ struct launch {
     const char *directory;  /* absolute; jobs are submitted there */
     const char *first_pool; /* of all; NULL: trials run where the coordinator does */
     const char *pool;       /* beside those of the sweep file; NULL: none */
-    const char *listen;     /* NULL: the default, as for `http` */
+    bool is_submitted;      /* it runs on the workers of `winnow coordinator` */
+    const char *machine;    /* that ran it without a pool; NULL: not known */
+    const json_t *limits; /* by machine, options such as {"--gpus": "2"}; may be NULL */
+    const char *listen;   /* NULL: the default, as for `http` */
     const char *http;
     int64_t artifact_quota_bytes, log_limit_bytes, log_age_ms;
     bool detached;
     const char *job_pool; /* describes the coordinator's own jobs; NULL: it has none */
+    const char *job_args; /* --coordinator-args; may be NULL */
     uint32_t job_number;  /* of the newest one; older ones exit when they start */
     uint32_t job_starts;  /* since the sweep last made progress */
     uint32_t job_yields;  /* to pending jobs of the pool, since one of those last ran */
@@ -75,6 +79,15 @@ char *launch_resume_command(const struct launch *launch,
 
 void launch_fini(struct launch *launch);
 #define AUTO_LAUNCH CLEANUP(launch_fini)
+
+/* ---- place.c: where the trials of a launch run. Strings are owned. */
+
+char *place_this_machine(void) MUST_USE;
+/* Those of the launch's machine; borrowed. NULL: it has none. */
+json_t *place_limits(const struct launch *launch);
+bool place_is_same(const struct launch *a, const struct launch *b);
+/* "pool slurm (max_jobs 8, partition gpu)" or "machine lab1 --gpus 2". */
+char *place_describe(const struct launch *launch) MUST_USE;
 
 /* ---- coordinator_job.c: the batch jobs in which a detached coordinator runs, one
  * after the other. They are submitted by the pool's program, like jobs of agents; their

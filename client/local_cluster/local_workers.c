@@ -10,6 +10,7 @@
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "base/sys/log.h"
+#include "client/launch/launch.h"
 #include "coordinator/peers/peers.h"
 
 /* Batch systems give a job half a minute between TERM and KILL. */
@@ -28,7 +29,8 @@ static bool has_workers(const struct local_workers *self)
 /* Without a pool, these are the jobs that an interrupted command has left. */
 static bool cancels_jobs(const struct local_workers *self)
 {
-    return !self->config.keeps_pool && has_workers(self)
+    return !self->config.keeps_pool && !self->config.uses_shared_pools
+           && has_workers(self)
            && (!self->config.attachment.has_pool || self->cancelling_since.ns != 0);
 }
 
@@ -284,8 +286,13 @@ enum err_code local_workers_open(struct local_workers *self,
     self->held = held_sweeps_create(config->attachment.home);
     self->attachment = attachment_create(&config->attachment);
     enum err_code code = attachment_connect(self->attachment, err);
-    self->is_primary = held_sweeps_is_alone(self->held)
-                       && attachment_state(self->attachment).has_started;
+    struct attachment_state state = attachment_state(self->attachment);
+    /* The primary holder gets the pools that name none, and removes them in the end.
+     * The only launch of an earlier release has such a pool. */
+    AUTO_LAUNCH struct launch old = { .json = NULL };
+    self->is_primary = held_sweeps_is_alone(self->held) && state.has_started
+                       && (!state.has_shared_pools || config->uses_shared_pools
+                           || launch_read(config->attachment.home, NULL, &old));
     return code;
 }
 

@@ -52,7 +52,9 @@ char *arrival_warning(struct look *look,
 
 /* ---- result_notes.c: adds those warnings to the notes of a sweep's findings. */
 
-/* `sweep` is as `show` gives it. `importance` may be NULL. */
+/* `sweep` is as `show` gives it. NULL if its text does not parse on its own. */
+struct sweep_spec *stored_sweep_spec(const json_t *sweep) MUST_USE;
+/* `importance` may be NULL. */
 void result_notes_add(struct look *look,
                       const json_t *sweep,
                       const json_t *importance,

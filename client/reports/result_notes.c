@@ -10,8 +10,7 @@
 /* With fewer trials, even a strong effect is often not seen. */
 #define EFFECT_TRIALS_MIN 8
 
-/* NULL if the text does not parse on its own. */
-static struct sweep_spec *spec_of(const json_t *sweep)
+struct sweep_spec *stored_sweep_spec(const json_t *sweep)
 {
     const char *text = json_text(sweep, "text");
     const struct sweep_spec_input input = { .text = text,
@@ -77,7 +76,8 @@ void result_notes_add(struct look *look,
 {
     json_t *notes = json_object_get(findings, "notes");
     AUTO_JSON json_t *best = NULL;
-    AUTO_SWEEP_SPEC struct sweep_spec *spec = notes != NULL ? spec_of(sweep) : NULL;
+    AUTO_SWEEP_SPEC struct sweep_spec *spec =
+        notes != NULL ? stored_sweep_spec(sweep) : NULL;
     if (spec == NULL
         || look_ask(look, "best", "sweep", json_text(sweep, "id"), &best, NULL)
                != ERR_OK) {

@@ -76,6 +76,17 @@ pools_job(const struct pools *pools, uint32_t number, struct pool **pool_out)
     return NULL;
 }
 
+const struct pool *pools_first_shared(const struct pools *pools)
+{
+    for (size_t i = 0; i < pools->list.len; i++) {
+        const struct pool *pool = pools->list.ptr[i];
+        if (pool->holder == 0 && pool->sweep == 0 && !pool->leaving) {
+            return pool;
+        }
+    }
+    return NULL;
+}
+
 /* ---- records ---- */
 
 static void pool_remove(struct pools *pools, const struct pool *pool)
@@ -97,11 +108,21 @@ static void note_numbers(struct pools *pools, uint32_t pool, uint32_t job)
     pools->next_job = job >= pools->next_job ? job + 1 : pools->next_job;
 }
 
-/* Jobs that were queued with faulty setup commands would stop the corrected pool. */
+/* Jobs that were queued with a wrong partition, time limit or setup command may never
+ * start, or would stop the corrected pool. How many jobs it may have is no part of
+ * them.
+ */
 static void cancel_outdated_jobs(struct pool *pool, const struct pool_spec *spec)
 {
-    const char *former = pool->spec->before != NULL ? pool->spec->before : "";
-    bool differs = strcmp(former, spec->before != NULL ? spec->before : "") != 0;
+    AUTO_STRBUF struct strbuf former = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_STRBUF struct strbuf now = STRBUF_INIT(YAML_BYTES_MAX);
+    struct pool_spec alike = *spec;
+    alike.max_jobs = pool->spec->max_jobs;
+    alike.max_waiting = pool->spec->max_waiting;
+    alike.idle_ms = pool->spec->idle_ms;
+    pool_spec_print(pool->spec, &former);
+    pool_spec_print(&alike, &now);
+    bool differs = !str_eq(strbuf_str(&former), strbuf_str(&now));
     for (size_t i = 0; differs && i < pool->jobs.len; i++) {
         struct pool_job *job = pool->jobs.ptr[i];
         job->leaving = job->leaving || !job->spoke;

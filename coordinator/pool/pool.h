@@ -128,6 +128,8 @@ struct pools {
 void pools_init(struct pools *pools);
 void pools_fini(struct pools *pools);
 struct pool *pools_find(const struct pools *pools, uint32_t key);
+/* Of those that were added to `winnow coordinator`; NULL: there is none. */
+const struct pool *pools_first_shared(const struct pools *pools);
 /* The job with that number; *pool_out (may be NULL) gets its pool. NULL: none. */
 struct pool_job *
 pools_job(const struct pools *pools, uint32_t number, struct pool **pool_out);

@@ -3,7 +3,8 @@
  *
  *   hold {"do": "attach", "command", "http"?, "listen"?, "any_port"?, the strings of
  *         struct pool_setting}, with the shell (base/sys/shell_state.h) as data
- *     → {"pid", "on_demand", "interrupted", "http"?, "connect"?: for pool agents}
+ *     → {"pid", "on_demand", "interrupted", "shared_pools", "http"?,
+ *         "connect"?: for pool agents}
  *   hold {"do": "poll", "command", "holder", "sweeps": ids, "adopted": ids,
  *         "pool"?: one to add, "wait"?: until a sweep has ended or a timeout,
  *         the flags of struct ev_hold} → see hold_respond
@@ -242,6 +243,8 @@ static enum err_code attach(const struct request *request, struct json_reader *r
     json_put_bool(response, "on_demand", c->holds.is_on_demand);
     json_put_optional(response, "http", page);
     json_put(response, "interrupted", interrupted_sweeps(c));
+    json_put_bool(response, "shared_pools",
+                  pools_first_shared(engine_pools(c->engine)) != NULL);
     json_put_optional(response, "connect", connect);
     request_reply(request, response);
     return ERR_OK;

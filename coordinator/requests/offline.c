@@ -12,6 +12,7 @@
 #include "coordinator/engine/explain/explain.h"
 #include "coordinator/engine/outbox.h"
 #include "coordinator/files/packages.h"
+#include "coordinator/pool/pool.h"
 #include "coordinator/requests/explain.h"
 #include "coordinator/requests/internal.h"
 #include "coordinator/requests/requests.h"
@@ -390,6 +391,25 @@ static enum err_code offline_explain(const struct offline_request *request,
     }
     store_reader_close(reader);
     return code;
+}
+
+char *coordinator_first_pool(const char *home)
+{
+    struct store_reader *reader = NULL;
+    struct engine *engine = NULL;
+    const struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT };
+    char *text = NULL;
+    struct err ignored = { 0 };
+    if (store_reader_open(home, &reader, &ignored) != ERR_OK) {
+        return NULL;
+    }
+    if (wiring_engine_to_ask(reader, &options, &engine, &ignored) == ERR_OK) {
+        const struct pool *pool = pools_first_shared(engine_pools(engine));
+        text = pool != NULL ? mem_strdup(pool->text) : NULL;
+        engine_destroy(engine);
+    }
+    store_reader_close(reader);
+    return text;
 }
 
 static enum err_code (*const HANDLERS[])(const struct offline_request *,

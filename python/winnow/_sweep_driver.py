@@ -84,6 +84,18 @@ def query_home(home: str, *words: str) -> Any:
     return json.loads(done.stdout)
 
 
+def detaches(options: Sequence[str]) -> bool:
+    return "--detach" in _own_options(options)
+
+
+def run_detached(file: str, name: str, options: Sequence[str]) -> str:
+    """Starts the sweep `name` of the file, and returns its id."""
+    status = subprocess.call([program(), "run", file, *options], stdin=subprocess.DEVNULL)
+    if status != 0:
+        raise WinnowError(f"winnow run exited with status {status}")
+    return str(query_home(home_of(options), "show", name)["id"])
+
+
 def _read_proc(pid: str, name: str) -> bytes:
     try:
         with open(f"/proc/{pid}/{name}", "rb") as file:
@@ -126,7 +138,7 @@ class SweepDriver:
     def __init__(self, file: str, options: Sequence[str] = (), home: str | None = None,
                  env: Mapping[str, str] | None = None,
                  stdout: int | IO[Any] | None = None) -> None:
-        if "--detach" in _own_options(options):
+        if detaches(options):
             raise WinnowError("--detach is not supported, because this process must stay to "
                               "receive the results; start it with nohup or in a batch job")
         home = _given_home(options) or home or home_of()

@@ -14,7 +14,8 @@ from typing import Any
 from omegaconf import OmegaConf
 
 from winnow._program import WinnowError, run
-from winnow._sweep_driver import EndedTrial, SweepDriver, home_of, wait_for_orphans
+from winnow._sweep_driver import (EndedTrial, SweepDriver, detaches, home_of, run_detached,
+                                  wait_for_orphans)
 
 from . import _application, _resume, _sweep_file, _values
 from ._settings import TRIAL_VARIABLE, Settings, SettingsError
@@ -156,7 +157,14 @@ def run_search(loader: Any, config: Any, settings: Settings, arguments: list[str
         out.write(_sweep_file.file_text(file))
     results_path = os.path.join(directory, RESULTS_FILE)
     log.info(f"Sweep output dir: {directory}")
-    sweep = SweepDriver(file_path, ["--new", *options] if is_new else options)
+    options = ["--new", *options] if is_new else options
+    if detaches(options):
+        sweep_id = run_detached(file_path, file["name"], options)
+        with open(id_file, "w", encoding="ascii") as out:
+            out.write(sweep_id)
+        log.info(f"Once the sweep has finished, run without --detach to write {RESULTS_FILE}")
+        return
+    sweep = SweepDriver(file_path, options)
     try:
         with sweep:
             with open(id_file, "w", encoding="ascii") as out:

@@ -17,7 +17,7 @@ ask) setsid "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 60s --work-dir "agent-
         </dev/null >/dev/null 2>&1 &
      echo $! | tee "$WINNOW_JOB.pid" ;;
 look) for name; do
-          grep -qs . "/proc/$(<"$name.pid")/cmdline" && state=runs || state=ended
+          state=ended; grep -qs . "/proc/$(cat "$name.pid" || echo none)/cmdline" && state=runs
           printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$(<"$name.pid")"
       done ;;
 back) for name; do kill "$(<"$name.pid")" 2>/dev/null; done; true ;;

@@ -19,7 +19,8 @@ ask) setsid bash -c "$WINNOW_BEFORE"'
 look) mv fault fault.used 2>/dev/null && . ./fault.used
       for name; do
           [[ $name = *coordinator* ]] && hold=hold-coordinator || hold=hold-agent
-          [ -e $hold ] || grep -qs . "/proc/$(<"$name.pid")/cmdline" && state=runs || state=ended
+          state=ended
+          [ -e $hold ] || grep -qs . "/proc/$(cat "$name.pid" || echo none)/cmdline" && state=runs
           printf '%s\\t%s\\t%s\\t%s\\n' "$name" $state "$(<"$name.pid")" "$(tail -n 1 "$name.log")"
       done ;;
 back) touch cancelled; for name; do kill "$(<"$name.pid")" 2>/dev/null; done; true ;;

@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* place.c – combines a sweep's stored place with a command's options. */
+#include "cli/run/place.h"
+
+#include <unistd.h>
+
+#include "agent/prepare/programs.h"
+#include "base/json_reader.h"
+#include "base/sys/environ.h"
+#include "base/sys/fsx.h"
+#include "cli/io/output.h"
+#include "cli/run/internal.h"
+#include "client/reports/live_warnings.h"
+#include "coordinator/coordinator.h"
+#include "core/spec/pool_spec.h"
+
+#define LIMIT_OPTIONS OPT_SLOTS, OPT_CPUS, OPT_MEMORY, OPT_GPUS
+
+static bool is_any_given(const struct opts *opts, const uint8_t *list)
+{
+    while (*list != OPT_NR && opts->values[*list] == NULL) {
+        list++;
+    }
+    return *list != OPT_NR;
+}
+
+bool place_names_pool(const struct opts *opts)
+{
+    return is_any_given(opts, OPTS(OPT_POOL, POOL_KEY_OPTIONS));
+}
+
+void place_warn_unused(const struct opts *opts)
+{
+    offer_warn_unused(opts, OPT_HTTP);
+    opt_warn_unused(opts, OPTS(OPT_POOL, POOL_KEY_OPTIONS, OPT_SET),
+                    "because another process runs the trials");
+}
+
+enum err_code place_read_pool(const struct opts *opts, char **out, struct err *err)
+{
+    if (opt_given(opts, OPT_POOL)) {
+        return pool_text(opts, opts->values[OPT_POOL], opts->args + 1,
+                         opts->args_len - 1, out, err);
+    }
+    return opts->args_len == 1
+               ? ERR_OK
+               : err_set(err, ERR_USAGE,
+                         "unexpected argument '%s'; arguments after -- need --pool",
+                         opts->args[1]);
+}
+
+enum err_code place_check_options(const struct opts *opts, struct err *err)
+{
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        if (!pool_has_key(opts, opts->repeats[i].value)) {
+            return err_set(err, ERR_USAGE,
+                           "--set %s: here --set takes keys of the pool of --pool; "
+                           "change the sweep with winnow edit",
+                           opts->repeats[i].value);
+        }
+    }
+    AUTO_FREE char *unused = NULL;
+    return opt_given(opts, OPT_POOL) ? ERR_OK : place_read_pool(opts, &unused, err);
+}
+
+/* ---- the stored place ---- */
+
+/* Makes the launch own the string. */
+static const char *keep(struct launch *launch, const char *key, char *owned)
+{
+    AUTO_FREE char *text = owned;
+    launch->json = launch->json != NULL ? launch->json : json_object();
+    json_put_optional(launch->json, key, text);
+    return text != NULL ? json_str(launch->json, key) : NULL;
+}
+
+static char *pool_of_file(const struct sweep_spec *spec)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    if (spec == NULL || spec->pools_len == 0) {
+        return NULL;
+    }
+    pool_spec_print(spec->pools[0], &text);
+    return strbuf_take(&text);
+}
+
+/* A sweep without a launch was submitted to the command of the last one before it. */
+static bool read_inherited(const char *home, const char *id, struct launch *out)
+{
+    const struct where where = { .home = home };
+    AUTO_JSON json_t *sweeps = NULL;
+    bool is_earlier = false;
+    if (!launch_is_any(home)
+        || where_call(&where, "ls", NULL, &sweeps, NULL) != ERR_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const char *other = json_text(json_array_get(sweeps, i), "id");
+        if (is_earlier && launch_read_sweep(home, other, out)) {
+            out->limits = NULL;
+            return true;
+        }
+        is_earlier = is_earlier || strcmp(other, id) == 0;
+    }
+    return false;
+}
+
+bool place_read(const char *home, const json_t *sweep, struct launch *out)
+{
+    *out = (struct launch){ .json = NULL };
+    return launch_read_sweep(home, json_text(sweep, "id"), out)
+           || read_inherited(home, json_text(sweep, "id"), out);
+}
+
+/* The pools of a submitted sweep are in its file or the coordinator's, and may change.
+ */
+static void read_with_pools(const char *home, const char *ref, struct launch *out)
+{
+    const struct where where = { .home = home };
+    AUTO_JSON json_t *sweep = NULL;
+    *out = (struct launch){ .json = NULL };
+    if (ref == NULL || where_ask(&where, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
+        return;
+    }
+    bool has_launch = place_read(home, sweep, out);
+    if (has_launch && !out->is_submitted
+        && (out->first_pool != NULL
+            || strcmp(out->sweep_id, json_text(sweep, "id")) == 0)) {
+        return;
+    }
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = stored_sweep_spec(sweep);
+    char *own = pool_of_file(spec);
+    char *pool = own != NULL ? own : coordinator_first_pool(home);
+    out->is_submitted = own == NULL && pool != NULL;
+    out->first_pool = keep(out, "first_pool", pool);
+    out->job_pool = NULL;
+}
+
+/* The program that the launch's pool needs, if it is not there; owned. */
+static char *missing_program(const struct launch *launch)
+{
+    static const struct {
+        const char *kind, *program;
+    } submitters[] = { { "slurm", "sbatch" },
+                       { "pbs", "qsub" },
+                       { "lsf", "bsub" },
+                       { "kubernetes", "kubectl" } };
+    AUTO_POOL_SPEC struct pool_spec *pool = NULL;
+    if (pool_spec_parse(launch->first_pool, "pool", &pool, NULL) != ERR_OK) {
+        return NULL;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(submitters); i++) {
+        if (strcmp(pool->kind, submitters[i].kind) == 0) {
+            AUTO_FREE char *path =
+                program_find(environ_or("PATH", NULL), submitters[i].program);
+            return path == NULL ? mem_strdup(submitters[i].program) : NULL;
+        }
+    }
+    AUTO_FREE char *own = fsx_path_join(text_or(launch->directory, "."), pool->kind);
+    return strchr(pool->kind, '/') != NULL && !fsx_exists(own) ? mem_take(&own) : NULL;
+}
+
+static bool
+stays_in_pool(const struct opts *opts, const struct launch *launch, bool says_why)
+{
+    if (launch->first_pool == NULL || opt_given(opts, OPT_SLOTS)) {
+        return false;
+    }
+    AUTO_FREE char *missing = missing_program(launch);
+    if (missing != NULL && says_why) {
+        output_say("the sweep's pool needs '%s', which this machine lacks; its trials "
+                   "run here",
+                   missing);
+    }
+    return missing == NULL;
+}
+
+bool place_is_pool(const struct opts *opts, const char *home, const char *sweep)
+{
+    AUTO_LAUNCH struct launch launch;
+    read_with_pools(home, sweep, &launch);
+    return opt_given(opts, OPT_POOL) || stays_in_pool(opts, &launch, false);
+}
+
+void place_warn_of_earlier(const struct opts *opts, const char *home, const char *name)
+{
+    AUTO_LAUNCH struct launch earlier;
+    if (is_any_given(opts, OPTS(LIMIT_OPTIONS))) {
+        return;
+    }
+    read_with_pools(home, name, &earlier);
+    if (earlier.first_pool != NULL || place_limits(&earlier) != NULL) {
+        AUTO_FREE char *text = place_describe(&earlier);
+        output_say("the last sweep named %s ran on %s; without these options, the new "
+                   "one runs on all of this machine",
+                   name, text);
+    }
+}
+
+/* ---- changes ---- */
+
+/* Fills in the limits that the options leave open, and returns whether there were any.
+ * The others are remembered. */
+static bool use_this_machine(struct launch *place, struct opts *opts)
+{
+    json_t *all = place->limits != NULL ? json_deep_copy(place->limits) : json_object();
+    place->machine = keep(place, "machine", place_this_machine());
+    json_put(place->json, "limits", all);
+    place->limits = all;
+    AUTO_JSON json_t *own =
+        place_limits(place) != NULL ? json_incref(place_limits(place)) : json_object();
+    bool is_remembered = false;
+    for (const uint8_t *id = OPTS(LIMIT_OPTIONS); *id != OPT_NR; id++) {
+        struct opt_about about;
+        IGNORE_ERR(opt_about(&cli_run, *id, &about), "run has them all");
+        json_put_optional(own, about.name, opts->values[*id]);
+        is_remembered =
+            is_remembered
+            || (opts->values[*id] == NULL && json_str(own, about.name) != NULL);
+        opts->values[*id] = json_str(own, about.name);
+    }
+    if (json_object_size(own) > 0) {
+        json_put(all, place->machine, json_incref(own));
+    }
+    place->first_pool = place->pool = place->job_pool = NULL;
+    place->is_submitted = false;
+    return is_remembered;
+}
+
+static enum err_code
+change_pool(struct launch *place, const struct opts *opts, struct err *err)
+{
+    char *changed = NULL;
+    if (place->pool == NULL) {
+        opt_warn_unused(opts, OPTS(POOL_KEY_OPTIONS), "without --pool");
+        return ERR_OK;
+    }
+    if (pool_text_change(opts, place->pool, &changed, err) != ERR_OK) {
+        return err->code;
+    }
+    place->job_pool = strcmp(changed, place->pool) == 0 ? place->job_pool : NULL;
+    place->first_pool = place->pool = keep(place, "changed_pool", changed);
+    return ERR_OK;
+}
+
+/* A pool with the same name is replaced instead, and keeps its running jobs. */
+static void cancel_former_pool(const struct launch *former,
+                               const struct local_run_config *config)
+{
+    const struct where where = { .home = config->home };
+    AUTO_POOL_SPEC struct pool_spec *before = NULL;
+    AUTO_POOL_SPEC struct pool_spec *now = NULL;
+    if (former->pool != NULL && config->pool != NULL && !config->force_new
+        && pool_spec_parse(former->pool, "pool", &before, NULL) == ERR_OK
+        && pool_spec_parse(config->pool, "pool", &now, NULL) == ERR_OK
+        && strcmp(before->name, now->name) != 0
+        && where_needs_workers(&where, former->sweep_id)) {
+        IGNORE_ERR(command_workers_cancel_jobs(config->home, former->sweep_id),
+                   "it has told the user");
+    }
+}
+
+static void use_given_pool(struct launch *place, const struct local_run_config *config)
+{
+    cancel_former_pool(place, config);
+    *place =
+        (struct launch){ .json = place->json,
+                         .limits = place->limits,
+                         .pool = config->pool,
+                         .directory = config->sweep != NULL ? place->directory : NULL };
+    place->first_pool = config->pool != NULL
+                            ? config->pool
+                            : keep(place, "first_pool", pool_of_file(config->spec));
+}
+
+enum err_code place_enter(const char *home,
+                          const struct launch *launch,
+                          char **home_out,
+                          struct err *err)
+{
+    enum err_code code = fsx_real_path(home, home_out, err);
+    if (code == ERR_OK && chdir(launch->directory) != 0) {
+        return err_set(
+            err, ERR_STATE,
+            "cannot enter '%s', where the sweep's jobs were submitted: continue "
+            "with winnow run FILE --pool KIND",
+            launch->directory);
+    }
+    return code;
+}
+
+static int start_in_directory(const struct opts *opts, struct local_run_config *config)
+{
+    const struct launch *place = config->place;
+    AUTO_FREE char *home = NULL;
+    AUTO_FREE char *here = NULL;
+    struct err err = { 0 };
+    if (fsx_real_path(".", &here, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (place->first_pool == NULL || place->directory == NULL
+        || strcmp(here, place->directory) == 0) {
+        return start_sweep(opts, config);
+    }
+    if (place_enter(config->home, place, &home, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    config->home = home;
+    int status = start_sweep(opts, config);
+    return chdir(here) == 0 ? status : 1; /* the caller's paths may be relative */
+}
+
+int place_start(const struct opts *opts,
+                const char *sweep,
+                const struct local_run_config *config)
+{
+    AUTO_LAUNCH struct launch place;
+    struct opts effective = *opts;
+    struct local_run_config placed = *config;
+    struct err err = { 0 };
+    read_with_pools(config->home, sweep, &place);
+    bool keeps_options = place.first_pool != NULL || place.detached;
+    bool is_remembered = false;
+    if (config->pool != NULL || local_run_has_pool(config)) {
+        use_given_pool(&place, config);
+    } else if (stays_in_pool(opts, &place, true)) {
+        is_remembered = true;
+    } else {
+        is_remembered = use_this_machine(&place, &effective);
+    }
+    if (config->pool == NULL && change_pool(&place, opts, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    AUTO_FREE char *text = place_describe(&place);
+    AUTO_FREE char *note = mem_printf(
+        place.first_pool != NULL
+            ? "continuing in the sweep's %s; with --slots N trials run on this machine"
+            : "continuing on %s",
+        text);
+    placed.place = &place;
+    placed.place_note = is_remembered && !config->quiet ? note : NULL;
+    placed.listen = opts->values[OPT_LISTEN];
+    if (keeps_options || place.first_pool != NULL) {
+        start_config_from(&place, &placed);
+    }
+    return offer_read(&effective, &placed.offer, &err) == ERR_OK
+               ? start_in_directory(opts, &placed)
+               : output_fail(&err);
+}

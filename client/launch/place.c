@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* place.c – compares and describes where the trials of launches run. */
+#include "client/launch/launch.h"
+
+#include <sys/utsname.h>
+
+#include "base/ascii.h"
+#include "base/json_reader.h"
+#include "base/shell_word.h"
+#include "core/spec/pool_spec.h"
+
+char *place_this_machine(void)
+{
+    struct utsname system = { .nodename = "" };
+    IGNORE_ERR(uname(&system), "fails only for a bad pointer");
+    return mem_strdup(system.nodename);
+}
+
+json_t *place_limits(const struct launch *launch)
+{
+    return launch->machine != NULL ? json_object_get(launch->limits, launch->machine)
+                                   : NULL;
+}
+
+static bool is_same_text(const char *a, const char *b)
+{
+    return strcmp(text_or(a, ""), text_or(b, "")) == 0;
+}
+
+bool place_is_same(const struct launch *a, const struct launch *b)
+{
+    if (a->is_submitted != b->is_submitted || !is_same_text(a->pool, b->pool)
+        || !is_same_text(a->first_pool, b->first_pool)) {
+        return false;
+    }
+    /* Earlier releases recorded no machine. */
+    return a->first_pool != NULL
+           || ((a->machine == NULL || b->machine == NULL
+                || strcmp(a->machine, b->machine) == 0)
+               && (place_limits(a) == place_limits(b)
+                   || json_equal(place_limits(a), place_limits(b))));
+}
+
+/* Without the `before` lines, which may be long or secret. */
+static void describe_pool(const char *text, struct strbuf *out)
+{
+    AUTO_POOL_SPEC struct pool_spec *pool = NULL;
+    if (pool_spec_parse(text, "pool", &pool, NULL) != ERR_OK) {
+        strbuf_adds(out, "a pool");
+        return;
+    }
+    strbuf_addf(out, "pool %s (max_jobs %u", pool->name, pool->max_jobs);
+    for (size_t i = 0; i < pool->options_len; i++) {
+        strbuf_adds(out, ", ");
+        for (const char *at = pool->options[i].name; *at != '\0'; at++) {
+            strbuf_addc(out, ascii_lower(*at));
+        }
+        strbuf_addf(out, " %s", pool->options[i].value);
+    }
+    if (pool->time_ms > 0) {
+        char time[NUM_TEXT_SIZE];
+        num_format_duration_ms(pool->time_ms, time);
+        strbuf_addf(out, ", time %s", time);
+    }
+    for (size_t i = 0; i < pool->args_len; i++) {
+        strbuf_adds(out, i == 0 ? ", " : " ");
+        shell_word_add(pool->args[i], " ", out);
+    }
+    strbuf_addc(out, ')');
+}
+
+char *place_describe(const struct launch *launch)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *option = NULL;
+    json_t *value = NULL;
+    if (launch->first_pool != NULL) {
+        describe_pool(launch->first_pool, &text);
+        strbuf_adds(&text, launch->is_submitted ? " of winnow coordinator" : "");
+    } else if (launch->is_submitted) {
+        strbuf_adds(&text, "the agents and pools of winnow coordinator");
+    } else {
+        strbuf_addf(&text, "machine %s", text_or(launch->machine, "of its command"));
+        json_object_foreach(place_limits(launch), option, value)
+        {
+            strbuf_addf(&text, " %s %s", option, json_string_value(value));
+        }
+    }
+    return strbuf_take(&text);
+}
