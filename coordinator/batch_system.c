@@ -10,6 +10,7 @@
 #include <signal.h>
 
 #include "base/base.h"
+#include "base/json_reader.h"
 #include "base/list.h"
 #include "base/sys/fsx.h"
 #include "base/sys/shell_state.h"
@@ -37,6 +38,17 @@ struct batch_system {
 };
 
 extern char **environ;
+
+struct pool_setting pool_setting_read(const json_t *strings)
+{
+    return (struct pool_setting){ .programs = json_str(strings, "programs"),
+                                  .folder = json_str(strings, "folder"),
+                                  .winnow = json_str(strings, "winnow"),
+                                  .connect = json_str(strings, "connect"),
+                                  .key = json_str(strings, "key"),
+                                  .access = json_str(strings, "access"),
+                                  .job_lines = json_str(strings, "job_lines") };
+}
 
 struct batch_system *batch_system_create(const struct batch_system_config *config)
 {
@@ -199,6 +211,8 @@ static void spawn(struct run *run, const struct pool_setting *setting)
                                         .cwd =
                                             shell != NULL ? shell[0] : setting->folder,
                                         .timeout_ms = CALL_MS,
+                                        .own_session =
+                                            run->batch_system->config.own_session,
                                         .on_stdout = on_stdout,
                                         .on_stderr = on_stderr,
                                         .on_end = on_end,

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* batch_system.h – runs the pool programs that submit, poll and cancel jobs, on the
- * coordinator's loop. */
+ * loop of a coordinator or a command. */
 #ifndef COORDINATOR_BATCH_SYSTEM_H
 #define COORDINATOR_BATCH_SYSTEM_H
 
+#include "base/json.h"
 #include "coordinator/pool/pool.h"
 
 struct batch_system;
@@ -22,11 +23,15 @@ struct pool_setting {
     const char *job_lines; /* come first in WINNOW_BEFORE; NULL: none */
 };
 
+/* From members with the names of its strings, which it borrows. */
+struct pool_setting pool_setting_read(const json_t *strings);
+
 struct batch_system_config {
     struct uv_loop_s *loop; /* borrowed */
     /* A call has ended; borrowed for the call. */
     void (*on_response)(void *ctx, const struct pool_answer *answer);
     void *ctx;
+    bool own_session; /* Ctrl-C does not reach the programs */
 };
 struct batch_system *batch_system_create(const struct batch_system_config *config);
 

@@ -23,6 +23,7 @@
 #include "coordinator/collector.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/files/files.h"
+#include "coordinator/hold_tasks.h"
 #include "coordinator/notices.h"
 #include "coordinator/notify/notify.h"
 #include "coordinator/peers/links.h"
@@ -551,6 +552,9 @@ static void close_step(struct coordinator *c)
         c->handles_open = 8;
         registry_webhooks_close(c->webhooks, on_part_closed, c);
         batch_system_close(c->batch_system, on_part_closed, c);
+        for (size_t i = 0; i < c->holds.list.len; i++) {
+            hold_tasks_take_back(c, c->holds.list.ptr[i]);
+        }
         notifier_close(c->notifier, on_part_closed, c);
         if (c->collector != NULL) {
             c->handles_open++;

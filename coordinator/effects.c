@@ -7,10 +7,10 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/hold_tasks.h"
 #include "coordinator/notices.h"
 #include "coordinator/peers/peers.h"
 #include "coordinator/peers/replies.h"
-#include "coordinator/pool_jobs.h"
 #include "coordinator/requests/requests.h"
 
 /* The peer does not read: what it missed is gone, so the engine must take it for lost.
@@ -209,7 +209,7 @@ static void effect_run(struct coordinator *c, struct effect *effect)
         model_registration_start(c, &effect->as.registers);
         return;
     case FX_POOL:
-        pool_jobs_call(c, effect->holder, mem_take(&effect->as.pool));
+        hold_tasks_call(c, effect->holder, mem_take(&effect->as.pool));
         return;
     case FX_DRAINED:
         effects_drained(c);

@@ -8,6 +8,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/hold_tasks.h"
 #include "coordinator/peers/sessions.h"
 #include "proto/addresses.h"
 #include "store/sweep_marks.h"
@@ -26,6 +27,8 @@ static void hold_fini(struct hold *hold)
     json_decref(hold->strings);
     json_decref(hold->sweeps);
     json_decref(hold->warnings);
+    json_decref(hold->tasks);
+    vec_destroy_all(&hold->calls, pool_call_destroy);
     mem_free(hold->shell);
     mem_free(hold->name);
 }
@@ -38,17 +41,11 @@ static void hold_destroy(struct hold *hold)
 
 void hold_set_strings(struct hold *hold, json_t *strings_taken)
 {
-    const json_t *from = strings_taken;
+    struct str shell = hold->setting.shell;
     json_decref(hold->strings);
     hold->strings = strings_taken;
-    hold->setting = (struct pool_setting){ .shell = hold->setting.shell,
-                                           .programs = json_str(from, "programs"),
-                                           .folder = json_str(from, "folder"),
-                                           .winnow = json_str(from, "winnow"),
-                                           .connect = json_str(from, "connect"),
-                                           .key = json_str(from, "key"),
-                                           .access = json_str(from, "access"),
-                                           .job_lines = json_str(from, "job_lines") };
+    hold->setting = pool_setting_read(strings_taken);
+    hold->setting.shell = shell;
 }
 
 struct hold *holds_find(const struct coordinator *c, uint64_t peer)
@@ -76,19 +73,23 @@ const char *holds_primary_name(const struct coordinator *c)
     return NULL;
 }
 
-const struct pool_setting *holds_setting(const struct coordinator *c, uint64_t holder)
+/* The newest, because a command that has reconnected may have left one behind. */
+static struct hold *attached_hold(const struct coordinator *c, uint64_t holder)
 {
-    const struct hold *found = &c->holds.own;
-    for (size_t i = 0; i < c->holds.list.len; i++) {
-        const struct hold *hold = c->holds.list.ptr[i];
+    for (size_t i = c->holds.list.len; i-- > 0;) {
+        struct hold *hold = c->holds.list.ptr[i];
         if (hold->shell != NULL && hold->holder == holder) {
-            return &hold->setting;
-        }
-        if (hold->shell != NULL && hold->holder == engine_primary(c->engine)) {
-            found = hold;
+            return hold;
         }
     }
-    return &found->setting;
+    return NULL;
+}
+
+struct hold *holds_acting_for(struct coordinator *c, uint64_t holder)
+{
+    struct hold *hold = attached_hold(c, holder);
+    hold = hold != NULL ? hold : attached_hold(c, engine_primary(c->engine));
+    return hold != NULL ? hold : &c->holds.own;
 }
 
 struct hold *holds_take(struct coordinator *c,
@@ -143,11 +144,14 @@ void holds_end(struct coordinator *c, uint64_t peer)
 {
     for (size_t i = 0; i < c->holds.list.len; i++) {
         if (c->holds.list.ptr[i]->peer == peer) {
-            hold_destroy(c->holds.list.ptr[i]);
+            struct hold *hold = c->holds.list.ptr[i];
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_remove_at(&c->holds.list, i);
             struct event event = coordinator_event(c, EV_PEER_LOST, peer);
             coordinator_step(c, &event);
+            hold_tasks_end_calls(c, hold);
+            hold_tasks_take_back(c, hold);
+            hold_destroy(hold);
             if (c->holds.list.len == 0) {
                 holds_give_up_home(c);
             }

@@ -19,10 +19,13 @@ struct hold {
     struct pool_setting setting; /* borrows from the next two */
     json_t *strings;
     char *shell;
-    json_t *sweeps;   /* the ids that its last request named */
-    json_t *warnings; /* lines of the log that it has not been sent */
-    bool is_waiting;  /* for the response to … */
-    uint64_t request; /* … this request */
+    json_t *sweeps;                /* the ids that its last request named */
+    json_t *warnings;              /* lines of the log that it has not been sent */
+    json_t *tasks;                 /* not acknowledged; NULL: the command takes none */
+    int64_t tasks_taken;           /* acknowledged */
+    VEC(struct pool_call *) calls; /* not answered */
+    bool is_waiting;               /* for the response to … */
+    uint64_t request;              /* … this request */
     struct mono heard;
 };
 
@@ -67,8 +70,9 @@ void holds_publish(const struct coordinator *c, const struct fx_held *held);
 void holds_respond(struct coordinator *c, const uint64_t *holder);
 /* Borrowed; NULL: no command is the primary holder. */
 const char *holds_primary_name(const struct coordinator *c);
-/* For the programs that run on behalf of that holder; borrowed until the loop runs. */
-const struct pool_setting *holds_setting(const struct coordinator *c, uint64_t holder);
+/* The one whose programs and notifications serve that holder; `own` if there is none.
+ */
+struct hold *holds_acting_for(struct coordinator *c, uint64_t holder);
 /* Copies the fields of the setting from those of an `attach` request. */
 void hold_set_strings(struct hold *hold, json_t *strings_taken);
 

@@ -10,6 +10,7 @@
 #include "base/json_reader.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
+#include "coordinator/hold_tasks.h"
 #include "coordinator/notify/notify.h"
 #include "store/store.h"
 
@@ -19,11 +20,8 @@
 static void on_delivery_error(void *ctx, const char *target, const char *words)
 {
     const struct coordinator *c = ctx;
-    char to[256];
-    char reason[ERR_MSG_SIZE * 2];
-    COORDINATOR_LOG(c, LOG_LEVEL_WARN, "not_notified", "to=%s reason=%s",
-                    log_quote(str_from(target), to, sizeof to),
-                    log_quote(str_from(words), reason, sizeof reason));
+    AUTO_FREE char *fields = notice_failure_fields(target, words);
+    COORDINATOR_LOG(c, LOG_LEVEL_WARN, "not_notified", "%s", fields);
 }
 
 void notices_open(struct coordinator *c)
@@ -96,8 +94,18 @@ static void tell(struct coordinator *c,
                  const json_t *body)
 {
     AUTO_FREE char *line = json_dump_line(body);
-    notifier_tell(c->notifier, summary->sweep, engine_spec(c->engine, summary->sweep),
-                  event, line, holds_setting(c, summary->holder)->shell);
+    const struct sweep_spec *spec = engine_spec(c->engine, summary->sweep);
+    for (uint32_t i = 0; i < spec->notify_len; i++) {
+        if ((spec->notify[i].on >> event & 1u) != 0) {
+            json_t *notice = json_object_with("body", line);
+            json_put_i64(notice, "sweep", summary->sweep);
+            json_put_i64(notice, "rule", i);
+            json_put_i64(notice, "event", event);
+            json_put_optional(notice, "command", spec->notify[i].command);
+            json_put_optional(notice, "url", spec->notify[i].url);
+            hold_tasks_notify(c, summary->holder, notice);
+        }
+    }
 }
 
 void notices_send(struct coordinator *c, const struct fx_notify *fx)

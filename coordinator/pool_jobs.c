@@ -27,13 +27,10 @@ void pool_jobs_answer_destroy(struct pool_answer *answer)
 
 void pool_jobs_open(struct coordinator *c)
 {
-    const struct batch_system_config config = { c->loop, on_response, c };
+    const struct batch_system_config config = { .loop = c->loop,
+                                                .on_response = on_response,
+                                                .ctx = c };
     c->batch_system = batch_system_create(&config);
-}
-
-void pool_jobs_call(struct coordinator *c, uint64_t holder, struct pool_call *call)
-{
-    batch_system_call(c->batch_system, holds_setting(c, holder), call);
 }
 
 void pool_jobs_step(struct coordinator *c, const struct pool_answer *answer)

@@ -9,12 +9,9 @@
 struct coordinator;
 struct sweep_scope;
 struct pool_answer;
-struct pool_call;
 struct request_words;
 
 void pool_jobs_open(struct coordinator *c);
-/* FX_POOL; takes it. */
-void pool_jobs_call(struct coordinator *c, uint64_t holder, struct pool_call *call);
 /* ITEM_JOBS: steps the engine with it. */
 void pool_jobs_step(struct coordinator *c, const struct pool_answer *answer);
 void pool_jobs_answer_destroy(struct pool_answer *answer);

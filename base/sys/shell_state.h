@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* shell_state.h – the working directory and environment of a command, for programs that
- * another process runs on its behalf. They may contain secrets, so they are never
- * stored. The form is the directory and then each NAME=VALUE, each ended by a NUL. */
+ * the coordinator runs on its behalf if it takes no tasks (coordinator/hold_tasks.h).
+ * They may contain secrets, so they are never stored. The form is the directory and
+ * then each NAME=VALUE, each ended by a NUL. */
 #ifndef BASE_SYS_SHELL_STATE_H
 #define BASE_SYS_SHELL_STATE_H
 

@@ -289,7 +289,7 @@ static int spawn(struct subprocess *self)
         .args = config->argv,
         .env = env.ptr,
         .cwd = config->cwd,
-        .flags = config->own_group ? UV_PROCESS_DETACHED : 0,
+        .flags = config->own_group || config->own_session ? UV_PROCESS_DETACHED : 0,
         .exit_cb = on_process_exit,
         .stdio = stdio,
         .stdio_count = STREAMS,

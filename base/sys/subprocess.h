@@ -37,6 +37,7 @@ struct subprocess_config {
     /* Runs in its own process group, which is killed when the program exits or closes
      * its stdout. Signals go to the whole group. */
     bool own_group;
+    bool own_session; /* the terminal's signals do not reach it; implied by own_group */
     void (*on_stdout)(void *ctx, struct str bytes);
     void (*on_stderr)(void *ctx, struct str bytes); /* NULL: /dev/null */
     /* Called once, after all output and never from inside subprocess_start, also if the

@@ -191,6 +191,7 @@ attach(struct attachment *self, struct client *client, struct err *err)
     state->connections++;
     state->has_started =
         self->child != 0 && self->child == json_int(self->response, "pid");
+    state->gives_tasks = json_flag(self->response, "gives_tasks");
     state->is_on_demand = json_flag(self->response, "on_demand");
     state->http = json_str(self->response, "http");
     state->interrupted = json_object_get(self->response, "interrupted");
@@ -338,16 +339,24 @@ static bool is_in_batch_job(void)
            || environ_nonempty("LSB_JOBID") != NULL;
 }
 
+enum err_code
+attachment_send_last(struct attachment *self, const json_t *args, json_t **out)
+{
+    if (self->client == NULL) {
+        return ERR_CLOSED;
+    }
+    /* An interruption may be left over from the last wait. */
+    enum err_code code = client_request(self->client, "hold", args, out, NULL);
+    return code == ERR_AGAIN ? client_keep_waiting(self->client, out, NULL) : code;
+}
+
 /* Returns whether the coordinator is exiting. */
 static bool release(struct attachment *self)
 {
     AUTO_JSON json_t *args = json_object_with("do", "release");
     AUTO_JSON json_t *response = NULL;
     json_put_bool(args, "yield", self->state.has_started && is_in_batch_job());
-    /* An interruption may be left over from the last wait. */
-    enum err_code code = client_request(self->client, "hold", args, &response, NULL);
-    code =
-        code == ERR_AGAIN ? client_keep_waiting(self->client, &response, NULL) : code;
+    enum err_code code = attachment_send_last(self, args, &response);
     attachment_print_warnings(json_object_get(response, "warnings"));
     return code == ERR_OK ? json_flag(response, "last")
                           : code != ERR_TIMEOUT && self->state.is_on_demand;

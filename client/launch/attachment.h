@@ -64,6 +64,12 @@ enum err_code attachment_request(struct attachment *self,
                                  json_t **out,
                                  struct err *err) MUST_USE;
 
+/* A `hold` request of a command that is ending: it does not connect, and waits for a
+ * limited time. */
+enum err_code attachment_send_last(struct attachment *self,
+                                   const json_t *args,
+                                   json_t **out) MUST_USE;
+
 /* Prints a line when the home's disk has become full, or has free space again. */
 void attachment_report_disk(struct attachment *self, bool is_full);
 
@@ -79,6 +85,7 @@ struct attachment_state {
     bool is_disk_full;    /* as last reported */
     bool has_started;     /* this command started the coordinator */
     bool is_on_demand;
+    bool gives_tasks; /* see coordinator/hold_tasks.h */
     bool is_older;    /* an earlier release, which has only the `guest` request */
     const char *http; /* "HOST:PORT" of the web page; NULL: there is none */
     const json_t *interrupted; /* sweeps that it could adopt, as {"id", "name"} */

@@ -104,7 +104,17 @@ struct local_workers {
         struct thread_pool_job job;
         json_t *args, *response;
         struct err err;
+        uv_timer_t pause; /* active while the next one waits for a pool program */
     } poll;
+    struct {
+        struct batch_system *batch_system;
+        struct notifier *notifier;
+        json_t *answers;  /* of pool programs; not reported yet */
+        json_t *failures; /* of the notifier, which they outlive */
+        int64_t taken;    /* on this connection … */
+        int64_t calls;    /* … and the pool programs that still run */
+        bool owes_report; /* after the notifier has closed */
+    } tasks;
 };
 
 /* Connects to the coordinator. Close them after an error too. */
@@ -133,6 +143,19 @@ void local_workers_end(struct local_workers *self, enum local_end how);
 /* Waits for the thread, ends the hold and frees them. Returns whether the coordinator
  * has exited with that. Does nothing if `self` is zeroed. */
 bool local_workers_close(struct local_workers *self);
+
+/* ---- local_tasks.c: the pool programs and notifications of local_workers.c, on its
+ * loop. */
+
+void local_tasks_open(struct local_workers *self);
+/* For the next poll; it takes the answers. */
+json_t *local_tasks_report(struct local_workers *self) MUST_USE;
+/* Starts the tasks in self->status. */
+void local_tasks_take(struct local_workers *self, bool is_new_connection);
+/* After the last poll. The loop runs until the last notifications have been tried. */
+void local_tasks_close(struct local_workers *self);
+/* Ends the pause before the next poll, if there is one. */
+void local_workers_poll_now(struct local_workers *self);
 
 /* ---- local_agent.c: the agent of local_workers.c, on its loop. */
 

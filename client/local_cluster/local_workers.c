@@ -16,7 +16,8 @@
 #define CANCEL_MS_MAX 60000
 /* While other commands run, the files that arrive may be theirs. */
 #define RECEIVE_MS_MAX 10000
-#define OLDER_POLL_MS  100
+/* Between polls that the coordinator answers at once. */
+#define POLL_PAUSE_MS 100
 
 static bool has_workers(const struct local_workers *self)
 {
@@ -47,6 +48,7 @@ static void prepare_poll(struct local_workers *self)
     json_put_bool(args, "primary", self->is_primary);
     json_put_bool(args, "draining", self->end != LOCAL_END_NONE);
     json_put_bool(args, "cancel", cancels_jobs(self));
+    json_put(args, "report", local_tasks_report(self));
     json_cleanup(&self->poll.args);
     json_cleanup(&self->poll.response);
     self->poll.args = args;
@@ -63,7 +65,7 @@ static enum err_code poll_older(struct local_workers *self, bool waits, struct e
         json_put_str(args, "sweep", self->holder);
         json_put_bool(args, "reserve", true);
     }
-    clock_sleep_ms(waits ? OLDER_POLL_MS : 0);
+    clock_sleep_ms(waits ? POLL_PAUSE_MS : 0);
     if (attachment_send(self->attachment, has_workers(self) ? "guest" : "ping", args,
                         STR_LIT(""), &sweep, err)
         != ERR_OK) {
@@ -83,6 +85,11 @@ static void send_poll(struct thread_pool_job *job)
     bool waits =
         state.connections == self->connections && json_flag(self->poll.args, "wait");
     json_put_bool(self->poll.args, "wait", waits);
+    if (!state.gives_tasks) {
+        json_object_del(self->poll.args, "report");
+    } else if (state.connections != self->connections) {
+        json_put(self->poll.args, "report", json_object());
+    }
     if (code == ERR_OK) {
         code = state.is_older
                    ? poll_older(self, waits, &err)
@@ -127,6 +134,7 @@ static enum err_code take_response(struct local_workers *self, struct err *err)
     }
     attachment_print_warnings(warnings);
     attachment_report_disk(self->attachment, is_disk_full);
+    local_tasks_take(self, state.connections != self->connections);
     if (state.connections == self->connections) {
         /* Unlike ZeroMQ, a local socket does not reconnect by itself. */
         return self->is_agent_lost && state.address->socket_name != NULL
@@ -146,6 +154,7 @@ static enum err_code take_response(struct local_workers *self, struct err *err)
 static void on_poller_closed(void *ctx)
 {
     struct local_workers *self = ctx;
+    local_tasks_close(self);
     if (self->config.on_closed != NULL) {
         self->config.on_closed(self->config.ctx);
     }
@@ -192,6 +201,7 @@ static void continue_ending(struct local_workers *self, bool has_cancelled)
         return;
     }
     self->is_closed = true;
+    uv_close((uv_handle_t *)&self->poll.pause, NULL);
     attachment_cancel(self->attachment);
     thread_pool_close(self->poller, on_poller_closed, self);
 }
@@ -252,6 +262,33 @@ static void submit_poll(struct local_workers *self, bool waits)
     thread_pool_submit(self->poller, 0, &self->poll.job);
 }
 
+static void on_pause_end(uv_timer_t *timer)
+{
+    struct local_workers *self = timer->data;
+    submit_poll(self, self->tasks.calls == 0);
+}
+
+void local_workers_poll_now(struct local_workers *self)
+{
+    if (uv_is_active((uv_handle_t *)&self->poll.pause)) {
+        uv_timer_stop(&self->poll.pause);
+        on_pause_end(&self->poll.pause);
+    }
+}
+
+/* While a pool program runs, polls wait here and not in the coordinator, so that its
+ * answer can be sent at once. An answer is often followed by the next call. */
+static void schedule_poll(struct local_workers *self)
+{
+    const json_t *report = json_object_get(self->poll.args, "report");
+    if (self->tasks.calls > 0 && json_array_size(self->tasks.answers) == 0
+        && json_array_size(json_object_get(report, "answers")) == 0) {
+        uv_timer_start(&self->poll.pause, on_pause_end, POLL_PAUSE_MS, 0);
+    } else {
+        submit_poll(self, self->tasks.calls == 0);
+    }
+}
+
 static void on_polled(struct thread_pool_job *job)
 {
     struct local_workers *self = container_of(job, struct local_workers, poll.job);
@@ -264,7 +301,7 @@ static void on_polled(struct thread_pool_job *job)
         check_status(self);
     }
     if (!self->is_closed) {
-        submit_poll(self, true);
+        schedule_poll(self);
     }
 }
 
@@ -275,10 +312,12 @@ enum err_code local_workers_open(struct local_workers *self,
     *self = (struct local_workers){ .config = *config,
                                     .pool = config->pool,
                                     .poll.job = { send_poll, on_polled } };
-    int rc =
-        uv_loop_init(&self->loop) | uv_async_init(&self->loop, &self->wake, on_wake);
+    int rc = uv_loop_init(&self->loop)
+             | uv_async_init(&self->loop, &self->wake, on_wake)
+             | uv_timer_init(&self->loop, &self->poll.pause);
     ASSERT(rc == 0);
-    self->wake.data = self;
+    self->wake.data = self->poll.pause.data = self;
+    local_tasks_open(self);
     log_set_level(LOG_LEVEL_WARN); /* of the agent */
     self->poller = thread_pool_create(&self->loop);
     self->held = held_sweeps_create(config->attachment.home);

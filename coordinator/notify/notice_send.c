@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/sys/command.h"
+#include "base/sys/log.h"
 #include "base/sys/shell_state.h"
 #include "core/notify/notify.h"
 
@@ -182,4 +183,12 @@ char *notice_target(const char *command, const char *url)
     size_t len = str_find(str_head(str_from(command), COMMAND_SHOWN), STR_LIT("://"));
     return mem_printf("command '%.*s%s'", (int)len, command,
                       strlen(command) > len ? "…" : "");
+}
+
+char *notice_failure_fields(const char *target, const char *words)
+{
+    char to[256];
+    char reason[ERR_MSG_SIZE * 2];
+    return mem_printf("to=%s reason=%s", log_quote(str_from(target), to, sizeof to),
+                      log_quote(str_from(words), reason, sizeof reason));
 }

@@ -5,6 +5,7 @@
 
 #include <uv.h>
 
+#include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "base/sys/mpsc.h"
 
@@ -22,15 +23,10 @@ struct delivery {
     struct err err;
 };
 
-struct failure {
-    uint32_t sweep;
-    char *target, *words;
-};
-
 struct notifier {
     struct notifier_config config;
     struct notice_queue queue;
-    VEC(struct failure) failures;
+    json_t *failures;
     struct delivery delivery; /* lent to the thread while `out` */
     bool out;
     bool runs; /* the thread, with all below */
@@ -67,20 +63,24 @@ static void deliver_all(void *arg)
 
 /* ---- what failed ---- */
 
-static void failure_fini(struct failure *failure)
+/* Borrowed; created if missing. */
+static json_t *failures_of(const struct notifier *notifier, uint32_t sweep)
 {
-    mem_free(failure->target);
-    mem_free(failure->words);
+    AUTO_FREE char *key = mem_printf("%u", sweep);
+    if (json_object_get(notifier->failures, key) == NULL) {
+        json_put(notifier->failures, key, json_array());
+    }
+    return json_object_get(notifier->failures, key);
 }
 
 /* Forgets it; false: there was none. */
 static bool failure_over(struct notifier *notifier, uint32_t sweep, const char *target)
 {
-    for (size_t i = 0; i < notifier->failures.len; i++) {
-        struct failure *failure = &notifier->failures.ptr[i];
-        if (failure->sweep == sweep && strcmp(failure->target, target) == 0) {
-            failure_fini(failure);
-            *failure = notifier->failures.ptr[--notifier->failures.len];
+    json_t *list = failures_of(notifier, sweep);
+    AUTO_JSON json_t *to = json_utf8(target);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (json_equal(json_object_get(json_array_get(list, i), "to"), to)) {
+            json_array_remove(list, i);
             return true;
         }
     }
@@ -95,26 +95,20 @@ static void failure_note(struct notifier *notifier,
     if (!failure_over(notifier, notice->sweep, target)) {
         notifier->config.on_error(notifier->config.ctx, target, words);
     }
-    struct failure failure = { .sweep = notice->sweep,
-                               .target = mem_strdup(target),
-                               .words = mem_strdup(words) };
-    vec_push(&notifier->failures, failure);
+    json_t *row = json_object_with("to", target);
+    json_put_str(row, "error", words);
+    json_push(failures_of(notifier, notice->sweep), row);
+}
+
+json_t *notifier_failures(const struct notifier *notifier)
+{
+    return notifier->failures;
 }
 
 json_t *notifier_troubles(const struct notifier *notifier, uint32_t sweep)
 {
-    json_t *list = NULL;
-    for (size_t i = 0; i < notifier->failures.len; i++) {
-        const struct failure *failure = &notifier->failures.ptr[i];
-        if (failure->sweep == sweep) {
-            json_t *row = json_object();
-            list = list != NULL ? list : json_array();
-            json_put_str(row, "to", failure->target);
-            json_put_str(row, "error", failure->words);
-            json_push(list, row);
-        }
-    }
-    return list;
+    const json_t *list = failures_of(notifier, sweep);
+    return json_array_size(list) > 0 ? json_deep_copy(list) : NULL;
 }
 
 /* ---- the loop's side ---- */
@@ -123,7 +117,7 @@ static void notifier_free(struct notifier *notifier)
 {
     void (*closed)(void *ctx) = notifier->closed;
     void *ctx = notifier->closed_ctx;
-    vec_fini_all(&notifier->failures, failure_fini);
+    json_decref(notifier->failures);
     notice_queue_fini(&notifier->queue);
     mpsc_destroy(notifier->jobs);
     mpsc_destroy(notifier->results);
@@ -229,6 +223,7 @@ struct notifier *notifier_create(const struct notifier_config *config)
 {
     struct notifier *notifier = mem_alloc(sizeof *notifier);
     notifier->config = *config;
+    notifier->failures = json_object();
     notice_queue_init(&notifier->queue);
     int rc = uv_async_init(config->loop, &notifier->async, on_delivered);
     ASSERT(rc == 0);
@@ -248,29 +243,18 @@ void notifier_add(struct notifier *notifier, struct notice *notice)
     pump(notifier);
 }
 
-void notifier_tell(struct notifier *notifier,
-                   uint32_t sweep,
-                   const struct sweep_spec *spec,
-                   enum notify_event event,
-                   const char *body,
-                   struct str shell)
+void notifier_add_json(struct notifier *notifier, const json_t *from, struct str shell)
 {
-    for (uint32_t i = 0; i < spec->notify_len; i++) {
-        const struct notify_rule *rule = &spec->notify[i];
-        if ((rule->on >> event & 1u) == 0) {
-            continue;
-        }
-        struct notice *notice = mem_alloc(sizeof *notice);
-        notice->sweep = sweep;
-        notice->rule = i;
-        notice->event = event;
-        notice->command = mem_strdup(rule->command);
-        notice->url = mem_strdup(rule->url);
-        notice->body = mem_strdup(body);
-        notice->shell = shell.len > 0 ? mem_dup(shell.ptr, shell.len) : NULL;
-        notice->shell_len = shell.len;
-        notifier_add(notifier, notice);
-    }
+    struct notice *notice = mem_alloc(sizeof *notice);
+    notice->sweep = (uint32_t)json_int(from, "sweep");
+    notice->rule = (uint32_t)json_int(from, "rule");
+    notice->event = (enum notify_event)json_int(from, "event");
+    notice->command = mem_strdup(json_str(from, "command"));
+    notice->url = mem_strdup(json_str(from, "url"));
+    notice->body = mem_strdup(json_text(from, "body"));
+    notice->shell = shell.len > 0 ? mem_dup(shell.ptr, shell.len) : NULL;
+    notice->shell_len = shell.len;
+    notifier_add(notifier, notice);
 }
 
 void notifier_close(struct notifier *notifier, void (*closed)(void *ctx), void *ctx)

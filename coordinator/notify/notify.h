@@ -82,6 +82,9 @@ notice_expand_url(const char *text, struct strbuf *out, struct err *err) MUST_US
  * webhook's is a secret; mem_free. */
 char *notice_target(const char *command, const char *url) MUST_USE;
 
+/* Those of the log event `not_notified`; mem_free. */
+char *notice_failure_fields(const char *target, const char *words) MUST_USE;
+
 /* ---- notifier.c: delivers notifications in the background, one at a time, on a thread
  * that starts with the first one. All functions run on the loop's thread. */
 
@@ -99,15 +102,11 @@ struct notifier *notifier_create(const struct notifier_config *config) MUST_USE;
 
 /* Takes a notice and sends it. */
 void notifier_add(struct notifier *notifier, struct notice *notice);
-/* Sends it to the sweep's rules that subscribe to it; body: one JSON object on one
- * line. */
-void notifier_tell(struct notifier *notifier,
-                   uint32_t sweep,
-                   const struct sweep_spec *spec,
-                   enum notify_event event,
-                   const char *body,
-                   struct str shell);
+/* The same from {"sweep", "rule", "event", "command" or "url", "body"}. */
+void notifier_add_json(struct notifier *notifier, const json_t *from, struct str shell);
 
+/* Borrowed: an object with the lists of notifier_troubles, by the sweep's key. */
+json_t *notifier_failures(const struct notifier *notifier);
 /* What could not be delivered of that sweep last: [{"to", "error"}]; NULL: nothing. */
 json_t *notifier_troubles(const struct notifier *notifier, uint32_t sweep) MUST_USE;
 

@@ -3,10 +3,12 @@
  *
  *   hold {"do": "attach", "command", "http"?, "listen"?, "any_port"?, the strings of
  *         struct pool_setting}, with the shell (base/sys/shell_state.h) as data
- *     → {"pid", "on_demand", "interrupted", "http"?, "connect"?: for pool agents}
+ *     → {"pid", "on_demand", "interrupted", "http"?, "connect"?: for pool agents,
+ *        "gives_tasks": it accepts reports}
  *   hold {"do": "poll", "command", "holder", "sweeps": ids, "adopted": ids,
  *         "pool"?: one to add, "wait"?: until a sweep has ended or a timeout,
- *         the flags of struct ev_hold} → see hold_respond
+ *         the flags of struct ev_hold, "report"?} → see hold_respond
+ *   hold {"do": "report", "report"} → {"tasks"}  see coordinator/hold_tasks.h
  *   hold {"do": "project", "sweep", "cause", "project"?, "tags"?}  see STEER_PROJECT
  *   hold {"do": "release", "yield"?: an on-demand coordinator exits even if needed}
  *     → {"warnings", "last": it exits now}
@@ -19,6 +21,7 @@
 
 #include "base/sys/clock.h"
 #include "coordinator/collector.h"
+#include "coordinator/hold_tasks.h"
 #include "coordinator/peers/links.h"
 #include "coordinator/peers/replies.h"
 #include "proto/addresses.h"
@@ -176,6 +179,9 @@ void hold_respond(struct coordinator *c, struct hold *hold)
     json_put(response, "sweeps", named_sweeps(c, hold));
     json_put(response, "adopted", adopted_sweeps(c, hold));
     json_put(response, "warnings", take_warnings(hold));
+    if (hold->tasks != NULL) {
+        json_object_set(response, "tasks", hold->tasks);
+    }
     json_put_i64(response, "commands", (int64_t)c->holds.list.len);
     json_put_bool(response, "receiving", uploads_are_active(c->uploads, clock_mono()));
     json_put_bool(response, "disk_full", c->disk != DISK_OK);
@@ -239,6 +245,7 @@ static enum err_code attach(const struct request *request, struct json_reader *r
     }
     AUTO_JSON json_t *response = json_object();
     json_put_i64(response, "pid", getpid());
+    json_put_bool(response, "gives_tasks", true);
     json_put_bool(response, "on_demand", c->holds.is_on_demand);
     json_put_optional(response, "http", page);
     json_put(response, "interrupted", interrupted_sweeps(c));
@@ -252,6 +259,7 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     struct coordinator *c = request->c;
     AUTO_VEC sweep_list keys = { 0 };
     const char *pool = NULL;
+    const json_t *report = NULL;
     bool waits = false;
     const char *name = json_read_str(r, "holder");
     struct ev_hold ev = { .command = (uint64_t)json_read_i64(r, "command"),
@@ -270,6 +278,7 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     json_read_opt_bool(r, "cancel", &ev.cancels_jobs);
     json_read_opt_bool(r, "wait", &waits);
     json_read_opt_str(r, "pool", &pool);
+    json_read_opt_object(r, "report", &report);
     if (holds_find(c, request->session->peer) == NULL) {
         json_reader_fail(r, ERR_CLOSED, "the command has been silent for too long");
     }
@@ -278,6 +287,9 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
         return r->err->code;
     }
     struct hold *hold = holds_take(c, request->session, &ev);
+    if (report != NULL) {
+        hold_tasks_report(c, hold, report);
+    }
     if (pool != NULL) {
         struct event event = coordinator_event(c, EV_POOL, 0);
         event.as.pool = (struct ev_pool){ .text = pool, .holder = ev.holder };
@@ -290,10 +302,26 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     request->session->requests_open += hold->is_waiting ? 0 : 1; /* or replaces that */
     hold->request = request->id;
     hold->is_waiting = true;
-    if (!waits) {
+    if (!waits || json_array_size(hold->tasks) > 0) {
         hold_respond(c, hold);
     }
     return ERR_OK;
+}
+
+static enum err_code report_tasks(const struct request *request, struct json_reader *r)
+{
+    struct hold *hold = holds_find(request->c, request->session->peer);
+    const json_t *report = NULL;
+    json_read_opt_object(r, "report", &report);
+    if (hold == NULL) {
+        return err_set(r->err, ERR_CLOSED, "the command has been silent for too long");
+    }
+    if (json_reader_end(r) == ERR_OK) {
+        hold_tasks_report(request->c, hold, report);
+        AUTO_JSON json_t *response = json_pack("{s:O}", "tasks", hold->tasks);
+        request_reply(request, response);
+    }
+    return r->code;
 }
 
 static enum err_code set_project(const struct request *request, struct json_reader *r)
@@ -338,6 +366,7 @@ enum err_code on_hold(const struct request *request, struct err *err)
         enum err_code (*run)(const struct request *request, struct json_reader *r);
     } steps[] = { { "attach", attach },
                   { "poll", poll_hold },
+                  { "report", report_tasks },
                   { "project", set_project },
                   { "release", release } };
     if (!request_may_hold(request)) {
@@ -350,7 +379,8 @@ enum err_code on_hold(const struct request *request, struct err *err)
             return steps[i].run(request, &r);
         }
     }
-    return err_set(err, ERR_INVALID, "do: expected attach, poll, project or release");
+    return err_set(err, ERR_INVALID,
+                   "do: expected attach, poll, report, project or release");
 }
 
 /* ---- before a hold ---- */
