@@ -99,6 +99,19 @@ def again_until_it_works(lab):
     equal([body["sweep"] for _, _, body in hook.got], ["s", "s", "t"])
 
 
+def beside_a_coordinator(lab):
+    """`run` uses its own proxy, and reports a failure of its last notification."""
+    proxy = Hook(200, 404)
+    lab.coordinator()
+    lab.env = {name: value for name, value in lab.env.items() if "proxy" not in name.lower()}
+    lab.env["http_proxy"] = proxy.url
+    run(lab, f"{{url: '{proxy.url}/hook'}}")
+    equal([path for path, _, _ in proxy.got], [f"{proxy.url}/hook"])  # as only proxies get it
+    result = run(lab, f"{{url: '{proxy.url}/hook'}}", name="t")
+    equal(result.err.count("not_notified"), 1, result.err)
+    assert "status 404" in lab.winnow("explain", "t").out
+
+
 def only_the_web(lab):
     hook = Hook(307)
     hook.location = f"file://{lab.write('file', 'text')}"
@@ -154,5 +167,5 @@ def of_others(lab):
                *key)
 
 
-main(a_command, a_url, variables_of_the_coordinator, again_until_it_works, only_the_web, models,
-     wrong_files, of_others)
+main(a_command, a_url, variables_of_the_coordinator, again_until_it_works, beside_a_coordinator,
+     only_the_web, models, wrong_files, of_others)

@@ -10,7 +10,7 @@ import signal
 import sys
 
 from commands import Command, Project
-from lab import equal, main, wait_for
+from lab import equal, grid, main, wait_for
 
 KINDS = "run pool detach job resume confirm workflow study server".split()
 ENDINGS = {"finish": None, "interrupt": signal.SIGTERM, "kill": signal.SIGKILL}
@@ -129,10 +129,39 @@ def suspended_for_longer_than_a_lease(lab):
         project.kill()
 
 
+POOL = """#!/bin/sh
+case $1 in
+ask) echo "$(ulimit -Ss) $(umask)" >>submitted
+    if [ -e hang ]; then while [ -e hang ]; do sleep 0.05; done; exit 1; fi
+    "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 3s </dev/null >/dev/null 2>&1 &
+    echo $! | tee "$WINNOW_JOB" ;;
+look) shift
+    for job; do ! kill -0 "$(cat "$job")" || printf '%s\\truns\\t1\\t\\n' "$job"; done ;;
+back) shift; for job; do kill "$(cat "$job")" && rm "$job"; done; true ;;
+esac
+"""
+
+
+def pool_programs_run_in_their_command(lab):
+    """Also after a command was killed with a call out."""
+    lab.coordinator()
+    os.chmod(lab.write("pool.sh", POOL), 0o755)
+    lab.write("hang", "")
+    args = ("run", lab.write("sweep.yaml", grid("s", 1, 1)), "--pool", "./pool.sh", "-q",
+            "--http", "none", "--listen", "tcp://127.0.0.1:*")
+    killed = lab.start(*args, within=("sh", "-c", 'ulimit -Ss 2048; umask 077; exec "$@"', "sh"))
+    wait_for("the first call", lambda: lab.lines("submitted"))
+    killed.kill()
+    os.remove(lab.path("hang"))
+    again = lab.start(*args, within=("sh", "-c", 'ulimit -Ss 4096; umask 002; exec "$@"', "sh"))
+    equal(again.wait(), 0, again.err())
+    equal(lab.lines("submitted"), ["2048 0077", "4096 0002"])
+
+
 PAIRS = [(first, second, ending)
          for first, second, ending in itertools.product(KINDS, KINDS, ENDINGS)
          if (first != "job" or ending == "finish") and (first, second) != ("server", "server")]
 if sys.argv[1:] != ["all"]:
     PAIRS = random.Random(1).sample(PAIRS, 8)
 main(paused_pool_beside_a_killed_run, coordinator_is_killed, suspended_for_longer_than_a_lease,
-     *(pair(*one) for one in PAIRS))
+     pool_programs_run_in_their_command, *(pair(*one) for one in PAIRS))
