@@ -10,9 +10,12 @@
  *   hold {"do": "project", "sweep", "cause", "project"?, "tags"?}  see STEER_PROJECT
  *   hold {"do": "release", "yield"?: an on-demand coordinator exits even if needed}
  *     → {"warnings", "last": it exits now}
+ *   hold {"do": "describe", "sweep"?, "reserve"?: hold it}
+ *     → whether the caller must bring an agent
+ *   hold {"do": "describe", "holder"} → the state of its jobs
  *
- *   guest {"sweep"?, "reserve"?: hold it} → whether the caller must bring an agent
- *   guest {"holder"} → the state of its jobs */
+ * Only `describe` is open to others than the home's owner. The request `guest` is that
+ * step without "do". Commands send it, because coordinators of all releases know it. */
 #include "coordinator/requests/internal.h"
 
 #include <unistd.h>
@@ -331,28 +334,6 @@ static enum err_code release(const struct request *request, struct json_reader *
     return ERR_OK;
 }
 
-enum err_code on_hold(const struct request *request, struct err *err)
-{
-    static const struct {
-        const char *name;
-        enum err_code (*run)(const struct request *request, struct json_reader *r);
-    } steps[] = { { "attach", attach },
-                  { "poll", poll_hold },
-                  { "project", set_project },
-                  { "release", release } };
-    if (!request_may_hold(request)) {
-        return err_set(err, ERR_DENIED, "only the home's owner can hold sweeps");
-    }
-    struct json_reader r = json_reader(request->args, err);
-    const char *name = json_read_str(&r, "do");
-    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
-        if (strcmp(name, steps[i].name) == 0) {
-            return steps[i].run(request, &r);
-        }
-    }
-    return err_set(err, ERR_INVALID, "do: expected attach, poll, project or release");
-}
-
 /* ---- before a hold ---- */
 
 /* Commands of earlier releases hold a sweep by polling it with this request. They
@@ -383,20 +364,19 @@ describe_sweep(const struct request *request, uint32_t sweep, bool reserve, json
     }
 }
 
-enum err_code on_guest(const struct request *request, struct err *err)
+static enum err_code describe(const struct request *request, struct json_reader *r)
 {
     struct coordinator *c = request->c;
     const char *ref = NULL;
     const char *holder = NULL;
     bool reserve = false;
     uint32_t sweep = 0;
-    struct json_reader r = json_reader(request->args, err);
-    json_read_opt_str(&r, "sweep", &ref);
-    json_read_opt_str(&r, "holder", &holder);
-    json_read_opt_bool(&r, "reserve", &reserve);
-    if (json_reader_end(&r) != ERR_OK
-        || (ref != NULL && engine_find_sweep(c->engine, ref, &sweep, err) != ERR_OK)) {
-        return err->code;
+    json_read_opt_str(r, "sweep", &ref);
+    json_read_opt_str(r, "holder", &holder);
+    json_read_opt_bool(r, "reserve", &reserve);
+    if (json_reader_end(r) != ERR_OK
+        || (ref != NULL && engine_find_sweep(c->engine, ref, &sweep, r->err) != ERR_OK)) {
+        return r->err->code;
     }
     AUTO_JSON json_t *value = json_object();
     json_put_bool(value, "needs_agent",
@@ -413,4 +393,31 @@ enum err_code on_guest(const struct request *request, struct err *err)
     struct pending pending = request_pending(request);
     requests_reply_when_written(c, &pending, value);
     return ERR_OK;
+}
+
+enum err_code on_hold(const struct request *request, struct err *err)
+{
+    static const struct {
+        const char *name;
+        enum err_code (*run)(const struct request *request, struct json_reader *r);
+    } steps[] = { { "attach", attach },
+                  { "poll", poll_hold },
+                  { "project", set_project },
+                  { "release", release } };
+    struct json_reader r = json_reader(request->args, err);
+    const char *name =
+        strcmp(request->verb, "guest") == 0 ? "describe" : json_read_str(&r, "do");
+    if (strcmp(name, "describe") == 0) {
+        return describe(request, &r);
+    }
+    if (!request_may_hold(request)) {
+        return err_set(err, ERR_DENIED, "only the home's owner can hold sweeps");
+    }
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        if (strcmp(name, steps[i].name) == 0) {
+            return steps[i].run(request, &r);
+        }
+    }
+    return err_set(err, ERR_INVALID,
+                   "do: expected attach, poll, project, release or describe");
 }
