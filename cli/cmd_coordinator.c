@@ -455,8 +455,7 @@ const struct verb cli_coordinator = {
 
 const struct verb cli_coordinator_on_demand = {
     .name = "coordinator-on-demand", .fn = cmd_on_demand,
-    .options = OPTS(OPT_HOME, OPT_LISTEN, OPT_ARTIFACTS, OPT_ARTIFACT_QUOTA, OPT_LOG_LIMIT,
-                    OPT_LOG_AGE),
+    .options = OPTS(OPT_HOME, OPT_LISTEN, OPT_ARTIFACTS, OPT_LOG_LIMIT, OPT_LOG_AGE),
     .summary = "Coordinate for as long as other commands need it",
 };
 /* clang-format on */

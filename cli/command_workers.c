@@ -73,11 +73,10 @@ static void on_closed(void *ctx)
 
 static void warn_of_unused_options(const struct coordinator_options *options)
 {
-    const char *name = options->artifacts != NULL          ? "--artifacts"
-                       : options->artifact_quota_bytes > 0 ? "--artifact-quota"
-                       : options->log_limit_bytes > 0      ? "--log-limit"
-                       : options->log_age_ms > 0           ? "--log-age"
-                                                           : NULL;
+    const char *name = options->artifacts != NULL     ? "--artifacts"
+                       : options->log_limit_bytes > 0 ? "--log-limit"
+                       : options->log_age_ms > 0      ? "--log-age"
+                                                      : NULL;
     if (name != NULL) {
         output_say(
             "%s has no effect, because the home's coordinator is running already "
@@ -104,6 +103,7 @@ enum err_code command_workers_open(struct command_workers *self,
         .secrets = spec != NULL ? spec->secrets : NULL,
         .secrets_len = spec != NULL ? spec->secrets_len : 0,
         .http = config->http,
+        .is_detached = config->is_detached,
         .has_pool = local_run_has_pool(config),
         .listen = config->listen,
         .job_lines = config->job_lines,

@@ -288,8 +288,9 @@ static enum err_code begin(struct local *local, struct err *err)
     struct attachment_state state = attachment_state(workers->attachment);
     local->is_keep_due = strcmp(json_text(sweep, "status"), "created") == 0
                          && config->origin == NULL && !state.is_older;
-    bool has_work =
-        announce(local, sweep, text_or(state.http, json_str(sweep, "http")));
+    bool has_work = announce(
+        local, sweep,
+        state.is_remote ? state.http : text_or(state.http, json_str(sweep, "http")));
     report_to_driver(local);
     if (has_work || config->is_detached) {
         local_sweep_adopt_others(config, workers, sweep);

@@ -438,6 +438,7 @@ static struct uploads *make_uploads(struct coordinator *c, uint64_t quota_bytes)
     struct uploads_config config = { .loop = c->loop,
                                      .home = c->home,
                                      .quota_bytes = quota_bytes,
+                                     .quotas = holds_quotas,
                                      .drains = c->offloader != NULL,
                                      .answer = agent_claims_respond,
                                      .sender = agent_claims_sender,

@@ -205,6 +205,7 @@ enum err_code coordinator_open_page(struct coordinator *c,
  * *address_out is borrowed, and NULL if there is no page. */
 enum err_code coordinator_add_page(struct coordinator *c,
                                    const char *address,
+                                   uint64_t quota_bytes,
                                    const char **address_out,
                                    struct err *err) MUST_USE;
 

@@ -8,6 +8,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/files/files.h"
 #include "coordinator/peers/sessions.h"
 #include "proto/addresses.h"
 #include "store/sweep_marks.h"
@@ -179,6 +180,57 @@ void holds_respond(struct coordinator *c, const uint64_t *holder)
             coordinator_wake(c);
         }
     }
+}
+
+/* ---- quotas ---- */
+
+uint64_t holds_quota(const struct coordinator *c, const struct hold *hold)
+{
+    return quota_smaller(hold->quota_bytes, c->artifact_quota_bytes);
+}
+
+/* A command names its own sweeps, whose files may arrive after they have ended. The
+ * engine knows the adopted ones. */
+static void
+put_quotas(const struct coordinator *c, const struct hold *hold, json_t *out)
+{
+    int64_t quota = (int64_t)quota_smaller(holds_quota(c, hold), INT64_MAX);
+    size_t len = engine_sweeps_active(c->engine, NULL, 0);
+    AUTO_FREE uint32_t *keys = mem_alloc_array(len, sizeof *keys);
+    engine_sweeps_active(c->engine, keys, len);
+    for (size_t i = 0; i < len; i++) {
+        struct sweep_summary sweep;
+        engine_summary(c->engine, keys[i], &sweep);
+        if (sweep.holder == hold->holder) {
+            json_put_i64(out, sweep.run_id.hex, quota);
+        }
+    }
+    for (size_t i = 0; i < json_array_size(hold->sweeps); i++) {
+        const char *id = json_string_value(json_array_get(hold->sweeps, i));
+        json_put_i64(out, text_or(id, ""), quota);
+    }
+}
+
+json_t *holds_quotas(void *ctx, uint64_t *others_out)
+{
+    const struct coordinator *c = ctx;
+    bool has_quota = false;
+    for (size_t i = 0; i < c->holds.list.len; i++) {
+        has_quota = has_quota || c->holds.list.ptr[i]->quota_bytes != 0;
+    }
+    if (!has_quota) {
+        return NULL;
+    }
+    json_t *quotas = json_object();
+    for (size_t i = 0; i < c->holds.list.len; i++) {
+        put_quotas(c, c->holds.list.ptr[i], quotas);
+    }
+    /* Files that a pool's jobs have left arrive before the command holds their sweep.
+     */
+    if (c->holds.is_on_demand) {
+        *others_out = holds_quota(c, c->holds.list.ptr[0]);
+    }
+    return quotas;
 }
 
 /* ---- the log ---- */

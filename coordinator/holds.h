@@ -24,6 +24,7 @@ struct hold {
     bool is_waiting;  /* for the response to … */
     uint64_t request; /* … this request */
     struct mono heard;
+    uint64_t quota_bytes; /* the command's --artifact-quota; 0: none */
 };
 
 struct holds {
@@ -60,6 +61,11 @@ void holds_give_up_home(struct coordinator *c);
  */
 bool holds_await_clients(const struct coordinator *c);
 void holds_fail(struct coordinator *c, const struct err *err);
+
+/* The smaller of the command's quota and the coordinator's; 0: none. */
+uint64_t holds_quota(const struct coordinator *c, const struct hold *hold);
+/* See uploads_config. `ctx` is the coordinator. */
+json_t *holds_quotas(void *ctx, uint64_t *others_out) MUST_USE;
 
 /* For FX_HELD. */
 void holds_publish(const struct coordinator *c, const struct fx_held *held);

@@ -8,7 +8,6 @@ open_page(struct coordinator *c, struct http_thread_config *config, struct err *
     struct http_thread *page = NULL;
     config->coordinator = c;
     config->home = c->home;
-    config->quota_bytes = c->artifact_quota_bytes;
     enum err_code code = c->http_ops->create(config, &page, err);
     if (code == ERR_OK) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
@@ -24,7 +23,8 @@ enum err_code coordinator_open_page(struct coordinator *c,
     struct http_thread_config http = { .listen = config->http,
                                        .token = config->http_token,
                                        .prefix = config->http_prefix,
-                                       .tls = config->http_tls };
+                                       .tls = config->http_tls,
+                                       .quota_bytes = config->artifact_quota_bytes };
     if (config->http_proxy != NULL) {
         http.proxy = *config->http_proxy;
     }
@@ -52,6 +52,7 @@ static const char *find_page(const struct coordinator *c, const char *address)
 
 enum err_code coordinator_add_page(struct coordinator *c,
                                    const char *address,
+                                   uint64_t quota_bytes,
                                    const char **address_out,
                                    struct err *err)
 {
@@ -65,8 +66,9 @@ enum err_code coordinator_add_page(struct coordinator *c,
                        "the web page is served at %d addresses already",
                        COORDINATOR_PAGES_MAX);
     }
-    struct http_thread_config http = { .listen = text_or(
-                                           address, c->http_ops->default_address) };
+    struct http_thread_config http = { .listen = text_or(address,
+                                                         c->http_ops->default_address),
+                                       .quota_bytes = quota_bytes };
     enum err_code code = open_page(c, &http, err);
     if (code == ERR_EXISTS && address == NULL) {
         http.listen = c->http_ops->any_port_address;

@@ -19,6 +19,7 @@
 #include "base/sys/shell_state.h"
 #include "client/connection/client.h"
 #include "client/launch/launch.h"
+#include "client/ui/ui.h"
 #include "coordinator/peers/peers.h"
 #include "store/home_files.h"
 #include "store/reserve.h"
@@ -44,6 +45,7 @@ struct attachment {
     pid_t child;         /* the last coordinator that it started; 0: none is left */
     bool has_tried;      /* to start one */
     unsigned crashes;
+    struct ui *page; /* NULL: the command does not serve one itself */
     atomic_bool is_cancelled;
 };
 
@@ -135,6 +137,7 @@ static void put_pool(const struct attachment_config *config,
 static enum err_code send_attach(struct attachment *self,
                                  struct client *client,
                                  const char *http,
+                                 uint64_t quota,
                                  struct err *err)
 {
     const struct attachment_config *config = &self->config;
@@ -147,6 +150,9 @@ static enum err_code send_attach(struct attachment *self,
     const struct access_share share = { config->home, ".", key, .is_command = true };
     json_put_i64(args, "command", (int64_t)self->state.command);
     json_put_optional(args, "http", http);
+    if (quota > 0) {
+        json_put_i64(args, "quota", (int64_t)quota);
+    }
     put_pool(config, &share, args);
     shell_state_capture(&shell);
     json_cleanup(&self->response);
@@ -163,16 +169,46 @@ static bool is_transient(enum err_code code)
     return code == ERR_CLOSED || code == ERR_TIMEOUT || code == ERR_LOCKED;
 }
 
+/* The address of a coordinator's page is useless on another machine, so the command
+ * serves one itself, and keeps it when the coordinator moves. */
+static enum err_code open_page(struct attachment *self, struct err *err)
+{
+    const struct attachment_config *config = &self->config;
+    const struct ui_config ui = { .where.home = config->home, .listen = config->http };
+    if (self->page != NULL || !self->state.is_remote || config->is_detached
+        || strcmp(text_or(config->http, ""), "none") == 0) {
+        return ERR_OK;
+    }
+    enum err_code code = ui_start(&ui, &self->page, err);
+    if (code == ERR_OK && self->state.connections > 0) {
+        config->warn("the web page is now at http://%s/", ui_address(self->page));
+    }
+    /* Only the coordinator can authenticate users at a public address. */
+    return code == ERR_DENIED ? ERR_OK : code;
+}
+
 /* Takes the client. */
 static enum err_code
 attach(struct attachment *self, struct client *client, struct err *err)
 {
     struct attachment_state *state = &self->state;
-    enum err_code code = send_attach(self, client, self->config.http, err);
+    uint64_t quota = self->config.options.artifact_quota_bytes;
+    state->is_remote = client_address(client)->socket_name == NULL;
+    enum err_code code = open_page(self, err);
+    const char *http = self->page != NULL ? "none" : self->config.http;
+    code = code == ERR_OK ? send_attach(self, client, http, quota, err) : code;
+    if (quota > 0 && (code == ERR_USAGE || code == ERR_UNSUPPORTED)) {
+        quota = 0;
+        code = send_attach(self, client, http, quota, err);
+        if (code != ERR_USAGE) {
+            self->config.warn("--artifact-quota has no effect, because the home's "
+                              "coordinator is of an earlier release");
+        }
+    }
     if (code == ERR_EXISTS
         && state->connections > 0) { /* the page's port is taken now */
         self->config.warn("%s; continuing without the web page", err->msg);
-        code = send_attach(self, client, "none", err);
+        code = send_attach(self, client, "none", quota, err);
     }
     state->is_older = code == ERR_UNSUPPORTED;
     if (code != ERR_OK && !state->is_older) {
@@ -192,7 +228,8 @@ attach(struct attachment *self, struct client *client, struct err *err)
     state->has_started =
         self->child != 0 && self->child == json_int(self->response, "pid");
     state->is_on_demand = json_flag(self->response, "on_demand");
-    state->http = json_str(self->response, "http");
+    state->http =
+        self->page != NULL ? ui_address(self->page) : json_str(self->response, "http");
     state->interrupted = json_object_get(self->response, "interrupted");
     return ERR_OK;
 }
@@ -301,6 +338,9 @@ enum err_code attachment_send(struct attachment *self,
         return err->code;
     }
     enum err_code code = client_send_piece(self->client, verb, args, data, out, err);
+    if (self->page != NULL) {
+        ui_poll(self->page); /* commands poll several times a second */
+    }
     while (code == ERR_TIMEOUT && is_still_coordinator(self)) {
         if (reserve_is_in_use(self->config.home)) {
             attachment_report_disk(self, true);
@@ -374,6 +414,10 @@ bool attachment_close(struct attachment *self)
 {
     if (self == NULL) {
         return false;
+    }
+    if (self->page != NULL) {
+        ui_stop(
+            self->page); /* first, because the coordinator waits for its connections */
     }
     bool is_last = self->client != NULL && !self->state.is_older && release(self);
     set_client(self, NULL);

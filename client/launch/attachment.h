@@ -14,7 +14,7 @@ struct client;
 struct control_address;
 
 /* Options of a coordinator that the command starts. One that is running keeps its
- * own. */
+ * own, but applies the quota to this command's sweeps. */
 struct coordinator_options {
     uint64_t artifact_quota_bytes; /* 0: as the disk allows */
     const char *artifacts;         /* bucket for them, s3://…; NULL: as before */
@@ -30,6 +30,7 @@ struct attachment_config {
     size_t secrets_len;
     const char *http; /* address of the web page, or "none"; NULL: the default port, or
                          a free one if that is taken */
+    bool is_detached; /* the coordinator serves the page even from another machine */
     bool has_pool;    /* its jobs share the working directory, and … */
     const char *listen;    /* … connect to this address; NULL: any port */
     const char *job_lines; /* … start with these shell lines; may be NULL */
@@ -79,6 +80,7 @@ struct attachment_state {
     bool is_disk_full;    /* as last reported */
     bool has_started;     /* this command started the coordinator */
     bool is_on_demand;
+    bool is_remote;   /* the coordinator runs on another machine */
     bool is_older;    /* an earlier release, which has only the `guest` request */
     const char *http; /* "HOST:PORT" of the web page; NULL: there is none */
     const json_t *interrupted; /* sweeps that it could adopt, as {"id", "name"} */

@@ -35,10 +35,6 @@ static void add_arguments(const struct attachment_config *config, words *out)
     if (options->artifacts != NULL) {
         vec_push(out, mem_printf("--artifacts=%s", options->artifacts));
     }
-    if (options->artifact_quota_bytes > 0) {
-        vec_push(out, mem_printf("--artifact-quota=%" PRIu64 "B",
-                                 options->artifact_quota_bytes));
-    }
     if (options->log_limit_bytes > 0) {
         vec_push(out, mem_printf("--log-limit=%" PRIu64 "B", options->log_limit_bytes));
     }

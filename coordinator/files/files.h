@@ -62,6 +62,9 @@ struct quota_count {
     uint64_t completed_bytes; /* of the quota, when the count began */
 };
 
+/* 0 stands for no quota. */
+uint64_t quota_smaller(uint64_t a, uint64_t b);
+
 void quota_reserve(struct quota *quota, const struct blob_hash *hash, uint64_t size);
 /* Ends a reservation; `stored`: the file is now in the directory. */
 void quota_release(struct quota *quota,

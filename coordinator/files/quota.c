@@ -2,6 +2,11 @@
 /* quota.c – tracks the stored and reserved bytes of artifacts; see quota.h. */
 #include "coordinator/files/files.h"
 
+uint64_t quota_smaller(uint64_t a, uint64_t b)
+{
+    return a == 0 || (b != 0 && b < a) ? b : a;
+}
+
 void quota_reserve(struct quota *quota, const struct blob_hash *hash, uint64_t size)
 {
     vec_push(&quota->reserved.items, *hash);

@@ -44,15 +44,15 @@ bool upload_is_over(const struct room *room, uint64_t quota)
 static enum err_code check_room(const struct upload *upload, struct err *err)
 {
     const struct uploads_config *config = upload->config;
-    if (upload_is_over(&upload->room, config->quota_bytes)) {
+    uint64_t quota = upload->room.quota_bytes;
+    if (upload_is_over(&upload->room, quota)) {
         char text[NUM_TEXT_SIZE];
-        (void)num_format_size_bytes(config->quota_bytes, text);
+        (void)num_format_size_bytes(quota, text);
         return err_set(err, ERR_FULL, "the quota of %s for artifacts is used up", text);
     }
     /* The rest is for files that were asked for, which a workflow may be waiting for.
      */
-    if (upload->is_optional
-        && upload_is_over(&upload->room, (config->quota_bytes + 1) / 2)) {
+    if (upload->is_optional && upload_is_over(&upload->room, (quota + 1) / 2)) {
         return err_set(err, ERR_FULL,
                        "such files may use only half of --artifact-quota");
     }
@@ -95,6 +95,9 @@ static enum err_code run_open(struct upload *upload, struct err *err)
         return ERR_OK;
     }
     upload->is_optional = store_artifact_is_optional(*upload->reader, upload->hash.hex);
+    uint64_t quota =
+        store_artifact_quota(*upload->reader, upload->hash.hex, room->quotas);
+    room->quota_bytes = quota != 0 ? quota : room->quota_bytes;
     code = check_room(upload, err);
     if (code != ERR_OK) {
         artifact_files_refuse(dir, &upload->hash, err->msg);

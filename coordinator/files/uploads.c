@@ -105,6 +105,7 @@ static void upload_free(struct upload *upload)
     pieces_fini(&upload->writing);
     vec_fini(&upload->others);
     mem_free(upload->sender);
+    json_decref(upload->room.quotas);
     mem_free(upload);
 }
 
@@ -165,7 +166,7 @@ static void upload_refuse(struct upload *upload, const struct err *err)
         uploads->no_room_told = true;
         uploads->config.no_room(uploads->config.ctx, err->msg);
     }
-    uint64_t quota = uploads->config.quota_bytes;
+    uint64_t quota = upload->room.quota_bytes;
     bool soon = uploads->config.drains && err->code == ERR_FULL
                 && (quota == 0 || upload->size <= quota);
     if (!soon) { /* else agents offer it again when they hear nothing */
@@ -325,13 +326,23 @@ static void offers_take(struct uploads *uploads)
  * to be used up, as runs may have let go of files. */
 static struct room room_now(const struct uploads *uploads, uint64_t size)
 {
-    struct room room = { .used_bytes = uploads->quota.stored_bytes,
+    const struct uploads_config *config = &uploads->config;
+    struct room room = { .quota_bytes = config->quota_bytes,
+                         .used_bytes = uploads->quota.stored_bytes,
                          .open_bytes =
                              num_add_sat_u64(uploads->quota.reserved_bytes, size) };
-    bool again = uploads->config.drains
+    room.quotas =
+        config->quotas != NULL ? config->quotas(config->ctx, &room.quota_bytes) : NULL;
+    uint64_t least = room.quota_bytes;
+    const char *sweep = NULL;
+    json_t *quota = NULL;
+    json_object_foreach(room.quotas, sweep, quota)
+    {
+        least = quota_smaller(least, (uint64_t)json_integer_value(quota));
+    }
+    bool again = config->drains
                  || mono_diff_ms(uploads->now, uploads->counted_at) >= COUNT_AGAIN_MS;
-    room.count = !uploads->counted
-                 || (again && upload_is_over(&room, uploads->config.quota_bytes));
+    room.count = !uploads->counted || (again && upload_is_over(&room, least));
     if (room.count) {
         quota_count_begin(&uploads->quota, &room.recount);
     }

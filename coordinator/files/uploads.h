@@ -13,6 +13,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/json.h"
 #include "base/times.h"
 #include "package/blob.h"
 
@@ -42,6 +43,9 @@ struct uploads_config {
     const char *home;       /* borrowed */
     uint64_t quota_bytes;   /* all artifacts together; 0: as the disk allows */
     bool drains;            /* they leave by themselves, so room will come soon */
+    /* May be NULL, or return NULL. {sweep id: the quota for its files, INT64_MAX:
+     * none}. It may replace *others_out, the quota for all other files. */
+    json_t *(*quotas)(void *ctx, uint64_t *others_out);
     void (*answer)(void *ctx, uint64_t peer, const struct upload_answer *answer);
     /* May be NULL. True for a peer that must send each file in full, apart from all
      * other senders (store/claims.h). */

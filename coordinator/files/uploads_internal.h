@@ -30,9 +30,12 @@ struct pieces {
 
 /* What a step may know of the others. */
 struct room {
-    bool count;                 /* count the directory first */
-    uint64_t used_bytes;        /* whole files, as counted last */
-    uint64_t open_bytes;        /* reserved by accepted files, plus this one's size */
+    json_t *quotas; /* see uploads_config; owned, may be NULL */
+    uint64_t
+        quota_bytes;     /* 0: none. The step replaces it by that of the file's sweep */
+    bool count;          /* count the directory first */
+    uint64_t used_bytes; /* whole files, as counted last */
+    uint64_t open_bytes; /* reserved by accepted files, plus this one's size */
     struct quota_count recount; /* if `count` */
 };
 

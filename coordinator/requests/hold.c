@@ -3,6 +3,7 @@
  *
  *   hold {"do": "attach", "command", "http"?, "listen"?, "any_port"?, the strings of
  *         struct pool_setting}, with the shell (base/sys/shell_state.h) as data
+ *         and optionally "quota": in bytes, see holds_quotas
  *     → {"pid", "on_demand", "interrupted", "http"?, "connect"?: for pool agents}
  *   hold {"do": "poll", "command", "holder", "sweeps": ids, "adopted": ids,
  *         "pool"?: one to add, "wait"?: until a sweep has ended or a timeout,
@@ -216,6 +217,8 @@ static enum err_code attach(const struct request *request, struct json_reader *r
     json_read_opt_str(r, "http", &http);
     json_read_opt_str(r, "listen", &listen);
     json_read_opt_bool(r, "any_port", &any_port);
+    int64_t quota = 0;
+    json_read_opt_i64(r, "quota", &quota);
     if (request->data.len == 0 || request->data.ptr[request->data.len - 1] != '\0') {
         json_reader_fail(r, ERR_INVALID, "expected a directory and variables as data");
     }
@@ -227,8 +230,11 @@ static enum err_code attach(const struct request *request, struct json_reader *r
     struct hold *hold =
         holds_take(c, request->session,
                    &(struct ev_hold){ .holder = command, .command = command });
+    hold->quota_bytes = (uint64_t)quota;
     if ((listen != NULL && links_add(c, listen, any_port, &endpoint, r->err) != ERR_OK)
-        || (wants_page && coordinator_add_page(c, http, &page, r->err) != ERR_OK)) {
+        || (wants_page
+            && coordinator_add_page(c, http, holds_quota(c, hold), &page, r->err)
+                   != ERR_OK)) {
         return r->err->code;
     }
     AUTO_FREE char *connect = host_connect_address(endpoint);
@@ -375,7 +381,8 @@ static enum err_code describe(const struct request *request, struct json_reader 
     json_read_opt_str(r, "holder", &holder);
     json_read_opt_bool(r, "reserve", &reserve);
     if (json_reader_end(r) != ERR_OK
-        || (ref != NULL && engine_find_sweep(c->engine, ref, &sweep, r->err) != ERR_OK)) {
+        || (ref != NULL
+            && engine_find_sweep(c->engine, ref, &sweep, r->err) != ERR_OK)) {
         return r->err->code;
     }
     AUTO_JSON json_t *value = json_object();

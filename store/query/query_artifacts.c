@@ -222,6 +222,40 @@ bool store_artifact_is_optional(struct store_reader *reader, const char *hash)
     return db_end(&reader->db, NULL) == ERR_OK && is_optional;
 }
 
+/* Of the nearest sweep above the run that has one; 0: there is none. */
+static int64_t quota_of_run(struct db *db, uint64_t run, const json_t *quotas)
+{
+    struct stmt *row = stmt_of(db, SQL_RUN_ANCESTOR_SWEEPS, run);
+    int64_t quota = 0;
+    while (quota == 0 && stmt_next(row)) {
+        quota = json_integer_value(json_object_get(quotas, col_text(row, 0)));
+    }
+    stmt_end(row);
+    return quota;
+}
+
+uint64_t store_artifact_quota(struct store_reader *reader,
+                              const char *hash,
+                              const json_t *quotas)
+{
+    struct db *db = &reader->db;
+    struct artifact_hash key;
+    int64_t largest = 0;
+    if (quotas == NULL || !artifact_hash_parse(hash, &key)) {
+        return 0;
+    }
+    struct stmt *row = stmt_use(db, SQL_ARTIFACT_OWNERS);
+    bind_blob(row, key.bytes, sizeof key.bytes);
+    while (stmt_next(row)) {
+        const char *model_source = col_text(row, 1);
+        uint64_t run = model_source != NULL ? track_find_run(db, model_source).run
+                                            : col_u64(row, 0);
+        int64_t quota = quota_of_run(db, run, quotas);
+        largest = quota > largest ? quota : largest;
+    }
+    return db_end(db, NULL) == ERR_OK ? (uint64_t)largest : 0;
+}
+
 enum err_code store_hash_is_claimed(struct store_reader *reader,
                                     const char *hash,
                                     bool *claimed_out,

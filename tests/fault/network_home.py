@@ -7,6 +7,7 @@ import shutil
 import re
 import signal
 import sys
+import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib")]
@@ -50,6 +51,39 @@ def blocked_run(lab, env):
     done = len(lab.lines("starts")) - 1
     wait_for("the results before it", lambda: len(values(lab, env)) == done)
     return run, values(lab, env)
+
+
+@on_nodes
+def a_command_on_another_node_serves_its_page(lab, first, second):
+    """The nodes share their ports, so only a page that outlives the coordinator is its own."""
+    coordinator = lab.start("coordinator", "--http", "127.0.0.1:0", env=first)
+    coordinator.wait_out("ready")
+    run = lab.start("run", "s.yaml", "--slots", "1", "--http", "127.0.0.1:0", env=second)
+    run.wait_err("watch it at")
+    api = re.search(r"watch it at (http://[^/]+)", run.err())[1] + "/api/winnow/v1/"
+    wait_for("the trial that waits", lambda: "3" in lab.lines("starts"))
+
+    def steer(action):
+        request = urllib.request.Request(f"{api}sweeps/s/{action}", b"{}",
+                                         {"Content-Type": "application/json"})
+        urllib.request.urlopen(request, timeout=60).close()
+
+    with urllib.request.urlopen(api + "events", timeout=60) as events:
+        events.readline()
+        steer("pause")
+        assert any(line.startswith(b"data:") and b"paused" in line for line in events)
+    steer("resume")
+    equal(coordinator.end(), 0)
+
+    def state():
+        try:
+            with urllib.request.urlopen(api + "sweeps/s", timeout=60) as response:
+                return json.load(response)["state"]
+        except urllib.error.HTTPError:  # the coordinator is being replaced
+            return None
+    wait_for("the next coordinator", lambda: state() == "running")
+    lab.write("go", "")
+    equal(run.wait(), 0, run.err())
 
 
 @on_nodes
@@ -174,6 +208,7 @@ def a_damaged_journal_is_an_error(lab, first, second):
 
 
 main(standby_replaces_a_frozen_coordinator,
+     a_command_on_another_node_serves_its_page,
      another_node_continues, attached_and_stopped_from_another_node,
      a_frozen_coordinator_hides_nothing, an_old_home_is_found_and_moved,
      an_old_access_file_prevents_a_second_sweep, a_backup_continues_but_an_exported_home_does_not,

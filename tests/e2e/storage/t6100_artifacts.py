@@ -3,9 +3,10 @@
 
 import hashlib
 import os
+import sys
 
 import lab as lab_module
-from lab import equal, main, wait_for
+from lab import equal, main, repo, wait_for
 
 MIB = 1024 * 1024
 
@@ -208,6 +209,55 @@ def quota(lab):
     equal(agent.end(), 0)
 
 
+LOGS_MODEL = """import os, sys
+sys.path.insert(0, sys.argv[1])
+from mlflow_http import Client
+client = Client(os.environ["MLFLOW_TRACKING_URI"], os.environ["MLFLOW_TRACKING_TOKEN"])
+made = client.post("logged-models", experiment_id="0", name="m",
+                   source_run_id=os.environ["MLFLOW_RUN_ID"])["model"]["info"]["model_id"]
+client.raw("PUT", f"/api/2.0/mlflow-artifacts/artifacts/0/{made}/artifacts/m", os.urandom(70001))
+"""
+
+
+def run_with_quota(lab, name, quota):
+    """Returns why its file was refused, and whether its logged model was stored."""
+    def stored():
+        return sum(os.path.getsize(os.path.join(folder, file)) == 70001
+                   for folder, _, files in os.walk(os.path.join(lab.home, "artifacts"))
+                   for file in files)
+    before = stored()
+    script = (f"{sys.executable} {lab.write('model.py', LOGS_MODEL)} {repo('tests', 'lib')};"
+              "head -c 70000 /dev/urandom >$WINNOW_ARTIFACTS/m; echo v=1")
+    ran = lab.winnow("run", lab.write(f"{name}.yaml", sweep(name, script)), "--http", "none",
+                     *(["--artifact-quota", quota] if quota else []))
+    assert "no effect" not in ran.err, ran
+    return lab.json("artifacts", f"{name}/0")[0].get("cause"), stored() > before
+
+
+def refusal(quota):
+    return f"the quota of {quota} for artifacts is used up", False
+
+
+def quota_of_each_command(lab):
+    lab.write("a.yaml", sweep("a", "echo >began; until [ -e go ]; do sleep 0.05; done;"
+                                   "head -c 70000 /dev/urandom >$WINNOW_ARTIFACTS/m; echo v=1"))
+    first = lab.start("run", "a.yaml", "--http", "none", "--artifact-quota", "10KiB")
+    wait_for("its trial", lambda: lab.lines("began"))
+    equal(run_with_quota(lab, "default", None), (None, True))
+    equal(run_with_quota(lab, "larger", "1MiB"), (None, True))
+    equal(run_with_quota(lab, "small", "20KiB"), refusal("20KiB"))
+    lab.write("go", "")
+    equal(first.wait(), 0)
+    equal(lab.json("artifacts", "a/0")[0]["cause"], refusal("10KiB")[0])
+
+
+def quota_of_command_and_coordinator(lab):
+    lab.coordinator("tcp://127.0.0.1:*", "--artifact-quota", "20KiB")
+    for name, quota, applied in (("default", None, "20KiB"), ("larger", "1MiB", "20KiB"),
+                                 ("smaller", "10KiB", "10KiB")):
+        equal(run_with_quota(lab, name, quota), refusal(applied))
+
+
 def working_directory(lab):
     """What the sweep's file names there, if the trial wrote it."""
     for name in ("plots/old.png", "train.sh"):
@@ -253,4 +303,5 @@ artifacts: [{path: '*/c*', keep: last 1}, {path: '*/m', keep: best 2}]
 
 
 main(lists_and_fetches, working_directory, keep_rules, over_a_connection, hostile_names,
-     sent_once, coordinator_killed, agent_killed, coordinator_away, quota)
+     sent_once, coordinator_killed, agent_killed, coordinator_away, quota, quota_of_each_command,
+     quota_of_command_and_coordinator)
