@@ -60,7 +60,7 @@ enum err_code place_check_options(const struct opts *opts, struct err *err)
         }
     }
     AUTO_FREE char *unused = NULL;
-    return opt_given(opts, OPT_POOL) ? ERR_OK : place_read_pool(opts, &unused, err);
+    return place_read_pool(opts, &unused, err);
 }
 
 /* ---- the stored place ---- */

@@ -117,6 +117,9 @@ STARTING = [
     TestedIn("init [--minimize]", "e2e/programs/test_init_try.py:goals"),
     TestedIn("init [--maximize]", "e2e/programs/test_init_try.py:no_objective_no_file"),
     TestedIn("init [--force]", "e2e/programs/t1015_init.py:files_are_kept"),
+    TestedIn("init [--yes]", "e2e/programs/test_init_review.py:no_known_hyperparameter"),
+    *[TestedIn(f"{command} [--detach]", "e2e/pools/test_place.py:repeats_can_be_detached")
+      for command in ["confirm", "reproduce"]],
     TestedIn("convert [--metric] [--goal]", "e2e/programs/test_convert.py:wandb_settings"),
     Effect("init [--from g]", "wrote .* for sweep"),
     Effect("plan g.yaml [--set budget.trials=4]", "# trials: 4"),
@@ -132,9 +135,9 @@ STARTING = [
     Effect(f"resume one {NO_WEB} [--detach]", "in the background", then=exit_of_background),
     Effect(f"resume one {NO_WEB} [--quiet]", "!sweep one .*, home"),
     *[Error(f"{line} --detach [--coordinator job]", "--coordinator job needs a pool")
-      for line in ["run new.yaml", "resume one"]],
+      for line in STARTERS[:4]],
     *[Error(f"{line} --detach [--coordinator-args=-x]", "needs a coordinator that runs as a job")
-      for line in ["run new.yaml", "resume one"]],
+      for line in STARTERS[:4]],
     TestedIn("run [--artifacts]", "e2e/storage/test_bucket.py:run_and_look"),
     Effect(f"run new.yaml {NO_WEB} [--artifact-quota 1B]", "refused", then="artifacts fresh/0"),
     TestedIn("run [--log-limit]", "e2e/sweeps/t1145_logs_sweep.py:long"),
@@ -321,6 +324,18 @@ CLUSTERS = [
            r"BEFORE=[\s\S]*\nmodule load x\n", "IDLE_S=77", until="\nend", probe="home"),
     Error(f"{RUN_POOL} [--listen tcp://<taken>]", "in use"),
     TestedIn("run [--pool]", "e2e/programs/test_set.py:with_a_pool"),
+    *[entry for line in STARTERS[1:4] for entry in [
+        Error(f"{line} [--pool none]", "none"),
+        Error(f"{line} --pool slurm [--image a]", "unknown key 'image'"),
+        Error(f"{line} --pool slurm [--hosts a]", "unknown key 'hosts'"),
+        Error(f"{line} --pool pbs [--partition a]", "unknown key 'partition'"),
+        Error(f"{line} --pool slurm [--max-jobs 0]", "max_jobs"),
+        Error(f"{line} --pool slurm [--max-waiting 0]", "max_waiting"),
+        Error(f"{line} [--set budget.trials=9]", "winnow edit"),
+        Error(f"{line} {NO_WEB} --pool slurm [--listen tcp://<taken>]", "in use"),
+        Effect(f"{line} {NO_WEB} --pool ./site --listen tcp://127.0.0.1:* [--time 3h] "
+               "[--before 'module load x']", "TIME_S=10800", "module load x", until="\nend",
+               probe="home")]],
     TestedIn("chaos [--seed] [--kills] [--partitions] [--lease]",
              "e2e/recovery/t3000_chaos.py:partitions"),
     Effect("chaos new.yaml --home own --kills 0 --partitions 0 --agents 1 [--slots 7]",
