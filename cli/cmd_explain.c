@@ -46,7 +46,10 @@ static void put_findings(struct look *look, json_t *sweep)
     if (forecast != NULL) {
         json_put(sweep, "forecast", json_incref(forecast));
     }
-    result_notes_add(look, sweep, NULL, findings);
+    AUTO_JSON json_t *shown = NULL;
+    if (look_ask(look, "show", "ref", json_text(sweep, "id"), &shown, NULL) == ERR_OK) {
+        result_notes_add(look, shown, NULL, findings);
+    }
     json_put(sweep, "findings", findings);
 }
 

@@ -245,19 +245,6 @@ static void print_object(json_t *object, enum output_format format, struct strbu
                out);
 }
 
-/* The columns of CSV are fixed. */
-static void
-put_place(const struct where *where, json_t *object, enum output_format format)
-{
-    AUTO_LAUNCH struct launch launch = { .json = NULL };
-    if (where->connect == NULL && (format == OUTPUT_TABLE || format == OUTPUT_JSON)
-        && json_str(object, "id") != NULL
-        && launch_read_sweep(where->home, json_text(object, "id"), &launch)) {
-        AUTO_FREE char *text = place_describe(&launch);
-        json_put_str(object, "place", text);
-    }
-}
-
 static enum err_code ask(const struct opts *opts,
                          const struct question *question,
                          enum output_format format,
@@ -281,7 +268,10 @@ static enum err_code ask(const struct opts *opts,
         output_rows(answer, question->columns, question->columns_len, format,
                     output_width(), out);
     } else {
-        put_place(&where, answer, format);
+        if (where.connect == NULL
+            && (format == OUTPUT_TABLE || format == OUTPUT_JSON)) {
+            place_put(where.home, answer); /* the columns of CSV are fixed */
+        }
         print_object(answer, format, out);
     }
     return ERR_OK;

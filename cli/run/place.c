@@ -184,7 +184,7 @@ bool place_is_pool(const struct opts *opts, const char *home, const char *sweep)
 
 void place_warn_of_earlier(const struct opts *opts, const char *home, const char *name)
 {
-    AUTO_LAUNCH struct launch earlier;
+    AUTO_LAUNCH struct launch earlier = { .json = NULL };
     if (is_any_given(opts, OPTS(LIMIT_OPTIONS))) {
         return;
     }

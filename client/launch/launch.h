@@ -88,6 +88,8 @@ json_t *place_limits(const struct launch *launch);
 bool place_is_same(const struct launch *a, const struct launch *b);
 /* "pool slurm (max_jobs 8, partition gpu)" or "machine lab1 --gpus 2". */
 char *place_describe(const struct launch *launch) MUST_USE;
+/* Adds that as `place` to a result of `show`, if it is a sweep with a launch. */
+void place_put(const char *home, json_t *sweep);
 
 /* ---- coordinator_job.c: the batch jobs in which a detached coordinator runs, one
  * after the other. They are submitted by the pool's program, like jobs of agents; their

@@ -88,3 +88,13 @@ char *place_describe(const struct launch *launch)
     }
     return strbuf_take(&text);
 }
+
+void place_put(const char *home, json_t *sweep)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    if (json_str(sweep, "id") != NULL
+        && launch_read_sweep(home, json_text(sweep, "id"), &launch)) {
+        AUTO_FREE char *text = place_describe(&launch);
+        json_put_str(sweep, "place", text);
+    }
+}

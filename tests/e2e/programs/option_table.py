@@ -116,8 +116,7 @@ STARTING = [
       for line in ["init [--try] [--timeout]", "plan [--timeout]"]],
     TestedIn("init [--minimize]", "e2e/programs/test_init_try.py:goals"),
     TestedIn("init [--maximize]", "e2e/programs/test_init_try.py:no_objective_no_file"),
-    TestedIn("init [--force]", "e2e/programs/t1015_init.py:files_are_kept"),
-    ReadIn("init [--yes]", "cli/cmd_init.c", "it needs a terminal; see test_init_review.py"),
+    TestedIn("init [--force] [--yes]", "e2e/programs/t1015_init.py:files_are_kept"),
     *[TestedIn(f"{command} [--detach]", "e2e/pools/test_place.py:repeats_can_be_detached")
       for command in ["confirm", "reproduce"]],
     TestedIn("convert [--metric] [--goal]", "e2e/programs/test_convert.py:wandb_settings"),

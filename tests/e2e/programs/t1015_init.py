@@ -61,7 +61,7 @@ def files_are_kept(lab):
     out = lab.winnow("init", "-o", "-", "python3", "train.py").out
     assert "lr: {float: [0.001, 1], scale: log, guess: 0.1}" in out, out
     equal(lab.read("sweep.yaml"), "mine")
-    lab.winnow("init", "--force", "python3", "train.py")
+    lab.winnow("init", "--force", "--yes", "python3", "train.py")
     equal(lab.read("sweep.yaml").replace("sweep.yaml", "FILE"), out)
 
 

@@ -76,7 +76,7 @@ def nothing_shared(lab):
     folders = {re.search(r"^value=\d+ here (.*)$", lab.winnow("logs", f"last/{n}").out,
                          re.M).group(1) for n in range(12)}
     # A path is used again, but run.sh fails if it finds another trial's file there.
-    assert all(re.search("/machines/(one|two)/work/", folder) for folder in folders), folders
+    assert all(folder.startswith((places["one"], places["two"])) for folder in folders), folders
     for name in ("one", "two"):
         equal(cached(places[name]), [lab.json("show", "last")["project"]])
     for process in (*agents, coordinator):

@@ -8,7 +8,7 @@ import signal
 import subprocess
 import sys
 
-from commands import Command, Project
+from commands import LOCAL, Command, Project
 from lab import equal, grid, main, wait_for
 
 TRIALS = 2
@@ -152,9 +152,9 @@ def old_sweep_gets_no_new_code(lab):
     lab.write("trial.sh", lab.read("trial.sh") + "# edited\n")
     project.add("t")
     for words, reason in [(["t.yaml"], "'trial.sh'"), (["s.yaml", "--new"], "of that name")]:
-        err = lab.winnow("run", *words, "--http", "none").err
+        err = lab.winnow("run", *words, *LOCAL).err
         assert reason in err and f"winnow resume {old[:8]}" in err, err
-    assert "interrupted" not in lab.winnow("run", "t.yaml", "--new", "--http", "none").err
+    assert "interrupted" not in lab.winnow("run", "t.yaml", "--new", *LOCAL).err
     equal(lab.counts(old)["finished"], 0)
 
 
