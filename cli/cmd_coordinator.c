@@ -109,10 +109,11 @@ static enum err_code share(const struct serve *serve, const char *home, struct e
     const struct access_share share = { .home = home,
                                         .dir = serve->share,
                                         .key_path = serve->key };
-    return serve->share == NULL
-               ? ERR_OK
-               : access_write(&share, coordinator_endpoint(serve->coordinator), true,
-                              err);
+    const char *endpoint = coordinator_endpoint(serve->coordinator);
+    enum err_code code = launch_record_listen(home, endpoint, err);
+    return code != ERR_OK || serve->share == NULL
+               ? code
+               : access_write(&share, endpoint, true, err);
 }
 
 /* Makes what others need to reach it, at the first start: its key, and one for the

@@ -8,6 +8,7 @@
 #include "cli/io/io.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
+#include "cli/run/internal.h"
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
@@ -372,6 +373,7 @@ static int cmd_confirm(const struct opts *opts)
     }
     if (code == ERR_OK) {
         where_resolve(opts, &where);
+        json_decref(attach_find_service(&where, steer.sweep));
         confirm.wanted = steer.confirm.best;
         steer.confirm.trials_len = confirm_choose(&where, &steer, numbers);
     }

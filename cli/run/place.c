@@ -134,6 +134,9 @@ static void read_with_pools(const char *home, const char *ref, struct launch *ou
     out->is_submitted = own == NULL && pool != NULL;
     out->first_pool = keep(out, "first_pool", pool);
     out->job_pool = NULL;
+    if (out->first_pool != NULL) {
+        out->listen = keep(out, "listen", launch_read_listen(home));
+    }
 }
 
 /* The program that the launch's pool needs, if it is not there; owned. */

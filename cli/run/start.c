@@ -295,6 +295,12 @@ int start_submit_job(const struct start *start)
         return output_fail(&err);
     }
     await_job(home, &launch, &job);
+    AUTO_LAUNCH struct launch now;
+    if (launch_read(home, start->id, &now) && !job.exists
+        && !place_is_same(&now, &launch)) {
+        output_say("another command has replaced the coordinator's job");
+        return 0;
+    }
     AUTO_FREE char *text = coordinator_job_status_text(&job);
     output_say("%s", text);
     if (!job.exists) {

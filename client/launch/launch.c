@@ -9,9 +9,10 @@
 #include "store/home_place.h"
 #include "store/shared_home.h"
 
-#define OLD_FILE   "launch.json"
-#define STATES_DIR "launch.d"
-#define SWEEPS_DIR "launches"
+#define OLD_FILE    "launch.json"
+#define STATES_DIR  "launch.d"
+#define LISTEN_FILE "listen"
+#define SWEEPS_DIR  "launches"
 
 static bool read_file(const char *home, const char *name, struct launch *out)
 {
@@ -202,6 +203,22 @@ enum err_code launch_record(const char *home,
                        || launch_read(home, sweep_id, &state))
                ? launch_write(home, launch, err)
                : code;
+}
+
+enum err_code
+launch_record_listen(const char *home, const char *endpoint, struct err *err)
+{
+    AUTO_FREE char *path = fsx_path_join(home, LISTEN_FILE);
+    return str_starts(str_from(endpoint), STR_LIT("tcp://"))
+               ? fsx_write_atomic(path, endpoint, strlen(endpoint), 0600, err)
+               : ERR_OK;
+}
+
+char *launch_read_listen(const char *home)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(PATH_BYTES_MAX);
+    AUTO_FREE char *path = fsx_path_join(home, LISTEN_FILE);
+    return fsx_read_file(path, &text, NULL) == ERR_OK ? strbuf_take(&text) : NULL;
 }
 
 struct copy {

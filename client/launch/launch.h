@@ -69,6 +69,12 @@ enum err_code launch_record(const char *home,
                             const struct launch *launch,
                             struct err *err) MUST_USE;
 
+/* HOME/listen: the TCP address of the last `winnow coordinator`, to which the jobs of
+ * its pools keep reporting. The result is owned; NULL: there is none. */
+enum err_code
+launch_record_listen(const char *home, const char *endpoint, struct err *err) MUST_USE;
+char *launch_read_listen(const char *home) MUST_USE;
+
 /* Gives a backup the launches of the home's sweeps, without the home's own jobs. */
 enum err_code
 launch_copy_all(const char *home, const char *to, struct err *err) MUST_USE;

@@ -4,9 +4,12 @@
 `test_place.py all` tries every combination; the default is a seeded part of them.
 """
 
+import contextlib
+import glob
 import itertools
 import os
 import random
+import signal
 import sys
 
 from lab import equal, main, wait_for
@@ -63,11 +66,12 @@ def expect(lab, place, *command):
 
 
 def submit(lab, file):
-    coordinator, _ = lab.coordinator("tcp://127.0.0.1:*", "--share", lab.folder)
+    coordinator, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--share", lab.folder)
     lab.winnow("pool", "add", "./site", "--time", "1h", "--max-jobs", "1")
     lab.winnow("submit", file)
     wait_for("the sweep", lambda: lab.state("s") == "finished")
     equal(coordinator.end(), 0)
+    return endpoint
 
 
 def combination(start, following):
@@ -108,6 +112,19 @@ def a_queued_coordinator_job_is_corrected(lab):
     expect(lab, "1h", "resume", "s", "--time", "1h", *JOB)
 
 
+def the_address_of_the_coordinator_is_kept(lab):
+    """Jobs that outlive it, such as Pods, know no other."""
+    endpoint = submit(lab, write(lab, "s", 1))
+    for path in glob.glob(lab.path("*.pid")):
+        pid = int(lab.read(path))
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
+    lab.write("site", SITE.replace("ask) ", 'ask) echo "$WINNOW_CONNECT" >address; '))
+    lab.winnow("edit", "s", "--set", "budget.trials=2")
+    expect(lab, "1h", "resume", "s")
+    equal(lab.lines("address"), [endpoint])
+
+
 def a_new_sweep_says_that_it_runs_elsewhere(lab):
     expect(lab, "gpu2", "run", write(lab, "s", 1, 1), "--gpus", "2")
     assert "--gpus" not in lab.winnow("run", "s.yaml", "--http", "none").err
@@ -126,4 +143,4 @@ CELLS = list(itertools.product(("gpu", "pool", "submit"),
 main(*(combination(*cell) for cell in
        (CELLS if sys.argv[1:] == ["all"] else random.Random(1).sample(CELLS, 7))),
      a_queued_coordinator_job_is_corrected, a_new_sweep_says_that_it_runs_elsewhere,
-     repeats_can_be_detached)
+     the_address_of_the_coordinator_is_kept, repeats_can_be_detached)
