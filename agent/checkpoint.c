@@ -23,7 +23,6 @@
 #include "base/sys/network_fs.h"
 #include "base/sys/remove_later.h"
 
-#define LOCAL_NAME "checkpoints"
 /* Of folders that are being removed. */
 #define GONE_PREFIX ".gone-"
 /* A digest is made on the event loop, so it looks at this many entries at most … */
@@ -35,7 +34,7 @@
 
 static char *local_root(const struct agent *agent)
 {
-    return fsx_path_join(agent->work_dir, LOCAL_NAME);
+    return fsx_path_join(agent->work_dir, CHECKPOINTS_NAME);
 }
 
 static char *trial_dir(const char *root, const char *sweep_id, uint32_t trial)

@@ -2,6 +2,7 @@
 /* cmd_gc.c – `winnow rm` and `winnow gc`: what is removed for good, and the packages
  * that no sweep names then. */
 #include "cli/io/io.h"
+#include "client/local_cluster/local_cluster.h"
 
 #include <string.h>
 
@@ -25,7 +26,12 @@ remove_one(const struct where *where, const json_t *what, struct err *err)
             json_put(args, members[i], json_incref(id));
         }
     }
-    return where_call(where, "remove", args, NULL, err);
+    enum err_code code = where_call(where, "remove", args, NULL, err);
+    if (code == ERR_OK && where->connect == NULL
+        && run_id_is_valid(json_text(what, "run"))) {
+        agent_dirs_remove_checkpoints(where->home, json_text(what, "run"));
+    }
+    return code;
 }
 
 /* Other errors mean that no coordinator with users runs, so nothing is denied. */

@@ -252,6 +252,7 @@ struct rec_stop_requested {
     bool by_agent; /* the agent decided it alone, by limits it had been told */
     bool judged; /* it had let the trial pass, but could not tell all that the rule can
                   */
+    bool is_alone; /* a user cancelled this trial, and not its sweep */
     struct rec_verdict verdict;
 };
 

@@ -271,6 +271,7 @@ static void stop_requested(struct codec *c, struct rec_stop_requested *r)
     ENUM(REASON, r->reason, STOP_REASON_NR);
     FLAG(BY_AGENT, r->by_agent);
     FLAG(JUDGED, r->judged);
+    FLAG(NO_RETRY, r->is_alone);
     if (more(c, why->rule != NULL)) {
         COLUMN(NUMBER, why->step);
         COLUMN(NUMBER2, why->compared);

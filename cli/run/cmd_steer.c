@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_steer.c – pause, resume and stop.
  * Knows who may be asked (where.h). Does not know what the coordinator does. */
+#include "base/ascii.h"
 #include "base/json_reader.h"
 #include "base/sys/environ.h"
 #include "cli/io/output.h"
+#include "cli/io/trial_args.h"
 #include "cli/offer.h"
 #include "cli/run/internal.h"
 #include "cli/run/place.h"
@@ -148,8 +150,48 @@ static int cmd_pause(const struct opts *opts)
     return steer(opts, STEER_PAUSE, cause_text(CAUSE_USER_PAUSE));
 }
 
+static int stop_trials(const struct opts *opts)
+{
+    AUTO_TRIAL_ARGS struct trial_args args = { .sweep = NULL };
+    AUTO_JSON json_t *response = NULL;
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    enum output_format format = OUTPUT_TABLE;
+    struct where where;
+    struct err err = { 0 };
+    where_resolve(opts, &where);
+    opt_warn_unused(opts, OPTS(OPT_DRAIN), "on single trials");
+    if (output_format_get(opts, &format, &err) != ERR_OK
+        || trial_args_read(opts, &where, &args, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    const struct ev_steer steer = { .verb = STEER_STOP,
+                                    .sweep = args.sweep,
+                                    .cause = "stopped from the command line",
+                                    .trials = args.trials };
+    if (where_steer(&where, &steer, NULL, &response, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    size_t len = json_array_size(json_object_get(response, "trials"));
+    if (len == 0) {
+        err_set(&err, ERR_STATE, "no such trial of sweep '%s' is running or queued",
+                json_text(response, "name"));
+        return output_fail(&err);
+    }
+    if (format == OUTPUT_TABLE) {
+        strbuf_addf(&out, "%s: %zu trial%s stopped\n", json_text(response, "name"), len,
+                    len == 1 ? "" : "s");
+    } else {
+        output_object(response, format, &out);
+    }
+    return output_flush_as(&out, format);
+}
+
 static int cmd_stop(const struct opts *opts)
 {
+    const char *slash = strchr(opts->args[0], '/');
+    if (opts->args_len > 1 || (slash != NULL && ascii_is_digit(slash[1]))) {
+        return stop_trials(opts);
+    }
     /* `winnow optuna` stops sweeps for the script, and says why. */
     return steer(opts, STEER_STOP,
                  environ_or("WINNOW_STOP_CAUSE", "stopped from the command line"));
@@ -240,12 +282,16 @@ const struct verb cli_resume = {
 };
 
 const struct verb cli_stop = {
-    .name = "stop", .fn = cmd_stop, .args = "SWEEP", .args_min = 1, .args_max = 1,
+    .name = "stop", .fn = cmd_stop, .args = "SWEEP [TRIAL...]", .args_min = 1,
+    .args_max = 1 + RETRY_RANGES_MAX,
     .options = OPTS(QUERY_OPTIONS, OPT_DRAIN),
-    .summary = "Stop a sweep and cancel its queued and running trials",
+    .summary = "Stop a sweep and its trials, or only some trials",
     .text = "Running trials get SIGTERM, then SIGKILL after the grace period (run.grace).\n"
-            "With --drain they are allowed to finish.\n\n"
+            "With --drain they are allowed to finish. Their checkpoints are kept.\n\n"
+            "With SWEEP/N or TRIAL (a number, or a range such as 3-9), only those trials are\n"
+            "cancelled. They do not count against the budget, and the sweep goes on.\n\n"
             REF_TEXT,
-    .example = "  winnow stop last --drain\n",
+    .example = "  winnow stop last --drain\n"
+               "  winnow stop last/17\n",
 };
 /* clang-format on */

@@ -3,6 +3,7 @@
  * names the sweep whose undelivered results, files or checkpoints it holds. */
 #include "client/local_cluster/local_cluster.h"
 
+#include "agent/checkpoint.h"
 #include "agent/identity.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
@@ -114,4 +115,13 @@ void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id)
                    ? fsx_write_output(path, sweep_id, strlen(sweep_id), NULL)
                    : fsx_remove_tree(path, NULL),
                "a repeated command then uses another directory");
+}
+
+void agent_dirs_remove_checkpoints(const char *home, const char *sweep_id)
+{
+    for (unsigned number = 1; !is_past_last(home, number); number++) {
+        AUTO_FREE char *dir = dir_path(home, number);
+        AUTO_FREE char *path = mem_printf("%s/" CHECKPOINTS_NAME "/%s", dir, sweep_id);
+        IGNORE_ERR(fsx_remove_tree(path, NULL), "its agent removes it when it is old");
+    }
 }

@@ -39,6 +39,8 @@ enum err_code agent_dir_choose(const char *home,
                                struct err *err) MUST_USE;
 /* NULL frees it for other sweeps. */
 void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id);
+/* For a sweep that has been removed. */
+void agent_dirs_remove_checkpoints(const char *home, const char *sweep_id);
 /* Whether one has results or checkpoints of that sweep, which others could not use. */
 bool agent_dir_is_kept_for(const char *home, const char *sweep_id);
 

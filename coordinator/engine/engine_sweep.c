@@ -24,6 +24,7 @@
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/commands/commands.h"
+#include "coordinator/engine/commands/trial_filter.h"
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/engine_project.h"
@@ -522,6 +523,39 @@ static void steer_state(struct engine *engine,
     engine_reply_sweep(engine, effects, event, sweep, "ok", "");
 }
 
+/* Trials that have ended meanwhile are left out of the response. */
+static void stop_trials(struct engine *engine,
+                        struct sweep *sweep,
+                        const struct event *event,
+                        struct effects *effects)
+{
+    const struct ev_steer *steer = &event->as.steer;
+    AUTO_VEC struct trial_list trials = { 0 };
+    struct err err = { 0 };
+    size_t open = 0;
+    if (trials_select(sweep, &steer->trials, &trials, &err) != ERR_OK) {
+        engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
+        return;
+    }
+    for (size_t i = 0; i < trials.len; i++) {
+        struct trial *trial = trials.ptr[i];
+        if (trial->live != NULL && !trial->live->suspect) {
+            engine_cancel_attempt(engine, trial->live, steer->cause, effects);
+        } else if (trial->live != NULL || trial->state == TRIAL_QUEUED) {
+            cancel_trial(engine, trial, steer->cause, effects);
+        } else {
+            continue;
+        }
+        trials.ptr[open++] = trial;
+    }
+    trials.len = open;
+    if (sweep->spec->once && open > 0) { /* it would only start its command again */
+        engine_set_sweep_state(engine, sweep, SWEEP_STOPPED, steer->cause, effects);
+    }
+    AUTO_JSON json_t *response = trials_response(sweep, &trials, "stopped", false);
+    engine_reply(effects, event->token, ERR_OK, json_dump_line(response));
+}
+
 void engine_on_steer(struct engine *engine,
                      const struct event *event,
                      struct effects *effects)
@@ -560,6 +594,10 @@ void engine_on_steer(struct engine *engine,
     }
     if (steer->verb == STEER_EXCLUDE) {
         engine_on_exclude(engine, sweep, event, effects);
+        return;
+    }
+    if (steer->verb == STEER_STOP && steer->trials.ranges_len > 0) {
+        stop_trials(engine, sweep, event, effects);
         return;
     }
     steer_state(engine, sweep, event, effects);

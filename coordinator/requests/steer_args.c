@@ -167,6 +167,15 @@ void steer_args_read(struct json_reader *r,
         json_read_opt_bool(r, "drain", &ev->drain);
         json_read_opt_bool(r, "reserve", &ev->reserve);
     }
+    if (ev->verb == STEER_STOP && json_object_get(r->object, "trials") != NULL) {
+        ev->trials = (struct steer_trials){ .ranges = out->ranges,
+                                            .ranges_len = read_ranges(r, out->ranges) };
+        if (ev->trials.ranges_len == 0
+            || ev->drain) { /* neither means the whole sweep */
+            json_reader_fail(r, ERR_INVALID,
+                             "trials: expected a range, and no 'drain'");
+        }
+    }
     if (ev->drain && ev->verb != STEER_STOP) {
         json_reader_fail(r, ERR_INVALID, "drain: only valid with 'stop'");
     }
@@ -189,7 +198,7 @@ static void write_states(unsigned bits, json_t *args)
     json_put(args, "states", states);
 }
 
-static void write_trials(const struct steer_trials *trials, json_t *args)
+static void write_ranges(const struct steer_trials *trials, json_t *args)
 {
     json_t *ranges = json_array();
     for (size_t i = 0; i < trials->ranges_len; i++) {
@@ -199,6 +208,11 @@ static void write_trials(const struct steer_trials *trials, json_t *args)
         json_push(ranges, pair);
     }
     json_put(args, "trials", ranges);
+}
+
+static void write_trials(const struct steer_trials *trials, json_t *args)
+{
+    write_ranges(trials, args);
     json_put_bool(args, "dry_run", trials->dry_run);
     json_put_optional(args, "where", trials->where);
 }
@@ -220,6 +234,9 @@ json_t *steer_args_write(const struct ev_steer *steer)
     json_put_str(args, "cause", steer->cause);
     if (steer->verb == STEER_STOP) {
         json_put_bool(args, "drain", steer->drain);
+    }
+    if (steer->verb == STEER_STOP && steer->trials.ranges_len > 0) {
+        write_ranges(&steer->trials, args);
     }
     if (steer->reserve) {
         json_put_bool(args, "reserve", true);

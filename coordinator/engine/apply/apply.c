@@ -102,6 +102,8 @@ enum err_code trial_move(struct trial *trial, enum trial_state to, struct err *e
                        trial->number, trial_state_name(trial->state),
                        trial_state_name(to));
     }
+    trial->cut_by_stop = to == TRIAL_CANCELLED && sweep->state == SWEEP_STOPPED;
+    trial->stopped_alone = trial->stopped_alone && to == TRIAL_CANCELLED;
     if (trial->state == TRIAL_QUEUED) {
         past_unlink(trial);
         sweep->queue_outside -= trial->outside != 0;
@@ -494,7 +496,7 @@ apply_trial_state(struct engine *engine, const struct record *record, struct err
     if (code == ERR_OK) {
         sweep_learn(trial->sweep, trial);
     }
-    if (trial->state == TRIAL_CANCELLED) {
+    if (trial->state == TRIAL_CANCELLED && !trial->cut_by_stop) {
         trial_leave_files(trial);
     }
     return code;

@@ -411,16 +411,19 @@ static bool runs_again(const struct engine *engine,
     return edit->space || edit->sampler || edit->enqueue || (edit->budget && !tried);
 }
 
-/* Cells that were cancelled when the sweep ended would never come again. */
-static void requeue_cells(struct engine *engine,
-                          struct sweep *sweep,
-                          const char *cause,
-                          struct effects *effects)
+/* Cells of a grid that were cancelled when the sweep ended would never come again, and
+ * trials with a checkpoint would lose their progress. */
+static void requeue_cancelled(struct engine *engine,
+                              struct sweep *sweep,
+                              const char *cause,
+                              struct effects *effects)
 {
     for (size_t i = 0; i < sweep->trials.len && sweep_wants(engine, sweep) > 0; i++) {
         const struct trial *trial = sweep->trials.ptr[i];
-        if (trial->state == TRIAL_CANCELLED && trial->outside == 0
-            && !trial->replaced) {
+        bool has_checkpoint =
+            trial->cut_by_stop && trial->joined != NULL && trial->of == NULL;
+        if (trial->state == TRIAL_CANCELLED && trial->outside == 0 && !trial->replaced
+            && !trial->stopped_alone && (enumerates(sweep->spec) || has_checkpoint)) {
             engine_queue_again(engine, trial, false, cause, effects);
         }
     }
@@ -434,8 +437,8 @@ static void reopen(struct engine *engine,
     bool ended = sweep_state_is_final(sweep->state);
     sweep->exhausted = false; /* found out again */
     engine_reopen_sweep(engine, sweep, cause, effects);
-    if (ended && enumerates(sweep->spec)) {
-        requeue_cells(engine, sweep, cause, effects);
+    if (ended) {
+        requeue_cancelled(engine, sweep, cause, effects);
     }
 }
 

@@ -95,6 +95,21 @@ static enum err_code check_retry(const struct sweep *sweep,
     return code;
 }
 
+/* Whether a copy of the excluded trial is queued or running already. */
+static bool has_open_copy(const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    AUTO_FREE double *x = point_of(trial);
+    bool found = false;
+    for (size_t i = trial->number + 1; x != NULL && !found && i < sweep->trials.len;
+         i++) {
+        const struct trial *other = sweep->trials.ptr[i];
+        AUTO_FREE double *y = other->retried ? point_of(other) : NULL;
+        found = y != NULL && memcmp(x, y, sweep->spec->space->len * sizeof *x) == 0;
+    }
+    return found;
+}
+
 /* Keeps the trials that run again, and returns how many of them are excluded. Those
  * must be named, since each retry of them makes another trial. */
 static size_t keep_retriable(struct trial_list *trials, unsigned states, bool are_named)
@@ -103,7 +118,8 @@ static size_t keep_retriable(struct trial_list *trials, unsigned states, bool ar
     size_t excluded = 0;
     for (size_t i = 0; i < trials->len; i++) {
         struct trial *trial = trials->ptr[i];
-        if (trial->excluded ? are_named : may_run_again(trial, states)) {
+        if (trial->excluded ? are_named && !has_open_copy(trial)
+                            : may_run_again(trial, states)) {
             trials->ptr[kept++] = trial;
             excluded += trial->excluded ? 1 : 0;
         }

@@ -38,6 +38,7 @@ void attempt_apply_stop(struct attempt *attempt, const struct rec_stop_requested
         attempt->advice.at_rung = stop->verdict.rung >= 0;
     } else {
         attempt->stop = stop->reason;
+        trial->stopped_alone = stop->is_alone;
         attempt->stop_rung = stopped_at_rung(trial->sweep, &stop->verdict);
     }
 }

@@ -476,6 +476,19 @@ void engine_stop_attempt(struct engine *engine,
     }
 }
 
+void engine_cancel_attempt(struct engine *engine,
+                           struct attempt *attempt,
+                           const char *cause,
+                           struct effects *effects)
+{
+    if (may_stop(attempt, STOP_CANCELLED)) {
+        send_stop(
+            engine, attempt,
+            (struct rec_stop_requested){ .reason = STOP_CANCELLED, .is_alone = true },
+            cause, effects);
+    }
+}
+
 /* Requests that a live attempt stop because of a pruner's verdict. */
 static void engine_stop_pruned(struct engine *engine,
                                struct attempt *attempt,

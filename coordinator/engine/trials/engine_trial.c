@@ -176,7 +176,8 @@ static enum trial_state state_after_failure(const struct engine *engine,
                 && !(attempt->trial->retried && sweep->state == SWEEP_RUNNING);
     /* The sweep may have been continued while the attempt was being cancelled. */
     bool cancels =
-        attempt->stop == STOP_CANCELLED && sweep_is_over(engine, sweep, NULL);
+        attempt->stop == STOP_CANCELLED
+        && (attempt->trial->stopped_alone || sweep_is_over(engine, sweep, NULL));
     if (cancels || (over && end != END_FAILED)) {
         return TRIAL_CANCELLED;
     }
@@ -680,8 +681,10 @@ bool checkpoint_is_over(const struct trial *trial, const struct agent *agent)
     enum checkpoint_kind kind = trial->sweep->spec->run.checkpoint;
     bool moved = kind == CHECKPOINT_LOCAL && trial->joined != NULL
                  && trial->joined->holder != NULL && trial->joined->holder != agent;
+    bool may_continue =
+        trial->state == TRIAL_FAILED || trial->cut_by_stop || trial->stopped_alone;
     bool over = trial_awaits_runs(trial)
-                || (trial_state_is_final(trial->state) && trial->state != TRIAL_FAILED);
+                || (trial_state_is_final(trial->state) && !may_continue);
     bool stands_by = standby_rung(&trial->sweep->stopping.standby, trial->number) >= 0
                      && !trial->joined->let_go;
     return kind != CHECKPOINT_NONE && (moved || (over && !stands_by));

@@ -176,6 +176,11 @@ void engine_stop_attempt(struct engine *engine,
                          enum stop_reason reason,
                          const char *cause,
                          struct effects *effects);
+/* The same for a user, whose trial is then cancelled although the sweep goes on. */
+void engine_cancel_attempt(struct engine *engine,
+                           struct attempt *attempt,
+                           const char *cause,
+                           struct effects *effects);
 
 /* ---- engine_trial.c: handles the reports and the completion of attempts. */
 

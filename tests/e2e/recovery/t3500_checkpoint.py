@@ -2,6 +2,7 @@
 """Trials that write checkpoints go on from them: at the agent that has them, elsewhere
 with an empty folder or from a shared one, and after Ctrl-C."""
 
+import glob
 import os
 import signal
 
@@ -194,5 +195,27 @@ def retried_failure(lab):
     check_joined(lab, 6)
 
 
-main(same_agent_returns, other_agent_after_a_lease, shared_folder, missing_shared_folder,
+def a_stopped_sweep_keeps_it(lab):
+    file = sweep(lab, "local")
+    lab.write(file, lab.read(file).replace("search: {sampler: grid}", "budget: {trials: 1}"))
+    run = lab.start("run", file, "--http", "none")
+    reaches_hold(lab)
+    lab.winnow("stop", "c")
+    equal(run.wait(), 1)
+    lab.winnow("resume", "c", "--http", "none")
+    check_joined(lab, 7)
+
+    run = lab.start("run", file, "--new", "--http", "none")
+    wait_for("the new sweep", lambda: len(lab.json("ls")) == 2)
+    reaches_hold(lab)
+    lab.winnow("stop", "c")
+    run.wait()
+    kept = os.path.join(lab.home, "agent*", "checkpoints", "*")
+    equal(len(glob.glob(kept)), 1)
+    lab.winnow("rm", "last")
+    equal(glob.glob(kept), [])
+
+
+main(a_stopped_sweep_keeps_it,
+     same_agent_returns, other_agent_after_a_lease, shared_folder, missing_shared_folder,
      interrupted_run, retried_failure)

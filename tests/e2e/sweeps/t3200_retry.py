@@ -135,4 +135,22 @@ def bad_agent(lab):
     assert "is quarantined: its last 3 attempts failed (g/" in told["detail"], told
 
 
-main(finished, chosen, while_it_runs, stopped, bad_agent)
+def one_trial_is_stopped(lab):
+    lab.write("t.sh", '[ "$WINNOW_TRIAL" != 0 ] || { touch hung; sleep 600; }; echo value=$1')
+    file = lab.write("s.yaml", "sweep: 1\nname: s\ncommand: sh t.sh {x}\nbudget: {trials: 2}\n"
+                               "objective: {metric: value}\nspace: {x: {float: [0, 1]}}\n")
+    run = lab.start("run", file, "--slots", "1", "--http", "none")
+    wait_for("the trial", lambda: os.path.exists(lab.path("hung")))
+    equal(lab.winnow("stop", "s/0").out, "s: 1 trial stopped\n")
+    equal(run.wait(), 0)
+    equal([trial["state"] for trial in lab.json("trials", "s")],
+          ["cancelled", "finished", "finished"])
+    lab.fails("stop", "s", "1", says=["no such trial"], status=1)
+
+    lab.winnow("exclude", "s", "1")
+    for _ in range(2):
+        lab.winnow("retry", "s", "1")
+    equal(lab.counts("s")["queued"], 1, "retrying twice queues once")
+
+
+main(one_trial_is_stopped, finished, chosen, while_it_runs, stopped, bad_agent)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The button that excludes a trial's result from its sweep, or lets it count again.
+// The buttons that take a trial out of its sweep: stop it, or exclude its result.
 import type { JSX } from "preact";
 import type { useAct } from "../act";
 import { post } from "../api";
@@ -9,6 +9,19 @@ import type { RunDetails } from "../types";
 interface Props extends Pick<ReturnType<typeof useAct>, "act"> {
   run: RunDetails;
   onChange: () => void;
+}
+
+export function StopButton({ run, act, onChange }: Props): JSX.Element | null {
+  const { sweep_id: sweep, number = 0, state } = run;
+  const rights = useSweepRights(sweep);
+  const stop = async (): Promise<undefined> => {
+    await post(`sweeps/${sweep ?? ""}/stop`, { trials: [[number, number]] });
+    onChange();
+  };
+  return (state !== "running" && state !== "queued") || !rights.control ? null : (
+    <button {...availability("stop")}
+      onClick={() => void act(`Stop trial ${number}? The sweep goes on.`, stop)}>Stop</button>
+  );
 }
 
 export function ExclusionButton({ run, act, onChange }: Props): JSX.Element | null {

@@ -11,7 +11,7 @@ import type { Action } from "../session";
 import type { RunDetails } from "../types";
 import { Facts, PageHeader, StateBadge, Value } from "../ui";
 import type { Crumb } from "../ui";
-import { ExclusionButton, ExclusionNotice } from "./exclusion";
+import { ExclusionButton, ExclusionNotice, StopButton } from "./exclusion";
 import { crumbsOf } from "./tracked";
 import type { TrackedRun } from "./tracked";
 
@@ -65,6 +65,7 @@ function Actions({ run, trial, argv, hasChildren, allowed, act, onChange }:
       {trial === undefined || !allowed("run") ? null
         : <button {...availability("reproduce")}
           onClick={() => void reproduce(trial)}>Reproduce</button>}
+      {trial === undefined ? null : <StopButton {...{ run, act, onChange }} />}
       {trial === undefined ? null : <ExclusionButton {...{ run, act, onChange }} />}
       <a class="button" href={linkTo(["compare"], { runs: run.run_id })}>Compare</a>
       {hasChildren ? <a class="button primary" href={linkTo(["sweeps", run.run_id])}>
