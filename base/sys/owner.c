@@ -11,7 +11,7 @@
 #include "base/sys/user.h"
 #include "base/sys/walk.h"
 
-/* Per directory, in a quick search. Files that are named by their hash lie in 256. */
+/* Per directory, in a quick search. Files named by hash are in 256 subdirectories. */
 #define QUICK_ENTRIES_MAX 300
 
 /* Root's directory counts as the user's if it is in one of theirs. */

@@ -13,7 +13,7 @@
 #include "core/spec/spec_set.h"
 
 static enum err_code
-open_draft(const char *text, struct try_sweep *sweep, struct err *err)
+parse_draft(const char *text, struct try_sweep *sweep, struct err *err)
 {
     AUTO_FREE char *here = NULL;
     sweep->http = "127.0.0.1:0";
@@ -23,16 +23,25 @@ open_draft(const char *text, struct try_sweep *sweep, struct err *err)
         || spec_file_parse(&sweep->file, output_say, &sweep->spec, err) != ERR_OK) {
         return err->code;
     }
+    return ERR_OK;
+}
+
+static enum err_code
+open_draft(const char *text, struct try_sweep *sweep, struct err *err)
+{
+    if (parse_draft(text, sweep, err) != ERR_OK) {
+        return err->code;
+    }
     if (sweep->spec->space->open) {
         /* Nothing is ticked yet. A single run is not expected to ask for parameters. */
         AUTO_FREE char *single = mem_strdup(text);
         try_sweep_fini(sweep);
         *sweep = (struct try_sweep){ .options = sweep->options };
         if (spec_text_replace(&single, "budget.trials", "1", err) != ERR_OK
-            || spec_text_replace(&single, "space", NULL, err) != ERR_OK) {
+            || spec_text_replace(&single, "space", NULL, err) != ERR_OK
+            || parse_draft(single, sweep, err) != ERR_OK) {
             return err->code;
         }
-        return open_draft(single, sweep, err);
     }
     sweep->x = mem_alloc_array(sweep->spec->space->len, sizeof *sweep->x);
     return try_point(sweep->spec, NULL, sweep->x, err);
