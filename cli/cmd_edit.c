@@ -16,6 +16,7 @@
 #include "cli/editor.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
+#include "client/launch/launch.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
 #include "client/project/spec_file.h"
@@ -307,7 +308,15 @@ static void print_table(const json_t *answer, bool dry_run, struct strbuf *out)
         strbuf_adds(out, "unchanged\n");
         return;
     }
-    strbuf_addf(out, dry_run ? "would change" : "revision %lld: changed", revision);
+    if (json_str(answer, "replaces") != NULL) {
+        strbuf_addf(
+            out,
+            dry_run ? "a new sweep would replace %.8s, which has no results, and change"
+                    : "replaces %.8s, which had no results: changed",
+            json_text(answer, "replaces"));
+    } else {
+        strbuf_addf(out, dry_run ? "would change" : "revision %lld: changed", revision);
+    }
     strbuf_addc(out, ' ');
     output_clean(changed != NULL ? changed : "", out);
     strbuf_addc(out, '\n');
@@ -346,6 +355,22 @@ static int print_answer(const struct opts *opts,
 
 /* ---- the verb ---- */
 
+/* A sweep that replaces the edited one runs in the same place. */
+static enum err_code pass_on_place(const struct where *where,
+                                   const struct edited *edited,
+                                   const char *id,
+                                   struct err *err)
+{
+    AUTO_LAUNCH struct launch launch = { .json = NULL };
+    if (where->connect != NULL
+        || !launch_read_sweep(where->home, edited->id, &launch)) {
+        return ERR_OK;
+    }
+    launch.sweep_id = id;
+    launch.halted = NULL;
+    return launch_record(where->home, id, &launch, err);
+}
+
 static enum err_code send_edit(const struct opts *opts,
                                const struct where *where,
                                const struct edited *edited,
@@ -371,7 +396,13 @@ static enum err_code send_edit(const struct opts *opts,
     if (steer.edit.source == NULL) {
         steer.edit.source = "sweep.yaml";
     }
-    return where_steer(where, &steer, held_out, answer_out, err);
+    enum err_code code = where_steer(where, &steer, held_out, answer_out, err);
+    const char *id = json_text(*answer_out, "id");
+    if (code != ERR_OK || strcmp(id, edited->id) == 0) {
+        return code;
+    }
+    *held_out = !where_needs_workers(where, id);
+    return pass_on_place(where, edited, id, err);
 }
 
 /* The editor's file goes when it is no longer needed. */
@@ -416,8 +447,9 @@ const struct verb cli_edit = {
     .text = "Pass a complete sweep file (- is stdin), or change single keys with --set and\n"
             "--unset; values are YAML. With neither, the current file opens in $VISUAL or\n"
             "$EDITOR. The sweep keeps all its trials and all revisions of its file\n"
-            "(`winnow show SWEEP --revisions`). The name, the experiment and the objective\n"
-            "cannot be changed. Of an edited grid, only the points without a trial run.\n\n"
+            "(`winnow show SWEEP --revisions`). The name and the experiment cannot be\n"
+            "changed, and the objective only before the first result, by a new sweep that\n"
+            "replaces this one. Of an edited grid, only the points without a trial run.\n\n"
             "Running attempts continue with the revision they started with. Queued trials\n"
             "outside the new space are cancelled. A finished sweep runs again if its budget\n"
             "is no longer exhausted. A paused sweep stays paused without --resume, and a\n"

@@ -57,6 +57,7 @@ struct local_run_config {
         was_running; /* `sweep` was interrupted, so results may arrive that finish it */
     bool has_overrides;    /* the text of `file` is not that on disk */
     bool force_new;        /* submit as a new sweep */
+    bool continues;        /* see struct ev_submit */
     bool once;             /* it is only looked at: an interrupt ends it at once */
     bool continues_others; /* the interrupted sweeps too, if it is alone in the home */
     bool is_detached; /* exits at a pause, but only after the sweeps it has adopted */

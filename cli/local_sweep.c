@@ -78,6 +78,7 @@ static enum err_code submit(const struct local_run_config *config,
     event.origin = config->origin != NULL ? *config->origin : sent.origin;
     event.reserve = reserve;
     event.edits = !attachment_state(attachment).is_older;
+    event.continues = config->continues;
     AUTO_JSON json_t *args = where_submit_args(&event);
     return config->force_new
                ? attachment_send(attachment, "submit", args, STR_LIT(""), out, err)
@@ -287,40 +288,74 @@ void local_sweep_adopt_others(const struct local_run_config *config,
 
 /* ---- messages ---- */
 
-void local_sweep_say_changes(const struct local_run_config *config, const json_t *sweep)
+/* Appends how to get back to the work of the sweep before the new one. */
+static void add_way_back(const struct local_run_config *config,
+                         const json_t *earlier,
+                         struct strbuf *out)
 {
-    const json_t *earlier = json_object_get(sweep, "earlier");
     const char *id = json_text(earlier, "id");
-    const char *keys = json_text(earlier, "differs");
-    const char *state = json_text(earlier, "state");
-    AUTO_STRBUF struct strbuf next = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    if (json_str(sweep, "changed") != NULL) {
-        output_say("applied the file's changes to sweep %s: %s",
-                   json_text(sweep, "name"), json_text(sweep, "changed"));
-    }
-    if (earlier == NULL || config->quiet || strcmp(state, "failed") == 0) {
-        return; /* running a failed command again needs no comment */
-    }
-    if (keys[0] == '\0') {
-        strbuf_addf(&next, "to continue that one: winnow resume %.8s", id);
-    } else if (json_flag(earlier, "editable") && !config->has_overrides) {
-        strbuf_addf(&next, "to continue that one%s: winnow edit %.8s ",
-                    strcmp(state, "finished") == 0 ? ", also raise its budget" : "",
-                    id);
-        shell_word_add(config->file->source, " ", &next);
-        strbuf_adds(&next, strcmp(state, "stopped") == 0 ? " --resume" : "");
+    bool is_editable = json_flag(earlier, "editable");
+    strbuf_adds(out, is_editable ? "--continue would have continued it; " : "");
+    if (json_text(earlier, "differs")[0] == '\0') {
+        strbuf_addf(out, "to do that now: winnow resume %.8s", id);
+    } else if (is_editable && !config->has_overrides) {
+        strbuf_addf(out, "to do that now: winnow edit %.8s ", id);
+        shell_word_add(config->file->source, " ", out);
+        strbuf_adds(out, strcmp(json_text(earlier, "state"), "stopped") == 0
+                             ? " --resume"
+                             : "");
     } else {
-        strbuf_adds(&next, "to start from its best points");
-        strbuf_adds(&next,
+        strbuf_adds(out, "to start from its best points");
+        strbuf_adds(out,
                     config->has_overrides ? ", add to this command:" : ": winnow run ");
         if (!config->has_overrides) {
-            shell_word_add(config->file->source, " ", &next);
+            shell_word_add(config->file->source, " ", out);
         }
-        strbuf_addf(&next, " --new --set 'import={sweep: \"%.8s\", related: true}'",
-                    id);
+        strbuf_addf(out, " --new --set 'import={sweep: \"%.8s\", related: true}'", id);
     }
-    where_add_options(&(struct where){ .home = config->home }, &next);
+    where_add_options(&(struct where){ .home = config->home }, out);
+}
+
+static void say_why_new(const struct local_run_config *config, const json_t *earlier)
+{
+    const char *keys = json_text(earlier, "differs");
+    AUTO_STRBUF struct strbuf next = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    bool has_nothing = json_flag(earlier, "is_empty")
+                       && strcmp(json_text(earlier, "effect"), "new") == 0;
+    if (has_nothing || strcmp(json_text(earlier, "state"), "failed") == 0) {
+        return; /* running a failed command again needs no comment */
+    }
+    add_way_back(config, earlier, &next);
     output_say("this is a new sweep, because the last one %s%s; %s",
                keys[0] == '\0' ? "was stopped" : "has ended and differs in ", keys,
                strbuf_cstr(&next));
+}
+
+void local_sweep_say_changes(const struct local_run_config *config, const json_t *sweep)
+{
+    const char *name = json_text(sweep, "name");
+    const char *next = json_str(sweep, "add_trials");
+    if (json_str(sweep, "changed") != NULL) {
+        output_say("applied the file's changes to sweep %s: %s", name,
+                   json_text(sweep, "changed"));
+    }
+    if (json_str(sweep, "kept_edit") != NULL) {
+        output_say("sweep %s keeps its edit of %s, which the file does not have", name,
+                   json_text(sweep, "kept_edit"));
+    }
+    if (json_str(sweep, "replaces") != NULL) {
+        output_say("this sweep replaces %.8s, which had no results",
+                   json_text(sweep, "replaces"));
+    }
+    if (next != NULL) {
+        AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        if (str_starts(str_from(next), STR_LIT("winnow "))) {
+            where_add_options(&(struct where){ .home = config->home }, &options);
+        }
+        output_say("nothing is left to run; add trials with %s%s", next,
+                   strbuf_cstr(&options));
+    }
+    if (json_object_get(sweep, "earlier") != NULL && !config->quiet) {
+        say_why_new(config, json_object_get(sweep, "earlier"));
+    }
 }

@@ -169,6 +169,7 @@ struct rec_sweep_edited {
     const char *project; /* hash of the project's package, NULL: none */
     bool ends_standby;   /* as in rec_sweep_state */
     bool learned;        /* a trial has extended the open space; not a user's edit */
+    bool submitted;      /* the file was run again, as opposed to an edit request */
 };
 
 /* What was found out of a sweep's project after it began. */

@@ -39,6 +39,7 @@ enum event_flags {
     EVENT_STOP_UNDONE = 1u << 28,
     EVENT_FILES_ONLY = 1u << 29,
     EVENT_LEARNED = 1u << 17,
+    EVENT_SUBMITTED = 1u << 30,
 };
 
 struct codec {
@@ -191,6 +192,7 @@ static void sweep_state(struct codec *c, struct rec_sweep_state *r)
 static void sweep_edited(struct codec *c, struct rec_sweep_edited *r)
 {
     FLAG(LEARNED, r->learned);
+    FLAG(SUBMITTED, r->submitted);
     COLUMN(NUMBER, r->revision);
     U64(r->cursor);
     U64(r->enqueued_used);

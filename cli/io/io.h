@@ -66,6 +66,7 @@
     X(COORDINATOR_ARGS, "coordinator-args", 0, "ARGS",                                 \
       "submit arguments for the coordinator's job, such as '-p cpu -A lab'")           \
     X(NO_BIND, "no-bind", 0, NULL, "do not pin trials to CPUs")                        \
+    X(CONTINUE, "continue", 0, NULL, "continue the sweep of this name without asking") \
     X(NEW, "new", 0, NULL, "start a new sweep even if one with this name exists")      \
     X(AGAIN, "again", 0, "STEP",                                                       \
       "run a workflow's step even if it is unchanged (repeatable)")                    \

@@ -71,14 +71,18 @@ static int submit_again(const struct local_run_config *config,
                         const struct launch *launch,
                         const char *pool)
 {
-    AUTO_JSON json_t *unused = NULL;
+    AUTO_JSON json_t *sweep = NULL;
     struct local_run_config again = *config;
     struct err err = { 0 };
     again.pool = pool;
     again.launch_id = launch->sweep_id;
     again.origin =
         config->origin != NULL ? config->origin : &(struct origin){ .tags = NULL };
-    return local_sweep_record(&again, &unused, &err) == ERR_OK ? 0 : output_fail(&err);
+    if (local_sweep_record(&again, &sweep, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    local_sweep_say_changes(config, sweep);
+    return 0;
 }
 
 static bool is_same(const char *given, const char *stored)

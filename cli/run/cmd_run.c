@@ -74,6 +74,10 @@ static int cmd_run(const struct opts *opts)
         .has_overrides = opt_given(opts, OPT_SET),
         .continues_others = true,
     };
+    if (config.force_new && opt_given(opts, OPT_CONTINUE)) {
+        err_set(&err, ERR_USAGE, "run: give --continue or --new, not both");
+        return output_fail(&err);
+    }
     /* Everything is read and validated before anything is created on disk. */
     if (offer_read(opts, &config.offer, &err) != ERR_OK
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
@@ -85,6 +89,7 @@ static int cmd_run(const struct opts *opts)
     config.listen = opts->values[OPT_LISTEN];
     config.cache_dir = cache_dir;
     if (workflow_file_is(opts->args[0])) {
+        opt_warn_unused(opts, OPTS(OPT_CONTINUE), "for a workflow");
         if (pool == NULL) {
             opt_warn_unused(opts, OPTS(POOL_KEY_OPTIONS), "without --pool");
         }
@@ -127,7 +132,7 @@ static int cmd_run(const struct opts *opts)
 const struct verb cli_run = {
     .name = "run", .fn = cmd_run, .args = "FILE [-- ARG...]", .args_min = 1,
     .args_max = OPT_ARGS_MAX,
-    .options = OPTS(OPT_HOME, OPT_SLOTS, OPT_SET, OPT_NEW, OPT_HTTP, OPT_QUIET),
+    .options = OPTS(OPT_HOME, OPT_SLOTS, OPT_SET, OPT_CONTINUE, OPT_NEW, OPT_HTTP, OPT_QUIET),
     .groups = { { "background options", OPTS(START_OPTIONS) },
                 { "resource options", OPTS(RESOURCE_OPTIONS) },
                 { "pool options", OPTS(OPT_POOL, OPT_LISTEN, POOL_KEY_OPTIONS) },
@@ -138,9 +143,9 @@ const struct verb cli_run = {
     .summary = "Run a sweep or a workflow, or resume it",
     .text = "Runs the trials on this machine, shows progress, and prints the\n"
             "best trial. If the home has a sweep of the same name, it is resumed with the\n"
-            "file's changes and in its last place, or shown if it has finished. After it\n"
-            "has finished, a file with another space starts a new sweep; to widen the old\n"
-            "one, raise its budget too and use `winnow edit NAME FILE`, then `winnow resume`.\n"
+            "file's changes and in its last place, or shown if it has finished. If the file\n"
+            "could continue a finished or stopped sweep, run asks first; --continue and --new\n"
+            "answer in advance. In a script, or with --set, it starts a new sweep.\n"
             "Sweeps with different names can run at once in one directory; --slots limits\n"
             "each of them.\n\n"
             "The first Ctrl-C lets running trials finish, and a second one stops them.\n"

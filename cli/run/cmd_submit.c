@@ -190,6 +190,9 @@ static enum err_code submit(const struct opts *opts,
 static void say_changed(const struct opts *opts, const json_t *answer)
 {
     const char *name = json_str(answer, "name");
+    if (json_str(answer, "kept_edit") != NULL) {
+        local_sweep_say_changes(&(struct local_run_config){ .quiet = true }, answer);
+    }
     if (json_flag(answer, "project_changed") && !opt_given(opts, OPT_QUIET)) {
         output_say("the project has changed since sweep %s started, and the sweep "
                    "keeps using the old files; update them with `winnow edit %s FILE`, "

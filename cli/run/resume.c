@@ -6,13 +6,13 @@
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "cli/io/interrupted.h"
+#include "cli/run/earlier_sweep.h"
 #include "cli/run/internal.h"
 #include "cli/run/place.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/shell_environment.h"
 #include "core/spec/next_command.h"
-#include "core/spec/spec_keys.h"
 
 bool revision_has_program(const json_t *revision)
 {
@@ -114,30 +114,6 @@ int resume_sweep(const struct opts *opts,
     return place_start(opts, sweep, &config);
 }
 
-enum file_effect {
-    FILE_STARTS_NEW,
-    FILE_CONTINUES,
-    FILE_ADDS_NOTHING
-};
-
-static enum file_effect effect_on(const struct local_run_config *config,
-                                  const json_t *sweep)
-{
-    const struct spec_key_names keys = spec_keys_with(KEY_RESUMES);
-    if (config->force_new || strcmp(json_text(sweep, "state"), "finished") != 0) {
-        return !config->force_new && is_unfinished(sweep) ? FILE_CONTINUES
-                                                          : FILE_STARTS_NEW;
-    }
-    AUTO_SWEEP_SPEC struct sweep_spec *stored =
-        edited_file_parse(config->file, json_text(sweep, "text"));
-    if (stored == NULL
-        || !sweep_spec_differs_only_in(stored, config->spec, keys.ptr, keys.len)) {
-        return FILE_STARTS_NEW;
-    }
-    return sweep_spec_differs_only_in(stored, config->spec, NULL, 0) ? FILE_ADDS_NOTHING
-                                                                     : FILE_CONTINUES;
-}
-
 /* The default home is that of the working directory, not of the file. */
 static void warn_of_other_home(const struct opts *opts,
                                const struct local_run_config *config)
@@ -164,9 +140,17 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
         warn_of_other_home(opts, config);
         return place_start(opts, NULL, config);
     }
-    enum file_effect effect = effect_on(config, sweep);
+    struct err err = { 0 };
+    enum file_effect effect = config->force_new ? FILE_STARTS_NEW : FILE_CONTINUES;
+    if (!config->force_new && !is_unfinished(sweep)
+        && earlier_sweep_choose(opts, config, sweep, &effect, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (effect == FILE_STARTS_NEW) {
+        earlier_sweep_offer_stop(opts, config);
+    }
     if (!config->force_new) {
-        restore_environment(config->home, name, true);
+        restore_environment(config->home, name, !config->continues);
     }
     if (effect == FILE_STARTS_NEW && !config->has_pool) {
         place_warn_of_earlier(opts, config->home, name);

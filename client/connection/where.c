@@ -602,6 +602,9 @@ json_t *where_submit_args(const struct ev_submit *submit)
     if (submit->edits) {
         json_put_bool(args, "edit", true);
     }
+    if (submit->continues) {
+        json_put_bool(args, "continue", true);
+    }
     if (submit->command_optional) {
         json_put_bool(args, "study", true);
     }

@@ -322,6 +322,18 @@ static enum err_code check_same_data(const struct sweep_spec *spec,
     return ERR_OK;
 }
 
+/* A successor with the same metrics knows better in which direction they improve. */
+static bool corrects_goals(const struct sweep_spec *spec,
+                           const struct sweep_spec *other)
+{
+    bool same =
+        strcmp(spec->name, other->name) == 0 && spec->more_len == other->more_len;
+    for (size_t i = 0; same && i < objectives_len(spec); i++) {
+        same = strcmp(results_at(spec, i)->metric, results_at(other, i)->metric) == 0;
+    }
+    return same;
+}
+
 static enum err_code read_sweep(const struct import_target *target,
                                 const struct import_source *source,
                                 struct reading *reading,
@@ -337,9 +349,11 @@ static enum err_code read_sweep(const struct import_target *target,
     }
     const struct sweep_spec *other = reading->other;
     if (source->related) {
-        view->objective = other->objective;
-        view->more = other->more;
-        view->more_len = other->more_len;
+        if (!corrects_goals(view, other)) {
+            view->objective = other->objective;
+            view->more = other->more;
+            view->more_len = other->more_len;
+        }
         view->constraints = other->constraints;
         view->constraints_len = other->constraints_len;
     } else if (strcmp(view->objective.metric, other->objective.metric) != 0) {

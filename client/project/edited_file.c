@@ -11,7 +11,8 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
-struct sweep_spec *edited_file_parse(const struct spec_file *file, const char *text)
+static struct sweep_spec *edited_file_parse(const struct spec_file *file,
+                                            const char *text)
 {
     const struct sweep_spec_input input = { .text = text,
                                             .text_len = strlen(text),

@@ -86,9 +86,6 @@ enum err_code project_check_config(const char *home,
 
 struct spec_file;
 
-/* Parses `text` with the MLproject of `file`; NULL if it is invalid. */
-struct sweep_spec *edited_file_parse(const struct spec_file *file,
-                                     const char *text) MUST_USE;
 /* A warning if the file of `sweep`, from `show`, was edited after its last revision;
  * owned. Else NULL. */
 char *edited_file_warning(const struct where *where, const json_t *sweep) MUST_USE;

@@ -40,6 +40,7 @@ struct revision {
     /* For each of its results (core/spec/results.h), the index among the results that
      * trials collect; see sweep.gathers. */
     uint8_t from[RESULTS_MAX];
+    bool submitted; /* as in struct rec_sweep_edited */
 };
 
 /* Why an attempt starts from scratch although the previous one had a checkpoint. */

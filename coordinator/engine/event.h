@@ -89,6 +89,7 @@ struct ev_submit {
     const char *directory; /* absolute folder of the sweep file */
     bool force_new;        /* --new */
     bool edits;            /* the sweep of that name, if it is interrupted or paused */
+    bool continues;        /* that sweep even if it has ended, if an edit allows it */
     /* Who is to hold the sweep, see struct ev_hold. With neither, the primary holder.
      */
     bool reserve;          /* the holder whose name is the sweep's id … */
@@ -175,7 +176,7 @@ struct ev_steer {
     struct steer_confirm confirm;
     struct origin origin; /* STEER_PROJECT */
     uint32_t trial;       /* STEER_REPRODUCE … */
-    struct run_id run_id; /* … random, from the shell, for the new sweep … */
+    struct run_id run_id; /* … random, for the new sweep (also of an edit) … */
     const char *user;     /* … whose it will be, as in ev_submit … */
     bool without_pools;   /* … and who may not submit batch jobs */
 };

@@ -95,6 +95,7 @@ enum err_code on_submit(const struct request *request, struct err *err)
         const char *holder = NULL;
         json_read_opt_bool(&r, "reserve", &submit.reserve);
         json_read_opt_bool(&r, "edit", &submit.edits);
+        json_read_opt_bool(&r, "continue", &submit.continues);
         json_read_opt_str(&r, "holder", &holder);
         submit.holder = holder != NULL ? holder_id(holder) : 0;
     }

@@ -2,6 +2,8 @@
 /* steer_args.c – converts between struct ev_steer and the arguments of a request. */
 #include "coordinator/requests/requests.h"
 
+#include "base/sys/clock.h"
+
 static const struct {
     const char *name, *default_cause;
 } STEERS[STEER_VERB_NR] = {
@@ -161,6 +163,9 @@ void steer_args_read(struct json_reader *r,
     } else if (ev->verb == STEER_ENQUEUE || ev->verb == STEER_IMPORT) {
         read_points(r, out);
     } else if (ev->verb == STEER_EDIT) {
+        uint8_t random[16];
+        clock_entropy(random, sizeof random);
+        ev->run_id = run_id_from_bytes(random);
         read_edit(r, &ev->edit);
         origin_read(r, caller, &out->origin, &ev->edit.origin);
     } else {

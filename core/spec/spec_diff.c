@@ -9,6 +9,7 @@
 #include "base/yaml.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_set.h"
 
 #include <string.h>
 
@@ -29,6 +30,7 @@ struct differ {
     size_t depth;
     size_t found;
     struct strbuf *keys;
+    bool with_values;           /* one key per line */
     const char *const *allowed; /* keys that may differ, allowed_len of them */
     size_t allowed_len;
     bool others; /* another one does */
@@ -58,7 +60,7 @@ static bool is_allowed(const struct differ *d, const char *key)
 
 static void report(struct differ *d, const char *key)
 {
-    strbuf_adds(d->keys, d->found > 0 ? ", " : "");
+    strbuf_adds(d->keys, d->found == 0 ? "" : d->with_values ? "\n" : ", ");
     put_key(d, key, d->keys);
     d->others = d->others || !is_allowed(d, key);
     d->found++;
@@ -90,6 +92,17 @@ static bool same_spelling(const struct differ *d, const char *key)
     return true;
 }
 
+static void
+put_value(const char *before, const struct yaml_node *value, struct strbuf *out)
+{
+    strbuf_adds(out, before);
+    if (value != NULL) {
+        spec_print_flow(value, out);
+    } else {
+        strbuf_adds(out, "(none)");
+    }
+}
+
 static void compare_key(struct differ *d, const char *key)
 {
     const struct frame *top = &d->frames[d->depth - 1];
@@ -104,6 +117,10 @@ static void compare_key(struct differ *d, const char *key)
         return;
     }
     report(d, key);
+    if (d->with_values) {
+        put_value(": ", a, d->keys);
+        put_value(" -> ", b, d->keys);
+    }
 }
 
 static void compare_trees(struct differ *d)
@@ -116,7 +133,7 @@ static void compare_trees(struct differ *d)
         } else if (at - top->a->len < top->b->len) {
             const char *key = top->b->keys[at - top->a->len]->text;
             if (yaml_get(top->a, key) == NULL) {
-                report(d, key);
+                compare_key(d, key);
             }
         } else {
             d->depth--;
@@ -180,6 +197,14 @@ size_t sweep_spec_diff(const struct sweep_spec *a,
     struct differ d = { .keys = keys };
     compare(&d, a, b);
     return d.found;
+}
+
+void sweep_spec_diff_values(const struct sweep_spec *a,
+                            const struct sweep_spec *b,
+                            struct strbuf *lines)
+{
+    struct differ d = { .keys = lines, .with_values = true };
+    compare(&d, a, b);
 }
 
 bool sweep_spec_differs_only_in(const struct sweep_spec *a,

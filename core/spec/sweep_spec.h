@@ -390,6 +390,11 @@ size_t sweep_spec_diff(const struct sweep_spec *a,
                        const struct sweep_spec *b,
                        struct strbuf *keys);
 
+/* The same as lines of "key: value in a -> value in b". */
+void sweep_spec_diff_values(const struct sweep_spec *a,
+                            const struct sweep_spec *b,
+                            struct strbuf *lines);
+
 /* True when a and b differ in nothing but these keys and what is below them, as
  * "budget" and "run.retry". */
 bool sweep_spec_differs_only_in(const struct sweep_spec *a,

@@ -381,6 +381,7 @@ static enum err_code apply_edited(const struct engine *engine,
     }
     const struct sweep_spec *before = sweep->spec;
     sweep_add_revision(sweep, edited->text, edited->mlproject, edited->project, spec);
+    sweep->revisions.ptr[sweep->revisions.len - 1]->submitted = edited->submitted;
     sweep_read_step_key(sweep, edited->tags, edited->tags_len);
     sweep->cursor = edited->cursor;
     sweep->enqueued_used = edited->enqueued_used;

@@ -35,17 +35,6 @@ void engine_on_edit(struct engine *engine,
                     const struct event *event,
                     struct effects *effects);
 
-/* Resumes a finished sweep with the submitted file, if that leaves work to do and is
- * the same search: it may change how and how long trials run, but not their results.
- * The sweep keeps its project. ERR_NOTFOUND: nothing to do, or a different search;
- * ERR_STATE and ERR_TOOBIG as for an edit. */
-enum err_code engine_raise_budget(struct engine *engine,
-                                  struct sweep *sweep,
-                                  struct sweep_spec *spec,
-                                  const struct ev_submit *submit,
-                                  struct effects *effects,
-                                  struct err *err) MUST_USE;
-
 /* Responds to a submit or control request. `more`: further JSON fields, each preceded
  * by a comma. */
 void engine_reply_sweep(struct engine *engine,
@@ -59,15 +48,25 @@ void engine_resume_submitted(struct engine *engine,
                              struct sweep *sweep,
                              struct effects *effects);
 
-/* Applies the file of a submission as an edit would; the sweep keeps its project. With
- * `dry_run`, only checks that it could. */
-enum err_code engine_edit_submitted(struct engine *engine,
-                                    struct sweep *sweep,
-                                    struct sweep_spec *spec,
-                                    const struct ev_submit *submit,
-                                    bool dry_run,
-                                    struct effects *effects,
-                                    struct err *err) MUST_USE;
+/* What a submitted file would do as an edit. */
+struct edit_preview {
+    /* Why it cannot be applied. ERR_EXISTS: only an explicit edit may do that. */
+    struct err refusal;
+    bool has_work;      /* a sweep that has ended would run again */
+    bool raises_budget; /* … and is the same search, with more to do */
+    bool is_empty;      /* a new sweep would lose no result */
+    bool replaces;      /* … and the file needs one */
+};
+struct edit_preview engine_preview_submitted(const struct engine *engine,
+                                             struct sweep *sweep,
+                                             struct sweep_spec *spec);
+/* Applies a file that the preview has not refused, and restarts an ended sweep that
+ * then has work. The sweep keeps its project. */
+void engine_edit_submitted(struct engine *engine,
+                           struct sweep *sweep,
+                           struct sweep_spec *spec,
+                           const struct ev_submit *submit,
+                           struct effects *effects);
 /* Lets a stopped sweep run again. False: it cannot, as when its budget is used up. */
 bool engine_restart_stopped(struct engine *engine,
                             struct sweep *sweep,
@@ -87,6 +86,15 @@ enum err_code engine_continue_step(struct engine *engine,
                                    const struct ev_submit *submit,
                                    struct effects *effects,
                                    struct err *err);
+
+/* ---- engine_submit.c: a submitted file continues a sweep, or starts one. */
+
+/* Appends the JSON field "earlier": what `winnow run` of the file would do to a sweep
+ * that has ended. */
+void engine_describe_earlier(const struct engine *engine,
+                             struct sweep *earlier,
+                             struct sweep_spec *spec,
+                             struct strbuf *out);
 
 /* ---- engine_exclude.c: excludes trials from the results. */
 
@@ -124,6 +132,25 @@ void engine_start_sweep(struct engine *engine,
                         struct sweep *sweep,
                         const json_t *imports,
                         struct effects *effects);
+
+/* ---- engine_replace.c: replaces a sweep that has no results. */
+
+/* No trial has results, nor an attempt that may still report some. */
+bool sweep_has_no_results(const struct sweep *sweep);
+bool sweep_is_replaceable(const struct sweep *sweep);
+/* Whether a trial has failed although its program succeeded. */
+bool sweep_lacks_metric(const struct sweep *sweep);
+/* Stops a sweep that a new one replaces, unless it has ended. */
+void engine_retire_sweep(struct engine *engine,
+                         struct sweep *sweep,
+                         struct effects *effects);
+/* For STEER_EDIT. Returns the new sweep; NULL: the file is not valid for one. */
+struct sweep *engine_replace_sweep(struct engine *engine,
+                                   struct sweep *old,
+                                   const char *mlproject,
+                                   const char *package,
+                                   const struct event *event,
+                                   struct effects *effects);
 
 /* ---- engine_reproduce.c: reruns a trial as a new sweep. */
 

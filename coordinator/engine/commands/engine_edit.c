@@ -40,6 +40,8 @@ struct edit {
     bool space, sampler, enqueue, budget; /* what differs */
     bool step_unit;      /* a pruner would compare steps of different units */
     bool drops_step_key; /* its results are no longer those of its workflow's step */
+    bool submitted;      /* see struct rec_sweep_edited */
+    bool replaces;       /* a new sweep takes the place of this one */
     size_t differing;    /* keys */
     struct strbuf keys;  /* their names, as many as fit */
 };
@@ -56,9 +58,9 @@ static bool same_prints(const struct edit *edit,
     return strcmp(strbuf_cstr(&was), strbuf_cstr(&is)) == 0;
 }
 
-static bool changes_only(const struct edit *edit, enum spec_key_flag flag)
+static bool changes_only(const struct edit *edit, unsigned flags)
 {
-    const struct spec_key_names keys = spec_keys_with(flag);
+    const struct spec_key_names keys = spec_keys_with(flags);
     return sweep_spec_differs_only_in(edit->was, edit->spec, keys.ptr, keys.len);
 }
 
@@ -95,18 +97,6 @@ static const char *changed_objective(const struct objective *was,
     return key;
 }
 
-/* No trial has results, nor an attempt that may still report some. */
-static bool has_no_results(const struct sweep *sweep)
-{
-    for (size_t i = 0; i < sweep->trials.len; i++) {
-        const struct trial *trial = sweep->trials.ptr[i];
-        if (trial->has_value || trial->live != NULL || trial->joined != NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static enum err_code check_objective(const struct edit *edit, struct err *err)
 {
     const struct sweep_spec *spec = edit->spec;
@@ -117,7 +107,7 @@ static enum err_code check_objective(const struct edit *edit, struct err *err)
             changed_objective(results_at(edit->was, i), results_at(spec, i)) != NULL;
     }
     if (key == NULL && !differ) {
-        if (sweep_gathers(edit->sweep, spec) || has_no_results(edit->sweep)) {
+        if (sweep_gathers(edit->sweep, spec) || sweep_has_no_results(edit->sweep)) {
             return ERR_OK;
         }
         return err_set(err, ERR_STATE,
@@ -269,6 +259,27 @@ check_state(const struct sweep *sweep, const struct steer_edit *ev, struct err *
     return ERR_OK;
 }
 
+/* ---- sweeps without results ---- */
+
+/* Trials have failed for lack of the metric, and the edit may change that. */
+static bool may_find_metric(const struct edit *edit)
+{
+    return sweep_lacks_metric(edit->sweep)
+           && !changes_only(edit, KEY_LIMIT | KEY_RESUMES);
+}
+
+/* An edit request has neither the rows of an `import`, nor the permission to use
+ * another experiment. */
+static bool edit_may_replace(const struct edit *edit, const struct ev_steer *steer)
+{
+    const struct sweep_spec *spec = edit->spec;
+    return steer->run_id.hex[0] != '\0' && !steer->edit.keeps_program
+           && sweep_is_replaceable(edit->sweep)
+           && strcmp(edit->was->name, spec->name) == 0
+           && str_eq(str_from(edit->was->experiment), str_from(spec->experiment))
+           && spec->imports_len == 0 && data_check_pinned(spec, NULL) == ERR_OK;
+}
+
 /* ---- what follows ---- */
 
 static const double *enqueued_at(const struct sweep_spec *spec, size_t i)
@@ -368,6 +379,7 @@ emit_edited(struct engine *engine, const struct edit *edit, struct effects *effe
                              .tags = tags,
                              .tags_len = changed_tags(edit, tags),
                              .project = edit->project,
+                             .submitted = edit->submitted,
                              .ends_standby =
                                  sweep->stopping.standby.len > 0
                                  && !spec_same_rules(edit->was, edit->spec) },
@@ -501,7 +513,8 @@ static void answer(struct effects *effects,
                    uint64_t token,
                    const struct edit *edit,
                    const char *status,
-                   size_t outside)
+                   size_t outside,
+                   const char *more)
 {
     const struct sweep *sweep = edit->sweep;
     struct strbuf AUTO_STRBUF text = STRBUF_INIT(SIZE_MAX / 2);
@@ -520,7 +533,7 @@ static void answer(struct effects *effects,
                     "trials are then not comparable; undo the edit, or submit the "
                     "file with --new\"");
     }
-    strbuf_addc(&text, '}');
+    strbuf_addf(&text, "%s}", more);
     engine_reply(effects, token, ERR_OK, strbuf_take(&text));
 }
 
@@ -535,9 +548,29 @@ static void carry_out(struct engine *engine,
     struct sweep *sweep = edit->sweep;
     bool differs = edit->differing > 0;
     size_t outside = count_outside(edit);
+    AUTO_STRBUF struct strbuf more = STRBUF_INIT(SIZE_MAX / 2);
+    if (edit->replaces) {
+        strbuf_addf(&more, ",\"replaces\":\"%s\"", sweep->run_id.hex);
+    }
     if (ev->dry_run) {
+        if (sweep_state_is_final(sweep->state)) {
+            engine_describe_earlier(engine, sweep, edit->spec, &more);
+        }
         answer(effects, event->token, edit, differs ? "would change" : "unchanged",
-               outside);
+               outside, strbuf_cstr(&more));
+        return;
+    }
+    if (edit->replaces) {
+        edit->sweep = engine_replace_sweep(engine, sweep, edit->mlproject,
+                                           edit->project, event, effects);
+        edit->step_unit = false;
+        if (edit->sweep != NULL) {
+            answer(effects, event->token, edit, "edited", 0, strbuf_cstr(&more));
+        } else {
+            engine_reply(effects, event->token, ERR_INVALID,
+                         mem_strdup("the edit needs a new sweep, for which the file is "
+                                    "not valid; check it with winnow plan"));
+        }
         return;
     }
     bool new_guess = guess_is_new(edit->was->space, edit->spec->space);
@@ -551,7 +584,7 @@ static void carry_out(struct engine *engine,
     if (new_guess) {
         engine_queue_guess(engine, sweep, effects);
     }
-    answer(effects, event->token, edit, differs ? "edited" : "unchanged", outside);
+    answer(effects, event->token, edit, differs ? "edited" : "unchanged", outside, "");
 }
 
 /* Trials run with the rights, agents and secrets of the sweep's owner. */
@@ -568,10 +601,11 @@ static enum err_code check_same_program(const struct edit *edit, struct err *err
 }
 
 static enum err_code edit_prepare(struct engine *engine,
-                                  const struct steer_edit *ev,
+                                  const struct ev_steer *steer,
                                   struct edit *edit,
                                   struct err *err)
 {
+    const struct steer_edit *ev = &steer->edit;
     enum err_code code = check_state(edit->sweep, ev, err);
     if (code != ERR_OK) {
         return code;
@@ -608,7 +642,10 @@ static enum err_code edit_prepare(struct engine *engine,
                            && (origin_differs(edit->sweep, edit->origin)
                                || !changes_only(edit, KEY_SAME_STEP));
     code = ev->keeps_program ? check_same_program(edit, err) : ERR_OK;
-    return code == ERR_OK ? check_changes(edit, err) : code;
+    code = code == ERR_OK ? check_changes(edit, err) : code;
+    edit->replaces =
+        (code != ERR_OK || may_find_metric(edit)) && edit_may_replace(edit, steer);
+    return edit->replaces ? ERR_OK : code;
 }
 
 void engine_on_edit(struct engine *engine,
@@ -618,7 +655,7 @@ void engine_on_edit(struct engine *engine,
 {
     struct err err = { 0 };
     struct edit edit = { .sweep = sweep, .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
-    enum err_code code = edit_prepare(engine, &event->as.steer.edit, &edit, &err);
+    enum err_code code = edit_prepare(engine, &event->as.steer, &edit, &err);
     if (code == ERR_OK) {
         carry_out(engine, &edit, event, effects);
     } else {
@@ -628,74 +665,69 @@ void engine_on_edit(struct engine *engine,
     strbuf_fini(&edit.keys);
 }
 
-/* ---- the same file with more to do ---- */
+/* ---- a submitted file ---- */
 
-enum err_code engine_raise_budget(struct engine *engine,
-                                  struct sweep *sweep,
-                                  struct sweep_spec *spec,
-                                  const struct ev_submit *submit,
-                                  struct effects *effects,
-                                  struct err *err)
+static const struct steer_edit RESUMING = { .resume = true };
+
+/* The caller frees `keys`. */
+static struct edit submitted_edit(struct sweep *sweep, struct sweep_spec *spec)
 {
     static const struct origin as_it_was = { .package = NULL };
-    static const struct steer_edit ev = { .text = NULL };
     struct edit edit = { .sweep = sweep,
                          .was = sweep->spec,
                          .spec = spec,
-                         .mlproject = submit->mlproject,
                          .origin = &as_it_was,
                          .project = origin_package(sweep, spec, &as_it_was),
-                         .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
-    find_differences(&edit);
-    bool goes_on = edit.budget && runs_again(engine, &edit, &ev)
-                   && changes_only(&edit, KEY_RESUMES);
-    enum err_code code = goes_on ? check_state(sweep, &ev, err) : ERR_NOTFOUND;
-    if (code == ERR_OK) {
-        edit.differing = sweep_spec_diff(edit.was, spec, &edit.keys);
-        emit_edited(engine, &edit, effects);
-        run_again(engine, sweep, effects);
-    }
-    strbuf_fini(&edit.keys);
-    return code;
-}
-
-enum err_code engine_edit_submitted(struct engine *engine,
-                                    struct sweep *sweep,
-                                    struct sweep_spec *spec,
-                                    const struct ev_submit *submit,
-                                    bool dry_run,
-                                    struct effects *effects,
-                                    struct err *err)
-{
-    static const struct origin as_it_was = { .package = NULL };
-    static const struct steer_edit ev = { .resume = true };
-    struct edit edit = { .sweep = sweep,
-                         .was = sweep->spec,
-                         .spec = spec,
-                         .mlproject = submit->mlproject,
-                         .origin = &as_it_was,
-                         .project = origin_package(sweep, spec, &as_it_was),
+                         .submitted = true,
                          .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
     find_differences(&edit);
     edit.differing = sweep_spec_diff(edit.was, spec, &edit.keys);
     edit.drops_step_key =
         sweep->step_key != NULL && !changes_only(&edit, KEY_SAME_STEP);
-    enum err_code code = check_state(sweep, &ev, err);
-    code = code == ERR_OK ? check_changes(&edit, err) : code;
+    return edit;
+}
+
+struct edit_preview engine_preview_submitted(const struct engine *engine,
+                                             struct sweep *sweep,
+                                             struct sweep_spec *spec)
+{
+    struct edit edit = submitted_edit(sweep, spec);
+    struct edit_preview preview = { .has_work = runs_again(engine, &edit, &RESUMING),
+                                    .is_empty = sweep_is_replaceable(sweep) };
+    struct err *err = &preview.refusal;
+    preview.raises_budget =
+        edit.budget && preview.has_work && changes_only(&edit, KEY_RESUMES);
+    enum err_code code = check_state(sweep, &RESUMING, err);
+    code = code == ERR_OK && !preview.raises_budget ? check_changes(&edit, err) : code;
     if (code == ERR_OK
         && (edit.step_unit || spec_keys_change_program(strbuf_cstr(&edit.keys)))) {
         code = err_set(err, ERR_EXISTS, "its results would not be comparable");
     }
-    if (code == ERR_OK && !dry_run) {
-        bool new_guess = guess_is_new(edit.was->space, spec->space);
+    preview.replaces = preview.is_empty && (code != ERR_OK || may_find_metric(&edit));
+    strbuf_fini(&edit.keys);
+    return preview;
+}
+
+void engine_edit_submitted(struct engine *engine,
+                           struct sweep *sweep,
+                           struct sweep_spec *spec,
+                           const struct ev_submit *submit,
+                           struct effects *effects)
+{
+    struct edit edit = submitted_edit(sweep, spec);
+    bool new_guess = guess_is_new(edit.was->space, spec->space);
+    edit.mlproject = submit->mlproject;
+    if (edit.differing > 0) {
         emit_edited(engine, &edit, effects);
         recall_if_needs_differ(engine, &edit, effects);
-        if (new_guess) {
-            engine_queue_guess(engine, sweep, effects);
-        }
+    }
+    if (sweep_state_is_final(sweep->state) && runs_again(engine, &edit, &RESUMING)) {
+        run_again(engine, sweep, effects);
+    }
+    if (new_guess) {
+        engine_queue_guess(engine, sweep, effects);
     }
     strbuf_fini(&edit.keys);
-    return code;
 }
 
 /* Whether the new budget could end a sweep earlier than the old one. 0 is no limit. */

@@ -46,126 +46,232 @@ static struct sweep *create_sweep(struct engine *engine,
     return engine_sweep(engine, record.key.sweep);
 }
 
-static bool is_earlier_revision(const struct sweep *sweep,
-                                const struct sweep_spec *spec)
+/* ---- what a file does to the sweep of its name ---- */
+
+enum file_age {
+    FILE_IS_NEW,
+    FILE_IS_CURRENT,
+    FILE_PRECEDES_EDIT, /* only edit requests have changed the sweep since */
+    FILE_CHANGED_BACK,  /* another version of the file was run in between */
+};
+
+static enum file_age age_of(const struct sweep *sweep, const struct sweep_spec *spec)
 {
-    for (size_t i = 0; i + 1 < sweep->revisions.len; i++) {
-        if (sweep_spec_differs_only_in(sweep->revisions.ptr[i]->spec, spec, NULL, 0)) {
-            return true;
+    enum file_age age = FILE_IS_CURRENT;
+    /* A study's program edits it, and means each of its versions. */
+    size_t oldest = spec->command != NULL ? 0 : sweep->revisions.len - 1;
+    for (size_t i = sweep->revisions.len; i > oldest; i--) {
+        const struct revision *revision = sweep->revisions.ptr[i - 1];
+        if (sweep_spec_differs_only_in(revision->spec, spec, NULL, 0)) {
+            return age;
         }
+        age = revision->submitted || age == FILE_CHANGED_BACK ? FILE_CHANGED_BACK
+                                                              : FILE_PRECEDES_EDIT;
     }
-    return false;
+    return FILE_IS_NEW;
 }
 
-/* `was_edited`: the file is as it was before an edit. Owned. */
-static char *describe_refusal(const struct ev_submit *submit,
-                              const char *name,
-                              const char *keys,
-                              bool was_edited)
+/* For a sweep that has ended. */
+enum file_effect {
+    FILE_STARTS_NEW,
+    FILE_SHOWS,
+    FILE_CONTINUES,
+    FILE_MAY_CONTINUE, /* if the user says so */
+};
+
+struct file_plan {
+    enum file_effect effect;
+    enum file_age age;
+    struct sweep_spec *spec; /* with which the sweep would continue */
+    struct edit_preview edit;
+};
+
+static struct file_plan
+plan_file(const struct engine *engine, struct sweep *sweep, struct sweep_spec *spec)
 {
+    static const char *const budget[] = { "budget" };
+    struct file_plan plan = { .age = age_of(sweep, spec) };
+    plan.spec = plan.age == FILE_PRECEDES_EDIT ? unconst(sweep->spec) : spec;
+    plan.edit = engine_preview_submitted(engine, sweep, plan.spec);
+    bool finished = sweep->state == SWEEP_FINISHED;
+    if (finished && plan.edit.raises_budget) {
+        plan.effect = FILE_CONTINUES;
+    } else if (finished
+               && sweep_spec_differs_only_in(sweep->spec, plan.spec, budget, 1)) {
+        plan.effect = FILE_SHOWS;
+    } else if (plan.edit.refusal.code != ERR_OK || plan.edit.replaces
+               || (plan.edit.is_empty && sweep->state != SWEEP_STOPPED)) {
+        plan.effect = FILE_STARTS_NEW;
+    } else {
+        plan.effect = finished && plan.age == FILE_CHANGED_BACK ? FILE_CONTINUES
+                                                                : FILE_MAY_CONTINUE;
+    }
+    return plan;
+}
+
+static void add_field(const char *name, const char *value, struct strbuf *out)
+{
+    strbuf_addf(out, ",\"%s\":", name);
+    json_emit_str(str_from(value), out);
+}
+
+static void add_keys(const char *name,
+                     const struct sweep *sweep,
+                     const struct sweep_spec *spec,
+                     struct strbuf *out)
+{
+    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
+    IGNORE_ERR(sweep_spec_diff(sweep->spec, spec, &keys), "`keys` says it");
+    add_field(name, strbuf_cstr(&keys), out);
+}
+
+void engine_describe_earlier(const struct engine *engine,
+                             struct sweep *earlier,
+                             struct sweep_spec *spec,
+                             struct strbuf *out)
+{
+    static const char *const effects[] = { [FILE_STARTS_NEW] = "new",
+                                           [FILE_SHOWS] = "shows",
+                                           [FILE_CONTINUES] = "continues",
+                                           [FILE_MAY_CONTINUE] = "may_continue" };
+    const struct file_plan plan = plan_file(engine, earlier, spec);
+    AUTO_STRBUF struct strbuf values = STRBUF_INIT(SIZE_MAX / 2);
+    sweep_spec_diff_values(earlier->spec, plan.spec, &values);
+    strbuf_addf(out, ",\"earlier\":{\"editable\":%s,\"has_work\":%s,\"is_empty\":%s",
+                plan.edit.refusal.code == ERR_OK ? "true" : "false",
+                plan.edit.has_work ? "true" : "false",
+                plan.edit.is_empty ? "true" : "false");
+    add_field("id", earlier->run_id.hex, out);
+    add_field("state", sweep_state_name(earlier->state), out);
+    add_field("effect", effects[plan.effect], out);
+    add_field("refusal", plan.edit.refusal.msg, out);
+    add_field("values", strbuf_cstr(&values), out);
+    add_keys("differs", earlier, plan.spec, out);
+    strbuf_addc(out, '}');
+}
+
+/* Owned. */
+static char *describe_refusal(const struct ev_submit *submit,
+                              const struct sweep *sweep,
+                              const struct sweep_spec *spec,
+                              const struct err *refusal)
+{
+    const char *name = spec->name;
+    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
     AUTO_STRBUF struct strbuf file = STRBUF_INIT(CAUSE_BYTES_MAX);
+    IGNORE_ERR(sweep_spec_diff(sweep->spec, spec, &keys), "`keys` says it");
+    if (refusal->code != ERR_OK && refusal->code != ERR_EXISTS) {
+        return mem_printf("sweep '%s' is unfinished and its file differs in %s: %s",
+                          name, strbuf_cstr(&keys), refusal->msg);
+    }
     if (str_ends(str_from(submit->source), STR_LIT(SOURCE_AFTER_SET))) {
         strbuf_adds(&file, "--set KEY=VALUE"); /* `edit` does not take both */
     } else {
         shell_word_add(text_or(submit->source, "FILE"), " ", &file);
     }
-    if (was_edited) {
-        return mem_printf(
-            "sweep '%s' is unfinished and was edited, so its file differs "
-            "in %s; keep the edit with winnow resume %s, undo it with "
-            "winnow edit %s %s, or start a new sweep with --new",
-            name, keys, name, name, strbuf_cstr(&file));
-    }
     return mem_printf("sweep '%s' is unfinished and its file differs in %s; apply the "
                       "change with winnow edit %s %s, restore the old values and --set "
                       "options, or start a new sweep with --new",
-                      name, keys, name, strbuf_cstr(&file));
+                      name, strbuf_cstr(&keys), name, strbuf_cstr(&file));
 }
 
-/* Continues the unfinished sweep of that name, applying an edited file if allowed. */
-static void submit_again(struct engine *engine,
+/* Continues the unfinished sweep of that name, applying an edited file if allowed.
+ * Returns false if the file needs a new sweep. */
+static bool submit_unfinished(struct engine *engine,
+                              struct sweep *sweep,
+                              struct sweep_spec *spec,
+                              const struct event *event,
+                              struct strbuf *more,
+                              struct effects *effects)
+{
+    const struct ev_submit *submit = &event->as.submit;
+    enum file_age age = age_of(sweep, spec);
+    bool differs = age == FILE_IS_NEW || age == FILE_CHANGED_BACK;
+    bool edits =
+        differs && submit->edits && (sweep->is_unheld || sweep->state == SWEEP_PAUSED);
+    struct edit_preview edit = { .replaces = false };
+    struct err err = { 0 };
+    if (edits) {
+        edit = engine_preview_submitted(engine, sweep, spec);
+    }
+    if (edit.replaces) {
+        add_field("replaces", sweep->run_id.hex, more);
+        return false;
+    }
+    if (data_check_same(sweep->spec, spec, &err) != ERR_OK) {
+        engine_reply(effects, event->token, ERR_EXISTS, mem_strdup(err.msg));
+        return true;
+    }
+    if (differs && (!edits || edit.refusal.code != ERR_OK)) {
+        engine_reply(effects, event->token, ERR_EXISTS,
+                     describe_refusal(submit, sweep, spec, &edit.refusal));
+        return true;
+    }
+    if (age != FILE_IS_CURRENT) {
+        add_keys(edits ? "changed" : "kept_edit", sweep, spec, more);
+    }
+    if (edits) {
+        engine_edit_submitted(engine, sweep, spec, submit, effects);
+    }
+    engine_resume_submitted(engine, sweep, effects);
+    engine_reply_sweep(engine, effects, event, sweep, "resumed", strbuf_cstr(more));
+    return true;
+}
+
+/* For a sweep that an edit has left with nothing to run. */
+static void add_next_command(const struct engine *engine,
+                             const struct sweep *sweep,
+                             struct strbuf *out)
+{
+    struct sweep_standing standing = { .ref = sweep->spec->name,
+                                       .text = sweep->spec->text,
+                                       .state = sweep->state,
+                                       .spec = sweep->spec };
+    IGNORE_ERR(sweep_has_used_up(engine, sweep, &sweep->spec->budget, &standing.end),
+               "`end` says it");
+    AUTO_FREE char *next = sweep_next_command(&standing);
+    add_field("add_trials", next, out);
+}
+
+/* Returns false if the file needs a new sweep. */
+static bool submit_ended(struct engine *engine,
                          struct sweep *sweep,
                          struct sweep_spec *spec,
                          const struct event *event,
+                         struct strbuf *more,
                          struct effects *effects)
 {
     const struct ev_submit *submit = &event->as.submit;
-    AUTO_STRBUF struct strbuf more = STRBUF_INIT(SIZE_MAX / 2);
-    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
-    struct err err = { 0 };
-    if (data_check_same(sweep->spec, spec, &err) != ERR_OK) {
-        engine_reply(effects, event->token, ERR_EXISTS, mem_strdup(err.msg));
-        return;
+    const struct file_plan plan = plan_file(engine, sweep, spec);
+    bool applies =
+        (plan.effect == FILE_CONTINUES && (submit->edits || plan.edit.raises_budget))
+        || (plan.effect == FILE_MAY_CONTINUE && submit->continues);
+    if (!applies && plan.effect != FILE_SHOWS) {
+        if (submit->edits) {
+            engine_describe_earlier(engine, sweep, spec, more);
+        }
+        return false;
     }
-    bool differs = sweep_spec_diff(sweep->spec, spec, &keys) > 0;
-    bool was_edited = differs && is_earlier_revision(sweep, spec);
-    bool edits = differs && !was_edited && submit->edits
-                 && (sweep->is_unheld || sweep->state == SWEEP_PAUSED);
-    enum err_code code =
-        edits ? engine_edit_submitted(engine, sweep, spec, submit, false, effects, &err)
-              : ERR_EXISTS;
-    if (code == ERR_OK) {
-        strbuf_adds(&more, ",\"changed\":");
-        json_emit_str(strbuf_str(&keys), &more);
-    } else if (code != ERR_EXISTS) {
-        engine_reply(
-            effects, event->token, ERR_EXISTS,
-            mem_printf("sweep '%s' is unfinished and its file differs in %s: %s",
-                       spec->name, strbuf_cstr(&keys), err.msg));
-        return;
-    } else if (differs) {
-        engine_reply(
-            effects, event->token, ERR_EXISTS,
-            describe_refusal(submit, spec->name, strbuf_cstr(&keys), was_edited));
-        return;
+    if (applies && plan.edit.refusal.code != ERR_OK) {
+        engine_reply(effects, event->token, plan.edit.refusal.code,
+                     mem_strdup(plan.edit.refusal.msg));
+        return true;
     }
-    engine_resume_submitted(engine, sweep, effects);
-    engine_reply_sweep(engine, effects, event, sweep, "resumed", strbuf_cstr(&more));
-}
-
-/* Reports how the file differs from the ended sweep, and if an edit could apply it. */
-static void describe_earlier(struct engine *engine,
-                             struct sweep *earlier,
-                             struct sweep_spec *spec,
-                             const struct ev_submit *submit,
-                             struct strbuf *out)
-{
-    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
-    struct err err = { 0 };
-    IGNORE_ERR(sweep_spec_diff(earlier->spec, spec, &keys), "`keys` says it");
-    bool fits =
-        data_check_same(earlier->spec, spec, &err) == ERR_OK
-        && engine_edit_submitted(engine, earlier, spec, submit, true, NULL, &err)
-               == ERR_OK;
-    strbuf_addf(
-        out,
-        ",\"earlier\":{\"id\":\"%s\",\"state\":\"%s\",\"editable\":%s,\"differs\":",
-        earlier->run_id.hex, sweep_state_name(earlier->state), fits ? "true" : "false");
-    json_emit_str(strbuf_str(&keys), out);
-    strbuf_addc(out, '}');
-}
-
-/* A finished sweep continues if its file raises the budget, and is shown if only the
- * budget differs otherwise. Returns false if the file needs a new sweep. */
-static bool submit_finished(struct engine *engine,
-                            struct sweep *sweep,
-                            struct sweep_spec *spec,
-                            const struct event *event,
-                            struct effects *effects)
-{
-    static const char *const budget[] = { "budget" };
-    struct err err = { 0 };
-    enum err_code code =
-        engine_raise_budget(engine, sweep, spec, &event->as.submit, effects, &err);
-    bool shown = code == ERR_NOTFOUND
-                 && sweep_spec_differs_only_in(sweep->spec, spec, budget, 1);
-    if (code == ERR_OK || shown) {
-        engine_reply_sweep(engine, effects, event, sweep,
-                           shown ? "finished" : "resumed", "");
-    } else if (code != ERR_NOTFOUND) {
-        engine_reply(effects, event->token, code, mem_strdup(err.msg));
+    if (plan.age == FILE_PRECEDES_EDIT) {
+        add_keys("kept_edit", sweep, spec, more);
+    } else if (applies && plan.age != FILE_IS_CURRENT) {
+        add_keys("changed", sweep, spec, more);
     }
-    return shown || code != ERR_NOTFOUND;
+    if (applies) {
+        engine_edit_submitted(engine, sweep, plan.spec, submit, effects);
+    }
+    bool ended = sweep_state_is_final(sweep->state);
+    if (applies && ended) {
+        add_next_command(engine, sweep, more);
+    }
+    engine_reply_sweep(engine, effects, event, sweep, ended ? "finished" : "resumed",
+                       strbuf_cstr(more));
+    return true;
 }
 
 static void submit_step(struct engine *engine,
@@ -218,11 +324,12 @@ static enum err_code parse_submitted(const struct engine *engine,
 }
 
 /* Continues the sweep of the file's name or step key, if it can; false: a new one is
- * needed, and its reply gets `more`. */
+ * needed, its reply gets `more`, and *earlier_out may be the sweep that it follows. */
 static bool submit_to_existing(struct engine *engine,
                                const struct event *event,
                                struct sweep_spec *spec,
                                struct strbuf *more,
+                               struct sweep **earlier_out,
                                struct effects *effects)
 {
     const struct ev_submit *submit = &event->as.submit;
@@ -248,18 +355,10 @@ static bool submit_to_existing(struct engine *engine,
         submit_step(engine, same, spec, event, effects);
         return true;
     }
-    if (!sweep_state_is_final(same->state)) {
-        submit_again(engine, same, spec, event, effects);
-        return true;
-    }
-    if (same->state == SWEEP_FINISHED
-        && submit_finished(engine, same, spec, event, effects)) {
-        return true;
-    }
-    if (submit->edits) {
-        describe_earlier(engine, same, spec, submit, more);
-    }
-    return false;
+    *earlier_out = same;
+    return sweep_state_is_final(same->state)
+               ? submit_ended(engine, same, spec, event, more, effects)
+               : submit_unfinished(engine, same, spec, event, more, effects);
 }
 
 /* A reproduced trial must get its values formatted as the original did, so it uses that
@@ -310,8 +409,13 @@ void engine_on_submit(struct engine *engine,
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     enum err_code code = parse_submitted(engine, &event->as.submit, NULL, &spec, &err);
     code = code == ERR_OK ? data_check_pinned(spec, &err) : code;
-    if (code == ERR_OK && !submit_to_existing(engine, event, spec, &more, effects)) {
+    struct sweep *earlier = NULL;
+    if (code == ERR_OK
+        && !submit_to_existing(engine, event, spec, &more, &earlier, effects)) {
         code = submit_new(engine, event, spec, strbuf_cstr(&more), effects, &err);
+        if (code == ERR_OK && earlier != NULL) {
+            engine_retire_sweep(engine, earlier, effects);
+        }
     }
     if (code != ERR_OK) {
         engine_reply(effects, event->token, code, mem_strdup(err.msg));

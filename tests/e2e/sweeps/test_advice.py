@@ -2,14 +2,17 @@
 """Each kind of sweep in each state: the advised commands, typed as printed, continue it."""
 
 import os
+import pty
 import re
+import select
 import shlex
 import signal
 import subprocess
 import sys
+from typing import Any
 
 from commands import LOCAL, Command, Project
-from lab import equal, grid, main, wait_for
+from lab import WINNOW, equal, grid, main, wait_for
 
 TRIALS = 2
 OPTUNA = """import optuna, subprocess
@@ -129,8 +132,170 @@ def an_edit_is_not_undone(lab):
     project = Project(lab, TRIALS)
     begin(project, "file", "interrupted")
     lab.winnow("edit", "s", "--set", "budget.trials=3")
-    lab.fails("run", "s.yaml", "--http", "none",
-              says=["keep the edit with winnow resume s,", "winnow edit s s.yaml,"])
+    for _ in ("interrupted", "finished"):
+        assert "keeps its edit of budget.trials" in lab.winnow("run", "s.yaml", *LOCAL).err
+        equal([row["trials"]["finished"] for row in lab.json("ls")], [3])
+
+
+FILE = """sweep: 1
+name: s
+command: sh train.sh {x}
+objective: {metric: loss, goal: min}
+space: {x: [1, 2, 3]}
+search: {sampler: grid}
+"""
+RUN = ("run", "s.yaml", *LOCAL)
+
+
+def first_run(lab: Any, text: str = FILE, status: int | None = 0) -> None:
+    lab.write("train.sh", f"echo $1 >>{lab.path('ran')}; echo loss=$1\n")
+    lab.write("s.yaml", text)
+    lab.winnow(*RUN, status=status)
+
+
+def change(lab: Any, old: str, new: str) -> None:
+    lab.write("s.yaml", lab.read("s.yaml").replace(old, new))
+
+
+def ran(lab: Any) -> str:
+    return "".join(sorted(lab.read("ran").split()))
+
+
+def type_advice(lab: Any, said: str) -> None:
+    """At most two commands finish the sweep."""
+    for _ in range(2):
+        found = re.search(r"(?:with|now:) (winnow (?:edit|resume) .*)", said)
+        if found:
+            words = shlex.split(found.group(1))[1:]
+            said = lab.winnow(*words, *(LOCAL if words[0] == "resume" else [])).err
+    equal(lab.json("show", words[1])["state"], "finished")
+
+
+def on_terminal(lab: Any, *answers: str, words: str = "", shell: str = "exec %s",
+                status: int = 0) -> str:
+    """Gives each answer at the next question, and returns the output."""
+    pid, terminal = pty.fork()
+    if pid == 0:
+        os.chdir(lab.folder)
+        os.execve("/bin/sh", ["sh", "-c", shell % f"{shlex.join([WINNOW, *RUN])} {words}"], lab.env)
+    screen, left = b"", list(answers)
+    while True:
+        assert select.select([terminal], [], [], 120)[0], screen
+        try:
+            data = os.read(terminal, 4096)
+        except OSError:  # the end of a terminal's output
+            break
+        if not data:
+            break
+        screen += data
+        if screen.endswith((b"[C/n] ", b"[y/N] ")):
+            assert left, screen
+            os.write(terminal, left.pop(0).encode())
+    equal((os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), left), (status, []), screen)
+    os.close(terminal)
+    return screen.decode()
+
+
+def the_question(lab: Any) -> None:
+    first_run(lab)
+    change(lab, "3]", "3, 4]")
+    on_terminal(lab, "\x04", status=2)
+    equal((ran(lab), lab.json("show", "s")["revision"]), ("123", 1))
+    screen = on_terminal(lab, "what\n", "\n")
+    assert re.search(r"space.x: .*3\].* -> .*3, 4\]", screen), screen
+    equal(ran(lab), "1234")
+    change(lab, "search:", "run: {parallel: 3}\nsearch:")
+    assert "leaves nothing to run" in on_terminal(lab, "n\n")
+    equal(ran(lab), "11223344")
+
+
+def a_script_never_waits(lab: Any) -> None:
+    first_run(lab)
+    change(lab, "3]", "3, 4]")
+    assert "--continue" in on_terminal(lab, words="--set run.parallel=1")
+    screen = on_terminal(lab, shell="%s; exit $?")
+    assert "--continue" in screen, screen
+    equal(len(lab.json("ls")), 3)
+
+
+def continue_in_a_script(lab: Any) -> None:
+    first_run(lab)
+    change(lab, "3]", "3, 4]")
+    lab.fails(*RUN, "--continue", "--new", status=2, says="not both")
+    lab.winnow(*RUN, "--continue")
+    for old, new, says in [("min", "max", "objective.goal"), ("sh train", "bash train", "command")]:
+        change(lab, old, new)
+        lab.fails(*RUN, "--continue", status=1, says=["cannot continue", says])
+        change(lab, new, old)
+    equal((ran(lab), len(lab.json("ls"))), ("1234", 1))
+    assert "0 differences" in lab.winnow("replay", "s", "--check").out
+
+
+def wider_but_budget_used_up(lab: Any) -> None:
+    first_run(lab, FILE + "budget: {trials: 3}\n")
+    change(lab, "3]", "3, 4]")
+    type_advice(lab, lab.winnow(*RUN, "--continue").err)
+    lab.winnow(*RUN)
+    equal((ran(lab), len(lab.json("ls"))), ("1234", 1))
+
+
+def stopped_with_the_same_file(lab: Any) -> None:
+    first_run(lab, FILE + "budget: {trials: 2}\n")
+    change(lab, "trials: 2", "trials: 3")
+    lab.winnow("edit", "s", "s.yaml")
+    lab.winnow("stop", "s")
+    assert "is stopped" in on_terminal(lab, "\n")
+    equal((ran(lab), len(lab.json("ls"))), ("123", 1))
+
+
+def changed_and_changed_back(lab: Any) -> None:
+    first_run(lab)
+    change(lab, "3]", "3, 4]")
+    lab.winnow(*RUN, "--continue")
+    change(lab, "3, 4]", "3]")
+    assert "changes to sweep s: space.x" in lab.winnow(*RUN).err
+    equal((ran(lab), len(lab.json("ls"))), ("1234", 1))
+
+
+def misspelt_metric(lab: Any) -> None:
+    for by_edit in (False, True):
+        lab.write("s.yaml", FILE.replace("metric: loss", "metric: los").replace("3]", "3, 4, 5, 6]"))
+        lab.write("train.sh", "echo loss=$1\n")
+        lab.winnow(*RUN, "--new", status=1)
+        change(lab, "los,", "loss,")
+        if by_edit:
+            type_advice(lab, lab.winnow("edit", "s", "s.yaml").err)
+        else:
+            assert "which had no results" in lab.winnow(*RUN).err
+        new, old = lab.json("ls")[:2]
+        equal((new["metric"], new["trials"]["finished"], old["state"]), ("loss", 6, "stopped"))
+        assert "0 differences" in lab.winnow("replay", "s", "--check").out
+
+
+def corrected_goal(lab: Any) -> None:
+    first_run(lab)
+    change(lab, "min", "max")
+    advice = re.search(r": winnow (run .*)", lab.winnow(*RUN).err).group(1)
+    lab.write("ran", "")
+    lab.winnow(*shlex.split(advice), *LOCAL)
+    equal(lab.read("ran").split()[0], "3")
+
+
+def older_sweep_still_runs(lab: Any) -> None:
+    project = Project(lab, TRIALS)
+    try:
+        project.add("s")
+        lab.write("gate-s", "")
+        lab.winnow(*RUN, "--detach")
+        old = sweep(project)["id"]
+        change(lab, "trial.sh s", "trial.sh t")
+        assert f"winnow stop {old[:8]}" in lab.winnow(*RUN, "--new").err
+        on_terminal(lab, "\n", words="--new")
+        equal(lab.json("show", old)["state"], "running")
+        on_terminal(lab, "y\n", words="--new")
+        equal(lab.json("show", old)["state"], "stopped")
+    finally:
+        project.kill()
 
 
 def the_sweep_file_is_no_code(lab):
@@ -173,5 +338,7 @@ if subprocess.run([sys.executable, "-c", "import optuna"], capture_output=True).
     del KINDS["optuna"]
 TESTS = [*(case(kind, state) for kind in KINDS for state in STATES), edited_file,
          changed_command_is_refused, an_edit_is_not_undone, the_sweep_file_is_no_code,
-         old_sweep_gets_no_new_code, pool_is_absent]
+         old_sweep_gets_no_new_code, pool_is_absent, the_question, a_script_never_waits,
+         continue_in_a_script, wider_but_budget_used_up, stopped_with_the_same_file,
+         changed_and_changed_back, misspelt_metric, corrected_goal, older_sweep_still_runs]
 main(*(test for test in TESTS if "".join(sys.argv[1:]) in test.__name__))
