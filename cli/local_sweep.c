@@ -295,11 +295,13 @@ static void add_way_back(const struct local_run_config *config,
 {
     const char *id = json_text(earlier, "id");
     bool is_editable = json_flag(earlier, "editable");
-    strbuf_adds(out, is_editable ? "--continue would have continued it; " : "");
+    if (strcmp(json_text(earlier, "effect"), "may_continue") == 0) {
+        strbuf_adds(out, "pass --continue next time to keep its results; ");
+    }
     if (json_text(earlier, "differs")[0] == '\0') {
-        strbuf_addf(out, "to do that now: winnow resume %.8s", id);
+        strbuf_addf(out, "to continue that one now: winnow resume %.8s", id);
     } else if (is_editable && !config->has_overrides) {
-        strbuf_addf(out, "to do that now: winnow edit %.8s ", id);
+        strbuf_addf(out, "to continue that one now: winnow edit %.8s ", id);
         shell_word_add(config->file->source, " ", out);
         strbuf_adds(out, strcmp(json_text(earlier, "state"), "stopped") == 0
                              ? " --resume"

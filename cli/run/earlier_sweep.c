@@ -87,7 +87,11 @@ enum err_code earlier_sweep_choose(const struct opts *opts,
     };
     AUTO_JSON json_t *response = try_edit(config, sweep, &refusal);
     const json_t *earlier = json_object_get(response, "earlier");
-    const char *effect = json_text(earlier, "effect");
+    /* The coordinator of an earlier release only says whether the file differs. */
+    bool is_done = strcmp(json_text(response, "status"), "unchanged") == 0
+                   && strcmp(json_text(response, "state"), "finished") == 0;
+    const char *effect =
+        text_or(json_str(earlier, "effect"), is_done ? "shows" : "new");
     if (strcmp(effect, "may_continue") == 0) {
         config->continues = opt_given(opts, OPT_CONTINUE);
         if (!config->continues && may_ask(opts)

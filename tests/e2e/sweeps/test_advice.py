@@ -218,6 +218,15 @@ def a_script_never_waits(lab: Any) -> None:
     equal(len(lab.json("ls")), 3)
 
 
+def advice_after_a_new_sweep(lab: Any) -> None:
+    first_run(lab)
+    change(lab, "3]", "3, 4]")
+    said = lab.winnow(*RUN).err
+    lab.write("ran", "")
+    type_advice(lab, said)
+    equal(ran(lab), "4")
+
+
 def continue_in_a_script(lab: Any) -> None:
     first_run(lab)
     change(lab, "3]", "3, 4]")
@@ -340,5 +349,6 @@ TESTS = [*(case(kind, state) for kind in KINDS for state in STATES), edited_file
          changed_command_is_refused, an_edit_is_not_undone, the_sweep_file_is_no_code,
          old_sweep_gets_no_new_code, pool_is_absent, the_question, a_script_never_waits,
          continue_in_a_script, wider_but_budget_used_up, stopped_with_the_same_file,
-         changed_and_changed_back, misspelt_metric, corrected_goal, older_sweep_still_runs]
+         changed_and_changed_back, misspelt_metric, corrected_goal, older_sweep_still_runs,
+         advice_after_a_new_sweep]
 main(*(test for test in TESTS if "".join(sys.argv[1:]) in test.__name__))
