@@ -268,7 +268,7 @@ def changed_and_changed_back(lab: Any) -> None:
 
 def misspelt_metric(lab: Any) -> None:
     for by_edit in (False, True):
-        lab.write("s.yaml", FILE.replace("metric: loss", "metric: los").replace("3]", "3, 4, 5, 6]"))
+        lab.write("s.yaml", FILE.replace("loss,", "los,").replace("3]", "3, 4, 5, 6]"))
         lab.write("train.sh", "echo loss=$1\n")
         lab.winnow(*RUN, "--new", status=1)
         change(lab, "los,", "loss,")

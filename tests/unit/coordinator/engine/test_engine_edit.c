@@ -467,7 +467,12 @@ static void test_the_newest_revision_is_the_sweep(void **state)
     edit(&rig, HEAD N("[0, 1000]") TRIALS("4"));
     rig_submit(&rig, HEAD N("[0, 1000]") TRIALS("4"));
     assert_non_null(strstr(rig.reply, "\"status\":\"resumed\""));
+    size_t records = rig.records.len;
     rig_submit(&rig, SWEEP_3);
+    assert_int_equal(rig.reply_code, ERR_OK);
+    assert_non_null(strstr(rig.reply, "\"kept_edit\":\"budget.trials\""));
+    assert_int_equal(rig.records.len, records);
+    rig_submit(&rig, HEAD N("[0, 1000]") TRIALS("77"));
     assert_int_equal(rig.reply_code, ERR_EXISTS);
     assert_non_null(strstr(rig.reply, "differs in budget.trials"));
     assert_non_null(strstr(rig.reply, "winnow edit"));
