@@ -23,13 +23,13 @@ static bool misses_idle(const struct limit *limit,
 {
     double before = 0;
     double after = 0;
-    if (!curve_bests(report->own, (size_t)limit->reports + 1, &before, &after)
-        || !(before + limit->value < after)) {
+    if (!curve_bests(report->own, (size_t)limit->reports + 1, &before, &after)) {
         return false;
     }
+    double threshold = before + limit->value;
     miss->value = sign * after;
-    miss->threshold = sign * (before + limit->value);
-    return true;
+    miss->threshold = sign * threshold;
+    return limit->kind == LIMIT_STALLED ? after >= threshold : after > threshold;
 }
 
 static bool
@@ -59,17 +59,34 @@ static bool misses(const struct limits *limits,
         return is_due(limit, report)
                && misses_value(limit, sign * judged_loss(limit, report->own), miss);
     case LIMIT_IDLE:
+    case LIMIT_STALLED:
         return misses_idle(limit, report, sign, miss);
+    case LIMIT_LAST_STEP:
+        return false;
     case LIMIT_KIND_NR:
         break;
     }
     UNREACHABLE();
 }
 
+static bool is_spared(const struct limits *limits, const struct curve *own)
+{
+    for (size_t i = 0; i < limits->len; i++) {
+        if (limits->items[i].kind == LIMIT_LAST_STEP
+            && limits->items[i].step == own->steps[own->len - 1]) {
+            return !isnan(own->losses[own->len - 1]);
+        }
+    }
+    return false;
+}
+
 bool limits_missed(const struct limits *limits,
                    const struct limit_report *report,
                    struct limit_miss *miss_out)
 {
+    if (is_spared(limits, report->own)) {
+        return false;
+    }
     for (size_t i = 0; i < limits->len; i++) {
         struct limit_miss miss = { .limit = &limits->items[i] };
         if (misses(limits, miss.limit, report, &miss)) {
@@ -78,4 +95,31 @@ bool limits_missed(const struct limits *limits,
         }
     }
     return false;
+}
+
+/* A rung in the first half of a trial is reached before its last report. */
+static bool may_stop_at(const struct limit *limit, int64_t last_step)
+{
+    bool only_nan = limit->value == (limit->kind == LIMIT_BELOW ? -HUGE_VAL : HUGE_VAL);
+    return !only_nan && (limit->rung < 0 || limit->step > last_step / 2);
+}
+
+size_t limits_for_older_agent(struct limit *items, size_t len)
+{
+    int64_t shortest = INT64_MAX;
+    size_t kept = 0;
+    for (size_t i = 0; i < len; i++) {
+        if (items[i].kind == LIMIT_LAST_STEP && items[i].step < shortest) {
+            shortest = items[i].step;
+        }
+    }
+    for (size_t i = 0; i < len; i++) {
+        struct limit limit = items[i];
+        limit.kind = limit.kind == LIMIT_STALLED ? LIMIT_IDLE : limit.kind;
+        if (limit.kind != LIMIT_LAST_STEP
+            && (shortest == INT64_MAX || !may_stop_at(&limit, shortest))) {
+            items[kept++] = limit;
+        }
+    }
+    return kept;
 }

@@ -9,6 +9,13 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "base/owned.h"
+#include "base/sort.h"
+
+/* A step is a last step if one in LAST_STEP_ONE_IN of the LAST_STEP_TRIALS most
+ * recently finished trials ended there. Trials may have a few different lengths; but if
+ * each has its own, sparing them all would turn pruning off. */
+#define LAST_STEP_TRIALS 16u
+#define LAST_STEP_ONE_IN 4u
 
 static const char diverged_name[] = "diverged";
 
@@ -44,6 +51,7 @@ static void reset(const struct prune_view *view, struct prune_verdict *verdict)
     verdict->value = 0;
     verdict->threshold = (double)NAN;
     verdict->compared = 0;
+    verdict->at_last_step = false;
     verdict->has_forecast = false;
 }
 
@@ -64,11 +72,58 @@ void pruner_decide(const struct prune_view *view, struct prune_verdict *verdict_
     decide(view, verdict_out);
 }
 
+static int64_t end_of(const struct prune_view *view, const struct curve *curve)
+{
+    return view->rule->ops->unordered_steps ? (int64_t)curve->len
+                                            : curve->steps[curve->len - 1];
+}
+
+/* Writes the steps at which trials are known to end, and returns their number. */
+static size_t last_steps(const struct prune_view *view, int64_t out[LAST_STEP_TRIALS])
+{
+    int64_t ends[LAST_STEP_TRIALS];
+    size_t known = 0;
+    size_t len = 0;
+    size_t trials = view->sweep_rules >= 7 ? view->finished_len : 0;
+    for (size_t i = 1; i <= trials && i <= LAST_STEP_TRIALS; i++) {
+        if (view->finished[trials - i]->len > 0) {
+            ends[known++] = end_of(view, view->finished[trials - i]);
+        }
+    }
+    sort_i64(ends, known);
+    for (size_t first = 0, next = 1; next <= known; next++) {
+        if (next == known || ends[next] != ends[first]) {
+            out[len] = ends[first];
+            len += (next - first) * LAST_STEP_ONE_IN >= known ? 1u : 0u;
+            first = next;
+        }
+    }
+    return len;
+}
+
+static bool is_at_last_step(const struct prune_view *view)
+{
+    int64_t steps[LAST_STEP_TRIALS];
+    size_t len = last_steps(view, steps);
+    for (size_t i = 0; i < len; i++) {
+        if (steps[i] == end_of(view, view->own)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void pruner_judge(const struct prune_view *view, struct prune_verdict *verdict_out)
 {
     double newest = 0;
     pruner_decide(view, verdict_out);
     bool diverged = curve_at(view->own, view->newest, &newest) && isnan(newest);
+    if (!diverged && is_at_last_step(view)) {
+        /* A failed rung stays open: a longer trial meets it with its next report. */
+        verdict_out->reached_len = verdict_out->stop ? 0 : verdict_out->reached_len;
+        verdict_out->stop = false;
+        verdict_out->at_last_step = true;
+    }
     if (diverged && !verdict_out->stop && !view->judged
         && !view->rule->ops->judges_nan) {
         reset(view, verdict_out);
@@ -101,7 +156,15 @@ void pruner_decide_child(const struct prune_view *view,
 size_t pruner_limits(const struct prune_view *view, struct limit *out, size_t max)
 {
     const struct pruner_ops *ops = view->rule->ops;
-    size_t len = ops->limits != NULL ? ops->limits(view, out, max) : 0;
+    int64_t steps[LAST_STEP_TRIALS];
+    size_t steps_len = ops->limits != NULL ? last_steps(view, steps) : 0;
+    size_t len = 0;
+    for (; len < steps_len && len < max; len++) {
+        out[len] = (struct limit){
+            .rule = ops->name, .kind = LIMIT_LAST_STEP, .rung = -1, .step = steps[len]
+        };
+    }
+    len += ops->limits != NULL ? ops->limits(view, out + len, max - len) : 0;
     if (!ops->judges_nan && len < max) { /* no number is above this one */
         out[len++] = (struct limit){ .rule = diverged_name,
                                      .kind = LIMIT_ABOVE,

@@ -74,7 +74,7 @@ struct prune_view {
     struct prune_memo *memo; /* for limits; NULL: of this trial only */
     bool judged; /* the agent held the report against its limits: rules that have any
                     record their rungs, but stop nothing */
-    uint32_t sweep_rules; /* for `auto`: SWEEP_RULES when the sweep began */
+    uint32_t sweep_rules; /* SWEEP_RULES by which the sweep prunes */
     /* For forecasts: */
     const struct space *space; /* NULL: the sweep began before SWEEP_RULES 3 */
     bool sampler_learns;
@@ -97,6 +97,7 @@ struct prune_verdict {
     double value;      /* loss that was compared … */
     double threshold;  /* … with this; NaN: there is none (divergence) */
     uint32_t compared; /* trials it was compared with */
+    bool at_last_step; /* so the trial is not stopped, see pruner_judge */
     bool has_forecast;
     double forecast; /* of the objective's loss at the trial's end */
     struct prune_rung reached[PRUNE_RUNGS_MAX]; /* to record, also when it stops */
@@ -123,6 +124,9 @@ struct pruner_ops {
     /* A value that is not a number is for the rule to judge; otherwise it ends the
      * trial at once, whatever the rule says. */
     bool judges_nan;
+
+    /* Steps may come in any order, so only their number shows that a trial is done. */
+    bool unordered_steps;
 
     /* Options that do not fit together; the message names them. May be NULL. */
     enum err_code (*check)(const double *options, struct err *err);
@@ -176,7 +180,8 @@ const struct pruner_ops *pruner_find(const struct pruner_registry *registry,
 void pruner_decide(const struct prune_view *view, struct prune_verdict *verdict_out);
 
 /* As pruner_decide; but a newest value that is not a number ends the trial, by a rule
- * `diverged`, unless the rule judges such values itself. */
+ * `diverged`, unless the rule judges such values itself. From SWEEP_RULES 7 on, a
+ * number at the step where finished trials ended stops nothing. */
 void pruner_judge(const struct prune_view *view, struct prune_verdict *verdict_out);
 
 /* What the view's rule and pruner_judge demand of the trial from now on, as far as an

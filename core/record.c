@@ -285,7 +285,9 @@ void verdict_print(const struct rec_verdict *verdict,
     char limit[NUM_TEXT_SIZE];
     num_format_f64_about(verdict->value, value);
     num_format_f64_about(verdict->threshold, limit);
-    if (strcmp(value, limit) == 0) { /* one is worse, which must be seen */
+    if (strcmp(value, limit) == 0
+        && verdict->value
+               != verdict->threshold) { /* one is worse, which must be seen */
         num_format_f64(verdict->value, value);
         num_format_f64(verdict->threshold, limit);
     }
@@ -303,7 +305,8 @@ void verdict_print(const struct rec_verdict *verdict,
         strbuf_addf(out, "; the forecast result %s is unlikely to be among the best",
                     limit);
     } else if (!isnan(verdict->threshold)) {
-        strbuf_addf(out, " is worse than %s", limit);
+        bool tied = verdict->value == verdict->threshold;
+        strbuf_addf(out, " is %s than %s", tied ? "no better" : "worse", limit);
     } else if (!isnan(verdict->value)) {
         strbuf_adds(out, ", where nobody goes on yet");
     }

@@ -118,9 +118,12 @@ struct rec_note {
  *   6  the pruner `auto` stops hopeless trials before any has finished, and its
  *      forecasts follow the trial's own curve; of equally good trials the first by
  *      number is best
+ *   7  `patience` stops a trial that has not improved by more than `min_delta`; no
+ *      pruner stops a trial at its last step; `auto` still counts the hopeless trials
+ *      that it stopped when it looks for slow starters
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
-#define SWEEP_RULES 6u
+#define SWEEP_RULES 7u
 
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {

@@ -29,6 +29,7 @@
  *
  * Until a few trials have finished, first_round.c also stops hopeless ones, with any
  * sampler. */
+#include <limits.h>
 #include <math.h>
 
 #include "base/compiler.h"
@@ -191,14 +192,69 @@ static bool enter(const struct prune_view *view, struct prune_verdict *verdict)
     return verdict->rung >= 0;
 }
 
-/* All that reached the rung before, but for those that were near their end there. */
+static bool has_finished(const struct prune_view *view, uint32_t trial)
+{
+    for (size_t i = 0; i < view->finished_len && i < EVIDENCE_MAX; i++) {
+        if (view->finished_trials[i] == trial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the trial was in the worse half of the first trials at the rung. */
+static bool was_behind(const struct rung *rung, uint32_t trial)
+{
+    double first[2 * AUTO_PIONEERS];
+    double own = -HUGE_VAL;
+    size_t len = 0;
+    for (; len < rung->entries.len && len < ARRAY_LEN(first); len++) {
+        first[len] = rung->entries.ptr[len].loss;
+        own = rung->entries.ptr[len].trial == trial ? first[len] : own;
+    }
+    return len > 0 && own > losses_kth(first, len, (len - 1) / 2);
+}
+
+/* A pioneer that fell behind and got no further, as when the first round stopped it.
+ * Returns the last rung that it reached, or -1 for any other trial. */
+static int dropped_at(const struct prune_view *view, uint32_t trial)
+{
+    if (view->sweep_rules < 7 || view->finished_len == 0 || has_finished(view, trial)) {
+        return -1;
+    }
+    int last = rung_below((int64_t)last_step(view->finished[0]));
+    for (int number = last; number >= 0; number--) {
+        const struct rung *rung =
+            rung_table_find(view->rungs, key_of(view, (uint16_t)number));
+        if (rung != NULL && rung_has(rung, trial)) {
+            return number < last && was_behind(rung, trial) ? number : -1;
+        }
+    }
+    return -1;
+}
+
+/* Pioneers that were dropped before that rung. They are the sample from which `auto`
+ * learns, so without its worst members slow starters would look better than they are.
+ */
+static size_t dropped_before(const struct prune_view *view, int number)
+{
+    size_t count = 0;
+    for (uint32_t trial = 0; trial < AUTO_PIONEERS; trial++) {
+        int reached = dropped_at(view, trial);
+        count += reached >= 0 && reached < number ? 1u : 0u;
+    }
+    return count;
+}
+
+/* All that reached the rung before, but for those that were near their end there.
+ * Dropped pioneers take the last places. */
 static struct prune_field field_at(const struct prune_view *view, uint16_t number)
 {
     const struct rung *rung = rung_table_find(view->rungs, key_of(view, number));
     size_t entries = rung != NULL ? rung->entries.len : 0;
     struct prune_field field = {
         .key = key_of(view, number),
-        .losses = mem_alloc_array(entries + 1, sizeof(double)),
+        .losses = mem_alloc_array(entries + AUTO_PIONEERS + 1, sizeof(double)),
     };
     for (size_t i = 0; i < entries; i++) {
         if (rung->entries.ptr[i].trial >= field.newest) {
@@ -216,6 +272,9 @@ static struct prune_field field_at(const struct prune_view *view, uint16_t numbe
         if (!is_short[rung->entries.ptr[i].trial]) {
             field.losses[field.len++] = rung->entries.ptr[i].loss;
         }
+    }
+    for (size_t i = dropped_before(view, number); i > 0; i--) {
+        field.losses[field.len++] = HUGE_VAL;
     }
     return field;
 }
@@ -296,7 +355,8 @@ static double gain_of_slow(const struct prune_view *view, uint16_t number)
     if (fast_len == 0 || slow_len == 0) {
         return 0;
     }
-    size_t rank = fast_len / slow_len < fast_len ? fast_len / slow_len : fast_len - 1;
+    size_t rank = fast_len / (slow_len + dropped_before(view, INT_MAX));
+    rank = rank < fast_len ? rank : fast_len - 1;
     double best = losses_least(slow, slow_len);
     double gain = losses_kth(fast, fast_len, rank) - best;
     /* Beside an error rate near 0 every difference would look large. */

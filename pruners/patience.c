@@ -24,6 +24,20 @@ static const struct option_def options[] = {
       .summary = "only a larger change counts as an improvement" },
 };
 
+/* Before SWEEP_RULES 7, as in Optuna, a trial had to get worse by more than min_delta.
+ */
+static bool must_improve(const struct prune_view *view)
+{
+    return view->sweep_rules >= 7;
+}
+
+/* From the best earlier loss to the threshold. */
+static double margin(const struct prune_view *view)
+{
+    double min_delta = view->rule->options[MIN_DELTA];
+    return must_improve(view) ? -min_delta : min_delta;
+}
+
 static void decide(const struct prune_view *view, struct prune_verdict *verdict)
 {
     const double *values = view->rule->options;
@@ -32,7 +46,9 @@ static void decide(const struct prune_view *view, struct prune_verdict *verdict)
     if (!curve_bests(view->own, (size_t)values[PATIENCE] + 1, &before, &after)) {
         return;
     }
-    bool waited = before + values[MIN_DELTA] < after; /* NaN: no */
+    double threshold = before + margin(view);
+    bool waited =
+        must_improve(view) ? after >= threshold : after > threshold; /* NaN: no */
     if (view->rule->children_len > 0) {
         if (waited) {
             pruner_decide_child(view, 0, verdict);
@@ -40,7 +56,7 @@ static void decide(const struct prune_view *view, struct prune_verdict *verdict)
         return;
     }
     verdict->value = after;
-    verdict->threshold = before + values[MIN_DELTA];
+    verdict->threshold = threshold;
     verdict->stop = waited;
 }
 
@@ -52,10 +68,10 @@ static size_t limits(const struct prune_view *view, struct limit *out, size_t ma
         return 0;
     }
     out[0] = (struct limit){ .rule = view->rule->ops->name,
-                             .kind = LIMIT_IDLE,
+                             .kind = must_improve(view) ? LIMIT_STALLED : LIMIT_IDLE,
                              .rung = -1,
                              .reports = (uint32_t)values[PATIENCE],
-                             .value = values[MIN_DELTA] };
+                             .value = margin(view) };
     return 1;
 }
 

@@ -169,6 +169,7 @@ const struct pruner_ops pruner_wilcoxon = {
     .summary = "for steps that are folds or seeds: prunes a trial that is "
                "significantly worse than the best",
     .judges_nan = true,
+    .unordered_steps = true,
     .options = options,
     .options_len = ARRAY_LEN(options),
     .decide = decide,

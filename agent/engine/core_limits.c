@@ -92,6 +92,7 @@ static bool wants_whole_curve(const struct attempt_limits *limits)
 {
     for (size_t i = 0; i < limits->items.len; i++) {
         if (limits->items.ptr[i].kind == LIMIT_IDLE
+            || limits->items.ptr[i].kind == LIMIT_STALLED
             || limits->items.ptr[i].reports > 0) {
             return true;
         }

@@ -105,6 +105,11 @@ static void add_stop(struct conversion *c, const struct yaml_node *stop)
     if (eta != rungs.eta) {
         conversion_warn(c, "early_terminate.eta", "rounded to %g", eta);
     }
+    conversion_warn(c, "early_terminate",
+                    DRAFT_CHECK
+                    "W&B counts reports of the metric, but stop.min%s steps. "
+                    "If the program reports every N steps, multiply by N",
+                    rungs.max > rungs.min ? " and stop.max count" : " counts");
     const char *max =
         rungs.max > rungs.min
             ? draft_keep(&c->draft, ", max: %s", range_number(c, rungs.max, true))

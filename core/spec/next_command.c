@@ -6,9 +6,6 @@
 #include "base/yaml.h"
 #include "core/spec/sweep_spec.h"
 
-/* In the command of the trials of `winnow optuna`. */
-#define OPTUNA_RUNNER "winnow.optuna_runner"
-
 bool sweep_text_has_program(const char *text)
 {
     AUTO_YAML struct yaml_node *root = NULL;

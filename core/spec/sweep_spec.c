@@ -273,6 +273,7 @@ enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
                                    .inputs = &spec->inputs };
     spec->text = mem_strdup(text);
     spec->rules = rules;
+    spec->of_optuna = strstr(text, OPTUNA_RUNNER) != NULL;
     read_all(spec_item(&r, root, NULL), input, spec);
     code = spec_faults_first(&faults, err);
     if (input->faults != NULL) {

@@ -24,6 +24,9 @@
 #include "core/spec/space.h"
 #include "core/states.h"
 
+/* In the command of the trials of `winnow optuna`. */
+#define OPTUNA_RUNNER "winnow.optuna_runner"
+
 enum goal {
     GOAL_MIN,
     GOAL_MAX,
@@ -254,6 +257,7 @@ struct sweep_spec {
     char *experiment; /* the name of its MLflow experiment; NULL: Default */
     char *text;     /* the file as it is stored: without the password of its project */
     uint32_t rules; /* SWEEP_RULES (core/record.h) when the sweep began */
+    bool of_optuna; /* `winnow optuna` wrote it */
     struct project project;
     struct config_spec *config;       /* `config`; NULL: none */
     struct wandb_spec *wandb;         /* `wandb`; NULL: none */

@@ -88,6 +88,7 @@ static void for_all(check_fn check)
 /* ---- a sweep ---- */
 
 struct bench {
+    uint32_t sweep_rules;
     const struct stop_rules *rules;
     struct curve curves[TRIALS];
     const struct curve *finished[TRIALS];
@@ -192,7 +193,8 @@ view_of(const struct bench *bench, uint32_t trial, int64_t newest)
                                 .finished_trials = bench->finished_trials,
                                 .finished_losses = bench->finished_losses,
                                 .finished_len = bench->finished_len,
-                                .rungs = &bench->rungs };
+                                .rungs = &bench->rungs,
+                                .sweep_rules = bench->sweep_rules };
 }
 
 static void
@@ -494,7 +496,7 @@ static bool judged_alike(struct bench *bench, uint32_t trial, int64_t step, doub
  * Not so `auto`, which reads values between reports. */
 static void tells_what_it_would_do(const struct stop_rules *rules)
 {
-    struct bench bench = { .rules = rules };
+    struct bench bench = { .rules = rules, .sweep_rules = SWEEP_RULES };
     struct rng rng = rng_stream(5, 0, STR_LIT("contract"), RNG_TEST);
     uint32_t stopped = 0;
     finish_some(&bench, 12);

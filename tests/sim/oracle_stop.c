@@ -102,7 +102,9 @@ static void check_agents_stop(struct sim *sim,
         bool outside =
             strcmp(said->rule, "threshold") == 0 && said->value != said->threshold;
         bool nobody_yet = said->rung >= 0 && isnan(said->threshold);
-        bool missed = isnan(said->value) || worse || outside || nobody_yet;
+        bool stalled =
+            strcmp(said->rule, "patience") == 0 && said->value == said->threshold;
+        bool missed = isnan(said->value) || worse || stalled || outside || nobody_yet;
         found = found
                 || (has_rule(spec, said->rule) && missed
                     && was_printed(sim, attempt, spec->stop_metric, said));

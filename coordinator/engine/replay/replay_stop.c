@@ -359,6 +359,12 @@ was_reported(const struct trial *trial, size_t at, const struct rec_verdict *sai
            || (said->rung < 0 && !(loss > newest)); /* newest: perhaps not a number */
 }
 
+/* It also stops a trial that only equals its threshold. */
+static bool is_patience(const struct rec_verdict *said)
+{
+    return said->rule != NULL && strcmp(said->rule, "patience") == 0;
+}
+
 /* The agent's own stop is a fact: what limits it had been told is not stored. But the
  * trial must have had that value, and it must be worse; unless an edit changed what is
  * looked at, since when the trial has no curve. */
@@ -371,7 +377,7 @@ static void check_agents(struct replay_stop *stop,
     bool better = spec->stop_goal == GOAL_MAX ? said->value >= said->threshold
                                               : said->value <= said->threshold;
     if (said->rung < 0) { /* of fixed limits either side may be the wrong one */
-        better = said->value == said->threshold;
+        better = said->value == said->threshold && !is_patience(said);
     }
     size_t at = 0;
     stop->derived++;

@@ -3,7 +3,8 @@
  *
  * Advice refers to the newest point, like Optuna's should_prune(): a program that
  * starts checking at some epoch must not get the verdict on an earlier one. A pruner
- * with rungs decides only at rungs, so its advice holds until the next one. */
+ * with rungs decides only at rungs, so its advice holds until the next one, or the last
+ * step. */
 #include "coordinator/engine/trials/trials.h"
 
 bool attempt_gets_advice(const struct attempt *attempt)
@@ -21,7 +22,8 @@ bool verdict_withdraws_advice(const struct attempt *attempt,
                               const struct prune_verdict *verdict)
 {
     return !verdict->stop && attempt->advice.stop
-           && (!attempt->advice.at_rung || verdict->reached_len > 0);
+           && (!attempt->advice.at_rung || verdict->reached_len > 0
+               || verdict->at_last_step);
 }
 
 void attempt_apply_stop(struct attempt *attempt, const struct rec_stop_requested *stop)

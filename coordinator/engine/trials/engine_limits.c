@@ -65,6 +65,9 @@ static void tell(struct attempt *attempt,
         return;
     }
     size_t len = trial_limits(attempt->trial, memo, limits, LIMITS_MAX);
+    if (attempt->agent->rules < 7) {
+        len = limits_for_older_agent(limits, len);
+    }
     uint64_t digest = digest_of(limits, len);
     if (always || digest != attempt->limits_sent) {
         attempt->limits_sent = digest;

@@ -253,6 +253,15 @@ void trial_end_curve(struct trial *trial)
 
 /* ---- asking ---- */
 
+/* The last SWEEP_RULES under which pruners decide as Optuna's do. */
+#define OPTUNA_RULES 6u
+
+static uint32_t pruning_rules(const struct sweep *sweep)
+{
+    return sweep->spec->of_optuna && sweep->rules > OPTUNA_RULES ? OPTUNA_RULES
+                                                                 : sweep->rules;
+}
+
 struct prune_view sweep_view(const struct sweep *sweep)
 {
     const struct stopping *stopping = &sweep->stopping;
@@ -265,7 +274,7 @@ struct prune_view sweep_view(const struct sweep *sweep)
                                 .finished_losses = stopping->finished_losses.ptr,
                                 .finished_len = stopping->finished.len,
                                 .rungs = &stopping->rungs,
-                                .sweep_rules = sweep->rules,
+                                .sweep_rules = pruning_rules(sweep),
                                 .space = sweep->rules >= 3 ? sweep->spec->space : NULL,
                                 .sampler_learns = sweep->spec->sampler->learns,
                                 .point_of = sweep_point_of,

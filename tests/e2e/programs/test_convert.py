@@ -144,7 +144,9 @@ def wandb_settings(lab):
                             ("max_iter: 8, s: 9, eta: 2", "asha, min: 1, eta: 2, max: 8}"),
                             ("max_iter: 8", "auto}")]:
         wandb_file(lab, space, f"early_terminate: {{type: hyperband, {given}}}")
-        assert f"stop: {{pruner: {expected}" in convert(lab, "wandb.yaml").out, given
+        done = convert(lab, "wandb.yaml")
+        assert f"stop: {{pruner: {expected}" in done.out, given
+        assert ("W&B counts reports" in done.err) == expected.startswith("asha"), done.err
     sweep = f"{{method: grid, parameters: {space}}}"
     lab.write("fit.py", 'print(f"val_acc={acc}")')
     lab.write("below.yaml", f"seed: 1\nsweep: {sweep}")

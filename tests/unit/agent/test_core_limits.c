@@ -244,6 +244,23 @@ static void a_limit_may_tolerate_spikes(void **state)
 }
 
 /* It counts what was reported while somebody was there, too. */
+static void older_agents_get_safe_limits(void **state)
+{
+    UNUSED(state);
+    struct limit items[] = {
+        { .kind = LIMIT_LAST_STEP, .rung = -1, .step = 9 },
+        { .kind = LIMIT_STALLED, .rung = -1, .reports = 2 },
+        { .kind = LIMIT_ABOVE, .rung = 1, .step = 3, .value = 0.5 },
+        { .kind = LIMIT_ABOVE, .rung = 2, .step = 9, .value = 0.5 },
+        { .kind = LIMIT_ABOVE, .rung = -1, .every = 1, .value = HUGE_VAL },
+    };
+    struct limit patience = items[1];
+    assert_int_equal(limits_for_older_agent(items, ARRAY_LEN(items)), 2);
+    assert_true(items[0].step == 3 && isinf(items[1].value));
+    assert_int_equal(limits_for_older_agent(&patience, 1), 1);
+    assert_int_equal(patience.kind, LIMIT_IDLE);
+}
+
 static void patience_ends(void **state)
 {
     UNUSED(state);
@@ -324,6 +341,7 @@ int main(void)
         TEST(fixed_limits_hold_at_each_report),
         TEST(a_limit_may_tolerate_spikes),
         TEST(patience_ends),
+        TEST(older_agents_get_safe_limits),
         TEST(a_stop_stays_ours),
         TEST(an_end_that_was_first_is_not_pruned),
     };

@@ -217,7 +217,7 @@ static void an_excluded_trial_sets_no_bar(void **state)
         struct rig rig;
         bool undone = i % 2 == 1;
         begin(&rig, rules[i / 2], 2);
-        point(&rig, key(0, 1), 1, 0.9);
+        points(&rig, key(0, 1), "acc", 1, (const double[]){ 0.9, 0.9 }, 2);
         ended(&rig, key(0, 1), END_EXITED);
         exclude_first(&rig, false);
         rig_restart_stored(&rig);
@@ -321,6 +321,57 @@ static void a_new_attempt_begins_its_curve_anew(void **state)
     point(&rig, key(0, 2), 5, 0.2);
     assert_int_equal(stops(&rig), 1);
     rig_fini(&rig);
+}
+
+static void patience_needs_an_improvement(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        uint32_t rules;
+        const char *stop;
+        double gain;
+        size_t stops;
+    } cases[] = {
+        { 7, "{pruner: patience, patience: 1}", 0, 1 },
+        { 7, "{pruner: patience, patience: 1}", 0.125, 0 },
+        { 7, "{pruner: patience, patience: 1, min_delta: 0.25}", 0.125, 1 },
+        { 7, "{pruner: patience, patience: 1, min_delta: 0.2}", 0.125, 0 },
+        { 6, "{pruner: patience, patience: 1}", 0, 0 },
+        { 7, "{pruner: patience, patience: 1} # " OPTUNA_RUNNER, 0, 0 },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct rig rig;
+        begin(&rig, cases[i].stop, 1);
+        engine_trial(rig.engine, key(0, 1))->sweep->rules = cases[i].rules;
+        for (int step = 0; step < 3; step++) {
+            point(&rig, key(0, 1), step, 0.5 + cases[i].gain * step);
+        }
+        assert_int_equal(stops(&rig), cases[i].stops);
+        rig_fini(&rig);
+    }
+}
+
+/* A trial that turns out to be longer is stopped at its next report. */
+static void the_last_step_is_spared(void **state)
+{
+    UNUSED(state);
+    static const char *const pruners[] = {
+        "{pruner: asha, min: 3}",
+        "{pruner: asha, min: 3, advisory: true}",
+        "{pruner: any, of: [{pruner: asha, min: 3}, {pruner: patience, patience: 1}]}",
+        "{pruner: median, startup_trials: 1, warmup: 3}",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(pruners); i++) {
+        struct rig rig;
+        begin(&rig, pruners[i], 2);
+        points(&rig, key(0, 1), "acc", 1, (const double[]){ 0.7, 0.8, 0.9 }, 3);
+        ended(&rig, key(0, 1), END_EXITED);
+        points(&rig, key(1, 1), "acc", 1, (const double[]){ 0.1, 0.1, 0.1 }, 3);
+        assert_int_equal(stops(&rig), 0);
+        point(&rig, key(1, 1), 4, 0.1);
+        assert_int_equal(stops(&rig), i < 3 ? 1 : 0); /* median has no value there */
+        rig_fini(&rig);
+    }
 }
 
 /* ---- advice ---- */
@@ -688,6 +739,8 @@ int main(void)
         TEST(a_program_prunes_itself_without_a_pruner),
         TEST(rules_print_as_they_are_read),
         TEST(wrong_rules_are_refused),
+        TEST(patience_needs_an_improvement),
+        TEST(the_last_step_is_spared),
         TEST(limits_go_with_assignments_and_are_pushed_now_and_then),
         TEST(rules_without_limits_tell_of_divergence),
         TEST(an_edit_takes_limits_back),
