@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "cli/cli.h"
 #include "cli/editor.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
@@ -372,6 +373,30 @@ static enum err_code send_edit(const struct opts *opts,
         steer.edit.source = "sweep.yaml";
     }
     return where_steer(where, &steer, held_out, answer_out, err);
+}
+
+enum err_code edit_update_project(const struct where *where,
+                                  const char *sweep,
+                                  bool *is_updated_out,
+                                  struct err *err)
+{
+    static const struct opts no_options = { .args_len = 0 };
+    CLEANUP(edited_fini) struct edited edited = { .id = NULL };
+    AUTO_JSON json_t *answer = NULL;
+    if (show(where, sweep, &edited, err) != ERR_OK
+        || spec_file_from_text(edited.text, "sweep.yaml", edited.directory,
+                               &edited.file, err)
+               != ERR_OK
+        || send_project(where, &edited, false, err) != ERR_OK) {
+        return err->code;
+    }
+    edited.changed = mem_strdup(edited.text);
+    enum err_code code =
+        edited.sent.origin.package != NULL
+            ? send_edit(&no_options, where, &edited, NULL, &answer, err)
+            : ERR_OK;
+    *is_updated_out = strcmp(json_text(answer, "status"), "edited") == 0;
+    return code;
 }
 
 /* The editor's file goes when it is no longer needed. */

@@ -25,6 +25,59 @@ static void say_failure(const json_t *sweep, const char *name)
     }
 }
 
+static bool has_only_failures(const json_t *sweep)
+{
+    const json_t *counts = json_object_get(sweep, "trials");
+    return json_int(counts, "failed") > 0
+           && json_int(counts, "finished") + json_int(counts, "pruned") == 0;
+}
+
+static void add_commonest_error(const struct final_report *report, struct strbuf *out)
+{
+    AUTO_JSON json_t *failures = NULL;
+    IGNORE_ERR(look_ask(report->look, "failures", "sweep",
+                        json_text(report->sweep, "id"), &failures, NULL),
+               "then only their number is known");
+    const json_t *causes = json_object_get(failures, "causes");
+    size_t i = 0;
+    while (json_flag(json_array_get(causes, i), "diverged")) {
+        i++;
+    }
+    const json_t *cause = json_array_get(causes, i);
+    if (cause == NULL) {
+        return;
+    }
+    long long count = json_int(cause, "count");
+    if (count < json_int(json_object_get(report->sweep, "trials"), "failed")) {
+        strbuf_addf(out, ", %lld of them with", count);
+    }
+    strbuf_adds(out, ": ");
+    output_clean(json_text(cause, "cause"), out);
+    strbuf_adds(out, json_str(cause, "words") != NULL ? ": " : "");
+    output_clean(json_text(cause, "words"), out);
+}
+
+/* "3 of 9 trials failed: exit status 1: KeyError: 'momentum'" */
+static void say_failed_trials(const struct final_report *report)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    const json_t *counts = json_object_get(report->sweep, "trials");
+    long long failed = json_int(counts, "failed");
+    long long ended =
+        failed + json_int(counts, "finished") + json_int(counts, "pruned");
+    const char *advice = json_text(json_object_get(report->sweep, "failure"), "advice");
+    if (failed == 0) {
+        return;
+    }
+    add_commonest_error(report, &text);
+    if (failed == ended && advice[0] != '\0') {
+        strbuf_adds(&text, "; ");
+        output_clean(advice, &text);
+    }
+    output_say("%lld of %lld trial%s failed%s", failed, ended, ended == 1 ? "" : "s",
+               strbuf_cstr(&text));
+}
+
 /* Prints the sweep's state on one line, unless it is finished or running. */
 static void say_state(const struct where *where, const json_t *sweep, const char *state)
 {
@@ -95,7 +148,10 @@ int local_run_result_without(const struct where *where,
     if (!found && strcmp(state, "failed") == 0
         && look_ask(look, "outputs", "sweep", sweep_id, &result, NULL) == ERR_OK) {
         output_say("%s", json_text(result, "reason"));
-    } else if (!found) {
+    } else if (strcmp(state, "paused") != 0) { /* say_state has given the error */
+        say_failed_trials(&ending);
+    }
+    if (!found && result == NULL) {
         output_say("no trial has a value yet");
     }
     if (to_stdout) {
@@ -108,7 +164,7 @@ int local_run_result_without(const struct where *where,
         final_report_next(&ending, &next);
         output_chatter(strbuf_cstr(&next));
     }
-    return strcmp(state, "finished") != 0 ? 1 : status;
+    return strcmp(state, "finished") != 0 || has_only_failures(sweep) ? 1 : status;
 }
 
 int local_run_result(const struct where *where,

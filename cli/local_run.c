@@ -102,6 +102,15 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
     return affects_trials;
 }
 
+static void tag_edit_during_run(const struct local *local)
+{
+    const struct local_run_config *config = local->config;
+    if (local->did_run && !config->once && !config->runs_package
+        && !local_run_has_pool(config)) {
+        local_sweep_tag_change_time(config->home, local->sweep_id);
+    }
+}
+
 /* ---- while it runs ---- */
 
 static void print_warnings(struct local *local, json_t *owned_texts)
@@ -257,12 +266,14 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
     local_sweep_say_changes(config, sweep);
     spec_file_report_imports(config->file, status, output_say);
     if (!has_state(sweep, "running") && !has_state(sweep, "paused")) {
-        IGNORE_ERR(!is_continued(config) && warn_of_changes(local, true, true),
+        IGNORE_ERR(!is_continued(config) && !config->advised_retry
+                       && warn_of_changes(local, true, true),
                    "no trial runs");
         return false;
     }
     bool has_results = json_int(sweep, "finished") + json_int(sweep, "pruned") > 0;
     if (strcmp(status, "created") != 0 && warn_of_changes(local, false, has_results)) {
+        local_sweep_tag_change_time(config->home, local->sweep_id);
         local_sweep_tag_changed(config->home, local->sweep_id);
     }
     check_environment(config, local->sweep_id);
@@ -379,6 +390,7 @@ static int run(struct local *local)
     local_workers_run(workers);
     keep_if_due(local); /* all was over before the first status */
     uv_run(&workers->loop, UV_RUN_DEFAULT);
+    tag_edit_during_run(local);
     progress_clear(&local->progress);
     return local->is_handed_over           ? LOCAL_RUN_HANDED_OVER
            : local->command.is_interrupted ? LOCAL_RUN_INTERRUPTED

@@ -56,6 +56,7 @@ struct local_run_config {
     bool
         was_running; /* `sweep` was interrupted, so results may arrive that finish it */
     bool has_overrides;    /* the text of `file` is not that on disk */
+    bool advised_retry;    /* for the changed code of `file` */
     bool force_new;        /* submit as a new sweep */
     bool once;             /* it is only looked at: an interrupt ends it at once */
     bool continues_others; /* the interrupted sweeps too, if it is alone in the home */
@@ -106,6 +107,8 @@ void local_sweep_say_changes(const struct local_run_config *config,
                              const json_t *sweep);
 /* Records that the sweep's later trials run other files than its earlier ones. */
 void local_sweep_tag_changed(const char *home, const char *id);
+/* Records when the files that its trials run last changed, if that is news. */
+void local_sweep_tag_change_time(const char *home, const char *id);
 /* The same as local_sweep_open for a holder that starts later, with config->pool. */
 enum err_code local_sweep_record(const struct local_run_config *config,
                                  json_t **out,
@@ -148,7 +151,7 @@ int command_workers_cancel_jobs(const char *home, const char *holder);
 struct where;
 /* Tells how the sweep ended and its best trials, the latter on stdout or, if stdout is
  * for something else, on stderr, and unless quiet what to do now; gives the exit status
- * for its state (0 finished, 1 otherwise). where: a home or a coordinator. */
+ * (0 finished, 1 otherwise or if all trials failed). where: a home or a coordinator. */
 int local_run_result(const struct where *where,
                      const char *sweep_id,
                      bool to_stdout,

@@ -203,17 +203,37 @@ local_sweep_record(const struct local_run_config *config, json_t **out, struct e
 
 /* ---- other sweeps ---- */
 
-void local_sweep_tag_changed(const char *home, const char *id)
+static void
+send_tag(const char *home, const char *step, const char *id, struct rec_note tag)
 {
     const struct where where = { .home = home };
-    const struct rec_note tag = { .kind = NOTE_TAG,
-                                  .name = TAG_PROJECT_CHANGED,
-                                  .value = "true" };
-    AUTO_JSON json_t *args = json_object_with("do", "project");
+    AUTO_JSON json_t *args = json_object_with("do", step);
+    tag.kind = NOTE_TAG;
     json_put_str(args, "sweep", id);
     json_put_str(args, "cause", "its files have changed");
     origin_write(&(struct origin){ .tags = &tag, .tags_len = 1 }, args);
     IGNORE_ERR(where_request(&where, "hold", args, NULL, NULL), "the user was warned");
+}
+
+void local_sweep_tag_changed(const char *home, const char *id)
+{
+    send_tag(home, "project", id,
+             (struct rec_note){ .name = TAG_PROJECT_CHANGED, .value = "true" });
+}
+
+void local_sweep_tag_change_time(const char *home, const char *id)
+{
+    const struct where where = { .home = home };
+    AUTO_JSON json_t *sweep = NULL;
+    int64_t ms = project_change_time(home, id);
+    AUTO_FREE char *text = mem_printf("%lld", (long long)ms);
+    if (ms > 0 && where_ask(&where, "show", "ref", id, &sweep, NULL) == ERR_OK
+        && strcmp(json_text(json_object_get(sweep, "tags"), TAG_PROJECT_CHANGED_AT),
+                  text)
+               != 0) {
+        send_tag(home, "changed", id,
+                 (struct rec_note){ .name = TAG_PROJECT_CHANGED_AT, .value = text });
+    }
 }
 
 /* Why the sweep must not continue as a side effect; owned. NULL: it may. */

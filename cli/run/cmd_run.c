@@ -161,8 +161,9 @@ const struct verb cli_run = {
             "the steps that it refers to have finished, and a failure stops only the steps\n"
             "that depend on it. Without --pool, the agents of `winnow coordinator` are used\n"
             "if it has any. After an interruption, the same command continues.\n\n"
-            "Exit status: 0 finished; 1 failed, stopped or paused automatically; 2 invalid\n"
-            "file; 99 a workflow's check refused the model; 130 interrupted.\n",
+            "Exit status: 0 finished; 1 all trials failed, or the sweep failed, was stopped\n"
+            "or paused automatically; 2 invalid file; 99 a workflow's check refused the\n"
+            "model; 130 interrupted.\n",
     .example = "  winnow run examples/xgboost-digits/sweep.yaml --slots 2\n"
                "  winnow run sweep.yaml --set budget.trials=6 --set space.epochs=1\n"
                "  winnow run sweep.yaml --pool slurm -- --account=lab\n"

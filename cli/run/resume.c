@@ -6,6 +6,7 @@
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "cli/io/interrupted.h"
+#include "cli/run/failed_trials.h"
 #include "cli/run/internal.h"
 #include "cli/run/place.h"
 #include "client/project/inputs.h"
@@ -163,6 +164,10 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     if (where_ask(&where, "show", "ref", name, &sweep, NULL) != ERR_OK) {
         warn_of_other_home(opts, config);
         return place_start(opts, NULL, config);
+    }
+    struct err err = { 0 };
+    if (failed_trials_offer(opts, config, &sweep, &err) != ERR_OK) {
+        return output_fail(&err);
     }
     enum file_effect effect = effect_on(config, sweep);
     if (!config->force_new) {

@@ -415,6 +415,10 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
         out[1] = (struct proposal){ "trials", -1, "the state of each trial" };
         out[2] = (struct proposal){ "logs", -1, "output of the trials" };
     }
+    if (failed < 0 && !open
+        && json_int(json_object_get(report->sweep, "trials"), "failed") > 0) {
+        out[1] = rerun;
+    }
     out[3] = (struct proposal){ "ui", -1, "browse the results" };
 }
 

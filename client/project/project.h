@@ -7,6 +7,7 @@
 #include "base/warn.h"
 #include "client/connection/where.h"
 #include "client/project/spec_file.h"
+#include "core/project_tags.h"
 #include "package/pack.h"
 
 /* ---- code.c: the files of a project that belong in a sweep's package, and their
@@ -41,9 +42,6 @@ code_check_package(const char *tar, const char *hash, struct err *err) MUST_USE;
 /* ---- project_changes.c: what has changed in the directory of a stored sweep. Trials
  * that run there would mix the results of two programs. */
 
-/* Set once a sweep has continued with files that differ from its package. */
-#define TAG_PROJECT_CHANGED "winnow.project.changed"
-
 /* For `since_ms`: only changes after the sweep's last revision. */
 #define PROJECT_LAST_REVISION INT64_MAX
 
@@ -53,7 +51,10 @@ code_check_package(const char *tar, const char *hash, struct err *err) MUST_USE;
 char *
 project_changed_files(const char *home, const char *sweep, int64_t since_ms) MUST_USE;
 
-/* The same for the scripts that the sweep's command names. */
+/* When the last of the files that differ from the last revision changed; 0: none. */
+int64_t project_change_time(const char *home, const char *sweep);
+
+/* The same as project_changed_files for the scripts that the sweep's command names. */
 char *
 project_changed_scripts(const char *home, const char *sweep, int64_t since_ms) MUST_USE;
 

@@ -23,6 +23,7 @@
 struct stored {
     json_t *sweep, *revisions;
     json_t *changed;   /* its keys are paths */
+    int64_t change_ms; /* of the one that changed last */
     bool only_command; /* compare only the scripts that the command names */
     bool is_imported;  /* Python imports from a compared directory by its path */
     bool lacks_files;  /* a compared revision's package omits files, or it has none */
@@ -172,10 +173,20 @@ static bool has_changed(const struct stored *stored,
            && !blob_hash_eq(&hash, &entry->hash);
 }
 
+static void
+add_change(struct stored *stored, const struct version *version, const char *name)
+{
+    AUTO_FREE char *path = fsx_path_join(version->directory, name);
+    struct stat status;
+    json_put_bool(stored->changed, show_path(name).text, true);
+    if (stat(path, &status) == 0 && change_ms(&status) > stored->change_ms) {
+        stored->change_ms = change_ms(&status);
+    }
+}
+
 /* Without a package, only the times of the scripts in the command can tell. */
-static void compare_words(const struct stored *stored,
-                          const struct version *version,
-                          const char *words)
+static void
+compare_words(struct stored *stored, const struct version *version, const char *words)
 {
     struct str rest = str_from(words);
     struct str word;
@@ -186,7 +197,7 @@ static void compare_words(const struct stored *stored,
         struct stat status;
         if (is_code(name) && stat(path, &status) == 0
             && change_ms(&status) > version->since_ms) {
-            json_put_bool(stored->changed, name, true);
+            add_change(stored, version, name);
         }
     }
 }
@@ -208,7 +219,7 @@ static void compare(struct stored *stored, const struct version *version)
         for (size_t i = 0; i < manifest.entries.len; i++) {
             const struct manifest_entry *entry = &manifest.entries.ptr[i];
             if (entry->kind == PACKAGE_FILE && has_changed(stored, version, entry)) {
-                json_put_bool(stored->changed, show_path(entry->path).text, true);
+                add_change(stored, version, entry->path);
             }
         }
     } else if (command != NULL) {
@@ -266,6 +277,13 @@ char *project_changed_files(const char *home, const char *sweep, int64_t since_m
 {
     CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
     return list_changes(home, sweep, since_ms, &stored);
+}
+
+int64_t project_change_time(const char *home, const char *sweep)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    mem_free(list_changes(home, sweep, PROJECT_LAST_REVISION, &stored));
+    return stored.change_ms;
 }
 
 char *project_changed_scripts(const char *home, const char *sweep, int64_t since_ms)

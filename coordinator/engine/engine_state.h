@@ -183,9 +183,10 @@ struct trial {
     bool was_excluded; /* … now or at any time before */
     bool told;         /* not recorded: its joining the Pareto front was announced */
     uint64_t run_key;
-    uint64_t cursor;   /* its sampler's, after it; 0: it was enqueued */
-    bool has_forecast; /* its newest attempt was stopped because of … */
-    double forecast;   /* … this value of the objective */
+    int64_t assigned_ms; /* wall clock, of its newest attempt */
+    uint64_t cursor;     /* its sampler's, after it; 0: it was enqueued */
+    bool has_forecast;   /* its newest attempt was stopped because of … */
+    double forecast;     /* … this value of the objective */
     double value;
     int64_t step;
     double
@@ -311,6 +312,7 @@ struct sweep {
     uint32_t retried_open;              /* trials that are `retried` */
     uint32_t retried_queued;            /* … and queued */
     uint32_t ended_since, failed_since; /* trials that ended since it was resumed */
+    int64_t code_changed_ms;            /* TAG_PROJECT_CHANGED_AT; 0: never */
     struct good_end good[2];            /* newest, and newest of another agent */
     VEC(struct unprepared) unprepared;  /* agents that rest from it */
     struct trial *best;                 /* of those that rank; NULL: none */

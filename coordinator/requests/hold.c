@@ -11,6 +11,8 @@
  *         the flags of struct ev_hold, "report"?} → see hold_respond
  *   hold {"do": "report", "report"} → {"tasks"}  see coordinator/hold_tasks.h
  *   hold {"do": "project", "sweep", "cause", "project"?, "tags"?}  see STEER_PROJECT
+ *   hold {"do": "changed", …}  the same for TAG_PROJECT_CHANGED_AT, which an earlier
+ *         release must refuse: it would record the tag without acting on it
  *   hold {"do": "release", "yield"?: an on-demand coordinator exits even if needed}
  *     → {"warnings", "last": it exits now}
  *   hold {"do": "describe", "sweep"?, "reserve"?: hold it}
@@ -437,11 +439,9 @@ enum err_code on_hold(const struct request *request, struct err *err)
     static const struct {
         const char *name;
         enum err_code (*run)(const struct request *request, struct json_reader *r);
-    } steps[] = { { "attach", attach },
-                  { "poll", poll_hold },
-                  { "report", report_tasks },
-                  { "project", set_project },
-                  { "release", release } };
+    } steps[] = { { "attach", attach },       { "poll", poll_hold },
+                  { "report", report_tasks }, { "project", set_project },
+                  { "changed", set_project }, { "release", release } };
     struct json_reader r = json_reader(request->args, err);
     const char *name =
         strcmp(request->verb, "guest") == 0 ? "describe" : json_read_str(&r, "do");

@@ -129,6 +129,16 @@ static void print_edit(const json_t *findings, const json_t *edit, struct strbuf
 }
 
 static void
+print_code_change(const json_t *findings, const json_t *change, struct strbuf *out)
+{
+    UNUSED(findings);
+    strbuf_addf(out,
+                "some trials%s started before the project's code changed, so their "
+                "values may not be comparable with later ones",
+                json_flag(change, "best_before") ? ", including the best," : "");
+}
+
+static void
 print_imported(const json_t *findings, const json_t *value, struct strbuf *out)
 {
     strbuf_addf(
@@ -247,6 +257,10 @@ void findings_put_notes(json_t *findings)
     add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);
     add_note(findings, "read", json_object_get(findings, "read"), print_read);
     add_note(findings, "edit", json_object_get(findings, "edit"), print_edit);
+    if (json_object_get(findings, "edit") == NULL) {
+        add_note(findings, "code_change", json_object_get(findings, "code_change"),
+                 print_code_change);
+    }
     add_note(findings, "imported", json_object_get(findings, "imported"),
              print_imported);
     add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);

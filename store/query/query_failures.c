@@ -11,9 +11,11 @@
  * that lists the first runs, such as "7.2". There, `count` counts runs, and
  * `failed_runs` is their sum.
  *
- * Extreme outliers form the cause "diverged". If very many trials succeeded, a rule has
- * a `sample`: the number of them that were examined, from which `trials` and `others`
- * are extrapolated. Failed trials are always counted exactly. */
+ * `edit_time` is that of the last edit of the command or project, if there was one.
+ *
+ * Extreme outliers form a cause with the flag `diverged`. If very many trials
+ * succeeded, a rule has a `sample`: the number of them that were examined, from which
+ * `trials` and `others` are extrapolated. Failed trials are always counted exactly. */
 #include "store/query/query.h"
 
 #include <math.h>
@@ -481,6 +483,10 @@ static json_t *cause_json(const struct cause *cause, const struct columns *colum
         json_put_str(row, "words", cause->words);
     }
     json_put_i64(row, "count", (int64_t)cause_count(cause));
+    if (cause->repeats.len == 0
+        && columns->states[cause->rows.ptr[0]] != TRIAL_FAILED) {
+        json_put_bool(row, "diverged", true);
+    }
     json_t *numbers = put_array(row, "trials");
     for (size_t i = 0; i < cause->rows.len && i < NUMBERS_MAX; i++) {
         json_push(numbers, json_integer(columns->numbers[cause->rows.ptr[i]]));
@@ -558,6 +564,10 @@ json_t *query_failures(struct store_reader *reader, struct json_reader *args)
         qsort(causes.list.ptr, causes.list.len, sizeof *causes.list.ptr, most_first);
     }
     put_causes(reader, columns, &causes, &ends, result);
+    int64_t edit_ms = program_edit_time(reader, subject.run);
+    if (edit_ms > 0) {
+        json_put_i64(result, "edit_time", edit_ms);
+    }
     causes_fini(&causes);
     return result;
 }

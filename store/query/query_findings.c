@@ -9,6 +9,7 @@
 
 #include "analysis/findings/findings.h"
 #include "analysis/forecast.h"
+#include "core/project_tags.h"
 #include "core/spec/guess.h"
 #include "store/query/internal.h"
 
@@ -386,10 +387,10 @@ static void put_infinite(const struct inquiry *inquiry, json_t *result)
 /* ---- results of other programs ---- */
 
 /* Nothing if only trials without a value ran before, as when a typo was corrected. */
-static void put_edit(const struct inquiry *inquiry, json_t *result)
+static void
+put_change(const struct inquiry *inquiry, const char *key, int64_t time, json_t *result)
 {
     const struct columns *columns = inquiry->columns;
-    int64_t time = program_edit_time(inquiry->reader, inquiry->subject->run);
     bool mixed = false;
     for (size_t i = 0; i < inquiry->trials.len; i++) {
         size_t row = inquiry->rows[i];
@@ -399,7 +400,19 @@ static void put_edit(const struct inquiry *inquiry, json_t *result)
         json_t *edit = json_object();
         json_put_i64(edit, "time", time);
         json_put_bool(edit, "best_before", columns->starts[inquiry->best[0]] < time);
-        json_put(result, "edit", edit);
+        json_put(result, key, edit);
+    }
+}
+
+static void put_edit(const struct inquiry *inquiry, json_t *result)
+{
+    uint64_t sweep = inquiry->subject->run;
+    put_change(inquiry, "edit", program_edit_time(inquiry->reader, sweep), result);
+    struct stmt *row = stmt_of(&inquiry->reader->db, SQL_SWEEP_TAG_INTEGER, sweep);
+    bind_text(row, TAG_PROJECT_CHANGED_AT);
+    if (stmt_next(row)) {
+        put_change(inquiry, "code_change", col_i64(row, 0), result);
+        stmt_end(row);
     }
 }
 

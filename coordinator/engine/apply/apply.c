@@ -80,7 +80,7 @@ void trial_count(const struct trial *trial, uint32_t one)
 static void trial_count_end(const struct trial *trial)
 {
     struct sweep *sweep = trial->sweep;
-    if (trial->of != NULL) {
+    if (trial->of != NULL || trial_ran_old_program(trial)) {
         return;
     }
     if (trial->state == TRIAL_FAILED) {
@@ -452,7 +452,7 @@ trial_retry(struct trial *trial, const struct rec_trial_state *to, struct err *e
                        "trial %u of sweep '%s', which is %s, is queued", trial->number,
                        sweep->spec->name, sweep_state_name(sweep->state));
     }
-    bool failed = trial->state == TRIAL_FAILED;
+    bool failed = trial->state == TRIAL_FAILED && !trial_ran_old_program(trial);
     enum err_code code = trial_move(trial, to->state, err);
     if (code != ERR_OK) {
         return code;

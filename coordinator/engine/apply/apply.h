@@ -118,6 +118,8 @@ const struct revision *sweep_newest(const struct sweep *sweep);
 /* The file with which the trial's next attempt runs. */
 const struct revision *trial_file(const struct trial *trial);
 void sweep_free_revisions(struct sweep *sweep);
+/* Whether the command or code has changed since its newest attempt was assigned. */
+bool trial_ran_old_program(const struct trial *trial);
 /* REC_SWEEP_EDITED, REC_PROJECT and REC_PRIOR of this sweep. */
 MUST_USE
 enum err_code apply_to_sweep(const struct engine *engine,

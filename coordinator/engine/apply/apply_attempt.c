@@ -153,6 +153,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     assignment_note(engine, trial, agent);
     trial->attempts = attempt->number;
     trial->ran_as = assigned->revision;
+    trial->assigned_ms = record->time.ms;
     trial->live = attempt;
     trial->curve_old = true;
     list_add_tail(&agent->attempts, &attempt->agent_node);

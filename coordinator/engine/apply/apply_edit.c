@@ -20,6 +20,7 @@
 #include "coordinator/engine/apply/apply_internal.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
+#include "core/project_tags.h"
 #include "core/spec/expr.h"
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
@@ -60,6 +61,20 @@ const struct revision *trial_file(const struct trial *trial)
     /* The runs of a trial are averaged, so all must be of one program. */
     const struct revision *first = trial->sweep->revisions.ptr[trial->of->ran_as - 1];
     return first->program == file->program ? file : first;
+}
+
+/* Sweeps with earlier rules took no notice of such an edit, and must replay so. */
+static bool is_old_program(const struct sweep *sweep, const struct revision *revision)
+{
+    return sweep->rules >= 7 && revision->program != sweep_newest(sweep)->program;
+}
+
+bool trial_ran_old_program(const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    return trial->ran_as != 0
+           && (trial->assigned_ms < sweep->code_changed_ms
+               || is_old_program(sweep, sweep->revisions.ptr[trial->ran_as - 1]));
 }
 
 static bool same_program(const struct revision *a, const struct revision *b)
@@ -380,7 +395,11 @@ static enum err_code apply_edited(const struct engine *engine,
                        edited->revision, sweep->spec->name);
     }
     const struct sweep_spec *before = sweep->spec;
+    const struct revision *previous = sweep_newest(sweep);
     sweep_add_revision(sweep, edited->text, edited->mlproject, edited->project, spec);
+    if (is_old_program(sweep, previous)) {
+        sweep->failed_since = sweep->ended_since = 0;
+    }
     sweep_read_step_key(sweep, edited->tags, edited->tags_len);
     sweep->cursor = edited->cursor;
     sweep->enqueued_used = edited->enqueued_used;
@@ -400,6 +419,21 @@ static enum err_code apply_edited(const struct engine *engine,
     }
     sweep->model.known = sweep->model.known && same_model(&before->model, &spec->model);
     return ERR_OK;
+}
+
+static void apply_code_change(struct sweep *sweep, const struct record *record)
+{
+    const struct rec_project *said = &record->as.project;
+    for (size_t i = 0; i < said->tags_len; i++) {
+        int64_t ms = 0;
+        if (strcmp(said->tags[i].name, TAG_PROJECT_CHANGED_AT) == 0
+            && num_parse_i64(str_from(said->tags[i].value), &ms) == ERR_OK) {
+            /* A file server's clock may be ahead. */
+            sweep->code_changed_ms = ms < record->time.ms ? ms : record->time.ms;
+            sweep->failed_since = sweep->ended_since = 0;
+            sweep_learn_again(sweep);
+        }
+    }
 }
 
 static enum err_code
@@ -441,6 +475,7 @@ enum err_code apply_to_sweep(const struct engine *engine,
         return apply_edited(engine, sweep, record, err);
     }
     if (record->kind == REC_PROJECT) {
+        apply_code_change(sweep, record);
         return apply_project(sweep, &record->as.project, err);
     }
     if (record->kind == REC_MODEL) {

@@ -103,6 +103,9 @@ static void learn(struct knowledge *known,
     if (trial->excluded && trial_state_is_final(state)) {
         state = TRIAL_CANCELLED; /* nothing is known of its point */
     }
+    if (state == TRIAL_FAILED && trial_ran_old_program(trial)) {
+        state = TRIAL_CANCELLED; /* the cause may have been fixed */
+    }
     bool counts =
         trial->has_value && (state == TRIAL_FINISHED || state == TRIAL_PRUNED);
     double results[RESULTS_MAX];

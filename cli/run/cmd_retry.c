@@ -12,6 +12,7 @@
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
 #include "cli/io/trial_args.h"
+#include "cli/run/failed_trials.h"
 
 /* "failed,cancelled" as bits. */
 static enum err_code states_parse(const char *text, unsigned *states, struct err *err)
@@ -96,6 +97,7 @@ static int cmd_retry(const struct opts *opts)
     }
     int status = print_answer(opts, answer, format);
     if (!held && !args.trials.dry_run && json_int(answer, "retried") > 0) {
+        failed_trials_update_snapshot(opts, &where, json_text(answer, "id"));
         interrupted_say(&where, args.sweep);
     }
     return status;
@@ -114,7 +116,8 @@ const struct verb cli_retry = {
             "parameters again as a new trial.\n\n"
             "A sweep that has ended runs again until these trials are done, even if its\n"
             "budget is exhausted; it starts no others. A paused sweep stays paused. If no\n"
-            "command is running the sweep, start the trials with `winnow resume`.\n\n"
+            "command is running the sweep, start the trials with `winnow resume`. If that\n"
+            "sweep uses a pool and its code has changed, its snapshot is updated.\n\n"
             "EXPR has the syntax of `when` in a sweep file. It can use the parameters,\n"
             "`state`, `number`, `value` and `end`. `end` is the outcome of the last attempt:\n"
             "exited (status 0 without the objective), failed, cancelled, lost, preempted,\n"

@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Trials fail, the user fixes the program, and runs the file again."""
+
+import os
+import pty
+import re
+import select
+import shlex
+from collections.abc import Callable
+
+from commands import KINDS, Project
+from lab import WINNOW, Lab, equal, main
+
+FIXED = 'echo "$1 $2" >>"$LAB/starts"; echo value=$2\n'
+BUG = '[ $2 -gt 2 ] || { echo "KeyError: momentum" >&2; exit 1; }\n'
+RUN = KINDS["run"]("s")
+QUESTION = b"Retry the 2 failed trials? [Y/n] "
+
+
+def fail_and_fix(lab: Lab, kind: str, state: str = "finished") -> Project:
+    """Of four points, the first two fail."""
+    project = Project(lab, 4)
+    project.add("s")
+    if state == "paused":
+        lab.write("s.yaml", lab.read("s.yaml").replace("1s}", "1s, parallel: 1}")
+                  + "budget: {failures: {first: 2}}\n")
+    lab.write("trial.sh", BUG + FIXED)
+    err = lab.winnow(*KINDS[kind]("s"), status=int(state == "paused")).err
+    equal(lab.state("s"), state)
+    if state == "finished":
+        assert "2 of 4 trials failed: exit status 1: KeyError: momentum" in err, err
+        equal((err.count("KeyError"), err.count("winnow retry s")), (1, 1), err)
+        assert "has changed" not in lab.winnow(*KINDS[kind]("s")).err
+    lab.write("trial.sh", FIXED)
+    return project
+
+
+def expect_each_point_once(project: Project) -> None:
+    equal((project.lab.state("s"), sorted(project.starts("s"))), ("finished", list("1234")))
+    project.lab.check_replay()
+    project.expect_no_process()
+
+
+def advice(kind: str, state: str) -> Callable[[Lab], None]:
+    def test(lab: Lab) -> None:
+        project = fail_and_fix(lab, kind, state)
+        err = lab.winnow("run", "s.yaml", "--http", "none").err
+        assert state == "paused" or "--new" not in err, err
+        for pattern in ("failed trials: winnow (.*)", "continue with winnow (.*)"):
+            err = lab.winnow(*shlex.split(re.findall(pattern, err)[0])).err
+        expect_each_point_once(project)
+    test.__name__ = f"advice:{kind}:{state}"
+    return test
+
+
+def in_terminal(lab: Lab, answer: bytes, shell: str = "exec %s") -> bytes:
+    pid, terminal = pty.fork()
+    if pid == 0:
+        os.chdir(lab.folder)
+        command = shell % f"{shlex.quote(WINNOW)} run s.yaml --http none"
+        os.execve("/bin/sh", ["sh", "-c", command], lab.env)
+    screen = b""
+    while True:
+        assert select.select([terminal], [], [], 60)[0], screen
+        try:
+            data = os.read(terminal, 4096)
+        except OSError:  # the end of a terminal's output
+            break
+        if not data:
+            break
+        screen += data
+        if screen.endswith(QUESTION):
+            os.write(terminal, answer)
+    equal(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), 0, screen)
+    os.close(terminal)
+    return screen
+
+
+def question(kind: str, state: str) -> Callable[[Lab], None]:
+    def test(lab: Lab) -> None:
+        project = fail_and_fix(lab, kind, state)
+        if state == "finished":
+            assert QUESTION not in in_terminal(lab, b"\n", "%s; exit $?")
+            assert QUESTION in in_terminal(lab, b"n\n")
+            equal(lab.counts("s")["failed"], 2)
+        assert QUESTION in in_terminal(lab, b"\n")
+        expect_each_point_once(project)
+    test.__name__ = f"question:{kind}:{state}"
+    return test
+
+
+def every_trial_fails(lab: Lab) -> None:
+    Project(lab, 2).add("s")
+    lab.write("trial.sh", BUG)
+    assert "2 of 2 trials failed: exit status 1: KeyError" in lab.winnow(*RUN, status=1).err
+    lab.write("s.yaml", lab.read("s.yaml").replace("{x}", "3"))
+    lab.winnow("edit", "s", "s.yaml")
+    assert "failed trials: winnow retry s" in lab.winnow(*RUN, status=1).err
+
+
+def sampler_returns_to_a_repaired_choice(lab: Lab) -> None:
+    project = Project(lab, 0)
+    text = ("sweep: 1\nname: s\ncommand: sh trial.sh s {n} {x}\nobjective: {metric: value}\n"
+            "space: {x: {float: [0.1, 0.9]}, n: [2, 3, 4, 5]}\nsearch: {seed: 1}\n"
+            "run: {parallel: 1}\nbudget: {trials: %d}\n")
+    fixed = FIXED.replace("value=$2", "value=$2$3")
+    for script, trials in [(BUG + fixed, 20), (fixed, 50)]:
+        lab.write("trial.sh", script)
+        lab.write("s.yaml", text % trials)
+        lab.winnow(*RUN)
+    assert project.starts("s").count("2") >= 8, project.starts("s")
+    lab.check_replay()
+
+
+def edited_while_running(lab: Lab) -> None:
+    Project(lab, 3).add("s")
+    lab.write("trial.sh", FIXED)
+    lab.winnow(*RUN)
+    assert "code changed" not in lab.winnow("best", "s").err
+    lab.write("next", FIXED)
+    lab.write("trial.sh", FIXED + "sleep 0.05; mv next trial.sh\n")
+    lab.winnow(*RUN, "--new")
+    assert "code changed" in lab.winnow("best", "s").err
+
+
+ROWS = [("run", "finished"), ("run", "paused"), ("pool", "finished"), ("pool", "paused")]
+main(*(question(*row) for row in ROWS), *(advice(*row) for row in ROWS), every_trial_fails,
+     sampler_returns_to_a_repaired_choice, edited_while_running)
