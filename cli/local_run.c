@@ -88,15 +88,19 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
         return false;
     }
     bool affects_trials = false;
-    enum project_use use = has_ended                           ? PROJECT_UNUSED
-                           : local_run_has_pool(local->config) ? PROJECT_SNAPSHOT
-                                                               : PROJECT_IN_PLACE;
+    bool runs_snapshot =
+        local_run_has_pool(local->config)
+        || project_runs_snapshot(local->config->home, local->sweep_id, false);
+    enum project_use use = has_ended       ? PROJECT_UNUSED
+                           : runs_snapshot ? PROJECT_SNAPSHOT
+                                           : PROJECT_IN_PLACE;
     AUTO_FREE char *warning = project_change_warning(
         local->config->home, local->sweep_id, use, &affects_trials);
     if (warning != NULL) {
         local->warned_of_changes = true;
     }
-    if (warning != NULL && (has_results || use != PROJECT_IN_PLACE)) {
+    bool is_news = use == PROJECT_SNAPSHOT || !local->config->offered_retry;
+    if (warning != NULL && is_news && (has_results || use != PROJECT_IN_PLACE)) {
         output_say("%s", warning);
     }
     return affects_trials;
@@ -106,7 +110,8 @@ static void tag_edit_during_run(const struct local *local)
 {
     const struct local_run_config *config = local->config;
     if (local->did_run && !config->once && !config->runs_package
-        && !local_run_has_pool(config)) {
+        && !project_runs_snapshot(config->home, local->sweep_id,
+                                  local_run_has_pool(config))) {
         local_sweep_tag_change_time(config->home, local->sweep_id);
     }
 }
@@ -266,8 +271,7 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
     local_sweep_say_changes(config, sweep);
     spec_file_report_imports(config->file, status, output_say);
     if (!has_state(sweep, "running") && !has_state(sweep, "paused")) {
-        IGNORE_ERR(!is_continued(config) && !config->advised_retry
-                       && warn_of_changes(local, true, true),
+        IGNORE_ERR(!is_continued(config) && warn_of_changes(local, true, true),
                    "no trial runs");
         return false;
     }

@@ -56,7 +56,7 @@ struct local_run_config {
     bool
         was_running; /* `sweep` was interrupted, so results may arrive that finish it */
     bool has_overrides;    /* the text of `file` is not that on disk */
-    bool advised_retry;    /* for the changed code of `file` */
+    bool offered_retry;    /* so the user knows that the code has changed */
     bool force_new;        /* submit as a new sweep */
     bool once;             /* it is only looked at: an interrupt ends it at once */
     bool continues_others; /* the interrupted sweeps too, if it is alone in the home */

@@ -117,7 +117,7 @@ const struct verb cli_retry = {
             "A sweep that has ended runs again until these trials are done, even if its\n"
             "budget is exhausted; it starts no others. A paused sweep stays paused. If no\n"
             "command is running the sweep, start the trials with `winnow resume`. If that\n"
-            "sweep uses a pool and its code has changed, its snapshot is updated.\n\n"
+            "sweep runs a snapshot of its code, as in a pool, changed files are adopted.\n\n"
             "EXPR has the syntax of `when` in a sweep file. It can use the parameters,\n"
             "`state`, `number`, `value` and `end`. `end` is the outcome of the last attempt:\n"
             "exited (status 0 without the objective), failed, cancelled, lost, preempted,\n"

@@ -16,17 +16,20 @@ void failed_trials_update_snapshot(const struct opts *opts,
                                    const struct where *where,
                                    const char *sweep)
 {
+    bool runs_snapshot =
+        where->connect == NULL
+        && project_runs_snapshot(where->home, sweep,
+                                 place_is_pool(opts, where->home, sweep));
     AUTO_FREE char *files =
-        where->connect == NULL && place_is_pool(opts, where->home, sweep)
-            ? project_changed_files(where->home, sweep, PROJECT_LAST_REVISION)
-            : NULL;
+        runs_snapshot ? project_changed_files(where->home, sweep, PROJECT_LAST_REVISION)
+                      : NULL;
     struct err err = { 0 };
     bool is_updated = false;
     if (files != NULL
         && edit_update_project(where, sweep, &is_updated, &err) != ERR_OK) {
-        output_say("the pool's trials keep the old code: %s", err.msg);
+        output_say("the sweep keeps its old snapshot: %s", err.msg);
     } else if (is_updated) {
-        output_say("the pool's trials now use the changed files (%s)", files);
+        output_say("updated the sweep's snapshot with the changed files (%s)", files);
     }
 }
 
@@ -101,12 +104,12 @@ enum err_code failed_trials_offer(const struct opts *opts,
     if (json_flag(service, "has_agents") || json_flag(service, "has_command")) {
         return ERR_OK;
     }
-    if (!prompt_is_typed()) {
+    bool asks = prompt_is_typed();
+    config->offered_retry = !asks || user_agrees(failed);
+    if (!asks) {
         advise_retry(&where, config->spec->name, failed);
-        config->advised_retry = true;
-        return ERR_OK;
     }
-    if (!user_agrees(failed)) {
+    if (!asks || !config->offered_retry) {
         return ERR_OK;
     }
     const struct ev_steer steer = { .verb = STEER_RETRY,

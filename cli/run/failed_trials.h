@@ -12,7 +12,7 @@ enum err_code failed_trials_offer(const struct opts *opts,
                                   json_t **sweep,
                                   struct err *err) MUST_USE;
 
-/* Trials in a pool run a snapshot, so a retry after a fix needs a new one. */
+/* If the sweep's trials run a snapshot, a retry after a fix needs a new one. */
 void failed_trials_update_snapshot(const struct opts *opts,
                                    const struct where *where,
                                    const char *sweep);

@@ -62,6 +62,10 @@ project_changed_scripts(const char *home, const char *sweep, int64_t since_ms) M
  * and trials would import nothing from the directory itself. */
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms);
 
+/* Whether its trials run its package instead of the directory: in a pool, and anywhere
+ * if `code` selects the files. */
+bool project_runs_snapshot(const char *home, const char *sweep, bool in_pool);
+
 /* Which files a sweep's next trials run. */
 enum project_use {
     PROJECT_UNUSED, /* it has ended */

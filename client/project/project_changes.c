@@ -306,6 +306,20 @@ bool project_package_is_complete(const char *home, const char *sweep, int64_t si
            && !changed_earlier;
 }
 
+bool project_runs_snapshot(const char *home, const char *sweep, bool in_pool)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    AUTO_YAML struct yaml_node *file = NULL;
+    if (!stored_read(home, sweep, &stored)
+        || json_str(stored.sweep, "project") == NULL) {
+        return false;
+    }
+    const char *text = json_text(stored.sweep, "text");
+    return in_pool
+           || (yaml_parse(text, strlen(text), "", &file, NULL) == ERR_OK
+               && yaml_get(file, "code") != NULL);
+}
+
 static const char *consequence(enum project_use use, bool is_imported)
 {
     if (use == PROJECT_UNUSED) {

@@ -17,20 +17,27 @@ RUN = KINDS["run"]("s")
 QUESTION = b"Retry the 2 failed trials? [Y/n] "
 
 
+def add_sweep(project: Project, in_place: bool = True) -> None:
+    project.add("s")
+    if in_place:
+        project.lab.write("s.yaml", project.lab.read("s.yaml").replace("code: [trial.sh]\n", ""))
+
+
 def fail_and_fix(lab: Lab, kind: str, state: str = "finished") -> Project:
     """Of four points, the first two fail."""
     project = Project(lab, 4)
-    project.add("s")
+    add_sweep(project, in_place=kind != "code")
+    start = KINDS["pool" if kind == "pool" else "run"]("s")
     if state == "paused":
         lab.write("s.yaml", lab.read("s.yaml").replace("1s}", "1s, parallel: 1}")
                   + "budget: {failures: {first: 2}}\n")
     lab.write("trial.sh", BUG + FIXED)
-    err = lab.winnow(*KINDS[kind]("s"), status=int(state == "paused")).err
+    err = lab.winnow(*start, status=int(state == "paused")).err
     equal(lab.state("s"), state)
     if state == "finished":
         assert "2 of 4 trials failed: exit status 1: KeyError: momentum" in err, err
         equal((err.count("KeyError"), err.count("winnow retry s")), (1, 1), err)
-        assert "has changed" not in lab.winnow(*KINDS[kind]("s")).err
+        assert "has changed" not in lab.winnow(*start).err
     lab.write("trial.sh", FIXED)
     return project
 
@@ -113,7 +120,7 @@ def sampler_returns_to_a_repaired_choice(lab: Lab) -> None:
 
 
 def edited_while_running(lab: Lab) -> None:
-    Project(lab, 3).add("s")
+    add_sweep(Project(lab, 3))
     lab.write("trial.sh", FIXED)
     lab.winnow(*RUN)
     assert "code changed" not in lab.winnow("best", "s").err
@@ -123,6 +130,7 @@ def edited_while_running(lab: Lab) -> None:
     assert "code changed" in lab.winnow("best", "s").err
 
 
-ROWS = [("run", "finished"), ("run", "paused"), ("pool", "finished"), ("pool", "paused")]
+ROWS = [("run", "finished"), ("run", "paused"), ("pool", "finished"), ("pool", "paused"),
+        ("code", "finished")]
 main(*(question(*row) for row in ROWS), *(advice(*row) for row in ROWS), every_trial_fails,
      sampler_returns_to_a_repaired_choice, edited_while_running)

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "coordinator/engine/engine_state.h"
+#include "core/project_tags.h"
 #include "tests/lib/test.h"
 
 #define SWEEP                                                                          \
@@ -336,6 +338,52 @@ static void test_outdated_agent_gets_no_model_checks(void **state)
     }
 }
 
+static void fail_trial(struct rig *rig, uint32_t trial)
+{
+    rig_started(rig, 1, (struct attempt_key){ 1, trial, 1 }, 1);
+    rig_ended(rig, 1, (struct attempt_key){ 1, trial, 1 }, 2, END_FAILED);
+}
+
+static void test_failures_of_an_old_program_are_forgotten(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        uint32_t rules;
+        const char *tag; /* NULL: an edit brings another package */
+        bool forgets;
+    } table[] = { { 6, NULL, false },
+                  { 7, NULL, true },
+                  { 6, TAG_PROJECT_CHANGED, false },
+                  { 6, TAG_PROJECT_CHANGED_AT, true } };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        const struct rec_note tag = { .name = table[i].tag, .value = "9999999999999" };
+        const struct ev_steer steer = { .verb = STEER_PROJECT,
+                                        .sweep = "e",
+                                        .cause = "changed",
+                                        .origin = { NULL, &tag, 1 } };
+        struct rig rig;
+        begin(&rig, "one");
+        struct sweep *sweep = engine_sweep(rig.engine, 1);
+        sweep->rules = table[i].rules;
+        fail_trial(&rig, 0);
+        rig_advance(&rig, 1);
+        if (table[i].tag == NULL) {
+            edit(&rig, SWEEP TAGS, "two");
+        } else {
+            rig_step(&rig,
+                     (struct event){ .kind = EV_STEER, .token = 1, .as.steer = steer });
+        }
+        fail_trial(&rig, 1); /* it was running during the change */
+        enum trial_state old = table[i].forgets ? TRIAL_CANCELLED : TRIAL_FAILED;
+        assert_int_equal(sweep->known->history.state[0], old);
+        assert_int_equal(sweep->known->history.state[1], old);
+        assert_int_equal(sweep->failed_since, table[i].forgets ? 0 : 2);
+        fail_trial(&rig, 2);
+        assert_int_equal(sweep->known->history.state[2], TRIAL_FAILED);
+        rig_fini(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +391,7 @@ int main(void)
         TEST(test_edits),
         TEST(test_late_package),
         TEST(test_tags),
+        TEST(test_failures_of_an_old_program_are_forgotten),
         TEST(test_outdated_agent_is_tagged_once),
         TEST(test_agent_with_rules_4),
         TEST(test_outdated_agent_gets_no_open_or_advisory_trials),
