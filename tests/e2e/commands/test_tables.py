@@ -146,7 +146,7 @@ def few(lab):
     lab.winnow("run", lab.write("one.yaml", grid("one", 1, 1)))
     equal(lab.winnow("trials").out.split()[:5], ["trial", "state", "value", "x", "y"])
     equal(len(lab.winnow("trials", "--state", "failed").out.splitlines()), 1)
-    lab.winnow("run", lab.write("bad.yaml", grid("bad", 2, 1, "exit 3")))
+    lab.winnow("run", lab.write("bad.yaml", grid("bad", 2, 1, "exit 3")), status=1)
     first = lab.winnow("trials", "bad").out.splitlines()[0]
     assert "state = failed, cause = exit status 3" in first, first
     lab.fails("best", "bad", "-k", "3", says="no finished trial")

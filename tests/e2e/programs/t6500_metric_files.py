@@ -268,7 +268,8 @@ def unreadable(lab):
 with open("log.csv", "w") as f:
     f.write("epoch,loss\\n1,9\\n2,diverged\\n")
 """
-    lab.winnow("run", sweep(lab, "u", "{csv: log.csv}", program, more="run: {parallel: 1}"))
+    lab.winnow("run", sweep(lab, "u", "{csv: log.csv}", program, more="run: {parallel: 1}"),
+               status=1)
     equal([t["state"] for t in lab.json("trials", "last")], ["failed", "failed"])
     assert "winnow: log.csv: 'loss' counts as NaN" in lab.winnow("logs", "last/0").out
 
