@@ -88,18 +88,32 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
         return false;
     }
     bool affects_trials = false;
-    enum project_use use = has_ended                           ? PROJECT_UNUSED
-                           : local_run_has_pool(local->config) ? PROJECT_SNAPSHOT
-                                                               : PROJECT_IN_PLACE;
+    bool runs_snapshot =
+        local_run_has_pool(local->config)
+        || project_runs_snapshot(local->config->home, local->sweep_id, false);
+    enum project_use use = has_ended       ? PROJECT_UNUSED
+                           : runs_snapshot ? PROJECT_SNAPSHOT
+                                           : PROJECT_IN_PLACE;
     AUTO_FREE char *warning = project_change_warning(
         local->config->home, local->sweep_id, use, &affects_trials);
     if (warning != NULL) {
         local->warned_of_changes = true;
     }
-    if (warning != NULL && (has_results || use != PROJECT_IN_PLACE)) {
+    bool is_news = use == PROJECT_SNAPSHOT || !local->config->offered_retry;
+    if (warning != NULL && is_news && (has_results || use != PROJECT_IN_PLACE)) {
         output_say("%s", warning);
     }
     return affects_trials;
+}
+
+static void tag_edit_during_run(const struct local *local)
+{
+    const struct local_run_config *config = local->config;
+    if (local->did_run && !config->once && !config->runs_package
+        && !project_runs_snapshot(config->home, local->sweep_id,
+                                  local_run_has_pool(config))) {
+        local_sweep_tag_change_time(config->home, local->sweep_id);
+    }
 }
 
 /* ---- while it runs ---- */
@@ -263,6 +277,7 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
     }
     bool has_results = json_int(sweep, "finished") + json_int(sweep, "pruned") > 0;
     if (strcmp(status, "created") != 0 && warn_of_changes(local, false, has_results)) {
+        local_sweep_tag_change_time(config->home, local->sweep_id);
         local_sweep_tag_changed(config->home, local->sweep_id);
     }
     check_environment(config, local->sweep_id);
@@ -379,6 +394,7 @@ static int run(struct local *local)
     local_workers_run(workers);
     keep_if_due(local); /* all was over before the first status */
     uv_run(&workers->loop, UV_RUN_DEFAULT);
+    tag_edit_during_run(local);
     progress_clear(&local->progress);
     return local->is_handed_over           ? LOCAL_RUN_HANDED_OVER
            : local->command.is_interrupted ? LOCAL_RUN_INTERRUPTED

@@ -7,6 +7,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/interrupted.h"
 #include "cli/run/earlier_sweep.h"
+#include "cli/run/failed_trials.h"
 #include "cli/run/internal.h"
 #include "cli/run/place.h"
 #include "client/project/inputs.h"
@@ -141,6 +142,9 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
         return place_start(opts, NULL, config);
     }
     struct err err = { 0 };
+    if (failed_trials_offer(opts, config, &sweep, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
     enum file_effect effect = config->force_new ? FILE_STARTS_NEW : FILE_CONTINUES;
     if (!config->force_new && !is_unfinished(sweep)
         && earlier_sweep_choose(opts, config, sweep, &effect, &err) != ERR_OK) {

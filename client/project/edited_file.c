@@ -11,8 +11,7 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
-static struct sweep_spec *edited_file_parse(const struct spec_file *file,
-                                            const char *text)
+struct sweep_spec *edited_file_parse(const struct spec_file *file, const char *text)
 {
     const struct sweep_spec_input input = { .text = text,
                                             .text_len = strlen(text),
