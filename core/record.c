@@ -295,6 +295,11 @@ void verdict_print(const struct rec_verdict *verdict,
     if (verdict->rung >= 0) {
         strbuf_addf(out, " at rung %d", verdict->rung);
     }
+    if (strcmp(verdict->rule, "patience") == 0) { /* its value is not the step's */
+        strbuf_addf(out, ": by step %lld, the best recent %s is %s, and had to beat %s",
+                    (long long)verdict->step, metric, value, limit);
+        return;
+    }
     strbuf_addf(out, ": %s %s at step %lld", metric, value, (long long)verdict->step);
     if (verdict->has_forecast && verdict->rung >= 0) {
         strbuf_adds(out, " is far behind the other trials and not improving");

@@ -25,7 +25,8 @@ enum {
     ASHA_ETA,
     ASHA_EARLY,
     ASHA_BOOTSTRAP,
-    ASHA_MODE
+    ASHA_MODE,
+    ASHA_UNIT
 };
 enum {
     MODE_STOP,
@@ -51,7 +52,8 @@ struct race {
     double early;
     double bootstrap;
     uint16_t bracket;
-    bool promotes; /* who is stopped may go on later */
+    bool promotes;       /* who is stopped may go on later */
+    bool counts_reports; /* the steps above are numbers of reports */
 };
 
 static double rung_step(const struct race *race, uint16_t number)
@@ -159,7 +161,8 @@ static void run(const struct prune_view *view,
                 const struct race *race,
                 struct prune_verdict *verdict)
 {
-    double step = (double)view->own->steps[view->own->len - 1];
+    double step = race->counts_reports ? (double)view->own->len
+                                       : (double)view->own->steps[view->own->len - 1];
     double value = curve_last(view->own);
     uint16_t number = next_rung(view, race);
     for (; step >= rung_step(race, number); number++) {
@@ -274,6 +277,7 @@ static size_t race_passes(const struct prune_view *view,
 /* ---- asha ---- */
 
 static const char *const modes[] = { "stop", "promote" };
+static const char *const units[] = { "steps", "reports" };
 
 static const struct option_def asha_options[] = {
     { .name = "min",
@@ -312,10 +316,26 @@ static const struct option_def asha_options[] = {
       .words_len = ARRAY_LEN(modes),
       .summary = "promote: resume a pruned trial from its checkpoint if it later ranks "
                  "high enough" },
+    /* Unset by default, and so not printed: earlier releases do not know the key. */
+    { .name = "unit",
+      .kind = OPTION_WORD,
+      .preset = -HUGE_VAL,
+      .words = units,
+      .words_len = ARRAY_LEN(units),
+      .summary = "reports: min and max count reports of the metric instead of steps" },
 };
+
+bool asha_counts_reports(const struct stop_rule *rule)
+{
+    return rule->ops == &pruner_asha && rule->options[ASHA_UNIT] > 0;
+}
 
 static enum err_code asha_check(const double *values, struct err *err)
 {
+    if (values[ASHA_UNIT] > 0 && (values[ASHA_MIN] == 0 || values[ASHA_MODE] > 0)) {
+        return err_set(err, ERR_INVALID,
+                       "'unit: reports' needs a 'min' of at least 1, and 'mode: stop'");
+    }
     if (values[ASHA_MAX] > 0 && values[ASHA_MIN] > values[ASHA_MAX]) {
         return err_set(err, ERR_INVALID, "'min' must not be above 'max'");
     }
@@ -334,7 +354,8 @@ static bool asha_race(const struct prune_view *view, struct race *race)
                            .eta = values[ASHA_ETA],
                            .early = values[ASHA_EARLY],
                            .bootstrap = values[ASHA_BOOTSTRAP],
-                           .promotes = values[ASHA_MODE] > 0 };
+                           .promotes = values[ASHA_MODE] > 0,
+                           .counts_reports = asha_counts_reports(view->rule) };
     if (race->min == 0) {
         int64_t length = first_length(view);
         int64_t share = length / AUTO_SHARE;
@@ -373,7 +394,11 @@ static size_t asha_rungs(const struct stop_rule *rule,
 static size_t asha_limits(const struct prune_view *view, struct limit *out, size_t max)
 {
     struct race race;
-    return asha_race(view, &race) ? race_limits(view, &race, out, max) : 0;
+    /* A disconnected agent compares steps, and the step of a later report is unknown.
+     */
+    return asha_race(view, &race) && !race.counts_reports
+               ? race_limits(view, &race, out, max)
+               : 0;
 }
 
 static bool asha_promotes(const double *options)

@@ -21,6 +21,8 @@ extern const struct pruner_ops pruner_percentile;
 /* Successive halving without waiting; see asha.c. */
 extern const struct pruner_ops pruner_asha;
 extern const struct pruner_ops pruner_hyperband;
+/* Whether the rule is `asha` with `unit: reports`. */
+bool asha_counts_reports(const struct stop_rule *rule);
 /* Fixed limits. */
 extern const struct pruner_ops pruner_threshold;
 /* No improvement for some reports. */

@@ -3,10 +3,12 @@
  * Knows who may be asked (where.h). Does not know what the coordinator does. */
 #include "base/ascii.h"
 #include "base/json_reader.h"
+#include "base/shell_word.h"
 #include "base/sys/environ.h"
 #include "cli/io/output.h"
 #include "cli/io/trial_args.h"
 #include "cli/offer.h"
+#include "cli/run/earlier_sweep.h"
 #include "cli/run/internal.h"
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
@@ -141,6 +143,9 @@ static int steer(const struct opts *opts, enum steer_verb verb, const char *caus
         return steer_workflow(&where, call, steer, format);
     }
     int status = code == ERR_OK ? print_answer(answer, format) : output_fail(&err);
+    if (verb == STEER_STOP && code == ERR_STATE) {
+        earlier_sweep_offer_stop(opts, &where, steer.sweep);
+    }
     return status == 0 && has_orphan_jobs ? resume_to_cancel_jobs(where.home, answer)
                                           : status;
 }
@@ -148,6 +153,22 @@ static int steer(const struct opts *opts, enum steer_verb verb, const char *caus
 static int cmd_pause(const struct opts *opts)
 {
     return steer(opts, STEER_PAUSE, cause_text(CAUSE_USER_PAUSE));
+}
+
+/* `winnow retry SWEEP` alone leaves cancelled trials out. */
+static void
+advise_retry(const struct where *where, const char *sweep, const json_t *trials)
+{
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    shell_word_add(sweep, " ", &words);
+    if (json_array_size(trials) == 1) {
+        strbuf_addf(&words, " %lld", json_integer_value(json_array_get(trials, 0)));
+    } else {
+        strbuf_adds(&words, " --state cancelled");
+    }
+    where_add_options(where, &words);
+    output_say("to run %s again later: winnow retry %s",
+               json_array_size(trials) == 1 ? "it" : "them", strbuf_cstr(&words));
 }
 
 static int stop_trials(const struct opts *opts)
@@ -183,7 +204,9 @@ static int stop_trials(const struct opts *opts)
     } else {
         output_object(response, format, &out);
     }
-    return output_flush_as(&out, format);
+    int status = output_flush_as(&out, format);
+    advise_retry(&where, args.sweep, json_object_get(response, "trials"));
+    return status;
 }
 
 static int cmd_stop(const struct opts *opts)

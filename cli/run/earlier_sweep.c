@@ -133,17 +133,17 @@ offer_stop(const struct opts *opts, const struct where *where, const json_t *swe
 }
 
 void earlier_sweep_offer_stop(const struct opts *opts,
-                              const struct local_run_config *config)
+                              const struct where *where,
+                              const char *name)
 {
-    const struct where where = { .home = config->home };
     AUTO_JSON json_t *sweeps = NULL;
-    IGNORE_ERR(where_call(&where, "ls", NULL, &sweeps, NULL), "then there are none");
+    IGNORE_ERR(where_call(where, "ls", NULL, &sweeps, NULL), "then there are none");
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         const json_t *sweep = json_array_get(sweeps, i);
-        if (strcmp(json_text(sweep, "name"), config->spec->name) == 0
+        if (strcmp(json_text(sweep, "name"), name) == 0
             && strcmp(json_text(sweep, "state"), "running") == 0
             && !json_flag(sweep, "interrupted") && json_str(sweep, "owner") == NULL) {
-            offer_stop(opts, &where, sweep);
+            offer_stop(opts, where, sweep);
         }
     }
 }

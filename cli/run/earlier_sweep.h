@@ -20,9 +20,10 @@ enum err_code earlier_sweep_choose(const struct opts *opts,
                                    enum file_effect *effect_out,
                                    struct err *err) MUST_USE;
 
-/* Before a new sweep starts: names those of its name that are still running, and at a
- * prompt offers to stop them. */
+/* Names the sweeps called `name` that are still running, and at a prompt offers to stop
+ * them. For when the name means a newer one. */
 void earlier_sweep_offer_stop(const struct opts *opts,
-                              const struct local_run_config *config);
+                              const struct where *where,
+                              const char *name);
 
 #endif

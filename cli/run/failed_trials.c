@@ -55,10 +55,13 @@ static bool failed_before_a_change(const struct where *where, const char *id)
 }
 
 /* Whether this command is going to run the sweep, or to show it as finished. */
-static bool file_continues(const struct local_run_config *config, const json_t *sweep)
+static bool will_continue(const struct local_run_config *config, const json_t *sweep)
 {
     const struct spec_key_names keys = spec_keys_with(KEY_RESUMES);
     const char *state = json_text(sweep, "state");
+    if (config->file == NULL) { /* `winnow resume` */
+        return json_str(sweep, "owner") == NULL;
+    }
     AUTO_SWEEP_SPEC struct sweep_spec *stored =
         edited_file_parse(config->file, json_text(sweep, "text"));
     return !config->force_new && stored != NULL && json_str(sweep, "owner") == NULL
@@ -95,7 +98,7 @@ enum err_code failed_trials_offer(const struct opts *opts,
     const struct where where = { .home = config->home };
     AUTO_FREE char *id = mem_strdup(json_text(*sweep, "id"));
     long long failed = json_int(json_object_get(*sweep, "trials"), "failed");
-    if (failed == 0 || !file_continues(config, *sweep)
+    if (failed == 0 || !will_continue(config, *sweep)
         || !failed_before_a_change(&where, id)) {
         return ERR_OK;
     }
@@ -107,7 +110,7 @@ enum err_code failed_trials_offer(const struct opts *opts,
     bool asks = prompt_is_typed();
     config->offered_retry = !asks || user_agrees(failed);
     if (!asks) {
-        advise_retry(&where, config->spec->name, failed);
+        advise_retry(&where, text_or(config->sweep, json_text(*sweep, "name")), failed);
     }
     if (!asks || !config->offered_retry) {
         return ERR_OK;

@@ -5,8 +5,9 @@
 
 #include "cli/local_run.h"
 
-/* For `run FILE`: asks whether to retry such trials or, in a script, names the command.
- * *sweep is the owned result of `show`, and is replaced if they were retried. */
+/* For `run FILE` and `resume`: asks whether to retry such trials or, in a script, names
+ * the command. *sweep is the owned result of `show`, and is replaced if they were
+ * retried. */
 enum err_code failed_trials_offer(const struct opts *opts,
                                   struct local_run_config *config,
                                   json_t **sweep,

@@ -99,7 +99,9 @@ int resume_sweep(const struct opts *opts,
         || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
         || inputs_check_resume(where, sweep, &err) != ERR_OK
         || project_check_config(where->home, sweep, PROJECT_LAST_REVISION, &err)
-               != ERR_OK) {
+               != ERR_OK
+        || (sweep_id_out == NULL && !runs_package
+            && failed_trials_offer(opts, &config, &shown, &err) != ERR_OK)) {
         return output_fail(&err);
     }
     config.cache_dir = cache_dir;
@@ -151,7 +153,7 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
         return output_fail(&err);
     }
     if (effect == FILE_STARTS_NEW) {
-        earlier_sweep_offer_stop(opts, config);
+        earlier_sweep_offer_stop(opts, &where, name);
     }
     if (!config->force_new) {
         restore_environment(config->home, name, !config->continues);

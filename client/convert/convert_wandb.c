@@ -80,7 +80,7 @@ static void count_from_end(struct conversion *c, double brackets, struct rungs *
     }
 }
 
-/* W&B's brackets are the rungs of asha. */
+/* W&B's brackets are the rungs of asha, in reports of the metric. */
 static void add_stop(struct conversion *c, const struct yaml_node *stop)
 {
     struct rungs rungs = { .min = stop_number(c, stop, "min_iter"),
@@ -105,20 +105,16 @@ static void add_stop(struct conversion *c, const struct yaml_node *stop)
     if (eta != rungs.eta) {
         conversion_warn(c, "early_terminate.eta", "rounded to %g", eta);
     }
-    conversion_warn(c, "early_terminate",
-                    DRAFT_CHECK
-                    "W&B counts reports of the metric, but stop.min%s steps. "
-                    "If the program reports every N steps, multiply by N",
-                    rungs.max > rungs.min ? " and stop.max count" : " counts");
     const char *max =
         rungs.max > rungs.min
             ? draft_keep(&c->draft, ", max: %s", range_number(c, rungs.max, true))
             : "";
     draft_add_key(&c->draft, "stop",
-                  draft_keep(&c->draft, "{pruner: asha, min: %s, eta: %s%s}",
+                  draft_keep(&c->draft,
+                             "{pruner: asha, unit: reports, min: %s, eta: %s%s}",
                              range_number(c, fmax(1, rungs.min), true),
                              range_number(c, eta, true), max),
-                  "in the program's steps; W&B counts reports");
+                  "");
 }
 
 /* ---- budget and objective ---- */

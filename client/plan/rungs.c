@@ -76,6 +76,9 @@ static void add_brackets(const struct stop_rule *rule, json_t *rows)
         }
         json_put(row, "steps", steps);
         json_put_bool(row, "more", rungs.len > RUNGS_SHOWN);
+        if (asha_counts_reports(rule)) {
+            json_put_bool(row, "counts_reports", true);
+        }
         json_push(rows, row);
     }
 }
@@ -162,8 +165,9 @@ static void print_steps(const json_t *row, struct strbuf *out)
         strbuf_adds(out, "known when the first trial has finished\n");
         return;
     }
+    const char *unit = json_flag(row, "counts_reports") ? "report " : "step ";
     for (size_t i = 0; i < json_array_size(steps); i++) {
-        strbuf_addf(out, "%s%lld", i > 0 ? ", " : "step ",
+        strbuf_addf(out, "%s%lld", i > 0 ? ", " : unit,
                     (long long)json_integer_value(json_array_get(steps, i)));
     }
     strbuf_adds(out, json_flag(row, "more") ? ", …\n" : "\n");

@@ -334,6 +334,16 @@ static const char *consequence(enum project_use use, bool is_imported)
                : "and the sweep keeps using its snapshot";
 }
 
+/* The sweep went on after its files last changed. If that mixed results, its summary
+ * says so. */
+static bool has_run_with_changes(const struct stored *stored)
+{
+    AUTO_FREE char *time = mem_printf("%lld", (long long)stored->change_ms);
+    const json_t *tags = json_object_get(stored->sweep, "tags");
+    return json_str(tags, TAG_PROJECT_CHANGED) != NULL
+           && strcmp(json_text(tags, TAG_PROJECT_CHANGED_AT), time) == 0;
+}
+
 char *project_change_warning(const char *home,
                              const char *sweep,
                              enum project_use use,
@@ -342,7 +352,7 @@ char *project_change_warning(const char *home,
     CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
     AUTO_FREE char *files = list_changes(home, sweep, PROJECT_LAST_REVISION, &stored);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-    if (files == NULL) {
+    if (files == NULL || (use == PROJECT_UNUSED && has_run_with_changes(&stored))) {
         return NULL;
     }
     if (use == PROJECT_SNAPSHOT && json_str(stored.sweep, "project") == NULL) {

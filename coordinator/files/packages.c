@@ -215,6 +215,19 @@ enum err_code artifact_put(const char *home,
 
 /* ---- callers from whom something is hidden ---- */
 
+/* Another request of the same caller, with the same bytes, may have moved the file. */
+static enum err_code share_file(const char *dir,
+                                const char *path,
+                                const struct blob_hash *hash,
+                                struct err *err)
+{
+    struct err failure = { 0 };
+    return blob_keep_file(dir, path, hash, &failure) == ERR_OK
+                   || blob_size(dir, hash, NULL, NULL) == ERR_OK
+               ? ERR_OK
+               : err_set(err, failure.code, "%s", failure.msg);
+}
+
 /* The bytes join those of everybody else only when they are complete and verified. */
 static enum err_code take_privately(const struct home_caller *caller,
                                     struct shelf shared,
@@ -229,7 +242,7 @@ static enum err_code take_privately(const struct home_caller *caller,
     uint64_t have = put->size;
     enum err_code code = take(caller->home, &own, put, piece, &have, err);
     if (code == ERR_OK && have == put->size) {
-        code = blob_keep_file(shared.dir, path, &put->hash, err);
+        code = share_file(shared.dir, path, &put->hash, err);
         code = code == ERR_OK ? receipts_add(caller, &put->hash, err) : code;
     }
     if (code == ERR_OK) {

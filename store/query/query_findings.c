@@ -386,20 +386,39 @@ static void put_infinite(const struct inquiry *inquiry, json_t *result)
 
 /* ---- results of other programs ---- */
 
+/* The value of a retried trial comes from its last attempt. */
+static bool started_before(const struct inquiry *inquiry, size_t row, int64_t time)
+{
+    const struct columns *columns = inquiry->columns;
+    bool before = columns->starts[row] < time;
+    if (!before || columns->attempts[row] < 2) {
+        return before;
+    }
+    struct stmt *last =
+        stmt_of(&inquiry->reader->db, SQL_ATTEMPT_ASSIGNED, columns->runs[row]);
+    bind_i64(last, columns->attempts[row]);
+    if (stmt_next(last)) {
+        before = col_i64(last, 0) < time;
+        stmt_end(last);
+    }
+    return before;
+}
+
 /* Nothing if only trials without a value ran before, as when a typo was corrected. */
 static void
 put_change(const struct inquiry *inquiry, const char *key, int64_t time, json_t *result)
 {
     const struct columns *columns = inquiry->columns;
     bool mixed = false;
-    for (size_t i = 0; i < inquiry->trials.len; i++) {
+    for (size_t i = 0; i < inquiry->trials.len && !mixed; i++) {
         size_t row = inquiry->rows[i];
-        mixed = mixed || (!isnan(columns->values[row]) && columns->starts[row] < time);
+        mixed = !isnan(columns->values[row]) && started_before(inquiry, row, time);
     }
     if (mixed) {
         json_t *edit = json_object();
         json_put_i64(edit, "time", time);
-        json_put_bool(edit, "best_before", columns->starts[inquiry->best[0]] < time);
+        json_put_bool(edit, "best_before",
+                      started_before(inquiry, inquiry->best[0], time));
         json_put(result, key, edit);
     }
 }

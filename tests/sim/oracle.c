@@ -248,6 +248,7 @@ bool oracle_needs(struct sim *sim, size_t node, struct attempt_key key)
     const struct o_trial *trial = oracle_trial(sim, key);
     bool moved = trial->holder != 0 && trial->holder != sim->oracle->agents[node];
     bool may_run = trial->state == TRIAL_FAILED || trial->state == TRIAL_QUEUED
+                   || (trial->state == TRIAL_CANCELLED && trial->cut_by_stop)
                    || (trial->state == TRIAL_RUNNING && !trial->awaits)
                    || oracle_may_go_on(oracle_sweep(sim, key), trial);
     return !moved && may_run;

@@ -67,6 +67,7 @@ struct o_trial {
     bool from_scratch;         /* its next attempt must not resume */
     bool awaits;               /* its own run has finished, further ones have not */
     double first[RESULTS_MAX]; /* results of its own run */
+    bool cut_by_stop;          /* cancelled because its sweep was stopped */
     bool was_over;             /* finished, pruned or cancelled once */
     bool dropped;              /* its files are not kept */
     uint64_t ended_at;         /* number of the record of its newest attempt's end */

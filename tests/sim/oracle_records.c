@@ -193,8 +193,9 @@ static void trial_becomes(struct sim *sim, struct attempt_key key, enum trial_st
               "ends: trial %u/%u ends twice", key.sweep, key.trial);
     sweep->counts[trial->state] -= one;
     trial->state = to;
+    trial->cut_by_stop = to == TRIAL_CANCELLED && sweep->state == SWEEP_STOPPED;
     trial->was_over = to == TRIAL_FINISHED || to == TRIAL_PRUNED
-                      || to == TRIAL_CANCELLED || trial->awaits
+                      || (to == TRIAL_CANCELLED && !trial->cut_by_stop) || trial->awaits
                       || (trial->was_over && !goes_on);
     sweep->counts[to] += one;
     trial->again = trial->again && state_is_open(to);

@@ -20,7 +20,7 @@
 static bool may_run_again(const struct trial *trial, unsigned states)
 {
     return (states >> trial->state & 1u) != 0 && trial->attempts < ATTEMPTS_MAX
-           && !trial->replaced;
+           && !trial->replaced && trial->outside == 0;
 }
 
 /* The trial's point in the newest space; NULL if it has none there. */
@@ -37,7 +37,7 @@ static enum err_code
 check_named(const struct trial *trial, unsigned states, struct err *err)
 {
     const char *name = trial->sweep->spec->name;
-    if (trial->excluded) {
+    if (trial->excluded || trial->outside != 0) {
         AUTO_FREE double *x = point_of(trial);
         return x != NULL ? ERR_OK
                          : err_set(err, ERR_STATE,

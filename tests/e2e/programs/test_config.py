@@ -237,9 +237,10 @@ def test_links_and_shared_files(lab):
 
     lab.write("p q/.winnowignore", "outputs/\n")
     os.utime(lab.write("p q/outputs/best", ""), (1, 1))
-    command = "sh -c 'echo $$ > outputs/best; sleep 0.02; sh train.sh base.yaml'"
+    command = ("sh -c 'sleep 0.$((WINNOW_TRIAL * 3)); "  # a scan sees each trial's file
+               "echo $$ > outputs/best; sleep 0.02; sh train.sh base.yaml'")
     shared = run(lab, project(lab, command))
-    equal(shared.out.count("outputs/best' was overwritten"), 1, shared)
+    equal((shared.out + shared.err).count("outputs/best' was overwritten"), 1, shared)
 
 
 def test_yaml_1_1_values_and_integer_keys(lab):

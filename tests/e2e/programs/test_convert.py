@@ -145,8 +145,8 @@ def wandb_settings(lab):
                             ("max_iter: 8", "auto}")]:
         wandb_file(lab, space, f"early_terminate: {{type: hyperband, {given}}}")
         done = convert(lab, "wandb.yaml")
+        expected = expected.replace("asha,", "asha, unit: reports,")
         assert f"stop: {{pruner: {expected}" in done.out, given
-        assert ("W&B counts reports" in done.err) == expected.startswith("asha"), done.err
     sweep = f"{{method: grid, parameters: {space}}}"
     lab.write("fit.py", 'print(f"val_acc={acc}")')
     lab.write("below.yaml", f"seed: 1\nsweep: {sweep}")

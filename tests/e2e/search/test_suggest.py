@@ -107,7 +107,7 @@ case $WINNOW_TRIAL in
 4) step 9 1; step 7 2 ;;
 5) winnow log state pruned ;;
 6) winnow log state pruned; exit 3 ;;
-7) step 9 1; winnow should-stop || exit 9; step 2 2; winnow should-stop && exit 9 ;;
+7) step 9 3; winnow should-stop || exit 9; step 2 4; winnow should-stop && exit 9 ;;
 esac
 exit 0
 """

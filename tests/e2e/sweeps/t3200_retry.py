@@ -141,7 +141,9 @@ def one_trial_is_stopped(lab):
                                "objective: {metric: value}\nspace: {x: {float: [0, 1]}}\n")
     run = lab.start("run", file, "--slots", "1", "--http", "none")
     wait_for("the trial", lambda: os.path.exists(lab.path("hung")))
-    equal(lab.winnow("stop", "s/0").out, "s: 1 trial stopped\n")
+    done = lab.winnow("stop", "s/0")
+    equal(done.out, "s: 1 trial stopped\n")
+    assert "winnow retry s 0" in done.err, done.err
     equal(run.wait(), 0)
     equal([trial["state"] for trial in lab.json("trials", "s")],
           ["cancelled", "finished", "finished"])

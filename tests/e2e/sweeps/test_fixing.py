@@ -60,11 +60,12 @@ def advice(kind: str, state: str) -> Callable[[Lab], None]:
     return test
 
 
-def in_terminal(lab: Lab, answer: bytes, shell: str = "exec %s") -> bytes:
+def in_terminal(lab: Lab, answer: bytes, shell: str = "exec %s",
+                words: str = "run s.yaml") -> bytes:
     pid, terminal = pty.fork()
     if pid == 0:
         os.chdir(lab.folder)
-        command = shell % f"{shlex.quote(WINNOW)} run s.yaml --http none"
+        command = shell % f"{shlex.quote(WINNOW)} {words} --http none"
         os.execve("/bin/sh", ["sh", "-c", command], lab.env)
     screen = b""
     while True:
@@ -92,8 +93,27 @@ def question(kind: str, state: str) -> Callable[[Lab], None]:
             equal(lab.counts("s")["failed"], 2)
         assert QUESTION in in_terminal(lab, b"\n")
         expect_each_point_once(project)
+        err = lab.winnow("run", "s.yaml", "--http", "none").err
+        assert "--new" not in err and (state == "finished" or "changed" not in err), err
     test.__name__ = f"question:{kind}:{state}"
     return test
+
+
+def resume_asks_too(lab: Lab) -> None:
+    project = fail_and_fix(lab, "run", "paused")
+    assert QUESTION in in_terminal(lab, b"\n", words="resume s")
+    expect_each_point_once(project)
+
+
+def removed_value_is_not_retried(lab: Lab) -> None:
+    Project(lab, 0)
+    text = ("sweep: 1\nname: s\ncommand: sh trial.sh s {x}\nobjective: {metric: value}\n"
+            "space: {x: [%d, 3]}\nsearch: {sampler: grid}\n")
+    lab.write("trial.sh", BUG + FIXED)
+    for value in (2, 4):
+        lab.write("s.yaml", text % value)
+        lab.winnow(*RUN, *["--continue"] * (value == 4))
+    equal(lab.winnow("retry", "s").out, "s finished: no trial to retry\n")
 
 
 def every_trial_fails(lab: Lab) -> None:
@@ -133,4 +153,5 @@ def edited_while_running(lab: Lab) -> None:
 ROWS = [("run", "finished"), ("run", "paused"), ("pool", "finished"), ("pool", "paused"),
         ("code", "finished")]
 main(*(question(*row) for row in ROWS), *(advice(*row) for row in ROWS), every_trial_fails,
-     sampler_returns_to_a_repaired_choice, edited_while_running)
+     sampler_returns_to_a_repaired_choice, edited_while_running, resume_asks_too,
+     removed_value_is_not_retried)

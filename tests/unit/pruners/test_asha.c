@@ -88,8 +88,37 @@ static void thresholds_are_those_of_selection(void **state)
     run(4, around_zero);
 }
 
+/* Reports come every 50 steps; with `min: 2` the rungs are at the second and sixth. */
+static void rungs_may_count_reports(void **state)
+{
+    UNUSED(state);
+    static const size_t rungs_after[] = { 0, 1, 1, 1, 1, 2 };
+    const struct pruner_ops *ops = &pruner_asha;
+    int64_t steps[] = { 50, 100, 150, 200, 250, 300 };
+    double losses[] = { 6, 5, 4, 3, 2, 1 };
+    AUTO_FREE double *options = mem_alloc_array(ops->options_len, sizeof *options);
+    option_presets(ops->options, ops->options_len, options);
+    options[option_find(ops->options, ops->options_len, "min")] = 2;
+    options[option_find(ops->options, ops->options_len, "unit")] = 1;
+    const struct stop_rule rule = { .ops = ops, .options = options };
+    const struct rung_table rungs = { 0 };
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        struct curve own = { .len = i + 1, .steps = steps, .losses = losses };
+        struct prune_view view = { .rules = &rule,
+                                   .rule = &rule,
+                                   .sweep = "s",
+                                   .own = &own,
+                                   .newest = steps[i],
+                                   .rungs = &rungs };
+        struct prune_verdict verdict;
+        pruner_decide(&view, &verdict);
+        assert_int_equal(verdict.reached_len, rungs_after[i]);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(thresholds_are_those_of_selection) };
+    const struct CMUnitTest tests[] = { TEST(thresholds_are_those_of_selection),
+                                        TEST(rungs_may_count_reports) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -287,6 +287,7 @@ static void what_may_reach_the_front_goes_on(void **state)
     for (uint32_t i = 0; i < 3; i++) { /* good, and slow */
         tell(&rig, i, "ms", 15);
         tell(&rig, i, "err", 0.2);
+        tell(&rig, i, "err", 0.2); /* no trial is stopped at the last step */
         end(&rig, i, END_EXITED);
     }
     tell(&rig, 3, "ms", 5); /* poor, but fast */
