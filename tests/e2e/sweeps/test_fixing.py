@@ -108,7 +108,7 @@ def resume_asks_too(lab: Lab) -> None:
 def removed_value_is_not_retried(lab: Lab) -> None:
     Project(lab, 0)
     text = ("sweep: 1\nname: s\ncommand: sh trial.sh s {x}\nobjective: {metric: value}\n"
-            "space: {x: [%d, 3]}\nsearch: {sampler: grid}\n")
+            "space: {x: {choice: [%d, 3]}}\nsearch: {sampler: grid}\n")
     lab.write("trial.sh", BUG + FIXED)
     for value in (2, 4):
         lab.write("s.yaml", text % value)
@@ -145,7 +145,10 @@ def edited_while_running(lab: Lab) -> None:
     lab.winnow(*RUN)
     assert "code changed" not in lab.winnow("best", "s").err
     lab.write("next", FIXED)
-    lab.write("trial.sh", FIXED + "sleep 0.05; mv next trial.sh\n")
+    # The project is packaged while the first trials run.
+    packaged = "winnow show s -o json | grep -q winnow.project.hash"
+    lab.write("trial.sh", FIXED + "[ $2 = 1 ] || exit 0\n"
+              f"until {packaged}; do sleep 0.02; done; sleep 0.05; mv next trial.sh\n")
     lab.winnow(*RUN, "--new")
     assert "code changed" in lab.winnow("best", "s").err
 
