@@ -103,6 +103,9 @@ static size_t last_steps(const struct prune_view *view, int64_t out[LAST_STEP_TR
 
 static bool is_at_last_step(const struct prune_view *view)
 {
+    if (view->own->len == 1 && view->rule->ops->judges_single_report) {
+        return false;
+    }
     int64_t steps[LAST_STEP_TRIALS];
     size_t len = last_steps(view, steps);
     for (size_t i = 0; i < len; i++) {

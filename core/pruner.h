@@ -128,6 +128,10 @@ struct pruner_ops {
     /* Steps may come in any order, so only their number shows that a trial is done. */
     bool unordered_steps;
 
+    /* It may stop a trial at its first report even if that is a last step. A fixed
+     * limit would otherwise never apply to programs that report once. */
+    bool judges_single_report;
+
     /* Options that do not fit together; the message names them. May be NULL. */
     enum err_code (*check)(const double *options, struct err *err);
 

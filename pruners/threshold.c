@@ -85,6 +85,7 @@ const struct pruner_ops pruner_threshold = {
     .name = "threshold",
     .summary = "prunes a trial whose metric is outside fixed limits or is NaN",
     .judges_nan = true,
+    .judges_single_report = true,
     .options = options,
     .options_len = ARRAY_LEN(options),
     .check = check,

@@ -215,7 +215,6 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit(print("saved")))
 print(f"value={N * 10}", flush=True)
 while N:  # Python would not notice a signal just before a long sleep
     time.sleep(0.05)
-print("value=0")  # so that the first step is not the last, at which no trial is pruned
 """, "state: pruned", "saved", keys="stop: {pruner: threshold, upper: 5}"),
     row("time limit", "import time\ntime.sleep(60 * N)", "end: time", "signal: 15",
         run="time_limit: 2s"),
