@@ -92,18 +92,19 @@ def another_run_reports_the_interrupted_sweep(lab):
                                               "project: {path: project}\n"))
 
     lab.write("project/train.sh", "echo value=$1; [ $1 = 1 ] || exec sleep 600\n")
-    first = lab.start("run", sweep("a", 5000), "--slots", "1", "--http", "none")
+    same_place = ("--slots", "2", "--cpus", "2", "--http", "none")
+    first = lab.start("run", sweep("a", 5000), *same_place)
     wait_for("a result and the package", lambda: lab.counts().get("finished")
              and "winnow.project.hash" in lab.json("show", "a")["tags"])
     first.end()
     lab.write("project/train.sh", "echo value=-$1\n")
-    err = lab.winnow("run", sweep("b", 1), "--http", "none").err
+    err = lab.winnow("run", sweep("b", 1), *same_place).err
     assert "sweep a does not continue" in err and "'train.sh'" in err, err
     equal(lab.counts("a")["finished"], 1)
     lab.write("project/train.sh", "echo value=$1; [ $1 = 1 ] || exec sleep 600\n")
-    err = lab.winnow("run", sweep("b2", 1), "--http", "none").err
+    err = lab.winnow("run", sweep("b2", 1), *same_place).err
     lab.winnow("pause", err.split("winnow pause ")[1].split()[0])
-    assert "also continues" not in lab.winnow("run", sweep("c", 1), "--http", "none").err
+    assert "also continues" not in lab.winnow("run", sweep("c", 1), *same_place).err
 
 
 main(kill_and_run_again, interrupted_in_every_table,
