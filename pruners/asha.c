@@ -320,6 +320,7 @@ static const struct option_def asha_options[] = {
     { .name = "unit",
       .kind = OPTION_WORD,
       .preset = -HUGE_VAL,
+      .low = -HUGE_VAL,
       .words = units,
       .words_len = ARRAY_LEN(units),
       .summary = "reports: min and max count reports of the metric instead of steps" },

@@ -215,6 +215,7 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit(print("saved")))
 print(f"value={N * 10}", flush=True)
 while N:  # Python would not notice a signal just before a long sleep
     time.sleep(0.05)
+print("value=0")  # no trial is pruned at the last step, so that one must not be it
 """, "state: pruned", "saved", keys="stop: {pruner: threshold, upper: 5}"),
     row("time limit", "import time\ntime.sleep(60 * N)", "end: time", "signal: 15",
         run="time_limit: 2s"),
