@@ -209,8 +209,10 @@ def qstat(site, words):
     got = options("qstat", words, ["-xf!", "-f!"])
     if got.xf and os.path.exists(os.path.join(site.folder, "no-history")):
         fail("qstat: PBS is not configured to maintain job history", 0)
-    jobs = [known_pbs_job(site, "qstat", name) for name in got.rest]
-    for job in jobs:
+    jobs = []
+    for name in got.rest:
+        job = known_pbs_job(site, "qstat", name)
+        jobs.append(job)
         if job:
             print(f"Job Id: {job['id']}.pbs\n    Job_Name = {job['name']}")
             print("    job_state =", {"waits": "Q", "runs": "R", "ended": "F"}[job["state"]])
@@ -219,7 +221,9 @@ def qstat(site, words):
             comment = "    comment = " + (job["why"] or "Job run on (n1:ncpus=1)")
             print(comment[:70] + "".join("\n\t" + comment[at:at + 70]
                                          for at in range(70, len(comment), 70)))
-            print("    Variable_List = PBS_O_LANG=C,PBS_O_QUEUE=normal\n")
+            # A long environment fills the buffer of stdout in the middle of a line.
+            print("    Variable_List = PBS_O_LANG=C,\n\tPBS_O_", end="", flush=True)
+            print("QUEUE=normal\n")
     sys.exit(0 if all(jobs) else 153)
 
 

@@ -254,6 +254,7 @@ def pbs_forgets(lab):
     seen = pool.look(1, 2)
     equal(seen[1], ("ended", "1.pbs", "cannot start: reason of " + NAME % 1))
     equal(seen[2][0], "waits")
+    equal(pool.look(2, 1), seen, "an error after the output for another job")
     pool.back(1, 2)
 
 
