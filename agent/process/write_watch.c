@@ -7,6 +7,7 @@
 
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
+#include "core/ids.h"
 
 /* These bound the cost for a whole sweep, whatever the directory holds. */
 #define FIRST_SCANS    8 /* then each time that the number of trials has doubled */
@@ -70,6 +71,13 @@ static void add_if_written(struct write_scan *scan,
     }
 }
 
+/* Checkpoint directories are named after their sweep, and each trial has its own below.
+ */
+static bool is_named_by_id(const struct walk *walk)
+{
+    return S_ISDIR(walk->status.st_mode) && run_id_is_valid(text_base_name(walk->path));
+}
+
 void write_scan_run(struct write_scan *scan, const char *path, const char *name)
 {
     struct stat status;
@@ -83,7 +91,8 @@ void write_scan_run(struct write_scan *scan, const char *path, const char *name)
         if (walk.depth > 0 && walk.index == SIBLINGS_MAX) {
             walk_skip_siblings(&walk);
         }
-        if (entry_is_incidental(walk.path, S_ISDIR(walk.status.st_mode))) {
+        if (entry_is_incidental(walk.path, S_ISDIR(walk.status.st_mode))
+            || is_named_by_id(&walk)) {
             walk_prune(&walk);
         } else {
             add_if_written(scan, walk.path, inner, &walk.status);

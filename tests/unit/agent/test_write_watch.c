@@ -8,7 +8,9 @@
 #include "base/text.h"
 #include "tests/lib/test.h"
 
-#define TRIALS 3
+#define TRIALS     3
+#define SWEEP_ID   "0123456789abcdef0123456789abcdef"
+#define CHECKPOINT SWEEP_ID "/last.pt"
 
 static const struct {
     const char *writes[TRIALS]; /* NAME=CONTENT… before the end of each trial */
@@ -18,6 +20,7 @@ static const struct {
     { { "net18.pt=aa s.pt=a", "net18.pt=bb s.pt=b", "net18.pt=cc s.pt=c" },
       "net18.pt" },
     { { "0.pt=a", "1.pt=b", "2.pt=c" }, "" },
+    { { CHECKPOINT "=a", CHECKPOINT "=b", CHECKPOINT "=c" }, "" },
     { { "red.pt=a slow.pt=1", "blue.pt=b slow.pt=2", "slow.pt=3" }, "" },
     { { "download.gz=a", "", "" }, "" },
     { { "rows.csv=a", "rows.csv=ab", "rows.csv=abc" }, "" },
@@ -44,6 +47,7 @@ static void test_cases(void **state)
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_TMPDIR struct tmpdir dir;
         tmpdir_init(&dir);
+        assert_int_equal(mkdir(tmpdir_path(&dir, SWEEP_ID), 0700), 0);
         AUTO_STRBUF struct strbuf reported = STRBUF_INIT(1024);
         struct write_watches watches = { 0 };
         struct write_watch *watch = write_watch_of(&watches, 1);
