@@ -218,8 +218,8 @@ mutant(fresh_not_said coordinator/engine/schedule/sched.c
   [==[bool fresh = holder != NULL && holder == agent;]==])
 
 mutant(checkpoint_dropped_early coordinator/engine/trials/engine_trial.c
-  [==[(trial_state_is_final(trial->state) && trial->state != TRIAL_FAILED)]==]
-  [==[(trial->state != TRIAL_FAILED)]==])
+  [==[(trial_state_is_final(trial->state) && !may_continue)]==]
+  [==[(!may_continue)]==])
 
 # Trials that go on after a stop.
 mutant(standby_files_dropped coordinator/engine/trials/engine_trial.c

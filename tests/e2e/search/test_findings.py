@@ -245,8 +245,8 @@ def parameters_that_may_not_arrive(lab):
     assert "no effect" not in summary("printed", 'print "idle: {idle}"; ')
 
 
-main(parameters_that_may_not_arrive, bounds, noise_and_guess, failed_runs, confirm_constraints, infinite_run,
-     stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
+main(parameters_that_may_not_arrive, bounds, noise_and_guess, failed_runs, confirm_constraints,
+     infinite_run, stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
      rough_objective_with_repeats, collapsed_run, near_zero_and_edited, best_after_confirm,
      model_after_confirm,
      other_reads)

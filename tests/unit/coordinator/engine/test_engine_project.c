@@ -348,13 +348,13 @@ static void test_failures_of_an_old_program_are_forgotten(void **state)
 {
     UNUSED(state);
     static const struct {
-        uint32_t rules;
         const char *tag; /* NULL: an edit brings another package */
+        uint32_t rules;
         bool forgets;
-    } table[] = { { 6, NULL, false },
-                  { 7, NULL, true },
-                  { 6, TAG_PROJECT_CHANGED, false },
-                  { 6, TAG_PROJECT_CHANGED_AT, true } };
+    } table[] = { { NULL, 6, false },
+                  { NULL, 7, true },
+                  { TAG_PROJECT_CHANGED, 6, false },
+                  { TAG_PROJECT_CHANGED_AT, 6, true } };
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
         const struct rec_note tag = { .name = table[i].tag, .value = "9999999999999" };
         const struct ev_steer steer = { .verb = STEER_PROJECT,
