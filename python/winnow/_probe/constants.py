@@ -311,10 +311,11 @@ def positional_places(tree: ast.AST, imported: dict[str, list[str]]) -> Iterator
     """The literals that the program passes by position to its own functions and classes. They
     are set as added keywords, so they do not affect the names of other places."""
     imports, known = keywords.imported_names(tree), {**imported, **signatures(tree)}
-    passed = {(call, name): value for call in ast.walk(tree) if isinstance(call, ast.Call)
-              and not any(isinstance(node, ast.Starred) for node in call.args)
-              for name, value in zip(known.get(keywords.full_name(call, imports), []), call.args)
-              if is_literal(value)}
+    passed: dict[tuple[ast.AST, str], ast.expr] = {
+        (call, name): value for call in ast.walk(tree) if isinstance(call, ast.Call)
+        and not any(isinstance(node, ast.Starred) for node in call.args)
+        for name, value in zip(known.get(keywords.full_name(call, imports), []), call.args)
+        if is_literal(value)}
     for wanted in dict.fromkeys(name for _, name in passed):
         for place in find_places(tree, wanted):
             if place.added == wanted and (place.owner, wanted) in passed:
