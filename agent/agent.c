@@ -240,6 +240,15 @@ static void on_welcome(struct agent *agent, const struct codec_message *message)
     to_core(agent, message);
 }
 
+static void on_drain(struct agent *agent, const struct codec_message *message)
+{
+    UNUSED(message);
+    agent_tell(agent, AGENT_NOTICE_TRIALS,
+               "accepting no more trials: they would not finish within this job's time "
+               "limit");
+    agent_feed(agent, &(struct agent_event){ .kind = AGENT_EV_SHUTDOWN });
+}
+
 #define on_hello_wanted to_core
 #define on_refuse       to_core
 #define on_assign       to_core
@@ -389,7 +398,6 @@ void agent_status(const struct agent *agent, struct agent_status *status_out)
         .running = counts.occupied,
         .held = counts.held,
         .files = counts.blobs,
-        .trial_ms = agent->trial_ms,
         .lease_ms = counts.lease_ms,
         .ready = counts.ready
     };
@@ -742,6 +750,7 @@ enum err_code agent_create(const struct agent_config *config,
     agent->samplers = config->samplers;
     agent->pruners = config->pruners;
     agent->job = config->job;
+    agent->lifetime = config->lifetime;
     agent->is_preempted = config->is_preempted;
     agent->results_out = config->results_out;
     agent->observer = config->observer;

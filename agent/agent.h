@@ -32,6 +32,7 @@ struct agent;
 struct sampler_registry;
 struct trial_observer;
 struct uv_loop_s;
+struct lifetime;
 
 /* What the owner is told; from the loop only, never from inside a call of this header.
  */
@@ -64,6 +65,7 @@ struct agent_config {
     const char *work_dir;                    /* made if absent */
     const char *job; /* that a pool asked for and that it runs in; outlives the agent;
                         NULL: none */
+    const struct lifetime *lifetime; /* outlives the agent; may be NULL */
     /* Whether the batch system has preempted that job, which may signal trials long
      * before the agent. Blocking, called on the thread pool. NULL: there is no job. */
     bool (*is_preempted)(void);
@@ -151,10 +153,8 @@ struct agent_status {
     size_t running;      /* attempts whose program is starting or runs */
     size_t held;         /* all attempts not yet forgotten */
     size_t files;        /* that the coordinator does not have yet */
-    int64_t trial_ms; /* how long the longest trial took that ended by itself and could
-                         not have continued at another agent */
-    int64_t lease_ms; /* silence after which the coordinator gives it up */
-    bool ready;       /* the coordinator said welcome */
+    int64_t lease_ms;    /* silence after which the coordinator gives it up */
+    bool ready;          /* the coordinator said welcome */
 };
 void agent_status(const struct agent *agent, struct agent_status *status_out);
 enum agent_results agent_results(const struct agent *agent);

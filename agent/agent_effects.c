@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "agent/engine/lifetime.h"
 #include "agent/identity.h"
 #include "agent/internal.h"
 #include "agent/prepare/fetch.h"
@@ -57,6 +58,11 @@ static void fx_hello(struct agent *agent, const struct agent_effect *effect)
     hello.sets_experiment = true;
     hello.variables = agent->variables;
     hello.holder = agent->holder;
+    if (agent->lifetime != NULL && agent->lifetime->ends_ms != 0) {
+        int64_t deadline_ms = lifetime_deadline_ms(agent->lifetime);
+        hello.left_ms = deadline_ms - clock_mono().ns / NS_PER_MS;
+        hello.job_ms = deadline_ms - agent->lifetime->begun_ms;
+    }
     uint8_t *data = NULL;
     size_t len = 0;
     enum err_code code = wire_pack_hello(&hello, &data, &len, NULL);

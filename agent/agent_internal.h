@@ -175,8 +175,8 @@ struct agent {
     struct err failure; /* see agent_fail */
     uint32_t slots;
     struct write_watches write_watches;
-    int64_t trial_ms;            /* the longest trial that ended by itself */
-    struct mono whole_job_start; /* see agent_note_time_limit; 0 until then */
+    const struct lifetime *lifetime; /* as in agent_config */
+    struct mono whole_job_start;     /* see agent_note_time_limit; 0 until then */
     uint64_t boot;
     struct resources_found resources;
     struct nodes nodes;

@@ -173,18 +173,11 @@ static void tell_exited(struct trial *trial,
                         const struct helper_news *news,
                         enum agent_memory memory)
 {
-    int64_t took_ms = (int64_t)news->wall_ms;
-    /* The end of a job costs it nothing, so it may start at any time. */
-    bool movable = trial->sweep->checkpoint_path != NULL;
     bool interrupted = trial->stopping || news->signalled || trial->preempted
                        || news->outcome == HELPER_OUTCOME_UNKNOWN;
     bool saved =
         interrupted && trial->checkpoint_dir != NULL
         && checkpoint_digest(trial->checkpoint_dir) != trial->checkpoint_digest;
-    if (!movable && !trial->told && !news->term_sent
-        && took_ms > trial->agent->trial_ms) {
-        trial->agent->trial_ms = took_ms;
-    }
     struct agent_event event = { .kind = AGENT_EV_EXITED, .serial = trial->serial };
     event.as.exited = (struct agent_ev_exited){
         .unknown = news->outcome == HELPER_OUTCOME_UNKNOWN,

@@ -127,9 +127,6 @@ static bool must_stay(struct work *work, const struct agent_status *status)
 static void on_life(uv_timer_t *timer)
 {
     static const char *const said[LIFETIME_NR] = {
-        [LIFETIME_DRAIN] =
-            "accepting no more trials: they would not finish within this "
-            "job's time limit",
         [LIFETIME_EXIT] =
             "this job ends soon; signalling trials to save a checkpoint and "
             "continue elsewhere",
@@ -139,10 +136,6 @@ static void on_life(uv_timer_t *timer)
     struct agent_status status;
     agent_status(work->agent, &status);
     struct lifetime_facts facts = { .now_ms = clock_mono().ns / NS_PER_MS,
-                                    /* One may begin just before the next look. */
-                                    .trial_ms = status.trial_ms > 0
-                                                    ? status.trial_ms + LIFETIME_MS
-                                                    : 0,
                                     .running = status.running };
     if (lifetime_was_suspended(&work->lifetime, facts.now_ms)) {
         lifetime_resume(&work->lifetime, facts.now_ms, job_query_left_ms());
@@ -159,8 +152,7 @@ static void on_life(uv_timer_t *timer)
         int64_t start_ms = lifetime_whole_job_ms(&work->lifetime);
         agent_note_time_limit(work->agent, (struct mono){ start_ms * NS_PER_MS });
     }
-    agent_shutdown(work->agent, verdict == LIFETIME_DRAIN ? AGENT_SHUTDOWN_DRAIN
-                                                          : AGENT_SHUTDOWN_NOW);
+    agent_shutdown(work->agent, AGENT_SHUTDOWN_NOW);
 }
 
 /* --time; 0: it is not given. */
@@ -307,6 +299,7 @@ make_agent(struct work *work, const struct opts *opts, struct err *err)
         .program = program,
         .key_name = work->has_keys ? work->keys.name : NULL,
         .job = getenv(JOB_ENV),
+        .lifetime = &work->lifetime,
         .is_preempted = job_preemption_check(),
         .access_dir = work->access_dir,
         .results_out = &work->results,

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "cli/io/output.h"
+#include "cli/offer.h"
 #include "client/convert/convert.h"
 #include "client/init/init.h"
 
@@ -103,7 +104,7 @@ read_request(struct convert_request *request, char **words, struct err *err)
 static int cmd_convert(const struct opts *opts)
 {
     struct err err = { 0 };
-    struct convert_request request = { .path = NULL };
+    struct convert_request request = { .has_gpu = offer_count_gpus() > 0 };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
     if (read_request(&request, opts->raw_argv, &err) != ERR_OK
         || convert_sweep(&request, output_say, &text, &err) != ERR_OK) {

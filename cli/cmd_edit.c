@@ -297,14 +297,17 @@ static enum err_code check_config(struct edited *edited, struct err *err)
 
 /* ---- the answer ---- */
 
-static void print_table(const json_t *answer, bool dry_run, struct strbuf *out)
+static void
+print_table(const json_t *answer, bool dry_run, bool held, struct strbuf *out)
 {
     const char *status = json_str(answer, "status");
     const char *changed = json_str(answer, "changed");
     long long cancelled = json_int(answer, "cancelled");
     long long queued = json_int(answer, "queued");
     long long revision = json_int(answer, "revision");
-    strbuf_addf(out, "%s %s, ", json_str(answer, "name"), json_str(answer, "state"));
+    const char *state = json_text(answer, "state");
+    strbuf_addf(out, "%s %s, ", json_str(answer, "name"),
+                !held && strcmp(state, "running") == 0 ? "waiting" : state);
     if (strcmp(status != NULL ? status : "", "unchanged") == 0) {
         strbuf_adds(out, "unchanged\n");
         return;
@@ -339,7 +342,7 @@ static int print_answer(const struct opts *opts,
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     const char *state = json_str(answer, "state");
     if (format == OUTPUT_TABLE) {
-        print_table(answer, opt_given(opts, OPT_DRY_RUN), &out);
+        print_table(answer, opt_given(opts, OPT_DRY_RUN), held, &out);
     } else {
         output_object(answer, format, &out);
     }

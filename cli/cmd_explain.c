@@ -53,8 +53,33 @@ static void put_findings(struct look *look, json_t *sweep)
     json_put(sweep, "findings", findings);
 }
 
+/* Without a coordinator, the engine does not know that one is queued as a job. */
+static void put_wait_reason(struct look *look,
+                            const struct where *where,
+                            json_t *found,
+                            json_t *now)
+{
+    AUTO_JSON json_t *sweep = NULL;
+    const char *id = text_or(json_str(found, "sweep_id"), json_text(found, "id"));
+    if (look_ask(look, "progress", "sweep", id, &sweep, NULL) != ERR_OK) {
+        return;
+    }
+    wait_reasons_add(NULL, where, sweep);
+    const char *reason = json_str(sweep, "waiting");
+    if (reason != NULL && json_flag(found, "interrupted")
+        && json_str(sweep, "next") == NULL) {
+        json_t *reasons = json_array();
+        json_push(reasons, json_object_with("text", reason));
+        json_put(now, "reasons", reasons);
+    }
+    if (reason != NULL
+        && (json_flag(found, "interrupted") || json_str(found, "sweep_id") == NULL)) {
+        json_put_str(found, "waiting", reason);
+    }
+}
+
 static enum err_code
-explain(const struct opts *opts, json_t **found_out, struct err *err)
+explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *args = json_object();
@@ -68,14 +93,8 @@ explain(const struct opts *opts, json_t **found_out, struct err *err)
         || ask_engine(&where, found, &now, err) != ERR_OK) {
         return err->code;
     }
-    AUTO_JSON json_t *sweep = json_object_with(
-        "id", text_or(json_str(found, "sweep_id"), json_text(found, "id")));
-    json_put_str(sweep, "name", json_text(found, "name"));
-    AUTO_FREE char *job = json_flag(found, "interrupted")
-                              ? wait_reason_coordinator_job(&where, sweep)
-                              : NULL;
-    if (job != NULL) {
-        output_say("%s; the sweep continues when it runs", job);
+    if (is_table) {
+        put_wait_reason(look, &where, found, now);
     }
     json_put(found, "now", now);
     put_findings(look, found);
@@ -90,7 +109,7 @@ static int cmd_explain(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     if (output_format_get(opts, &format, &err) != ERR_OK
-        || explain(opts, &found, &err) != ERR_OK) {
+        || explain(opts, format == OUTPUT_TABLE, &found, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (format == OUTPUT_TABLE) {

@@ -9,6 +9,7 @@
 #include "cli/init_review.h"
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
+#include "cli/offer.h"
 #include "cli/option_rules.h"
 #include "client/follow_up/follow_up.h"
 #include "client/init/init.h"
@@ -279,6 +280,7 @@ static enum err_code init_command(char **words, struct err *err)
         return err->code;
     }
     init.input.outputs = json_object();
+    init.input.has_gpu = offer_count_gpus() > 0;
     init.input.is_reviewed = !init.yes && prompt_is_typed();
     if (infer_sweep_file(init.input, output_say, &init.draft, err) != ERR_OK
         || (init.input.is_tried && verify(&init, err) != ERR_OK)

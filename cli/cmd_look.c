@@ -245,6 +245,31 @@ static void print_object(json_t *object, enum output_format format, struct strbu
                out);
 }
 
+/* Adds to a sweep what `show` does not have. */
+static void complete_sweep(struct look *look,
+                           const struct where *where,
+                           enum output_format format,
+                           json_t *sweep)
+{
+    AUTO_JSON json_t *allocation = NULL;
+    if (where->connect == NULL) {
+        place_put(where->home, sweep);
+    }
+    if (json_object_get(sweep, "trials") == NULL) {
+        return;
+    }
+    IGNORE_ERR(look_ask(look, "allocation", "sweep", json_text(sweep, "id"),
+                        &allocation, NULL),
+               "an older coordinator has none");
+    if (format == OUTPUT_TABLE) {
+        wait_reasons_add(NULL, where, sweep);
+        json_put_optional(sweep, "allocation", json_str(allocation, "text"));
+        json_put_optional(sweep, "waste", json_str(allocation, "advice"));
+    } else if (json_object_size(allocation) > 0) {
+        json_put(sweep, "allocation", json_incref(allocation));
+    }
+}
+
 static enum err_code ask(const struct opts *opts,
                          const struct question *question,
                          enum output_format format,
@@ -268,9 +293,9 @@ static enum err_code ask(const struct opts *opts,
         output_rows(answer, question->columns, question->columns_len, format,
                     output_width(), out);
     } else {
-        if (where.connect == NULL
-            && (format == OUTPUT_TABLE || format == OUTPUT_JSON)) {
-            place_put(where.home, answer); /* the columns of CSV are fixed */
+        if (format == OUTPUT_TABLE
+            || format == OUTPUT_JSON) { /* CSV has fixed columns */
+            complete_sweep(look, &where, format, answer);
         }
         print_object(answer, format, out);
     }
@@ -332,14 +357,34 @@ static void hide_default_experiment(json_t *sweeps)
     }
 }
 
+/* A table would cut their errors. */
+static void warn_of_pools(const struct where *where, const json_t *sweeps)
+{
+    AUTO_JSON json_t *pools = NULL;
+    bool any_runs = false;
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const json_t *sweep = json_array_get(sweeps, i);
+        any_runs |= strcmp(json_text(sweep, "state"), "running") == 0
+                    && !json_flag(sweep, "interrupted");
+    }
+    if (any_runs && where_request(where, "pools", NULL, &pools, NULL) == ERR_OK) {
+        wait_reasons_warn(pools, output_say);
+    }
+}
+
 static int print_sweep_table(const struct opts *opts, json_t *sweeps)
 {
     struct where where;
     size_t hidden =
         opt_given(opts, OPT_INTERNAL) ? 0 : internal_rows_hide(sweeps, NULL);
     where_resolve(opts, &where);
+    wait_reasons_add(NULL, &where, sweeps);
+    warn_of_pools(&where, sweeps);
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         json_t *sweep = json_array_get(sweeps, i);
+        if (json_str(sweep, "halted") != NULL) {
+            output_say("%s: %s", json_text(sweep, "name"), json_text(sweep, "halted"));
+        }
         if (json_str(sweep, "next") != NULL) {
             AUTO_FREE char *next = interrupted_next(&where, sweep);
             json_put_str(sweep, "next", next);
@@ -349,7 +394,6 @@ static int print_sweep_table(const struct opts *opts, json_t *sweeps)
     if (!opt_given(opts, OPT_COLUMNS)) {
         hide_default_experiment(sweeps);
     }
-    wait_reasons_add(&where, sweeps);
     int status = print_rows(opts, OUTPUT_TABLE, sweeps, &ls_view);
     internal_rows_hint(hidden);
     return status;

@@ -10,6 +10,7 @@
 #include "base/shell_word.h"
 #include "cli/cli.h"
 #include "cli/io/output.h"
+#include "cli/offer.h"
 #include "cli/plan_simulate.h"
 #include "cli/workflow/workflow.h"
 #include "client/plan/plan.h"
@@ -286,6 +287,7 @@ static enum err_code plan(const struct opts *opts,
         return plan_simulate(opts, spec, format, out, err);
     }
     parallel_warn(spec, parallel_pool_slots(spec, NULL), output_say);
+    offer_warn_hidden_gpus(spec, spec->pools_len == 0 ? offer_count_gpus() : 0);
     struct where where;
     where_resolve(opts, &where);
     enum err_code code = spec_file_read_imports(&file, spec, &where, true, err);

@@ -12,6 +12,7 @@
 #include "base/sys/fsx.h"
 #include "cli/cli.h"
 #include "cli/io/output.h"
+#include "client/launch/launch.h"
 #include "client/ui/ui.h"
 #include "coordinator/http/http.h"
 
@@ -21,6 +22,7 @@
 struct viewer {
     struct ui_config config;
     struct cache_entry imported;
+    struct wait_reasons reasons;
     char *view; /* the URL's fragment; NULL: the start page */
     struct ui *ui;
     struct end_signals signals;
@@ -141,10 +143,18 @@ static int serve(struct viewer *viewer)
     return status;
 }
 
+static void add_wait_reasons(void *ctx, json_t *sweeps)
+{
+    struct viewer *viewer = ctx;
+    wait_reasons_add(&viewer->reasons, &viewer->config.where, sweeps);
+}
+
 static int cmd_ui(const struct opts *opts)
 {
     struct err err = { 0 };
     struct viewer viewer = { .config.listen = opts->values[OPT_HTTP],
+                             .config.add_wait_reasons = add_wait_reasons,
+                             .config.ctx = &viewer,
                              .imported.fd = -1 };
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");
     where_resolve(opts, &viewer.config.where);
@@ -153,6 +163,7 @@ static int cmd_ui(const struct opts *opts)
     code = code == ERR_OK ? ui_start(&viewer.config, &viewer.ui, &err) : code;
     int status = code == ERR_OK ? serve(&viewer) : output_fail(&err);
     cache_close(&viewer.imported);
+    wait_reasons_fini(&viewer.reasons);
     mem_free(viewer.view);
     return status;
 }

@@ -149,8 +149,11 @@ enum err_code command_workers_start_agent(struct command_workers *self,
                != ERR_OK) {
         return err->code;
     }
+    agent_status(self->workers.agent, &status);
+    if (config->file != NULL && spec != NULL && !config->once) {
+        offer_warn_hidden_gpus(spec, status.resources->gpus.len);
+    }
     if (!config->quiet) {
-        agent_status(self->workers.agent, &status);
         offer_say_shortage(&config->offer, &status,
                            spec != NULL ? &spec->run.resources : NULL);
     }

@@ -102,9 +102,10 @@ static void add_failure(const json_t *found, struct strbuf *out)
  * "digits/17 finished at …" */
 static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
 {
-    /* `since` belongs to the stored state, which these two replace. */
-    bool is_replaced =
-        text_is(found, "state", "interrupted") || text_is(found, "state", "excluded");
+    /* `since` belongs to the stored state, which these replace. */
+    bool is_replaced = text_is(found, "state", "waiting")
+                       || text_is(found, "state", "interrupted")
+                       || text_is(found, "state", "excluded");
     int64_t since = is_replaced ? 0 : json_int(found, "since");
     bool ended =
         text_is(found, "state", "finished") || text_is(found, "state", "failed");
@@ -578,7 +579,10 @@ static void add_sweep(const json_t *found, struct strbuf *out)
     const json_t *now = json_object_get(found, "now");
     const json_t *sweep = json_object_get(now, "sweep");
     /* The engine's counts have only the stored states. */
-    const json_t *counted = text_is(found, "state", "interrupted") ? found : sweep;
+    const json_t *counted =
+        text_is(found, "state", "interrupted") || text_is(found, "state", "waiting")
+            ? found
+            : sweep;
     add_counts(json_object_get(counted, "trials"), sweep, out);
     if (json_int(sweep, "revision") > 1) {
         add_label("file", out);
@@ -622,6 +626,9 @@ void explain_print(const json_t *found, struct wall wall, struct strbuf *out)
     const json_t *subject = json_object_get(now, is_trial ? "trial" : "sweep");
     AUTO_JSON json_t *shown = json_deep_copy(found);
     interrupted_show(shown);
+    if (json_str(found, "waiting") != NULL) {
+        json_object_del(shown, "cause"); /* it is the first of the reasons */
+    }
     add_head(shown, wall, out);
     if (strcmp(json_text(subject, "state"), json_text(found, "state")) == 0) {
         add_reasons(now, out);

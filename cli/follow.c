@@ -8,6 +8,7 @@
 #include "cli/io/output.h"
 #include "cli/term/progress.h"
 #include "client/connection/where.h"
+#include "client/launch/launch.h"
 #include "core/cause.h"
 
 /* Polling interval. */
@@ -44,6 +45,7 @@ struct follow {
     struct look *look; /* NULL: not connected */
     bool lost;         /* the lost connection was reported */
     struct mono lost_at;
+    struct wait_reasons reasons;
 };
 
 /* Polls once and shows the progress. */
@@ -60,8 +62,11 @@ static enum err_code follow_once(struct follow *follow, bool *done_out, struct e
     if (code == ERR_OK) {
         code = look_query(follow->look, "progress", args, &response, err);
     }
+    wait_reasons_add(&follow->reasons, follow->where, response);
     if (code == ERR_OK && json_flag(response, "interrupted")) {
-        code = err_set(err, ERR_CLOSED, "no command is running this sweep");
+        code = err_set(
+            err, ERR_CLOSED, "%s",
+            text_or(json_str(response, "waiting"), "no command is running this sweep"));
     }
     if (code != ERR_OK) {
         return code;
@@ -142,6 +147,7 @@ enum err_code follow_sweep_within(const struct where *where,
                              .progress = &progress };
     enum err_code code = follow_all(&follow, err);
     look_close(follow.look);
+    wait_reasons_fini(&follow.reasons);
     progress_clear(&progress);
     return code;
 }

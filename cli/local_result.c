@@ -96,6 +96,20 @@ static void say_state(const struct where *where, const json_t *sweep, const char
     }
 }
 
+static void add_allocation(const struct final_report *report, struct strbuf *out)
+{
+    AUTO_JSON json_t *allocation = NULL;
+    IGNORE_ERR(look_ask(report->look, "allocation", "sweep",
+                        json_text(report->sweep, "id"), &allocation, NULL),
+               "an older coordinator has none");
+    if (json_str(allocation, "text") != NULL) {
+        strbuf_addf(out, "allocation: %s\n", json_text(allocation, "text"));
+    }
+    if (json_str(allocation, "advice") != NULL) {
+        strbuf_addf(out, "%s\n", json_text(allocation, "advice"));
+    }
+}
+
 static void remove_notes(const json_t *findings, const json_t *kinds)
 {
     json_t *notes = json_object_get(findings, "notes");
@@ -143,6 +157,7 @@ int local_run_result_without(const struct where *where,
     }
     final_report_notes(findings, ending.width, &out);
     final_report_files(&ending, &out);
+    add_allocation(&ending, &out);
     say_state(where, sweep, state);
     AUTO_JSON json_t *result = NULL;
     if (!found && strcmp(state, "failed") == 0

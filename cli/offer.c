@@ -121,6 +121,23 @@ void offer_say_shortage(const struct offer *offer,
                strbuf_cstr(&cpus), wanted * each->cpus);
 }
 
+size_t offer_count_gpus(void)
+{
+    struct resources_found found;
+    resources_find(&(struct resources_system){ .root = NULL }, &found);
+    return found.gpus.len;
+}
+
+void offer_warn_hidden_gpus(const struct sweep_spec *spec, size_t gpus)
+{
+    if (gpus > 0 && !spec->run.names_gpus && spec->command != NULL) {
+        output_say(
+            "trials will not see this machine's GPU%s: set run.resources.gpus to 1 in "
+            "the sweep file to use one, or to 0 to silence this",
+            gpus == 1 ? "" : "s");
+    }
+}
+
 uint64_t offer_capacity(const struct agent_status *status, const struct resources *need)
 {
     const struct resources_found *has = status->resources;

@@ -31,6 +31,11 @@ void offer_say_shortage(const struct offer *offer,
                         const struct agent_status *status,
                         const struct resources *need);
 
+size_t offer_count_gpus(void); /* of this machine */
+/* Warns if the sweep's trials will not see the `gpus` that are there, and its file does
+ * not say that they should not. */
+void offer_warn_hidden_gpus(const struct sweep_spec *spec, size_t gpus);
+
 /* Trials with these needs that the agent can run concurrently; at least 1. */
 uint64_t offer_capacity(const struct agent_status *status,
                         const struct resources *need);

@@ -83,6 +83,7 @@ static void note_state(const struct coordinator *c,
     case TO_AGENT_LIMITS:
     case TO_AGENT_DROP:
     case TO_AGENT_POSTED:
+    case TO_AGENT_DRAIN:
     case TO_AGENT_NR:
         break;
     }

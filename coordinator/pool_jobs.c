@@ -42,7 +42,9 @@ void pool_jobs_step(struct coordinator *c, const struct pool_answer *answer)
 
 /* ---- looking ---- */
 
-static json_t *job_json(const struct coordinator *c, const struct pool_job *job)
+static json_t *job_json(const struct coordinator *c,
+                        const struct pool *pool,
+                        const struct pool_job *job)
 {
     char name[POOL_JOB_NAME_SIZE];
     json_t *object = json_object();
@@ -56,6 +58,9 @@ static json_t *job_json(const struct coordinator *c, const struct pool_job *job)
         json_put_str(object, "words", job->words);
     } else if (job->started && pool_job_is_lost(job, c->now)) {
         json_put_str(object, "words", "its agent does not respond");
+    }
+    if (!job->connected && (pool->is_frozen || pool->poll_error != NULL)) {
+        json_put_bool(object, "outdated", true);
     }
     return object;
 }
@@ -108,13 +113,14 @@ static json_t *pool_json(const struct coordinator *c,
     json_put_optional(object, "last", pool->last_words);
     json_put(object, "jobs", jobs);
     for (size_t i = 0; i < pool->jobs.len; i++) {
-        json_push(jobs, job_json(c, pool->jobs.ptr[i]));
+        json_push(jobs, job_json(c, pool, pool->jobs.ptr[i]));
     }
     if (pool->spec->max_waiting > 0) {
         json_put_i64(object, "max_waiting", pool->spec->max_waiting);
     }
     json_put_optional(object, "limit", pool->limit);
     json_put(object, "serves", served_sweeps(c, scope, pool));
+    json_put_optional(object, "poll_error", pool->poll_error);
     return object;
 }
 

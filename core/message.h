@@ -32,6 +32,8 @@ struct msg_hello {
     const char *job;      /* that a pool asked for, and that it runs in; NULL: none */
     const char *job_id;   /* of the batch job that it runs in; NULL: none */
     const char *job_node; /* the batch system's name for `host`; NULL: the same */
+    int64_t left_ms;      /* that trials can still run in its job … */
+    int64_t job_ms;       /* … and could when it started; 0: there is no time limit */
     uint64_t boot;
     uint32_t pid;
     uint32_t slots, cpus;

@@ -192,7 +192,10 @@ struct rec_agent {
     uint32_t slots;
     const char *job;  /* id of the batch job that this process runs in; NULL: none */
     const char *node; /* with `job`: its machine … */
-    uint32_t gpus;    /* … and how many GPUs it offers */
+    uint32_t gpus;    /* … and how many GPUs it offers … */
+    uint32_t cpus;    /* … and CPUs; 0: not known */
+    uint32_t
+        pool_job; /* that job's number, as in struct rec_job; 0: none, or not known */
 };
 
 /* A parameter's value as people see it. */

@@ -214,6 +214,8 @@ static void agent(struct codec *c, struct rec_agent *r)
     COLUMN(AGENT, r->agent);
     COLUMN(NUMBER, r->boot);
     COLUMN(NUMBER2, r->pid);
+    COLUMN(REASON, r->cpus);
+    COLUMN(STATE, r->pool_job);
     U64(r->slots);
     STR(r->id);
     STR(r->host);

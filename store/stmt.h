@@ -34,6 +34,8 @@ struct sqlite3_stmt;
  * is for inserts into the partial index: for IN, SQLite fills a temporary table each
  * time. Older stores have that index with the second term alone. */
 #define SQL_EVENTS_RARE "kind NOT BETWEEN 5 AND 16 AND kind IN (1, 2, 3, 4, 17, 18, 28)"
+/* Agents, pools and jobs. */
+#define SQL_EVENTS_JOBS "kind NOT BETWEEN 5 AND 16 AND kind IN (4, 26, 27)"
 /* The kind of an event that is no record, but refers to a change of the registry. */
 #define EVENT_REGISTRY     0
 #define SQL_EVENT_REGISTRY "0"

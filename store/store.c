@@ -75,10 +75,11 @@ static enum err_code make_file(const char *path, struct err *err)
     return error == 0 ? ERR_OK : err_set_errno(err, error, "cannot open '%s'", path);
 }
 
-/* For SQL_EVENTS_OF_TRIAL. What happens to trials is not in it, so it costs them
- * nothing. */
+/* For SQL_EVENTS_OF_TRIAL and SQL_EVENTS_OF_JOBS. What happens to trials is not in
+ * them, so they cost trials nothing. */
 static const char events_index[] =
-    "CREATE INDEX IF NOT EXISTS events_seldom ON events (kind) WHERE " SQL_EVENTS_RARE;
+    "CREATE INDEX IF NOT EXISTS events_seldom ON events (kind) WHERE " SQL_EVENTS_RARE
+    "; CREATE INDEX IF NOT EXISTS events_jobs ON events (kind) WHERE " SQL_EVENTS_JOBS;
 
 static enum err_code open_local(struct store *store, struct err *err)
 {

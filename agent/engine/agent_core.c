@@ -318,7 +318,7 @@ static void shutdown_stop(struct agent_core *core, bool now)
     while (map_u64_next(&core->by_key, &pos, NULL, &value)) {
         struct attempt *attempt = value;
         if (attempt->state == ATTEMPT_ASSIGNED || attempt->state == ATTEMPT_PREPARING
-            || (attempt->start_until != 0 && attempt->start_at != NEVER)) {
+            || attempt->start_at != NEVER) {
             attempt_stop(core, attempt, ATTEMPT_STOP_SHUTDOWN,
                          "the agent shut down before it started");
         } else if (now) {

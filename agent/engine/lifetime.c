@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lifetime.c – decides when an agent drains or exits. */
+/* lifetime.c – decides when an agent exits. */
 #include "agent/engine/lifetime.h"
 
 /* A longer time between two decisions is a suspension. */
@@ -43,14 +43,9 @@ int64_t lifetime_whole_job_ms(const struct lifetime *lifetime)
     return lifetime->begun_ms + startup_ms - lifetime->lost_ms;
 }
 
-/* Trials longer than a whole job resume from checkpoints, so they may start at any
- * time. Others are left to a job that can finish them. */
-static bool fits_later_only(const struct lifetime *lifetime,
-                            const struct lifetime_facts *facts)
+int64_t lifetime_deadline_ms(const struct lifetime *lifetime)
 {
-    int64_t usable_ms = lifetime->ends_ms - lifetime_lead_ms(lifetime);
-    return facts->trial_ms > 0 && facts->trial_ms <= usable_ms - lifetime->begun_ms
-           && facts->now_ms + facts->trial_ms > usable_ms;
+    return lifetime->ends_ms - lifetime_lead_ms(lifetime);
 }
 
 enum lifetime_verdict lifetime_decide(struct lifetime *lifetime,
@@ -60,12 +55,8 @@ enum lifetime_verdict lifetime_decide(struct lifetime *lifetime,
     if (facts->running > 0 || lifetime->idle_from_ms == 0) {
         lifetime->idle_from_ms = facts->now_ms;
     }
-    if (lifetime->ends_ms != 0
-        && facts->now_ms >= lifetime->ends_ms - lifetime_lead_ms(lifetime)) {
+    if (lifetime->ends_ms != 0 && facts->now_ms >= lifetime_deadline_ms(lifetime)) {
         return LIFETIME_EXIT;
-    }
-    if (lifetime->ends_ms != 0 && fits_later_only(lifetime, facts)) {
-        return LIFETIME_DRAIN;
     }
     if (lifetime->idle_exit_ms != 0
         && facts->now_ms - lifetime->idle_from_ms >= lifetime->idle_exit_ms) {

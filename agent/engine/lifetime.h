@@ -2,8 +2,8 @@
 /* lifetime.h – decides when an agent exits by itself: before its job's time limit, or
  * when it is idle.
  *
- * A batch system kills whatever still runs at the end of a job. So the agent takes no
- * trial that would not finish by then, and gives running trials time to save. Pure. */
+ * A batch system kills whatever still runs at the end of a job, so the agent gives
+ * running trials time to save. Pure. */
 #ifndef AGENT_ENGINE_LIFETIME_H
 #define AGENT_ENGINE_LIFETIME_H
 
@@ -28,21 +28,22 @@ struct lifetime {
 /* The agent's current state. */
 struct lifetime_facts {
     int64_t now_ms;
-    int64_t trial_ms; /* how long a trial takes; 0: none has ended */
     size_t running;
 };
 
 enum lifetime_verdict {
     LIFETIME_CONTINUE,
-    LIFETIME_DRAIN, /* accept no new trials, as they would not finish */
-    LIFETIME_EXIT,  /* stop the running trials now */
-    LIFETIME_IDLE,  /* exit: the idle timeout has expired */
+    LIFETIME_EXIT, /* stop the running trials now */
+    LIFETIME_IDLE, /* exit: the idle timeout has expired */
     LIFETIME_NR
 };
 
 /* The lead time in effect: at most half of the job, so that trials get some work done.
  * By default LIFETIME_SAVE_MS, or a tenth of a short job. */
 int64_t lifetime_lead_ms(const struct lifetime *lifetime);
+
+/* When running trials are stopped, in a job with a time limit. */
+int64_t lifetime_deadline_ms(const struct lifetime *lifetime);
 
 /* Whether the agent was paused for several seconds, in a job with a time limit. */
 bool lifetime_was_suspended(const struct lifetime *lifetime, int64_t now_ms);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* interrupted.c – replaces the state, phase and counts of interrupted rows, and the
- * state of excluded ones. */
+/* interrupted.c – replaces the state, phase and counts of waiting and interrupted rows,
+ * and the state of excluded ones. */
 #include "cli/io/interrupted.h"
 
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "cli/io/io.h"
 #include "cli/io/output.h"
+#include "core/states.h"
 
 static void show_excluded(json_t *row)
 {
@@ -20,27 +21,40 @@ static void show_excluded(json_t *row)
     json_object_del(row, "exclusion_reason");
 }
 
+/* Its running trials are counted as `instead`. */
+static void show_sweep(json_t *sweep, const char *instead)
+{
+    json_t *counts = json_object_get(sweep, "trials");
+    const char *waiting = json_str(sweep, "waiting");
+    /* Short, because a table cuts long cells. */
+    AUTO_FREE char *cause =
+        json_str(sweep, "next") != NULL
+            ? mem_printf("continue with %s", json_text(sweep, "next"))
+            : mem_strdup(text_or(waiting, "no process is running it"));
+    json_put_str(sweep, "cause", cause);
+    json_object_del(sweep, "next");
+    json_object_del(sweep, "waiting");
+    json_put_i64(counts, instead,
+                 json_int(counts, instead) + json_int(counts, "running"));
+    json_put_i64(counts, "running", 0);
+}
+
 static void show_row(json_t *row)
 {
     show_excluded(row);
-    if (!json_flag(row, "interrupted")) {
+    const char *key = json_str(row, "state") != NULL ? "state" : "status";
+    bool waits = json_str(row, "waiting") != NULL;
+    if (!waits && !json_flag(row, "interrupted")) {
+        if (strcmp(json_text(row, "phase"), trial_phase_name(PHASE_PREPARING)) == 0) {
+            json_put_str(row, key, "waiting");
+        }
         return;
     }
     json_object_del(row, "interrupted");
     json_object_del(row, "phase");
-    json_put_str(row, json_str(row, "state") != NULL ? "state" : "status",
-                 "interrupted");
-    json_t *counts = json_object_get(row, "trials");
-    if (counts != NULL) {
-        /* Short, because a table cuts long cells. */
-        AUTO_FREE char *cause =
-            json_str(row, "next") != NULL
-                ? mem_printf("continue with %s", json_text(row, "next"))
-                : mem_strdup("no process is running it");
-        json_put_str(row, "cause", cause);
-        json_object_del(row, "next");
-        json_put_i64(counts, "interrupted", json_int(counts, "running"));
-        json_put_i64(counts, "running", 0);
+    json_put_str(row, key, waits ? "waiting" : "interrupted");
+    if (json_object_get(row, "trials") != NULL) {
+        show_sweep(row, waits ? "queued" : "interrupted");
     }
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* interrupted.h – shows the flags `interrupted` and `excluded` of responses as states.
+/* interrupted.h – shows `waiting`, `interrupted` and `excluded` of responses as states.
  */
 #ifndef CLI_IO_INTERRUPTED_H
 #define CLI_IO_INTERRUPTED_H

@@ -30,7 +30,7 @@ static enum err_code request(const struct opts *opts,
                           out, err);
     where_resolve(opts, &where);
     AUTO_FREE char *job =
-        code == ERR_CLOSED ? wait_reason_coordinator_job(&where, NULL) : NULL;
+        code == ERR_CLOSED ? wait_reason_coordinator_job(&where) : NULL;
     return job != NULL ? err_set(
                err, code, "pools are available when the coordinator runs: %s", job)
                        : code;
@@ -62,13 +62,21 @@ static json_t *row_of(const json_t *pool, const json_t *job, enum output_format 
     json_put_str(row, "job", job != NULL ? json_text(job, "name") : "");
     json_put_str(row, "id", job != NULL ? json_text(job, "id") : "");
     const char *why = job != NULL ? json_text(job, "words") : json_text(pool, "cause");
-    AUTO_FREE char *limit = job == NULL ? wait_reason_limit(pool) : NULL;
-    if (limit != NULL) {
+    AUTO_FREE char *limit =
+        mem_printf("has reached a submit limit: %s", json_text(pool, "limit"));
+    if (job == NULL && json_str(pool, "limit") != NULL) {
         why = limit;
     } else if (job == NULL && why[0] == '\0') {
         why = word_for(json_text(pool, "last"), format);
     }
     json_put_str(row, "why", why);
+    if (format == OUTPUT_TABLE && json_flag(job, "outdated")) {
+        json_put_str(row, "state", "unknown");
+        json_put_str(row, "why",
+                     json_str(pool, "poll_error") != NULL
+                         ? "polls fail"
+                         : "not polled until its sweep is resumed");
+    }
     return row;
 }
 

@@ -386,13 +386,32 @@ static int start_in_job(struct start *start)
                : output_fail(&err);
 }
 
+/* Nobody will be there to see the jobs refused. */
+static enum err_code check_request(const struct start *start, struct err *err)
+{
+    const struct sweep_spec *spec = start->config->spec;
+    if (start->first_pool == NULL || spec == NULL) {
+        return ERR_OK;
+    }
+    enum err_code code =
+        pool_check_request(start->first_pool, &spec->run.resources, err);
+    if (code == ERR_AGAIN) {
+        output_say("jobs for trials cannot start at present: %s", err->msg);
+    }
+    return code != ERR_STATE
+               ? ERR_OK
+               : err_wrap(err, "the batch system refuses the jobs for trials; "
+                               "check run.resources and the pool's options");
+}
+
 static int detach_sweep(struct start *start, struct local_run_config *config)
 {
     struct err err = { 0 };
     int status = 0;
     config->is_detached = true;
-    if (start->job_pool != NULL
-        && check_home_is_reachable(config->home, &err) != ERR_OK) {
+    if ((start->job_pool != NULL
+         && check_home_is_reachable(config->home, &err) != ERR_OK)
+        || check_request(start, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (start->job_pool != NULL && !is_local_and_in_use(config->home)) {

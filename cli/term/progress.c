@@ -19,6 +19,9 @@
 /* Without a total: a plain line each so many trials. */
 #define PLAIN_EVERY 100
 #define LINE_SIZE   512
+/* A reason to wait is printed after the first, and a changed one after the second. */
+#define REASON_MS       3000
+#define REASON_AGAIN_MS 30000
 /* A rate from less than this says nothing. */
 #define RATE_MS_MIN 500
 
@@ -80,7 +83,11 @@ void progress_line(const struct progress *progress,
     }
     strbuf_adds(out, " done");
     add_count(view->counts[TRIAL_PRUNED], "of them pruned", out);
-    strbuf_addf(out, ", %u running", (unsigned)view->counts[TRIAL_RUNNING]);
+    if (view->waiting != NULL) {
+        strbuf_adds(out, ", waiting");
+    } else {
+        strbuf_addf(out, ", %u running", (unsigned)view->counts[TRIAL_RUNNING]);
+    }
     add_count(view->counts[TRIAL_FAILED], "failed", out);
     add_count(view->counts[TRIAL_CANCELLED], "cancelled", out);
     if (view->has_best) {
@@ -159,6 +166,25 @@ static void say_plain(struct progress *progress,
     progress->best_said = view->best;
 }
 
+static void
+say_reason(struct progress *progress, const struct progress_view *view, struct mono now)
+{
+    if (view->waiting == NULL || progress->quiet) {
+        progress->reason_at = (struct mono){ 0 };
+        return;
+    }
+    uint64_t hash = str_hash64(str_from(view->waiting));
+    if (progress->reason_at.ns == 0) {
+        progress->reason_at = mono_add_ms(now, REASON_MS);
+    } else if (!mono_before(now, progress->reason_at)
+               && hash != progress->reason_said) {
+        progress->reason_at = mono_add_ms(now, REASON_AGAIN_MS);
+        progress->reason_said = hash;
+        progress_clear(progress);
+        output_say("%s is waiting: %s", view->name, view->waiting);
+    }
+}
+
 void progress_show(struct progress *progress,
                    const struct progress_view *view,
                    struct mono now)
@@ -172,6 +198,7 @@ void progress_show(struct progress *progress,
         progress->has_best_said = view->has_best;
         progress->best_said = view->best;
     }
+    say_reason(progress, view, now);
     bool due = progress->tty ? !is_early(progress, now) : plain_due(progress, view);
     if (progress->quiet || !due) {
         return;
@@ -192,6 +219,7 @@ void progress_from_status(const json_t *sweep, struct progress_view *out)
         .total = (uint64_t)json_int(sweep, "total"),
         .best_trial = (uint32_t)json_int(sweep, "best_trial"),
         .paused = strcmp(json_text(sweep, "state"), "paused") == 0,
+        .waiting = json_str(sweep, "waiting"),
     };
     out->has_best = best != NULL && json_f64_value(best, &out->best) == ERR_OK;
     out->has_best_trial = out->has_best;
@@ -208,6 +236,7 @@ void progress_from_json(const json_t *response, struct progress_view *out)
     *out = (struct progress_view){
         .name = name != NULL ? name : "",
         .paused = state != NULL && strcmp(state, "paused") == 0,
+        .waiting = json_str(response, "waiting"),
     };
     for (size_t i = 0; i < TRIAL_STATE_NR; i++) {
         const char *key = trial_state_name((enum trial_state)i);

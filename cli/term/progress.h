@@ -23,6 +23,7 @@ struct progress_view {
     bool has_best_trial;
     uint32_t best_trial;
     bool paused;
+    const char *waiting; /* why nothing is running; NULL: something is */
 };
 
 struct progress {
@@ -37,6 +38,9 @@ struct progress {
     bool has_best_said;
     size_t drawn; /* a status line stands on the terminal: its characters */
     struct mono drawn_at;
+    struct mono
+        reason_at; /* when a reason to wait may be printed; 0: it does not wait */
+    uint64_t reason_said; /* hash of the last one */
 };
 
 void progress_init(struct progress *progress, bool quiet);

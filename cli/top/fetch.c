@@ -11,6 +11,7 @@
 #include "cli/io/interrupted.h"
 #include "cli/io/listing.h"
 #include "client/connection/client.h"
+#include "client/launch/launch.h"
 #include "core/cause.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -32,6 +33,7 @@ struct top_fetch {
     int64_t last_event;
     bool has_coordinator;
     struct mono refresh_at;
+    struct wait_reasons reasons;
     /* the displayed sweep, as of the last `ls` */
     char *sweep;  /* its id; NULL: none */
     char *metric; /* of its objective */
@@ -70,6 +72,7 @@ void top_fetch_close(struct top_fetch *fetch)
 {
     if (fetch != NULL) {
         disconnect(fetch);
+        wait_reasons_fini(&fetch->reasons);
         mem_free(fetch->sweep);
         mem_free(fetch->metric);
         mem_free(fetch);
@@ -303,8 +306,9 @@ find_change(struct top_fetch *fetch, bool *changed, struct err *err)
     int64_t last = json_int(events, "last");
     bool has_coordinator = look_is_held(fetch->look);
     struct mono now = clock_mono();
+    bool may_change = has_coordinator || fetch->reasons.of_jobs != NULL;
     *changed = last != fetch->last_event || has_coordinator != fetch->has_coordinator
-               || (has_coordinator && mono_before(fetch->refresh_at, now));
+               || (may_change && mono_before(fetch->refresh_at, now));
     fetch->refresh_at = *changed ? mono_add_ms(now, REFRESH_MS) : fetch->refresh_at;
     fetch->last_event = last;
     fetch->has_coordinator = has_coordinator;
@@ -333,6 +337,7 @@ static enum err_code fetch_sweeps(struct top_fetch *fetch,
         return code;
     }
     internal_rows_hide(out->sweeps, request->sweep);
+    wait_reasons_add(&fetch->reasons, fetch->where, out->sweeps);
     if (request->reload) {
         mem_free(fetch->sweep);
         fetch->sweep = NULL;

@@ -275,7 +275,7 @@ static void confirm_pause(struct top_model *model)
 {
     size_t at = 0;
     const char *state = json_text(top_model_sweep(model, &at), "state");
-    bool can_pause = strcmp(state, "running") == 0 || strcmp(state, "interrupted") == 0;
+    bool can_pause = str_list_has(STR_LIT("running waiting interrupted"), ' ', state);
     confirm_action(model, can_pause ? STEER_PAUSE : STEER_RESUME, NO_TRIAL);
 }
 

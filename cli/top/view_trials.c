@@ -34,11 +34,9 @@ enum style top_state_style(const char *state)
     static const struct {
         const char *state;
         enum style style;
-    } styles[] = { { "running", STYLE_GOOD },
-                   { "finished", STYLE_PLAIN },
-                   { "failed", STYLE_BAD },
-                   { "paused", STYLE_ODD },
-                   { "interrupted", STYLE_ODD } };
+    } styles[] = { { "running", STYLE_GOOD }, { "finished", STYLE_PLAIN },
+                   { "failed", STYLE_BAD },   { "paused", STYLE_ODD },
+                   { "waiting", STYLE_ODD },  { "interrupted", STYLE_ODD } };
     for (size_t i = 0; i < ARRAY_LEN(styles); i++) {
         if (strcmp(styles[i].state, state) == 0) {
             return styles[i].style;

@@ -130,6 +130,16 @@ void conversion_add_section(struct conversion *c,
     }
 }
 
+void conversion_add_run(struct conversion *c, struct strbuf *fields, struct str source)
+{
+    if (source_uses_gpu(source) && c->request->has_gpu) {
+        strbuf_adds(fields, ", resources: {gpus: 1}");
+    } else if (source_uses_gpu(source)) {
+        conversion_warn(c, "run", "trials see no GPU; " NO_GPU_NOTE);
+    }
+    conversion_add_section(c, "run", fields, "");
+}
+
 /* ---- the command ---- */
 
 const char *conversion_literal(struct conversion *c, const char *text)

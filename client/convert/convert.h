@@ -16,6 +16,7 @@ struct convert_request {
     size_t metrics_len;
     const char *goals[CONVERT_OBJECTIVES_MAX]; /* "min" or "max"; likewise */
     size_t goals_len;
+    bool has_gpu; /* this machine does */
 };
 
 /* Describes a file of another tool, as "a W&B sweep configuration"; NULL if the text is

@@ -433,7 +433,7 @@ static void add_search(struct hydra *h)
     conversion_add_section(h->c, "search", &search, "");
     conversion_add_section(h->c, "budget", &budget,
                            open ? "the default of Hydra's Optuna sweeper" : "");
-    conversion_add_section(h->c, "run", &run, "");
+    conversion_add_run(h->c, &run, strbuf_str(&h->app.source));
 }
 
 static void warn_of_unused_settings(struct hydra *h)

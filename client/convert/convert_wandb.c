@@ -179,18 +179,24 @@ static void add_metric(struct conversion *c, const struct yaml_node *metric)
     conversion_warn_unknown(c, "metric.", metric, "name goal target");
 }
 
-/* Grid and random sweeps need no metric in W&B. */
-static void find_metric(struct conversion *c, const struct yaml_node *root)
+/* Appends the program's source, and returns its facts. */
+static json_t *read_program(const struct conversion *c,
+                            const struct yaml_node *root,
+                            struct strbuf *source)
 {
-    struct strbuf AUTO_STRBUF source = STRBUF_INIT(SOURCE_BYTES_MAX);
     char *AUTO_FREE script = mem_strdup(node_text(node_get(root, "program"), ""));
     char *const words[] = { script, NULL };
     struct program program = { .words = c->request->command != NULL
                                             ? c->request->command
                                             : words };
     program.len = program_len(program.words);
-    AUTO_JSON json_t *facts = program_source(&program, "", &source);
-    struct inferred_objective found = source_objective(strbuf_str(&source), facts);
+    return program_source(&program, "", source);
+}
+
+/* Grid and random sweeps need no metric in W&B. */
+static void find_metric(struct conversion *c, struct str source, const json_t *facts)
+{
+    struct inferred_objective found = source_objective(source, facts);
     if (found.metric[0] != '\0') {
         vec_reset(&c->objectives);
         conversion_add_objective(c, found.metric, found.max ? "max" : "min");
@@ -211,9 +217,6 @@ static void add_metrics(struct conversion *c, const struct yaml_node *root)
     for (size_t i = 0; list != NULL && list->kind == YAML_SEQ && i < list->len; i++) {
         add_metric(c, list->items[i]);
     }
-    if (conversion_lacks_metric(c)) {
-        find_metric(c, root);
-    }
 }
 
 void convert_wandb(struct conversion *c, const struct yaml_node *root)
@@ -227,10 +230,17 @@ void convert_wandb(struct conversion *c, const struct yaml_node *root)
     }
     wandb_add_command(c, root, &config);
     add_metrics(c, root);
+    struct strbuf AUTO_STRBUF source = STRBUF_INIT(SOURCE_BYTES_MAX);
+    struct strbuf AUTO_STRBUF run = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_JSON json_t *facts = read_program(c, root, &source);
+    if (conversion_lacks_metric(c)) {
+        find_metric(c, strbuf_str(&source), facts);
+    }
     if (setting(root, "early_terminate") != NULL) {
         add_stop(c, node_get(root, "early_terminate"));
     }
     add_budget(c, root);
+    conversion_add_run(c, &run, strbuf_str(&source));
     conversion_warn_unknown(
         c, "", root,
         "program method metric metrics parameters command run_cap name "

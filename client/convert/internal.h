@@ -72,6 +72,9 @@ void conversion_add_section(struct conversion *c,
                             const struct strbuf *fields,
                             const char *note);
 
+/* The same for `run`, with a GPU if the program with this source uses one. */
+void conversion_add_run(struct conversion *c, struct strbuf *fields, struct str source);
+
 /* The text with its braces doubled, as a literal part of a command template. */
 const char *conversion_literal(struct conversion *c, const char *text);
 /* One word of a command template in shell quotes, if it needs them. */

@@ -260,11 +260,14 @@ static void draft_run(struct inference *init)
     struct draft *draft = &init->draft;
     struct python_command python;
     bool preloads = python_command_parse(draft->words.ptr, draft->words.len, &python);
+    bool uses_gpu = source_uses_gpu(strbuf_str(&init->source));
     const char *value =
-        draft_keep(draft, "{parallel: %s%s}", init->shares_file ? "1" : "auto",
-                   preloads ? ", preload: true" : "");
+        draft_keep(draft, "{parallel: %s%s%s}", init->shares_file ? "1" : "auto",
+                   preloads ? ", preload: true" : "",
+                   uses_gpu && init->input.has_gpu ? ", resources: {gpus: 1}" : "");
     draft_add_key(draft, "run", value,
                   init->shares_file ? "see the comment above the command"
+                  : uses_gpu && !init->input.has_gpu ? NO_GPU_NOTE
                   : preloads
                       ? "few trials at a time, and imports only once"
                       : "limits concurrent trials, so that the sampler can learn");

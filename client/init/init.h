@@ -272,6 +272,7 @@ struct usage help_usage(struct str text, struct settings *settings);
 struct infer_input {
     char *const *command; /* NULL-terminated, not empty */
     const char *file;     /* that the caller will write; "-": standard output */
+    bool has_gpu;         /* this machine does */
     bool is_tried;        /* the caller runs the program */
     bool is_reviewed; /* the user will be asked, so nothing needs to be searched yet */
     const json_t
@@ -388,6 +389,11 @@ void source_read_choices(struct settings *owner,
                          struct str list);
 /* Fills in defaults, types and choices that are not known yet. */
 void source_describe(struct str source, struct settings *settings);
+
+/* Whether it mentions CUDA, or uses a library that takes a GPU by itself. */
+bool source_uses_gpu(struct str source);
+/* For a program that does, where there is none to request. */
+#define NO_GPU_NOTE "for a GPU, add `resources: {gpus: 1}` under `run`"
 
 /* Where a program reports a metric. Of two equally good metrics, the later one wins. */
 enum metric_origin {

@@ -216,3 +216,11 @@ struct start source_start_other(struct str source)
     }
     return start;
 }
+
+bool source_uses_gpu(struct str source)
+{
+    return finds("\\bcuda\\b|\\bgpu_hist\\b|\\b(?:import|from) "
+                 "(?:tensorflow|keras|jax|flax|cupy|"
+                 "lightning|pytorch_lightning|transformers|accelerate|fastai)\\b",
+                 source);
+}

@@ -5,11 +5,13 @@
 
 #include <stdio.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 #include "base/shell_word.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
 #include "base/times.h"
+#include "coordinator/pool/pool.h"
 #include "core/spec/command_internal.h"
 #include "core/spec/pool_spec.h"
 
@@ -312,6 +314,32 @@ enum err_code coordinator_job_requeue(const struct launch *launch, struct err *e
     AUTO_CALL struct call call;
     enum err_code code = call_init(&call, launch, "requeue", err);
     return code == ERR_OK ? call_run(&call, NULL, err) : code;
+}
+
+enum err_code
+pool_check_request(const char *pool_text, const struct resources *need, struct err *err)
+{
+    const struct launch launch = { .job_pool = pool_text, .directory = "." };
+    AUTO_CALL struct call call;
+    enum err_code code = call_init(&call, &launch, "check", err);
+    if (code != ERR_OK || !coordinator_job_is_usual(call.pool)) {
+        return code;
+    }
+    struct pool pool = { .spec = call.pool };
+    AUTO_FREE char *home_id =
+        mem_printf("%08x", (unsigned)getpid()); /* a unique name */
+    const struct pool_need each = pool_need_of(need);
+    const struct pool_job job = { .size = pool_job_size(call.pool, &each) };
+    struct pool_call *ask = pool_call_make(&pool, POOL_ASK, &job, home_id);
+    for (size_t i = 0; i < ask->env.len; i++) {
+        vec_push(&call.environment, mem_strdup(ask->env.ptr[i]));
+    }
+    for (size_t i = 0; i < call.pool->args_len; i++) {
+        vec_push(&call.words, mem_strdup(call.pool->args[i]));
+    }
+    pool_call_destroy(ask);
+    vec_push(&call.environment, mem_strdup("WINNOW_PROGRAM=winnow"));
+    return call_run(&call, NULL, err);
 }
 
 /* ---- existing jobs ---- */

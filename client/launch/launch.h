@@ -131,6 +131,12 @@ enum err_code coordinator_job_submit(const char *home,
 /* Has the batch system run the job that this process is in once more. */
 enum err_code coordinator_job_requeue(const struct launch *launch,
                                       struct err *err) MUST_USE;
+struct resources;
+/* Asks Slurm, PBS or LSF whether it accepts the pool's jobs for such trials, without
+ * starting one. ERR_STATE: it does not. ERR_AGAIN: not now. Other pools pass. */
+enum err_code pool_check_request(const char *pool_text,
+                                 const struct resources *need,
+                                 struct err *err) MUST_USE;
 /* Cancels the newest job. */
 enum err_code coordinator_job_cancel(const struct launch *launch,
                                      struct err *err) MUST_USE;
@@ -233,22 +239,29 @@ void standby_finish(struct standby *standby);
 /* In the standby process: waits up to that long for its agent to finish. */
 bool standby_agent_is_done(int wait_ms);
 
-/* ---- wait_reasons.c: explains why sweeps wait for batch jobs. */
+/* ---- wait_reasons.c: why nothing of a sweep is running. */
 
 struct where;
 
-/* Adds a cause to running sweeps of `ls`: "3 jobs pending in pool slurm: Priority".
- * Errors go to where->warn, because a table would cut them. */
-void wait_reasons_add(const struct where *where, json_t *sweeps);
+/* Keeps a command that polls from flooding the coordinator and the batch system. Zeroed
+ * at first. */
+struct wait_reasons {
+    json_t *of_engine, *of_jobs; /* texts by sweep id; NULL: not asked yet */
+    struct mono engine_until, jobs_until;
+};
+void wait_reasons_fini(struct wait_reasons *cache);
 
-/* Passes the whole error of each pool whose jobs are failing to `warn`. */
+/* Adds `waiting`, the reason, to a sweep as `ls` or `show` gives it, or to those in an
+ * array, and corrects the `next` of detached ones. `cache` may be NULL. */
+void wait_reasons_add(struct wait_reasons *cache,
+                      const struct where *where,
+                      json_t *sweeps);
+
+/* Passes the whole error of each pool whose jobs or polls are failing to `warn`. */
 void wait_reasons_warn(const json_t *pools, warn_fn *warn);
 
-/* "has reached a submit limit: …" for a pool that does; owned. NULL: it does not. */
-char *wait_reason_limit(const json_t *pool) MUST_USE;
-
-/* The state of the job that will run that sweep (NULL: any), while it does not yet;
- * owned. NULL: there is no such job. */
-char *wait_reason_coordinator_job(const struct where *where, const json_t *sweep);
+/* The state of a job that will run a coordinator, while it does not yet; owned. NULL:
+ * there is no such job. */
+char *wait_reason_coordinator_job(const struct where *where) MUST_USE;
 
 #endif

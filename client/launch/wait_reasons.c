@@ -1,48 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wait_reasons.c – describes why jobs wait, from the JSON of coordinator/pool_jobs.h.
- * Adds nothing if no coordinator is running, or it has no pools. */
+/* wait_reasons.c – asks the coordinator why sweeps wait, or else the batch system in
+ * which their coordinator is queued. */
 #include "client/launch/launch.h"
 
 #include "base/json_reader.h"
+#include "base/sys/clock.h"
 #include "client/connection/where.h"
 
-char *wait_reason_limit(const json_t *pool)
-{
-    const char *limit = json_text(pool, "limit");
-    return limit[0] != '\0' ? mem_printf("has reached a submit limit: %s", limit)
-                            : NULL;
-}
-
-/* Owned; NULL: nothing of it waits. */
-static char *pool_reason(const json_t *pool)
-{
-    size_t waiting = 0;
-    const char *why = "";
-    const json_t *jobs = json_object_get(pool, "jobs");
-    if (strcmp(json_text(pool, "state"), "stopped") == 0) {
-        return mem_printf("pool %s stopped: %s", json_text(pool, "name"),
-                          json_text(pool, "cause"));
-    }
-    for (size_t i = 0; i < json_array_size(jobs); i++) {
-        const json_t *job = json_array_get(jobs, i);
-        if (strcmp(json_text(job, "state"), "waits") == 0) {
-            waiting++;
-            why = json_text(job, "words");
-        }
-    }
-    AUTO_FREE char *limit = wait_reason_limit(pool);
-    if (waiting == 0 && limit != NULL) {
-        return mem_take(&limit);
-    }
-    if (waiting == 0 && json_int(pool, "fails") > 0) {
-        return mem_printf("pool %s cannot start jobs and will retry: %s",
-                          json_text(pool, "name"), json_text(pool, "last"));
-    }
-    return waiting == 0 ? NULL
-                        : mem_printf("%zu job%s pending in pool %s%s%s", waiting,
-                                     waiting == 1 ? "" : "s", json_text(pool, "name"),
-                                     why[0] != '\0' ? ": " : "", why);
-}
+/* How long responses are reused. */
+#define ENGINE_MS 1000
+#define JOBS_MS   10000
 
 void wait_reasons_warn(const json_t *pools, warn_fn *warn)
 {
@@ -53,33 +20,11 @@ void wait_reasons_warn(const json_t *pools, warn_fn *warn)
         if (error != NULL && json_str(pool, "last") != NULL) {
             warn("pool '%s': %s", json_text(pool, "name"), error);
         }
-    }
-}
-
-static void set_cause(json_t *sweep, const json_t *pool, const char *reason)
-{
-    const char *of = json_text(pool, "sweep");
-    bool running = strcmp(json_text(sweep, "state"), "running") == 0;
-    const json_t *ids = json_object_get(pool, "serves"); /* not of earlier releases */
-    bool serves =
-        ids == NULL && (of[0] == '\0' || strcmp(of, json_text(sweep, "name")) == 0);
-    for (size_t i = 0; i < json_array_size(ids); i++) {
-        serves =
-            serves || json_equal(json_array_get(ids, i), json_object_get(sweep, "id"));
-    }
-    if (running && serves && json_text(sweep, "cause")[0] == '\0') {
-        json_put_str(sweep, "cause", reason);
-    }
-}
-
-static bool any_runs(const json_t *sweeps)
-{
-    for (size_t i = 0; i < json_array_size(sweeps); i++) {
-        if (strcmp(json_text(json_array_get(sweeps, i), "state"), "running") == 0) {
-            return true;
+        if (json_str(pool, "poll_error") != NULL) {
+            warn("pool '%s' cannot poll its jobs: %s", json_text(pool, "name"),
+                 json_text(pool, "poll_error"));
         }
     }
-    return false;
 }
 
 static char *job_reason(const struct launch *launch)
@@ -91,66 +36,83 @@ static char *job_reason(const struct launch *launch)
                : NULL;
 }
 
-char *wait_reason_coordinator_job(const struct where *where, const json_t *sweep)
+char *wait_reason_coordinator_job(const struct where *where)
 {
-    AUTO_LAUNCH struct launch launch = { .json = NULL };
-    if (where->connect != NULL) {
-        return NULL;
-    }
-    if (sweep != NULL) {
-        return launch_read_for(where->home, sweep, &launch) ? job_reason(&launch)
-                                                            : NULL;
-    }
-    AUTO_JSON json_t *ids = launch_ids(where->home);
+    AUTO_JSON json_t *ids = where->connect == NULL ? launch_ids(where->home) : NULL;
     char *reason = NULL;
     for (size_t i = 0; i < json_array_size(ids) && reason == NULL; i++) {
+        AUTO_LAUNCH struct launch launch;
         if (launch_read(where->home, json_string_value(json_array_get(ids, i)),
                         &launch)) {
             reason = job_reason(&launch);
         }
-        launch_fini(&launch);
     }
     return reason;
 }
 
+void wait_reasons_fini(struct wait_reasons *cache)
+{
+    json_decref(cache->of_engine);
+    json_decref(cache->of_jobs);
+}
+
 /* Between two jobs of a detached coordinator, nothing needs to be resumed. */
-static void set_coordinator_cause(const struct where *where, json_t *sweep)
+static void
+add_job_reason(struct wait_reasons *cache, const struct where *where, json_t *sweep)
 {
     AUTO_LAUNCH struct launch launch;
     if (!launch_read_for(where->home, sweep, &launch) || !launch.detached) {
         return;
     }
-    AUTO_FREE char *cause = job_reason(&launch);
-    if (cause == NULL) {
-        AUTO_FREE char *command =
-            launch_resume_command(&launch, json_text(sweep, "name"));
-        cause = mem_printf("continue with %s", command);
+    if (!mono_before(clock_mono(), cache->jobs_until)) {
+        json_decref(cache->of_jobs);
+        cache->of_jobs = json_object();
+        cache->jobs_until = mono_add_ms(clock_mono(), JOBS_MS);
     }
-    if (launch.halted != NULL) {
-        where->warn("%s: %s", json_text(sweep, "name"), launch.halted);
+    if (json_object_get(cache->of_jobs, launch.sweep_id) == NULL) {
+        AUTO_FREE char *reason = job_reason(&launch);
+        json_put_str(cache->of_jobs, launch.sweep_id, text_or(reason, ""));
     }
-    json_put_str(sweep, "cause", cause);
-}
-
-void wait_reasons_add(const struct where *where, json_t *sweeps)
-{
-    AUTO_JSON json_t *pools = NULL;
-    for (size_t i = 0; i < json_array_size(sweeps) && where->connect == NULL; i++) {
-        json_t *sweep = json_array_get(sweeps, i);
-        if (strcmp(json_text(sweep, "state"), "interrupted") == 0) {
-            set_coordinator_cause(where, sweep);
-        }
-    }
-    if (!any_runs(sweeps)
-        || where_request(where, "pools", NULL, &pools, NULL) != ERR_OK) {
+    if (json_text(cache->of_jobs, launch.sweep_id)[0] != '\0') {
+        json_copy_member(cache->of_jobs, launch.sweep_id, sweep, "waiting");
+        json_object_del(sweep, "next");
         return;
     }
-    wait_reasons_warn(pools, where->warn);
-    for (size_t i = 0; i < json_array_size(pools); i++) {
-        const json_t *pool = json_array_get(pools, i);
-        AUTO_FREE char *reason = pool_reason(pool);
-        for (size_t k = 0; reason != NULL && k < json_array_size(sweeps); k++) {
-            set_cause(json_array_get(sweeps, k), pool, reason);
+    AUTO_FREE char *next = launch_resume_command(&launch, json_text(sweep, "name"));
+    json_put_str(sweep, "next", next);
+    json_put_optional(sweep, "halted", launch.halted);
+}
+
+static void
+add_engine_reason(struct wait_reasons *cache, const struct where *where, json_t *sweep)
+{
+    if (!mono_before(clock_mono(), cache->engine_until)) {
+        json_decref(mem_take(&cache->of_engine));
+        IGNORE_ERR(where_request(where, "waiting", NULL, &cache->of_engine, NULL),
+                   "a coordinator of an earlier release gives no reasons");
+        cache->engine_until = mono_add_ms(clock_mono(), ENGINE_MS);
+    }
+    json_put_optional(sweep, "waiting",
+                      json_str(cache->of_engine, json_text(sweep, "id")));
+}
+
+void wait_reasons_add(struct wait_reasons *cache,
+                      const struct where *where,
+                      json_t *sweeps)
+{
+    CLEANUP(wait_reasons_fini) struct wait_reasons once = { .of_engine = NULL };
+    size_t len = json_is_array(sweeps) ? json_array_size(sweeps) : 1;
+    cache = cache != NULL ? cache : &once;
+    for (size_t i = 0; i < len; i++) {
+        json_t *sweep = json_is_array(sweeps) ? json_array_get(sweeps, i) : sweeps;
+        if (strcmp(json_text(sweep, "state"), "running") != 0
+            || json_object_get(sweep, "trials") == NULL) {
+            continue;
+        }
+        if (!json_flag(sweep, "interrupted")) {
+            add_engine_reason(cache, where, sweep);
+        } else if (where->connect == NULL) {
+            add_job_reason(cache, where, sweep);
         }
     }
 }

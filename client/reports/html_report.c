@@ -97,6 +97,7 @@ static void add_plots(struct page_data *report)
     json_t *timeline = json_object();
     json_put_i64(timeline, "limit", ATTEMPTS_LISTED_MAX);
     add_part(report, "timeline", timeline);
+    add_part(report, "allocation", json_object());
 }
 
 static void add_curve(struct page_data *report, const char *run, const char *metric)

@@ -121,6 +121,27 @@ change(struct ui *ui, const char *verb, json_t *args, json_t **out, struct err *
     return code;
 }
 
+/* Unlike a coordinator, this server may have none to ask. */
+static enum err_code list_waiting(struct ui *ui, struct strbuf *out, struct err *err)
+{
+    AUTO_JSON json_t *sweeps = NULL;
+    AUTO_JSON json_t *reasons = json_object();
+    if (where_call(&ui->config.where, "ls", NULL, &sweeps, err) == ERR_OK) {
+        uv_mutex_lock(&ui->writing);
+        ui->config.add_wait_reasons(ui->config.ctx, sweeps);
+        uv_mutex_unlock(&ui->writing);
+    }
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const json_t *sweep = json_array_get(sweeps, i);
+        if (json_str(sweep, "next") == NULL) {
+            json_put_optional(reasons, json_text(sweep, "id"),
+                              json_str(sweep, "waiting"));
+        }
+    }
+    json_emit(reasons, out, false);
+    return ERR_OK;
+}
+
 static enum err_code
 call(void *ctx, const char *verb, json_t *args, struct strbuf *out, struct err *err)
 {
@@ -129,6 +150,9 @@ call(void *ctx, const char *verb, json_t *args, struct strbuf *out, struct err *
     enum endpoint_id endpoint = endpoint_of(verb, args);
     if (row->is_query || (endpoint != EP_NR && !endpoint_get(endpoint)->writes)) {
         return query(ui, verb, args, out, err);
+    }
+    if (strcmp(verb, "waiting") == 0 && ui->config.add_wait_reasons != NULL) {
+        return list_waiting(ui, out, err);
     }
     AUTO_JSON json_t *response = NULL;
     enum err_code code =

@@ -33,6 +33,7 @@ static void message_fini(struct message *message)
         message->as.posted.record = NULL;
         return;
     case TO_AGENT_HELLO_WANTED:
+    case TO_AGENT_DRAIN:
     case TO_AGENT_SWEEP:
     case TO_AGENT_ASSIGN:
     case TO_AGENT_ACK:

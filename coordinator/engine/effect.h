@@ -51,6 +51,7 @@ enum message_kind {
     TO_AGENT_LIMITS,
     TO_AGENT_DROP,
     TO_AGENT_POSTED,
+    TO_AGENT_DRAIN,
     TO_AGENT_NR
 };
 

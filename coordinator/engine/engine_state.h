@@ -65,7 +65,8 @@ struct attempt {
     const struct revision *revision; /* whose file it was given out with */
     const double *x;                 /* its point there; owned by the trial */
     uint32_t number;
-    uint64_t boot; /* of the agent process it was given to */
+    uint64_t boot;    /* of the agent process it was given to */
+    int64_t start_ms; /* wall clock of the agent; 0: its start is not recorded */
     bool started;
     bool suspect;          /* lease over: its trial is queued again */
     bool prefetch;         /* waits at the agent for one of its sweep to end */
@@ -258,6 +259,14 @@ struct stopping {
     struct mono limits_at; /* not pushed again before */
 };
 
+/* How long a sweep's latest trials ran; see job_time.c. */
+#define DURATIONS_KEPT 32u
+struct durations {
+    int64_t ms[DURATIONS_KEPT]; /* a ring; 0: unused */
+    uint32_t next;
+    int64_t longest_ms;
+};
+
 /* Whose sweeps count together. */
 struct user {
     char *name; /* of their key; "": the coordinator's own user */
@@ -326,6 +335,7 @@ struct sweep {
     struct run_noise noise;   /* of trials that ran several times */
     struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
+    struct durations durations;
     struct map_str names;     /* metric names reported so far, bounded */
     struct map_u64 earlier;   /* trial << 32 | attempt → struct agent, except for each
                                  trial's newest attempt */
@@ -417,7 +427,10 @@ struct agent {
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */
     bool in_job;         /* of a pool, or any other batch job */
-    uint32_t pid;        /* of its process */
+    int64_t job_ms; /* that trials could run when it started; 0: no time limit … */
+    struct mono deadline; /* … and when they are stopped */
+    bool is_late;         /* in engine.late: that is too soon for some sweep */
+    uint32_t pid;         /* of its process */
     uint32_t slots, cpus;
     uint64_t memory_bytes, gpu_mask;
     uint32_t nodes; /* machines of its job, at least 1 */
@@ -540,6 +553,7 @@ struct engine {
     VEC(struct promise) promises; /* sched.c: made in this step */
     uint32_t prefetch_sweep;      /* sched.c: VISIT_PREFETCH is about this sweep … */
     struct resources prefetch_needs; /* … and attempts with these needs */
+    VEC(struct agent *) late;        /* job_time.c */
     /* holds.c: */
     bool is_on_demand; /* as in engine_config */
     VEC(struct holder_link) holders;

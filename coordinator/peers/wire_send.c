@@ -125,6 +125,8 @@ enum err_code wire_pack(const struct wire *wire,
                         struct err *err)
 {
     switch (message->kind) {
+    case TO_AGENT_DRAIN:
+        return wire_pack_drain(data_out, len_out, err);
     case TO_AGENT_HELLO_WANTED:
         return wire_pack_hello_wanted(data_out, len_out, err);
     case TO_AGENT_WELCOME:

@@ -10,6 +10,7 @@
 #include "core/cause.h"
 #include "core/gpu_share.h"
 #include "core/spec/pool_spec.h"
+#include "core/spec/sweep_spec.h"
 
 void pools_init(struct pools *pools)
 {
@@ -33,6 +34,7 @@ static void pool_destroy(struct pool *pool)
     mem_free(pool->stopped);
     mem_free(pool->last_words);
     mem_free(pool->limit);
+    mem_free(pool->poll_error);
     mem_free(pool);
 }
 
@@ -419,6 +421,26 @@ static bool may_ask(const struct pool *pool, struct mono now)
            && (pool->proven || live == 0) && !is_at_max_waiting(pool, now);
 }
 
+struct pool_need pool_need_of(const struct resources *need)
+{
+    return (struct pool_need){ .cpus = need->cpus,
+                               .gpus = need->gpus,
+                               .gpu_share = need->gpu_share,
+                               .memory_bytes = need->memory_bytes,
+                               .nodes = need->nodes };
+}
+
+struct job_size pool_job_size(const struct pool_spec *spec,
+                              const struct pool_need *need)
+{
+    return (struct job_size){ .slots = need->nodes > 1 ? 1 : spec->slots,
+                              .nodes = need->nodes,
+                              .cpus = need->cpus,
+                              .gpus = need->gpus,
+                              .gpu_share = need->gpu_share,
+                              .memory_bytes = need->memory_bytes };
+}
+
 static bool
 next_ask(const struct pools *pools, const struct deal *deal, struct pool_act *out)
 {
@@ -427,16 +449,9 @@ next_ask(const struct pools *pools, const struct deal *deal, struct pool_act *ou
         for (size_t k = 0; deal->left[i] > 0 && k < pools->list.len; k++) {
             struct pool *pool = pools->list.ptr[k];
             if (serves(pool, need) && may_ask(pool, deal->now)) {
-                *out = (struct pool_act){
-                    .kind = POOL_ASK,
-                    .pool = pool,
-                    .size = { .slots = need->nodes > 1 ? 1 : pool->spec->slots,
-                              .nodes = need->nodes,
-                              .cpus = need->cpus,
-                              .gpus = need->gpus,
-                              .gpu_share = need->gpu_share,
-                              .memory_bytes = need->memory_bytes }
-                };
+                *out = (struct pool_act){ .kind = POOL_ASK,
+                                          .pool = pool,
+                                          .size = pool_job_size(pool->spec, need) };
                 return true;
             }
         }

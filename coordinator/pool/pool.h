@@ -108,6 +108,7 @@ struct pool {
     struct mono not_before; /* asks for nothing until then */
     struct mono look_at;    /* the next look, while there are jobs … */
     int64_t look_ms;        /* … and the wait for the one after */
+    char *poll_error;       /* why the last look failed; NULL: it did not */
     bool wanted;            /* trials were waiting for it at the last check */
     bool surplus;           /* more jobs wait than are needed … */
     struct mono surplus_since; /* … since then */
@@ -150,6 +151,12 @@ struct pool_need {
     uint32_t nodes; /* machines that one trial spans */
     uint64_t trials;
 };
+
+struct resources;
+/* Without sweep, group and trials. */
+struct pool_need pool_need_of(const struct resources *need);
+struct job_size pool_job_size(const struct pool_spec *spec,
+                              const struct pool_need *need);
 
 enum pool_act_kind {
     POOL_ASK,  /* record the job, then submit it */

@@ -204,6 +204,9 @@ static void on_look_response(struct pool *pool,
 {
     pool->look_ms =
         pool->look_ms * 2 < POOL_LOOK_MS_MAX ? pool->look_ms * 2 : POOL_LOOK_MS_MAX;
+    mem_free(pool->poll_error);
+    pool->poll_error =
+        answer->ok || answer->terminated ? NULL : mem_strdup(answer->text);
     for (size_t i = 0; answer->ok && i < pool->jobs.len; i++) {
         struct pool_job *job = pool->jobs.ptr[i];
         struct seen seen;

@@ -226,3 +226,20 @@ enum err_code explain_json(const struct engine *engine,
     *out = answer;
     return ERR_OK;
 }
+
+json_t *waiting_json(const struct engine *engine, const struct sweep_scope *scope)
+{
+    json_t *reasons = json_object();
+    size_t len = engine_sweeps_active(engine, NULL, 0);
+    AUTO_FREE uint32_t *keys = mem_alloc_array(len, sizeof *keys);
+    engine_sweeps_active(engine, keys, len);
+    for (size_t i = 0; i < len; i++) {
+        if (!sweep_scope_hides(scope, keys[i])) {
+            struct sweep_summary summary;
+            engine_summary(engine, keys[i], &summary);
+            AUTO_FREE char *reason = engine_wait_reason(engine, scope, keys[i]);
+            json_put_optional(reasons, summary.run_id.hex, reason);
+        }
+    }
+    return reasons;
+}

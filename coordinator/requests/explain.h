@@ -25,4 +25,8 @@ enum err_code explain_json(const struct engine *engine,
                            json_t **out,
                            struct err *err) MUST_USE;
 
+/* engine_wait_reason of each sweep that has one, by its id. */
+json_t *waiting_json(const struct engine *engine,
+                     const struct sweep_scope *scope) MUST_USE;
+
 #endif

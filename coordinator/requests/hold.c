@@ -27,6 +27,7 @@
 
 #include "base/sys/clock.h"
 #include "coordinator/collector.h"
+#include "coordinator/engine/explain/explain.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/peers/links.h"
 #include "coordinator/peers/replies.h"
@@ -102,6 +103,8 @@ static json_t *named_sweeps(const struct coordinator *c, const struct hold *hold
         json_t *row = json_object();
         engine_summary(c->engine, keys.ptr[i], &summary);
         put_summary(&summary, row);
+        AUTO_FREE char *reason = engine_wait_reason(c->engine, NULL, keys.ptr[i]);
+        json_put_optional(row, "waiting", reason);
         json_push(rows, row);
     }
     return rows;

@@ -11,6 +11,7 @@
 #include "coordinator/files/files.h"
 #include "coordinator/peers/replies.h"
 #include "coordinator/pool_jobs.h"
+#include "coordinator/requests/explain.h"
 #include "coordinator/requests/internal.h"
 #include "coordinator/requests/look.h"
 #include "store/store.h"
@@ -94,6 +95,16 @@ enum err_code on_pools(const struct request *request, struct err *err)
         sweep_scope_of(request->c, request->who);
     AUTO_JSON json_t *pools = pool_jobs_json(request->c, &scope);
     return reply_plain(request, pools, err);
+}
+
+enum err_code on_waiting(const struct request *request, struct err *err)
+{
+    struct coordinator *c = request->c;
+    struct event tick = coordinator_event(c, EV_TICK, 0);
+    coordinator_step(c, &tick);
+    AUTO_SWEEP_SCOPE struct sweep_scope scope = sweep_scope_of(c, request->who);
+    AUTO_JSON json_t *reasons = waiting_json(c->engine, &scope);
+    return reply_plain(request, reasons, err);
 }
 
 enum err_code on_gauges(const struct request *request, struct err *err)

@@ -76,6 +76,7 @@ void removal_destroy(struct removal *removal);
  *            one that the text is based on, "resume"?: bool, "dry_run"?: bool}
  *   drain    {"agent": its id or a prefix of it, "undo"?: bool, "cause"?}
  *            → {"agent", "drained", "running": attempts left to finish there}
+ *   waiting  {}   why sweeps wait, by their ids
  *   explain  {"sweep": REF, "trial"?: number}   see coordinator/requests/explain.h
  *   track    {"endpoint": its name in core/tracking/endpoints.def, "request": {…},
  *            "user"?: the caller, for the record} → as from MLflow's server

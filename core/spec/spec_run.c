@@ -141,6 +141,7 @@ void spec_read_gpus(struct spec_item item, struct sweep_spec *spec)
     struct resources *resources = &spec->run.resources;
     char found[SPEC_DESCRIBE_SIZE];
     double gpus = 0;
+    spec->run.names_gpus = item.node != NULL;
     if (item.node == NULL || yaml_as_f64(item.node, &gpus) != ERR_OK
         || !(gpus > floor(gpus))) {
         spec_u32(item, 0, GPUS_PER_AGENT_MAX, &resources->gpus);

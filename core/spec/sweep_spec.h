@@ -100,6 +100,7 @@ struct run_options {
     double weight;      /* its share of slots, beside other sweeps of the coordinator */
     int32_t priority;   /* those with a higher one go first */
     struct resources resources;
+    bool names_gpus;       /* the file has `gpus`, if only 0 */
     int64_t time_limit_ms; /* per attempt; 0: none */
     int64_t grace_ms;      /* between TERM and KILL */
     struct retry_limits retry;

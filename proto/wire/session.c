@@ -3,6 +3,10 @@
  * description of itself. */
 #include "proto/wire/wire.h"
 
+#include "base/minmax.h"
+
+/* Ten years; more could overflow a clock. */
+#define JOB_MS_MAX     ((int64_t)10 * 365 * 24 * 3600 * 1000)
 #define HOST_BYTES_MAX 255
 #define HOME_ID_BYTES  32
 
@@ -67,6 +71,8 @@ held_read_all(struct wire_memory *memory, const Winnow__Hello *from, struct err 
     X(ALWAYS, cpus)                                                                    \
     X(ALWAYS, memory_bytes)                                                            \
     X(IF_SET, sets_experiment)                                                         \
+    X(IF_SET, left_ms)                                                                 \
+    X(IF_SET, job_ms)                                                                  \
     X(TEXT, holder)                                                                    \
     X(TEXT, variables)                                                                 \
     X(TEXT, home_id)
@@ -188,6 +194,8 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .held = memory->held.ptr,
                                .held_len = memory->held.len };
     WIRE_READ(HELLO_FIELDS, out, from);
+    out->job_ms = min_i64(max_i64(out->job_ms, 0), JOB_MS_MAX);
+    out->left_ms = min_i64(max_i64(out->left_ms, 0), out->job_ms);
     return ERR_OK;
 }
 
@@ -242,6 +250,16 @@ wire_pack_hello_wanted(uint8_t **data_out, size_t *len_out, struct err *err)
     Winnow__Envelope env;
     Winnow__HelloWanted body;
     codec_init_hello_wanted(&env, &body);
+    return codec_pack(&env, data_out, len_out, err);
+}
+
+/* ---- drain ---- */
+
+enum err_code wire_pack_drain(uint8_t **data_out, size_t *len_out, struct err *err)
+{
+    Winnow__Envelope env;
+    Winnow__Drain body;
+    codec_init_drain(&env, &body);
     return codec_pack(&env, data_out, len_out, err);
 }
 

@@ -235,6 +235,8 @@ const char *wire_read_bye(struct wire_memory *memory, const Winnow__Bye *from);
 
 enum err_code
 wire_pack_hello_wanted(uint8_t **data_out, size_t *len_out, struct err *err) MUST_USE;
+enum err_code
+wire_pack_drain(uint8_t **data_out, size_t *len_out, struct err *err) MUST_USE;
 
 enum err_code wire_pack_welcome(const struct msg_welcome *welcome,
                                 uint8_t **data_out,

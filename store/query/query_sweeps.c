@@ -319,6 +319,15 @@ static json_t *sweep_json(struct store_reader *reader, struct stmt *row)
     return sweep;
 }
 
+/* It was given more work after it had come to rest, so nothing was interrupted. */
+static bool is_reopened(struct store_reader *reader, json_t *sweep, struct stmt *row)
+{
+    return json_int(json_object_get(sweep, "trials"), "running") == 0
+           && stmt_i64(stmt_of(&reader->db, SQL_SWEEP_REOPENED, col_u64(row, COL_RUN)),
+                       0)
+                  != 0;
+}
+
 static void put_next(struct store_reader *reader, json_t *sweep, struct stmt *row)
 {
     enum sweep_state state = (enum sweep_state)col_u32(row, COL_STATE);
@@ -336,6 +345,9 @@ static void put_next(struct store_reader *reader, json_t *sweep, struct stmt *ro
                                              .state = state };
     AUTO_FREE char *next = sweep_next_command(&standing);
     json_put_str(sweep, "next", next);
+    if (state == SWEEP_RUNNING && is_reopened(reader, sweep, row)) {
+        json_put_str(sweep, "waiting", "no command has been started for it");
+    }
 }
 
 /* These end the object, after the members that earlier releases had. */

@@ -134,7 +134,8 @@ def sbatch(site, words):
     got = options("sbatch", words, ["--parsable!", "--requeue!", "--job-name", "--output",
                                     "--open-mode", "--nodes", "--ntasks-per-node", "--mem",
                                     "--cpus-per-task", "--gres", "--time", "--partition",
-                                    "--qos", "--clusters", "--gpus", "--mem-per-cpu"],
+                                    "--qos", "--clusters", "--gpus", "--mem-per-cpu",
+                                    "--test-only!", "--hold!"],
                   script, "#SBATCH", between)
     if last(got.partition) not in (None, "gpu", "it's", "hidden"):
         fail("sbatch: error: invalid partition specified: x\nsbatch: error: Batch job "
@@ -142,6 +143,10 @@ def sbatch(site, words):
     asked = vars(got)
     if got.mem and asked["mem-per-cpu"]:
         fail("sbatch: fatal: --mem, --mem-per-cpu, and --mem-per-gpu are mutually exclusive.")
+    if asked["test-only"]:
+        if os.path.exists(os.path.join(site.folder, "nodes-down")):
+            fail("allocation failure: Requested node configuration is not available")
+        fail("sbatch: Job 1 to start at 2026-01-01T00:00:00 using 1 processors on nodes n1", 0)
     cluster = last(got.clusters)
     number = site.add(name=last(asked["job-name"]), script=script, output=last(got.output),
                       cluster=cluster, hidden=last(got.partition) == "hidden",
@@ -185,8 +190,8 @@ def scontrol(site, words):
 
 def qsub(site, words):
     script = sys.stdin.read()
-    got = options("qsub", words, ["-N", "-S", "-r", "-j", "-o", "-l", "-q", "-A", "-V!"], script,
-                  "#PBS")
+    got = options("qsub", words, ["-N", "-S", "-r", "-j", "-o", "-l", "-q", "-A", "-V!", "-h!"],
+                  script, "#PBS")
     if not re.fullmatch(r"[A-Za-z][\w-]{0,14}", last(got.N)):
         fail("qsub: illegal -N value")
     if last(got.q) not in (None, "gpu"):
@@ -256,8 +261,8 @@ def qrerun(site, words):
 
 def bsub(site, words):
     script = sys.stdin.read()
-    got = options("bsub", words, ["-J", "-r!", "-o", "-n", "-R", "-gpu", "-W", "-q", "-P", "-M"],
-                  script, "#BSUB")
+    got = options("bsub", words, ["-J", "-r!", "-o", "-n", "-R", "-gpu", "-W", "-q", "-P", "-M",
+                                  "-H!"], script, "#BSUB")
     if last(got.q) not in (None, "gpu"):
         fail(f"{last(got.q)}: No such queue. Job not submitted.", 255)
     number = site.add(name=last(got.J), script=script, output=last(got.o),
@@ -269,7 +274,9 @@ def bjobs(site, words):
     got = options("bjobs", words, ["-a!", "-noheader!", "-o"])
     fields = last(got.o).split()
     assert fields.pop() == "delimiter='|'", words
-    jobs = [job for job in site.load("jobs") if got.a or job["state"] != "ended"]
+    # LSF forgets an ended job after CLEAN_PERIOD, an hour by default.
+    jobs = [job for job in site.load("jobs")
+            if (got.a or job["state"] != "ended") and not job.get("forgotten")]
     if not jobs:
         fail("No job found", 255)
     for job in jobs:
@@ -281,9 +288,15 @@ def bjobs(site, words):
 
 
 def bkill(site, words):
+    status = 0
     for number in options("bkill", words, []).rest:
-        site.change(int(number), state="ended", status=130)
-        print(f"Job <{number}> is being terminated")
+        if site.job(int(number))["state"] == "ended":
+            print(f"Job <{number}>: Job has already finished", file=sys.stderr)
+            status = 255
+        else:
+            site.change(int(number), state="ended", status=130)
+            print(f"Job <{number}> is being terminated")
+    sys.exit(status)
 
 
 def brequeue(site, words):

@@ -110,6 +110,7 @@ static struct message message_copy(const struct message *from)
         to.as.posted.points = to.as.posted.record->as.points;
         break;
     case TO_AGENT_HELLO_WANTED:
+    case TO_AGENT_DRAIN:
     case TO_AGENT_ACK:
     case TO_AGENT_LOG_ACK:
     case TO_AGENT_NR:
@@ -153,6 +154,7 @@ static void message_fini(struct message *message)
         record_destroy(message->as.posted.record);
         break;
     case TO_AGENT_HELLO_WANTED:
+    case TO_AGENT_DRAIN:
     case TO_AGENT_ACK:
     case TO_AGENT_LOG_ACK:
     case TO_AGENT_NR:

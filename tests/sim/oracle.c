@@ -521,6 +521,7 @@ void oracle_sent(struct sim *sim, const struct message *message)
             "fails by itself");
         return;
     case TO_AGENT_HELLO_WANTED:
+    case TO_AGENT_DRAIN:
     case TO_AGENT_REFUSE:
     case TO_AGENT_LOG_ACK:
     case TO_AGENT_LIMITS:

@@ -99,6 +99,9 @@ void node_receive(struct sim *sim,
         event.kind = AGENT_EV_POSTED;
         event.as.posted = message->as.posted;
         break;
+    case TO_AGENT_DRAIN:
+        event.kind = AGENT_EV_SHUTDOWN;
+        break;
     case TO_AGENT_HELLO_WANTED:
         event.kind = AGENT_EV_HELLO_WANTED;
         break;

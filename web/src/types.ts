@@ -9,9 +9,11 @@ export interface Sweep {
   name: string;
   state: SweepState;
   interrupted?: boolean;
+  /** Why nothing of it is running. */
+  waiting?: string;
   cause?: string;
   /** What continues it, if it is neither running nor finished. */
-  next?: string;
+  next?: string | undefined;
   goal: "min" | "max";
   metric: string;
   best?: number;

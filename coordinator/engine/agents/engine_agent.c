@@ -625,6 +625,9 @@ void engine_on_hello(struct engine *engine,
     pool_job_set_node(pools_job(&engine->pools, agent->job, NULL),
                       hello->job_node != NULL ? hello->job_node : hello->host);
     agent->in_job = agent->job != 0 || hello->job_id != NULL;
+    agent->job_ms = hello->job_ms;
+    agent->deadline = mono_add_ms(engine->now, hello->left_ms);
+    agent->is_late = false;
     agent->leaving = false;
     agent_index_add(engine->index, agent);
     agent_touch(engine, agent);

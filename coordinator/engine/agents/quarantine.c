@@ -111,6 +111,7 @@ bool agent_rests(const struct engine *engine,
         engine->now.ns >= agent->probe_at.ns && list_is_empty(&agent->attempts);
     const struct unprepared *lacks = agent_lacks(engine, agent, sweep);
     return !agent_is_eligible(agent, sweep) || (lacks != NULL && lacks->excluded)
+           || (agent->is_late && !agent_has_time(engine, agent, sweep, 1))
            || (((agent->quarantined && !probe) || lacks != NULL)
                && others_can(engine, agent, sweep));
 }

@@ -165,6 +165,7 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
 {
     struct joined *joined = attempt->trial->joined;
     attempt->started = true;
+    attempt->start_ms = started->time_ms;
     /* Whatever its agent says, a trial without a checkpoint directory starts anew. */
     attempt->trial->resumed = started->resumed && joined != NULL;
     if (!attempt->trial->resumed) {
@@ -324,6 +325,7 @@ static enum err_code apply_ended(struct engine *engine,
         fair_share_trial_took(&trial->sweep->account,
                               engine->now.ns - attempt->since.ns);
     }
+    attempt_note_duration(attempt, ended);
     trial->at_fault = is_at_fault(ended);
     if (counts && trial->retries[cause] < UINT16_MAX) {
         trial->retries[cause]++;

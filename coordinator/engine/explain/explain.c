@@ -49,6 +49,51 @@ static bool why_sampler(const struct asking *ask)
     return false;
 }
 
+/* A trial usually starts within this time of its assignment. */
+#define START_MS 2000
+
+/* An attempt of the sweep that is slow to start, if none is running or just starting.
+ */
+static const struct attempt *find_slow_start(const struct asking *ask)
+{
+    const struct attempt *found = NULL;
+    size_t pos = 0;
+    void *item = NULL;
+    while (ask->sweep->occupying > 0 && next_agent(ask, &pos, &item)) {
+        LIST_FOREACH (node, &((const struct agent *)item)->attempts) {
+            const struct attempt *attempt =
+                container_of(node, struct attempt, agent_node);
+            if (attempt->trial->sweep != ask->sweep || attempt->prefetch) {
+                continue;
+            }
+            if (attempt->started
+                || mono_diff_ms(ask->engine->now, attempt->since) < START_MS) {
+                return NULL;
+            }
+            found = attempt;
+        }
+    }
+    return found;
+}
+
+static const char *start_obstacle(const struct attempt *attempt)
+{
+    return attempt->gpu_mask != 0 ? ", or waits for a GPU that another command uses"
+                                  : "";
+}
+
+static bool why_not_started(const struct asking *ask)
+{
+    const struct attempt *attempt = find_slow_start(ask);
+    if (attempt != NULL) {
+        because(ask, EXPLAIN_PREPARING,
+                mem_printf("no trial has started: agent '%s' is preparing one%s",
+                           attempt->agent->id, start_obstacle(attempt)),
+                NULL);
+    }
+    return attempt != NULL;
+}
+
 static bool why_working(const struct asking *ask)
 {
     uint32_t n = ask->sweep->occupying;
@@ -124,9 +169,9 @@ static bool why_preparing(const struct asking *ask)
         return false;
     }
     because(ask, EXPLAIN_PREPARING,
-            mem_printf("attempt %u is being prepared on agent '%s'; its program has "
+            mem_printf("attempt %u is being prepared on agent '%s'%s; its program has "
                        "not started yet",
-                       attempt->number, attempt->agent->id),
+                       attempt->number, attempt->agent->id, start_obstacle(attempt)),
             NULL);
     return true;
 }
@@ -261,10 +306,11 @@ static void tell_model(const struct asking *ask)
 /* ---- which to look for ---- */
 
 static const why_fn sweep_whys[] = {
-    why_over,          why_paused,    why_ask_tell,  why_no_coordinator, why_disk_full,
-    why_shutting_down, why_back_off,  why_under_way, why_budget,         why_jobs,
-    why_no_agent,      why_resources, why_sampler,   why_parallel,       why_user_slots,
-    why_agents_full,   why_working,
+    why_over,        why_paused,        why_ask_tell,    why_no_coordinator,
+    why_disk_full,   why_shutting_down, why_not_started, why_back_off,
+    why_under_way,   why_budget,        why_jobs,        why_no_agent,
+    why_resources,   why_sampler,       why_parallel,    why_user_slots,
+    why_agents_full, why_working,
 };
 
 static const why_fn queued_whys[] = {
@@ -514,6 +560,30 @@ enum err_code engine_explain(const struct engine *engine,
     find_reasons(&ask);
     tell_model(&ask);
     return ERR_OK;
+}
+
+char *engine_wait_reason(const struct engine *engine,
+                         const struct sweep_scope *scope,
+                         uint32_t key)
+{
+    AUTO_EXPLANATION struct explanation found = { .live = true };
+    const struct sweep *sweep = engine_sweep(engine, key);
+    struct asking ask = {
+        .engine = engine, .scope = scope, .sweep = sweep, .out = &found
+    };
+    if (!sweep_may_run(engine, sweep) || sweep->spec->command == NULL
+        || (sweep->occupying > 0 && find_slow_start(&ask) == NULL)) {
+        return NULL;
+    }
+    ask.name = explain_ref(&ask, sweep);
+    find_reasons(&ask);
+    const struct explain_reason *first = found.reasons.ptr;
+    if (found.reasons.len == 0 || first->code == EXPLAIN_SAMPLER
+        || first->code == EXPLAIN_UNDER_WAY) {
+        return NULL;
+    }
+    return mem_printf("%s%s%s", first->text, first->change != NULL ? "; " : "",
+                      first->change != NULL ? first->change : "");
 }
 
 void explanation_fini(struct explanation *explanation)

@@ -157,6 +157,12 @@ enum err_code engine_explain(const struct engine *engine,
                              struct explanation *out,
                              struct err *err);
 
+/* Why nothing of a running sweep runs, and what would change that, as one line; owned.
+ * NULL: a trial runs or is about to, or no command holds the sweep. */
+char *engine_wait_reason(const struct engine *engine,
+                         const struct sweep_scope *scope,
+                         uint32_t key) MUST_USE;
+
 void explanation_fini(struct explanation *explanation);
 #define AUTO_EXPLANATION CLEANUP(explanation_fini)
 

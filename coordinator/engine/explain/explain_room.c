@@ -65,6 +65,11 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
                 mem_printf("pool '%s' has stopped submitting jobs: %s",
                            pool->spec->name, pool->stopped),
                 mem_printf("winnow pool start %s", pool->spec->name));
+    } else if (pool->poll_error != NULL) {
+        because(ask, EXPLAIN_JOBS,
+                mem_printf("pool '%s' cannot poll its jobs: %s", pool->spec->name,
+                           pool->poll_error),
+                NULL);
     } else if (waiting > 0) {
         because(ask, EXPLAIN_JOBS,
                 mem_printf("%zu job%s of pool '%s' %s pending%s%s%s%s", waiting,
@@ -506,7 +511,7 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
         const struct agent *agent = item;
         if (agent_could(agent, need) && agent_rests(ask->engine, agent, ask->sweep)
             && agent_lacks(ask->engine, agent, ask->sweep) == NULL
-            && agent_is_eligible(agent, ask->sweep)) {
+            && agent_is_eligible(agent, ask->sweep) && agent->quarantined) {
             first = first == NULL ? agent : first;
             n++;
         }

@@ -185,6 +185,7 @@ void snapshots_fini(struct engine *engine)
     vec_fini(&engine->servers);
     vec_fini(&engine->blocked);
     vec_fini(&engine->promises);
+    vec_fini(&engine->late);
 }
 
 void engine_mark_all_dirty(struct engine *engine)

@@ -53,17 +53,11 @@ static void find_needs(const struct engine *engine, pool_needs *out)
 {
     for (size_t i = 0; i < engine->active.len; i++) {
         const struct sweep *sweep = engine->active.ptr[i];
-        uint64_t trials = waiting_trials(engine, sweep);
-        const struct resources *need = sweep_next_needs(sweep);
-        struct pool_need found = { .sweep = sweep->key,
-                                   .group = sweep->group,
-                                   .cpus = need->cpus,
-                                   .gpus = need->gpus,
-                                   .gpu_share = need->gpu_share,
-                                   .memory_bytes = need->memory_bytes,
-                                   .nodes = need->nodes,
-                                   .trials = trials };
-        if (trials > 0) {
+        struct pool_need found = pool_need_of(sweep_next_needs(sweep));
+        found.sweep = sweep->key;
+        found.group = sweep->group;
+        found.trials = waiting_trials(engine, sweep);
+        if (found.trials > 0) {
             vec_push(out, found);
         }
     }
@@ -350,6 +344,8 @@ void engine_describe_job(const struct engine *engine,
     if (agent->job != NULL) {
         agent->node = hello->job_node != NULL ? hello->job_node : hello->host;
         agent->gpus = gpus_in(hello->gpu_mask);
+        agent->cpus = hello->cpus;
+        agent->pool_job = job != NULL ? job->number : 0;
     }
 }
 
@@ -383,6 +379,7 @@ void engine_on_pool_response(struct engine *engine,
     pool_changes changes = { 0 };
     struct pool *pool = pools_find(&engine->pools, response->pool);
     bool was_healthy = pool != NULL && pool->fails == 0;
+    bool could_poll = pool != NULL && pool->poll_error == NULL;
     pools_handle_response(&engine->pools, response, engine->now, &changes);
     for (size_t i = 0; i < changes.len; i++) {
         emit_job(engine, effects, &changes.ptr[i].job, changes.ptr[i].cause);
@@ -394,7 +391,12 @@ void engine_on_pool_response(struct engine *engine,
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s' has reached a submit limit: %s",
                                pool->spec->name, response->text));
-    } else if (pool != NULL && !limited && !response->ok && !response->terminated) {
+    } else if (could_poll && pool->poll_error != NULL) {
+        engine_warn(effects, pool->holder,
+                    mem_printf("pool '%s' cannot poll its jobs, and keeps trying: %s",
+                               pool->spec->name, pool->poll_error));
+    } else if (pool != NULL && !limited && !response->ok && !response->terminated
+               && response->call != POOL_LOOK) {
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s': %s", pool->spec->name, response->text));
     } else if (was_healthy && pool->fails > 0 && pool->last_words != NULL) {

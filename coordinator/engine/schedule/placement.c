@@ -284,7 +284,7 @@ static bool agent_is_special(const struct agent *agent)
     return agent->only_sweep == 0
            && (agent->quarantined || agent->keeps_for != NULL || agent->unprepared > 0
                || agent->rules < SWEEP_RULES || agent->owner != NULL
-               || agent->group != 0);
+               || agent->group != 0 || agent->is_late);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */

@@ -459,7 +459,7 @@ static void fill_slots(struct engine *engine, struct effects *effects)
         return;
     }
     while ((sweep = engine_neediest(engine)) != NULL) {
-        struct agent *agent = engine_emptiest(engine, sweep);
+        struct agent *agent = engine_emptiest_in_time(engine, sweep);
         bool may = agent != NULL && user_may_begin(engine, sweep, agent);
         struct trial *trial = may ? queue_first(engine, sweep, agent, &agent) : NULL;
         if (trial != NULL) {
@@ -583,6 +583,9 @@ static bool prefetch_at(struct engine *engine,
     }
     uint32_t room = prefetch_room(agent, sweep);
     const struct resources *need = sweep_next_needs(sweep);
+    if (!agent_has_time(engine, agent, sweep, 2)) {
+        return true;
+    }
     if (agent_rests(engine, agent, sweep)) {
         return room == 0;
     }
@@ -722,6 +725,7 @@ void engine_dispatch(struct engine *engine, struct effects *effects)
     held_slots held = { 0 };
     place_servers(engine, &held, effects);
     fill_slots(engine, effects);
+    engine_drain_late(engine, effects);
     struct sweep *sweep = engine_worker(engine);
     size_t with_work = engine->works;
     engine_keep_room(engine, with_work < 2);

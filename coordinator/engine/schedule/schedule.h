@@ -167,6 +167,21 @@ void sweep_reconcile_hold(struct engine *engine,
                           struct sweep *sweep,
                           struct effects *effects);
 
+/* ---- job_time.c: agents in jobs with a time limit. */
+
+void attempt_note_duration(const struct attempt *attempt,
+                           const struct rec_ended *ended);
+/* Whether so many trials of the sweep, one after the other, are likely to finish there.
+ */
+bool agent_has_time(const struct engine *engine,
+                    const struct agent *agent,
+                    const struct sweep *sweep,
+                    uint32_t trials);
+/* As engine_emptiest, of the agents that have time for a trial. */
+struct agent *engine_emptiest_in_time(struct engine *engine, const struct sweep *sweep);
+/* Tells the agents to exit that have no time for a trial of any sweep. */
+void engine_drain_late(struct engine *engine, struct effects *effects);
+
 /* ---- placement.c: the free capacity of agents, and reservations. */
 
 /* The resources for the head of the sweep's queue. Trials with different needs are not

@@ -258,6 +258,34 @@ def pbs_forgets(lab):
     pool.back(1, 2)
 
 
+def lsf_forgets(lab):
+    pool, site = Pool(lab, "lsf"), Site(lab.path("site"))
+    pool.ask(1, LONG="x" * 50000)
+    pool.ask(2)
+    site.change(1, state="ended", forgotten=True)
+    equal(list(pool.look(1, 2)), [2])
+    pool.back(1, 2)
+    site.change(2, forgotten=True)
+    equal(pool.look(1, 2), {})
+
+
+def checks_leave_no_job(lab):
+    """Only a refusal of a real job counts: --test-only also fails while nodes are down."""
+    pool, site = Pool(lab, "slurm"), Site(lab.path("site"))
+    pool.call("check", WINNOW_JOB=NAME % 0)
+    equal(site.load("jobs"), [])
+    lab.write("site/nodes-down", "")
+    for kind, hold, queue in (("slurm", "--hold", "--partition=x"), ("pbs", "-h", "-qx"),
+                              ("lsf", "-H", "-qx")):
+        pool.program = repo("packaging", "pools", kind)
+        site.save("jobs", [])
+        site.forget_calls()
+        pool.call("check", WINNOW_JOB=NAME % 0)
+        assert any(hold in call for call in site.calls()), site.calls()
+        pool.call("check", queue, status=1, WINNOW_JOB=NAME % 0)
+        equal([job["state"] for job in site.load("jobs")], ["ended"])
+
+
 def pbs_details(lab):
     """Resources of a node go into the select, and a job without an id is found by name."""
     pool, site = Pool(lab, "pbs"), Site(lab.path("site"))
@@ -445,4 +473,4 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
          ("qsub: Job violates queue and/or server resource limits", 1)]),
      batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
-     pbs_details, excluded_nodes, job_arrays, kubernetes, ssh)
+     lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, kubernetes, ssh)

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_lifetime.c – when an agent in a job stops taking trials, and when it ends. */
+/* test_lifetime.c – when an agent in a job exits. */
 #include "agent/engine/lifetime.h"
 #include "tests/lib/test.h"
 
 /* A job of an hour, looked at after so many minutes. */
 static enum lifetime_verdict
-judge(struct lifetime *lifetime, int minute, int trial_minutes, size_t running)
+judge(struct lifetime *lifetime, int minute, size_t running)
 {
     struct lifetime_facts facts = { .now_ms = 60000 * (int64_t)minute + 1,
-                                    .trial_ms = 60000 * (int64_t)trial_minutes,
                                     .running = running };
     return lifetime_decide(lifetime, &facts);
 }
@@ -17,21 +16,18 @@ static void test_end(void **state)
 {
     UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .ends_ms = 3600000 };
-    assert_int_equal(judge(&lifetime, 0, 0, 0), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 49, 10, 1), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 50, 10, 1), LIFETIME_DRAIN);
-    /* Longer than any job: they resume from checkpoints. */
-    assert_int_equal(judge(&lifetime, 50, 80, 1), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 59, 80, 1), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 60, 80, 1), LIFETIME_EXIT);
+    assert_int_equal(judge(&lifetime, 0, 0), LIFETIME_CONTINUE);
+    assert_int_equal(lifetime_deadline_ms(&lifetime), 3600000 - LIFETIME_SAVE_MS);
+    assert_int_equal(judge(&lifetime, 59, 1), LIFETIME_CONTINUE);
+    assert_int_equal(judge(&lifetime, 60, 1), LIFETIME_EXIT);
 }
 
 static void test_lead_time(void **state)
 {
     UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .ends_ms = 3600001, .lead_ms = 600000 };
-    assert_int_equal(judge(&lifetime, 49, 0, 1), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 50, 0, 1), LIFETIME_EXIT);
+    assert_int_equal(judge(&lifetime, 49, 1), LIFETIME_CONTINUE);
+    assert_int_equal(judge(&lifetime, 50, 1), LIFETIME_EXIT);
     lifetime.lead_ms = 7200000; /* no trial would ever run */
     assert_int_equal(lifetime_lead_ms(&lifetime), 1800000);
 }
@@ -40,10 +36,10 @@ static void test_idle(void **state)
 {
     UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .idle_exit_ms = 300000 };
-    assert_int_equal(judge(&lifetime, 0, 0, 0), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 4, 0, 1), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 8, 0, 0), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 9, 0, 0), LIFETIME_IDLE);
+    assert_int_equal(judge(&lifetime, 0, 0), LIFETIME_CONTINUE);
+    assert_int_equal(judge(&lifetime, 4, 1), LIFETIME_CONTINUE);
+    assert_int_equal(judge(&lifetime, 8, 0), LIFETIME_CONTINUE);
+    assert_int_equal(judge(&lifetime, 9, 0), LIFETIME_IDLE);
 }
 
 static void test_whole_job(void **state)
@@ -62,16 +58,16 @@ static void test_suspension(void **state)
 {
     UNUSED(state);
     struct lifetime lifetime = { .begun_ms = 1, .ends_ms = 3600001 };
-    assert_int_equal(judge(&lifetime, 50, 0, 1), LIFETIME_CONTINUE);
+    assert_int_equal(judge(&lifetime, 50, 1), LIFETIME_CONTINUE);
     assert_false(lifetime_was_suspended(&lifetime, 3001001));
     assert_true(lifetime_was_suspended(&lifetime, 4200001));
     struct lifetime counted = lifetime; /* its batch system does not stop the clock */
     lifetime_resume(&lifetime, 4200001, 600000);
-    assert_int_equal(judge(&lifetime, 79, 0, 1), LIFETIME_CONTINUE);
-    assert_int_equal(judge(&lifetime, 80, 0, 1), LIFETIME_EXIT);
+    assert_int_equal(judge(&lifetime, 79, 1), LIFETIME_CONTINUE);
+    assert_int_equal(judge(&lifetime, 80, 1), LIFETIME_EXIT);
     assert_true(lifetime_whole_job_ms(&lifetime) > lifetime.begun_ms);
     lifetime_resume(&counted, 4200001, 0);
-    assert_int_equal(judge(&counted, 70, 0, 1), LIFETIME_EXIT);
+    assert_int_equal(judge(&counted, 70, 1), LIFETIME_EXIT);
     assert_true(lifetime_whole_job_ms(&counted) < counted.begun_ms);
 }
 

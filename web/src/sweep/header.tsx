@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useAct } from "../act";
 import { linkTo } from "../address";
+import { useAnswer } from "../answer";
 import { post } from "../api";
 import { count, span } from "../format";
 import { useLoad } from "../load";
@@ -48,7 +49,7 @@ const STATE_COLORS: [TrialState, string][] = [["finished", "var(--finished)"],
   ["running", "var(--running)"], ["queued", "var(--line-strong)"]];
 
 function Progress({ subject }: { subject: Subject }): JSX.Element {
-  const { trials, noun, start_time: start, end_time: end, interrupted } = subject;
+  const { trials, noun, start_time: start, end_time: end, interrupted, waiting } = subject;
   const states = STATE_COLORS.filter(([state]) => trials[state] > 0);
   return (
     <div class="progress">
@@ -57,12 +58,24 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
         <span key={state} style={{ background, flexGrow: trials[state] }} />)}</span>}
       {states.map(([state, color]) => (
         <span key={state}><Swatch color={color} />{trials[state].toLocaleString("en-US")}{" "}
-          {stateOf({ state, interrupted })}</span>
+          {stateOf({ state, interrupted, waiting })}</span>
       ))}
       {start === undefined || (end === undefined && !subject.live) ? null
         : <span class="quiet">{span((end ?? Date.now()) - start)}</span>}
     </div>
   );
+}
+
+const ALLOCATION_POLL_MS = 30_000;
+
+/** Only a sweep that ran in a pool has one. */
+function Allocation({ subject: { id, live } }: { subject: Subject }): JSX.Element | null {
+  const { data } = useAnswer<{ text?: string; advice?: string }>(`sweeps/${id}/allocation`, {},
+    live ? ALLOCATION_POLL_MS : 0);
+  return data?.text === undefined ? null : <>
+    <p class="quiet">Allocation: {data.text}</p>
+    {data.advice === undefined ? null : <p class="notice">{data.advice}</p>}
+  </>;
 }
 
 /** The experiment and the ancestors. A report has none of them. */
@@ -104,13 +117,14 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
     <PageHeader title={subject.name} crumbs={crumbs}
       badges={subject.kind === "experiment" ? <span class="badge">experiment</span> : <>
         <StateBadge state={state} />
-        {state === "running" ? null : <span class="quiet">{subject.cause}</span>}
+        {state === "running" ? null : <span class="quiet">{subject.waiting ?? subject.cause}</span>}
         {subject.next === undefined ? null
           : <span class="quiet">Continue with {subject.next}</span>}
       </>}
       actions={window.winnowReport !== undefined ? null
         : subject.logged ? <LoggedLinks subject={subject} /> : controls}>
       <div class="sweep-facts"><Progress subject={subject} /><Objective subject={subject} /></div>
+      {subject.logged ? null : <Allocation subject={subject} />}
       {said}
       {edits ? <Edit sweep={subject} onClose={() => {
         setEdits(false);

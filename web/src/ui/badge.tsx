@@ -27,6 +27,7 @@ const STATES = new Map<string, [string, string]>([
   ["draining", ["warn", PAUSE]],
   ["leaving", ["warn", PAUSE]],
   ["interrupted", ["warn", ALERT]],
+  ["waiting", ["warn", RING]],
   ["away", ["warn", ALERT]],
   ["stopped", ["", STOP]],
   ["cancelled", ["", STOP]],
@@ -48,10 +49,14 @@ function stateName(state: string): string {
 /** The state to show for a sweep, trial or run. Being interrupted or excluded does not change the
  * stored one. For a sweep, `excluded` is a count. */
 export function stateOf(run: { state?: string; status?: string; interrupted?: boolean | undefined;
-                               excluded?: boolean | number }): string {
+                               excluded?: boolean | number; waiting?: string | undefined;
+                               phase?: string }): string {
   const name = stateName(run.state ?? run.status ?? "");
-  return run.excluded === true ? "excluded"
-    : name === "running" && run.interrupted === true ? "interrupted" : name;
+  if (run.excluded === true || name !== "running") {
+    return run.excluded === true ? "excluded" : name;
+  }
+  return run.waiting !== undefined ? "waiting" : run.interrupted === true ? "interrupted"
+    : run.phase === "preparing" ? "waiting" : name;
 }
 
 /** `state` is one of winnow's states or one of MLflow's statuses. */

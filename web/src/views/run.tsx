@@ -34,7 +34,7 @@ const LIVE_MS = 2000;
 const ENDED_MS = 10_000;
 
 const isLive = (run: RunDetails): boolean =>
-  ["running", "interrupted", "queued"].includes(stateOf(run));
+  ["running", "waiting", "interrupted", "queued"].includes(stateOf(run));
 
 function NothingLogged({ live }: { live: boolean }): JSX.Element {
   return (

@@ -11,6 +11,7 @@ import { Analysis } from "../sweep/analysis";
 import { Header } from "../sweep/header";
 import { requestedObjective, subjectOf, trialCount } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
+import { useWaiting } from "../sweep/waiting";
 import type { Summary } from "../types";
 import { Card, Empty, Loading, stateOf } from "../ui";
 
@@ -36,7 +37,9 @@ export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Elem
   const [every, setEvery] = useState(pollMs(undefined));
   const { data, error } = useAnswer<Summary>(`sweeps/${encodeURIComponent(id)}/summary`, requested,
     every);
-  const subject = data && subjectOf(data);
+  const plain = data && subjectOf(data);
+  const withReason = useWaiting(plain?.logged === false ? [plain] : []);
+  const subject = plain && withReason(plain);
   useEffect(() => {
     setEvery(pollMs(subject));
   }, [pollMs(subject)]);

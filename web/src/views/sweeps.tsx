@@ -12,6 +12,7 @@ import type { Experiment, Run, RunPage } from "../experiments/types";
 import { Failure } from "../failure";
 import { count, digits, exact, time } from "../format";
 import { Scroll } from "../scroll";
+import { useWaiting } from "../sweep/waiting";
 import type { Sweep } from "../types";
 import { Card, Empty, Loading, PageHeader, StateBadge, stateOf, useListing } from "../ui";
 
@@ -48,7 +49,8 @@ function sweepEntry(sweep: ListedSweep): Entry {
     children: Object.values(trials).reduce((sum, number) => sum + number, 0),
     best: best === undefined ? undefined
       : { text: `${sweep.metric} ${digits(best)}`, detail: exact(best) },
-    cause: sweep.failure?.reason ?? (sweep.state === "finished" ? undefined : sweep.cause) };
+    cause: sweep.waiting ?? sweep.failure?.reason ??
+      (sweep.state === "finished" ? undefined : sweep.cause) };
 }
 
 function parentEntry(run: Run): Entry {
@@ -60,7 +62,7 @@ function parentEntry(run: Run): Entry {
 /** A logged run whose process was killed stays RUNNING, so only sweeps are moved to the top. */
 function byRelevance(entries: Entry[]): Entry[] {
   const live = ({ state, origin }: Entry): number =>
-    Number(state === "running" && origin !== "logged");
+    Number((state === "running" || state === "waiting") && origin !== "logged");
   return entries.toSorted((a, b) => live(b) - live(a) || (b.start ?? 0) - (a.start ?? 0));
 }
 
@@ -142,13 +144,14 @@ function Welcome(): JSX.Element {
 
 export function Sweeps(): JSX.Element {
   const sweeps = useAnswer<ListedSweep[]>("sweeps", {}, POLL_MS);
+  const withReason = useWaiting(sweeps.data ?? []);
   const parents = useAnswer<RunPage>("tree", { parents: 1, columns: "[]", limit: PARENTS_MAX },
     POLL_MS);
   const { data: experiments } = useAnswer<Experiment[]>("experiments", {}, 2 * POLL_MS);
   const error = sweeps.error ?? parents.error;
   const internal = sweeps.data?.filter((sweep) => sweep.internal === true).length ?? 0;
   const { rows = [], total = 0 } = parents.data ?? {};
-  const entries = byRelevance([...(sweeps.data ?? []).map(sweepEntry),
+  const entries = byRelevance([...(sweeps.data ?? []).map(withReason).map(sweepEntry),
     ...rows.filter(({ kind }) => kind !== "sweep").map(parentEntry)])
     .filter(({ origin }) => origin !== "internal" || field("internal") === "1");
   const loaded = sweeps.data !== undefined && (parents.data ?? parents.error) !== undefined;

@@ -566,6 +566,133 @@ static void test_jobs_for_fractions_of_a_gpu(void **state)
     rig_fini(&rig);
 }
 
+/* ---- time limits of jobs ---- */
+
+#define MINUTE_MS ((int64_t)60 * MS_PER_S)
+
+/* An agent with one slot that has so many minutes left of a job of 100. */
+static void hello_late(struct rig *rig, uint64_t peer, const char *id, int64_t left)
+{
+    rig_step(rig, (struct event){ .kind = EV_HELLO,
+                                  .peer = peer,
+                                  .as.hello = { .agent_id = id,
+                                                .host = "node",
+                                                .boot = peer,
+                                                .left_ms = left * MINUTE_MS,
+                                                .job_ms = 100 * MINUTE_MS,
+                                                .slots = 1,
+                                                .cpus = 1 } });
+}
+
+/* The attempt at that agent reports that it ran for so many minutes. */
+static void end_after(struct rig *rig,
+                      uint64_t peer,
+                      const char *id,
+                      int64_t minutes,
+                      enum attempt_end end)
+{
+    struct attempt_key key = running_at(rig, id);
+    rig_started(rig, peer, key, 1);
+    rig_point(rig, peer, key, 2, "acc", 1);
+    rig_step(rig, (struct event){
+                      .kind = EV_REPORT,
+                      .peer = peer,
+                      .as.report = {
+                          .key = key,
+                          .first_seq = 3,
+                          .has_ended = true,
+                          .ended = { .end = end,
+                                     .end_ms = rig->now_ms + minutes * MINUTE_MS } } });
+}
+
+static void test_trials_start_where_they_can_finish(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *run;
+        int64_t took, left;
+        enum attempt_end end;
+        size_t attempts; /* with the prefetched one */
+    } cases[] = {
+        { "", 55, 45, END_EXITED, 0 },
+        { "", 55, 60, END_EXITED, 1 },
+        { "", 20, 45, END_EXITED, 2 },
+        { "", 55, 45, END_PREEMPTED, 0 }, /* it takes at least so long */
+        { "", 300, 95, END_EXITED, 1 },   /* no job would be better */
+        { "", 300, 80, END_EXITED, 0 },
+        { "run: {checkpoint: local}\n", 55, 45, END_EXITED, 0 },
+        { "run: {checkpoint: {path: /c}}\n", 55, 45, END_EXITED, 2 },
+    };
+    for (size_t i = 0; i < 2 * ARRAY_LEN(cases); i++) {
+        struct rig rig;
+        AUTO_FREE char *text =
+            mem_printf(SWEEP "search: {sampler: random}\n%s", cases[i / 2].run);
+        begin(&rig, NULL, text);
+        hello(&rig, 1, "first", NULL);
+        end_after(&rig, 1, "first", cases[i / 2].took, cases[i / 2].end);
+        if (i % 2 == 1) {
+            rig_restart(&rig);
+        }
+        rig_clear(&rig);
+        hello_late(&rig, 2, "late", cases[i / 2].left);
+        assert_int_equal(rig_count(&rig, TO_AGENT_ASSIGN), cases[i / 2].attempts);
+        assert_int_equal(rig_count(&rig, TO_AGENT_DRAIN), cases[i / 2].attempts == 0);
+        rig_fini(&rig);
+    }
+}
+
+static void test_a_late_job_takes_the_trials_of_a_quicker_sweep(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, NULL, SWEEP);
+    hello(&rig, 1, "first", NULL);
+    end_after(&rig, 1, "first", 55, END_EXITED);
+    rig_submit(&rig, "sweep: 1\nname: quick\ncommand: 'true {n}'\nobjective: {metric: "
+                     "acc, goal: max}\n"
+                     "space: {n: {int: [0, 100]}}\nbudget: {trials: 2}\n");
+    hello_late(&rig, 2, "late", 45);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(rig_count(&rig, TO_AGENT_DRAIN), 0);
+        assert_int_equal(running_at(&rig, "late").sweep, 2);
+        end_after(&rig, 2, "late", 1, END_EXITED);
+    }
+    assert_int_equal(rig_count(&rig, TO_AGENT_DRAIN), 1);
+    rig_fini(&rig);
+}
+
+/* ---- why nothing is running ---- */
+
+/* NULL: there is no reason. */
+static void expect_wait(const struct rig *rig, const char *part)
+{
+    AUTO_FREE char *reason = engine_wait_reason(rig->engine, NULL, 1);
+    if (part == NULL ? reason != NULL
+                     : reason == NULL || strstr(reason, part) == NULL) {
+        fail_msg("expected '%s', got '%s'", text_or(part, ""), text_or(reason, ""));
+    }
+}
+
+static void test_the_reason_to_wait(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    size_t answered = 0;
+    begin(&rig, "{kind: slurm}", SWEEP);
+    serve(&rig, &answered, POOL_LOOK_MS_MIN + POOL_TICK_MS);
+    expect_wait(&rig, "1 job of pool 'slurm' is pending, latest id 17: Priority");
+    rig_advance(&rig, POOL_LOOK_MS_MAX);
+    say(&rig, last_call(&rig, POOL_LOOK), false, "squeue: error");
+    expect_wait(&rig, "cannot poll its jobs: squeue: error");
+    hello(&rig, 1, "a", NULL);
+    expect_wait(&rig, NULL);
+    rig_advance(&rig, 2000);
+    expect_wait(&rig, "agent 'a' is preparing");
+    rig_started(&rig, 1, running_at(&rig, "a"), 1);
+    expect_wait(&rig, NULL);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -589,6 +716,9 @@ int main(void)
         TEST(test_a_whole_job_without_a_checkpoint),
         TEST(test_a_suspended_job_keeps_its_trial),
         TEST(test_jobs_for_fractions_of_a_gpu),
+        TEST(test_trials_start_where_they_can_finish),
+        TEST(test_a_late_job_takes_the_trials_of_a_quicker_sweep),
+        TEST(test_the_reason_to_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
