@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_look.c – the verbs that look: ls, show, trials, best, metrics.
+/* cmd_look.c – the verbs that look: show, trials, best, metrics.
  * Owns which columns their tables have. Knows the JSON of store_query. Does not know
  * where the answers come from. */
 #include "cli/io/io.h"
@@ -24,28 +24,6 @@
 
 /* A page of JSON or csv for a million trials. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
-
-static const struct table_column ls_columns[] = {
-    { "id", "id", OUTPUT_ID, TABLE_KEY },
-    { "name", "name", OUTPUT_TEXT, TABLE_KEY },
-    { "best", "best", OUTPUT_TEXT, TABLE_KEY },
-    { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
-    { "owner", "owner", OUTPUT_TEXT, TABLE_PLAIN },
-    { "experiment", "experiment", OUTPUT_TEXT, TABLE_PLAIN },
-    { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
-    { "failure.reason", "first failure", OUTPUT_TEXT, TABLE_LONG },
-    { "trials.finished", "finished", OUTPUT_TEXT, TABLE_PLAIN },
-    { "trials.pruned", "pruned", OUTPUT_RARE, TABLE_PLAIN },
-    { "trials.running", "running", OUTPUT_RARE, TABLE_PLAIN },
-    { "trials.interrupted", "interrupted", OUTPUT_RARE, TABLE_PLAIN },
-    { "trials.queued", "queued", OUTPUT_RARE, TABLE_PLAIN },
-    { "trials.failed", "failed", OUTPUT_RARE, TABLE_PLAIN },
-    { "trials.cancelled", "cancelled", OUTPUT_RARE, TABLE_PLAIN },
-    { "excluded", "excluded", OUTPUT_RARE, TABLE_PLAIN },
-    { "goal", "goal", OUTPUT_TEXT, TABLE_PLAIN },
-    { "metric", "metric", OUTPUT_TEXT, TABLE_PLAIN },
-    { "start_time", "started", OUTPUT_TIME, TABLE_PLAIN },
-};
 
 /* The columns of trials: `best` has one more. Rows have metrics if --columns may name
  * some. */
@@ -106,37 +84,12 @@ struct rows_view {
     size_t members_len;
 };
 
-#define MEMBER(path)                                                                   \
-    {                                                                                  \
-        path, path, OUTPUT_TEXT                                                        \
-    }
-
-static const struct output_column ls_members[] = {
-    MEMBER("id"),
-    MEMBER("name"),
-    MEMBER("state"),
-    MEMBER("goal"),
-    MEMBER("best"),
-    MEMBER("trials.finished"),
-    MEMBER("trials.pruned"),
-    MEMBER("trials.running"),
-    MEMBER("trials.queued"),
-    MEMBER("trials.failed"),
-    MEMBER("trials.cancelled"),
-    MEMBER("cause"),
-    MEMBER("failure.reason"),
-    MEMBER("experiment_id"),
-    MEMBER("experiment"),
-};
-
 static const struct output_column trial_members[] = {
     MEMBER("number"), MEMBER("state"),  MEMBER("cause"),
     MEMBER("phase"),  MEMBER("value"),  MEMBER("attempts"),
     MEMBER("agent"),  MEMBER("cpu_ms"), MEMBER("memory_bytes"),
 };
 
-static const struct rows_view ls_view = { ls_columns, ARRAY_LEN(ls_columns), ls_members,
-                                          ARRAY_LEN(ls_members) };
 static const struct rows_view trial_view = { trial_columns, ARRAY_LEN(trial_columns),
                                              trial_members, ARRAY_LEN(trial_members) };
 static const struct rows_view best_view = { best_columns, ARRAY_LEN(best_columns),
@@ -340,78 +293,6 @@ static int print_rows(const struct opts *opts,
     return format == OUTPUT_TABLE
                ? list_print_rows(opts, rows, view->columns, view->columns_len)
                : list_export(&list, opts, rows, format);
-}
-
-/* A home without experiments needs no mention of them. */
-static void hide_default_experiment(json_t *sweeps)
-{
-    size_t len = json_array_size(sweeps);
-    for (size_t i = 0; i < len; i++) {
-        if (strcmp(json_text(json_array_get(sweeps, i), "experiment_id"), "0") != 0) {
-            return;
-        }
-    }
-    for (size_t i = 0; i < len; i++) {
-        IGNORE_ERR(json_object_del(json_array_get(sweeps, i), "experiment"),
-                   "it is there");
-    }
-}
-
-/* A table would cut their errors. */
-static void warn_of_pools(const struct where *where, const json_t *sweeps)
-{
-    AUTO_JSON json_t *pools = NULL;
-    bool any_runs = false;
-    for (size_t i = 0; i < json_array_size(sweeps); i++) {
-        const json_t *sweep = json_array_get(sweeps, i);
-        any_runs |= strcmp(json_text(sweep, "state"), "running") == 0
-                    && !json_flag(sweep, "interrupted");
-    }
-    if (any_runs && where_request(where, "pools", NULL, &pools, NULL) == ERR_OK) {
-        wait_reasons_warn(pools, output_say);
-    }
-}
-
-static int print_sweep_table(const struct opts *opts, json_t *sweeps)
-{
-    struct where where;
-    size_t hidden =
-        opt_given(opts, OPT_INTERNAL) ? 0 : internal_rows_hide(sweeps, NULL);
-    where_resolve(opts, &where);
-    wait_reasons_add(NULL, &where, sweeps);
-    warn_of_pools(&where, sweeps);
-    for (size_t i = 0; i < json_array_size(sweeps); i++) {
-        json_t *sweep = json_array_get(sweeps, i);
-        if (json_str(sweep, "halted") != NULL) {
-            output_say("%s: %s", json_text(sweep, "name"), json_text(sweep, "halted"));
-        }
-        if (json_str(sweep, "next") != NULL) {
-            AUTO_FREE char *next = interrupted_next(&where, sweep);
-            json_put_str(sweep, "next", next);
-        }
-    }
-    interrupted_show(sweeps);
-    if (!opt_given(opts, OPT_COLUMNS)) {
-        hide_default_experiment(sweeps);
-    }
-    int status = print_rows(opts, OUTPUT_TABLE, sweeps, &ls_view);
-    internal_rows_hint(hidden);
-    return status;
-}
-
-static int cmd_ls(const struct opts *opts)
-{
-    AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *args = json_object();
-    AUTO_JSON json_t *sweeps = NULL;
-    enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
-    if (list_open(opts, &format, &look, &err) != ERR_OK
-        || look_query(look, "ls", args, &sweeps, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    return format == OUTPUT_TABLE ? print_sweep_table(opts, sweeps)
-                                  : print_rows(opts, format, sweeps, &ls_view);
 }
 
 /* CSV has no place for the details, so there the run is the first of the rows. */
@@ -768,12 +649,6 @@ static int cmd_metrics(const struct opts *opts)
 }
 
 /* clang-format off */
-const struct verb cli_ls = {
-    .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY_OPTIONS, OPT_INTERNAL, LIST_OPTIONS),
-    .says = { { OPT_QUIET, LIST_QUIET } },
-    .summary = "List sweeps, newest first", .text = INTERNAL_TEXT,
-    .example = "  winnow ls -o json\n",
-};
 
 const struct verb cli_show = {
     .name = "show", .fn = cmd_show, .args = "[REF]", .args_max = 1,

@@ -157,8 +157,14 @@ enum err_code command_workers_start_agent(struct command_workers *self,
         offer_say_shortage(&config->offer, &status,
                            spec != NULL ? &spec->run.resources : NULL);
     }
-    if (!config->quiet && spec != NULL) {
-        parallel_warn(spec, offer_capacity(&status, &spec->run.resources), output_say);
+    uint64_t capacity =
+        spec != NULL ? offer_capacity(&status, &spec->run.resources) : 0;
+    if (!config->quiet && capacity > 0) {
+        parallel_warn(spec, capacity, output_say);
+    } else if (spec != NULL && capacity == 0 && config->is_detached) {
+        output_say(
+            "no trial can start, because this machine has less than run.resources "
+            "requests; to use a cluster, pass --pool");
     }
     return ERR_OK;
 }

@@ -152,7 +152,7 @@ uint64_t offer_capacity(const struct agent_status *status, const struct resource
     if (need->memory_bytes > 0 && has->memory_bytes > 0) {
         trials = min_u64(trials, has->memory_bytes / need->memory_bytes);
     }
-    return trials > 0 ? trials : 1;
+    return trials;
 }
 
 enum err_code offer_check_secrets(const struct sweep_spec *spec, struct err *err)

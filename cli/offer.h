@@ -36,7 +36,7 @@ size_t offer_count_gpus(void); /* of this machine */
  * not say that they should not. */
 void offer_warn_hidden_gpus(const struct sweep_spec *spec, size_t gpus);
 
-/* Trials with these needs that the agent can run concurrently; at least 1. */
+/* Trials with these needs that the agent can run concurrently. */
 uint64_t offer_capacity(const struct agent_status *status,
                         const struct resources *need);
 

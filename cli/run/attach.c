@@ -104,7 +104,11 @@ static const char *changed_pool(const char *pool, const struct launch *launch)
         && is_same(given->name, stored->name)) {
         return pool;
     }
-    output_say("the sweep keeps its pools; winnow pool add changes or adds one");
+    output_say(
+        launch->first_pool != NULL
+            ? "the sweep keeps its pools; winnow pool add changes or adds one"
+            : "the sweep is running without a pool; use winnow stop, and repeat this "
+              "command");
     return NULL;
 }
 

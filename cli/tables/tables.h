@@ -11,6 +11,12 @@
 #include "cli/term/term.h"
 #include "client/connection/where.h"
 
+/* A CSV column that is named like its JSON member. */
+#define MEMBER(path)                                                                   \
+    {                                                                                  \
+        path, path, OUTPUT_TEXT                                                        \
+    }
+
 /* ---- descendants.c: the options --descendants and --depth of `show` and `export`. */
 
 #define DESCENDANTS_OPTIONS OPT_DESCENDANTS, OPT_DEPTH

@@ -150,9 +150,10 @@ static bool plain_due(const struct progress *progress, const struct progress_vie
     bool better = view->has_best
                   && (!progress->has_best_said || progress->best_said < view->best
                       || progress->best_said > view->best);
-    return done > progress->done_said
-           && (better || done == view->total
-               || done - progress->done_said >= (part > 0 ? part : 1));
+    return (view->counts[TRIAL_FAILED] > 0 && !progress->has_said_failure)
+           || (done > progress->done_said
+               && (better || done == view->total
+                   || done - progress->done_said >= (part > 0 ? part : 1)));
 }
 
 static void say_plain(struct progress *progress,
@@ -161,6 +162,7 @@ static void say_plain(struct progress *progress,
 {
     strbuf_addc(line, '\n');
     output_chatter(strbuf_cstr(line));
+    progress->has_said_failure = view->counts[TRIAL_FAILED] > 0;
     progress->done_said = done_of(view);
     progress->has_best_said = view->has_best;
     progress->best_said = view->best;
@@ -193,6 +195,7 @@ void progress_show(struct progress *progress,
     if (!progress->begun) {
         progress->begun = true;
         progress->start = now;
+        progress->has_said_failure = view->counts[TRIAL_FAILED] > 0;
         progress->done_start = done_of(view);
         progress->done_said = done_of(view);
         progress->has_best_said = view->has_best;

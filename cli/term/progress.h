@@ -35,7 +35,7 @@ struct progress {
     uint64_t done_start; /* done before it */
     uint64_t done_said;  /* plain lines: done at the last one */
     double best_said;
-    bool has_best_said;
+    bool has_best_said, has_said_failure;
     size_t drawn; /* a status line stands on the terminal: its characters */
     struct mono drawn_at;
     struct mono

@@ -268,6 +268,7 @@ static void draft_run(struct inference *init)
     draft_add_key(draft, "run", value,
                   init->shares_file ? "see the comment above the command"
                   : uses_gpu && !init->input.has_gpu ? NO_GPU_NOTE
+                  : uses_gpu                         ? "one GPU for each trial"
                   : preloads
                       ? "few trials at a time, and imports only once"
                       : "limits concurrent trials, so that the sampler can learn");

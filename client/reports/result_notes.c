@@ -53,12 +53,12 @@ static void add_note(json_t *notes, const char *kind, char *owned_text)
     }
 }
 
+/* Pruned trials are left out, because few of them say little about the final value. */
 static bool could_show_effects(const json_t *sweep)
 {
     const json_t *counts = json_object_get(sweep, "trials");
     return strcmp(json_text(sweep, "state"), "finished") == 0
-           && json_int(counts, "finished") + json_int(counts, "pruned")
-                  >= EFFECT_TRIALS_MIN;
+           && json_int(counts, "finished") >= EFFECT_TRIALS_MIN;
 }
 
 /* These already say that parameters may not arrive. */

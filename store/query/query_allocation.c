@@ -52,6 +52,7 @@ struct job {
     int64_t queue_ms;
     int64_t earlier_ms;       /* that it ran before it was requeued */
     int64_t start_ms, end_ms; /* of its last run; 0: not yet */
+    int64_t setup_ms;         /* before its agent connected */
     int64_t active_ms;        /* end of its last attempt */
     double own_ms[USE_NR];    /* sums over attempts of this sweep … */
     double all_ms;            /* … and of all */
@@ -128,13 +129,15 @@ static void note_job(struct jobs *jobs, const struct rec_job *said, int64_t time
 }
 
 /* A job may have got more than it requested. */
-static void note_agent(struct jobs *jobs, const struct rec_agent *agent)
+static void
+note_agent(struct jobs *jobs, const struct rec_agent *agent, int64_t time_ms)
 {
     struct job *job = map_u64_get(&jobs->by_number, agent->pool_job);
     if (job == NULL && agent->job != NULL) { /* recorded by an earlier release */
         job = map_str_get(&jobs->by_id, str_from(agent->job));
     }
     if (job != NULL) {
+        job->setup_ms += job->state == JOB_RUNS ? time_ms - job->start_ms : 0;
         job->slots = agent->slots;
         job->cpus = agent->cpus > 0 ? agent->cpus : job->cpus;
         job->gpus = agent->gpus;
@@ -153,7 +156,7 @@ static void read_jobs(struct db *db, struct jobs *jobs)
         } else if (record.kind == REC_JOB) {
             note_job(jobs, &record.as.job, record.time.ms);
         } else {
-            note_agent(jobs, &record.as.agent);
+            note_agent(jobs, &record.as.agent, record.time.ms);
         }
     }
     event_scratch_fini(&scratch);
@@ -218,7 +221,7 @@ static void read_all_attempts(struct db *db, const struct jobs *jobs)
 
 struct account {
     int64_t jobs;
-    double job_ms, cpu_ms, gpu_ms, queue_ms;
+    double job_ms, cpu_ms, gpu_ms, queue_ms, setup_ms;
     double used_ms[USE_NR]; /* of whole jobs */
     bool has_slots;         /* a job has several */
 };
@@ -249,6 +252,7 @@ static void add_job(struct job *job, int64_t now_ms, struct account *account)
     account->cpu_ms += ms * job->cpus * job->nodes;
     account->gpu_ms += ms * job->gpus * job->nodes;
     account->queue_ms += share * (double)job->queue_ms;
+    account->setup_ms += share * (double)job->setup_ms;
     account->has_slots |= ms > 0 && job->slots > 1;
     for (size_t i = 0; i < USE_NR && slots > 0; i++) {
         account->used_ms[i] += job->own_ms[i] / slots;
@@ -281,6 +285,26 @@ static char *describe(const struct account *account)
     return strbuf_take(&text);
 }
 
+static const char *main_waste(const struct account *account)
+{
+    const double *used = account->used_ms;
+    if (used[USE_REPEATED] >= max_f64(used[USE_FAILED], used[USE_IDLE])) {
+        return "on trials that were interrupted and started again; set run.checkpoint, "
+               "or "
+               "request longer jobs with --time";
+    }
+    if (used[USE_FAILED] >= used[USE_IDLE]) {
+        return "on trials that failed or were cancelled; winnow failures shows why";
+    }
+    if (2 * account->setup_ms > used[USE_IDLE]) {
+        return "in the setup of jobs; shorten --before, or run fewer and longer jobs";
+    }
+    return account->has_slots
+               ? "in slots without a trial; lower --slots"
+               : "in jobs without a trial; lower --max-jobs, or their idle "
+                 "timeout with --set idle=TIME";
+}
+
 /* Owned; NULL: little was wasted. */
 static char *advise(const struct account *account)
 {
@@ -289,18 +313,8 @@ static char *advise(const struct account *account)
     if (wasted_ms <= WASTE_SHARE * account->job_ms || wasted_ms < WASTE_MS_MIN) {
         return NULL;
     }
-    const char *cause =
-        used[USE_REPEATED] >= max_f64(used[USE_FAILED], used[USE_IDLE])
-            ? "on trials that were interrupted and started again; set run.checkpoint, "
-              "or "
-              "request longer jobs with --time"
-        : used[USE_FAILED] >= used[USE_IDLE]
-            ? "on trials that failed or were cancelled; winnow failures shows why"
-        : account->has_slots
-            ? "in slots without a trial; lower --slots"
-            : "in jobs without a trial; lower --max-jobs, or pass --set idle=5s";
     return mem_printf("%.0f%% of the allocation was wasted, mostly %s",
-                      100 * wasted_ms / account->job_ms, cause);
+                      100 * wasted_ms / account->job_ms, main_waste(account));
 }
 
 static void put_account(const struct account *account, json_t *result)

@@ -135,7 +135,7 @@ def sbatch(site, words):
                                     "--open-mode", "--nodes", "--ntasks-per-node", "--mem",
                                     "--cpus-per-task", "--gres", "--time", "--partition",
                                     "--qos", "--clusters", "--gpus", "--mem-per-cpu",
-                                    "--test-only!", "--hold!"],
+                                    "--test-only!", "--begin"],
                   script, "#SBATCH", between)
     if last(got.partition) not in (None, "gpu", "it's", "hidden"):
         fail("sbatch: error: invalid partition specified: x\nsbatch: error: Batch job "

@@ -325,7 +325,7 @@ static enum err_code apply_ended(struct engine *engine,
         fair_share_trial_took(&trial->sweep->account,
                               engine->now.ns - attempt->since.ns);
     }
-    attempt_note_duration(attempt, ended);
+    engine_note_duration(engine, attempt, ended);
     trial->at_fault = is_at_fault(ended);
     if (counts && trial->retries[cause] < UINT16_MAX) {
         trial->retries[cause]++;

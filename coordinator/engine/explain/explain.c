@@ -87,7 +87,7 @@ static bool why_not_started(const struct asking *ask)
     const struct attempt *attempt = find_slow_start(ask);
     if (attempt != NULL) {
         because(ask, EXPLAIN_PREPARING,
-                mem_printf("no trial has started: agent '%s' is preparing one%s",
+                mem_printf("no trial is running: agent '%s' is preparing one%s",
                            attempt->agent->id, start_obstacle(attempt)),
                 NULL);
     }

@@ -272,8 +272,10 @@ static bool anybody_could(const struct engine *engine, const struct resources *n
 static char *print_way_out(const struct asking *ask, const struct job *job)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
-    uint64_t nodes = offered(biggest(ask->engine, RESOURCE_NODES), RESOURCE_NODES);
-    strbuf_adds(&text, nodes < job->need->nodes
+    const struct agent *widest = biggest(ask->engine, RESOURCE_NODES);
+    strbuf_adds(&text, widest->holder != 0 && !widest->in_job
+                           ? "run it on a cluster with --pool"
+                       : widest->nodes < job->need->nodes
                            ? "start an agent in a job with more nodes"
                            : "start an agent on a larger machine");
     if (job->file != sweep_newest(ask->sweep)) {

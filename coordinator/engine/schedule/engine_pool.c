@@ -379,6 +379,8 @@ void engine_on_pool_response(struct engine *engine,
     pool_changes changes = { 0 };
     struct pool *pool = pools_find(&engine->pools, response->pool);
     bool was_healthy = pool != NULL && pool->fails == 0;
+    bool is_repeated = pool != NULL && pool->fails > 0 && pool->last_words != NULL
+                       && strcmp(pool->last_words, response->text) == 0;
     bool could_poll = pool != NULL && pool->poll_error == NULL;
     pools_handle_response(&engine->pools, response, engine->now, &changes);
     for (size_t i = 0; i < changes.len; i++) {
@@ -396,7 +398,7 @@ void engine_on_pool_response(struct engine *engine,
                     mem_printf("pool '%s' cannot poll its jobs, and keeps trying: %s",
                                pool->spec->name, pool->poll_error));
     } else if (pool != NULL && !limited && !response->ok && !response->terminated
-               && response->call != POOL_LOOK) {
+               && response->call != POOL_LOOK && !is_repeated) {
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s': %s", pool->spec->name, response->text));
     } else if (was_healthy && pool->fails > 0 && pool->last_words != NULL) {
@@ -457,6 +459,15 @@ static enum err_code add_pool(struct engine *engine,
         return code;
     }
     pool_spec_print(spec, &text);
+    struct ev_hold primary;
+    if (ev->holder == 0 && holder_find(engine, engine->primary, &primary)
+        && primary.cancels_jobs) {
+        return err_set(
+            err, ERR_STATE,
+            "the running command has no pool: stop its sweep, then use winnow "
+            "resume SWEEP --pool %s",
+            spec->kind);
+    }
     const struct pool *pool = find_pool(engine, spec->name, ev->holder);
     if (pool != NULL && pool->sweep != 0) {
         return err_set(err, ERR_STATE,

@@ -6,9 +6,9 @@
  * errs on the safe side: a job that ends early only waits in the queue again, but a
  * trial that is cut off loses all its work.
  *
- * The index of placement.c does not know the time. So an agent is checked when it is
- * about to get a trial, and from its first miss on it is `late` and evaluated on every
- * query. */
+ * The index of placement.c does not know the time. So an agent is checked when it ends
+ * a trial or is about to get one, and from its first miss on it is `late` and evaluated
+ * on every query. */
 #include "coordinator/engine/schedule/schedule.h"
 
 #include "base/minmax.h"
@@ -24,7 +24,7 @@
 #define DURATION_MS_MAX ((int64_t)1 << 40)
 
 /* An attempt that was cut short shows only that a trial can take at least so long. */
-void attempt_note_duration(const struct attempt *attempt, const struct rec_ended *ended)
+static void note_duration(const struct attempt *attempt, const struct rec_ended *ended)
 {
     struct durations *durations = &attempt->trial->sweep->durations;
     int64_t start_ms = ended->start_ms != 0 ? ended->start_ms : attempt->start_ms;
@@ -66,14 +66,30 @@ bool agent_has_time(const struct engine *engine,
     return each_ms * trials <= mono_until_ms(agent->deadline, engine->now);
 }
 
+static void mark_late(struct engine *engine, struct agent *agent)
+{
+    agent->is_late = true;
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(&engine->late, agent);
+    agent_reindex(agent);
+}
+
+void engine_note_duration(struct engine *engine,
+                          const struct attempt *attempt,
+                          const struct rec_ended *ended)
+{
+    note_duration(attempt, ended);
+    if (!attempt->agent->is_late
+        && !agent_has_time(engine, attempt->agent, attempt->trial->sweep, 1)) {
+        mark_late(engine, attempt->agent);
+    }
+}
+
 struct agent *engine_emptiest_in_time(struct engine *engine, const struct sweep *sweep)
 {
     struct agent *agent = engine_emptiest(engine, sweep);
     while (agent != NULL && !agent_has_time(engine, agent, sweep, 1)) {
-        agent->is_late = true;
-        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_push(&engine->late, agent);
-        agent_reindex(agent);
+        mark_late(engine, agent);
         agent = engine_emptiest(engine, sweep);
     }
     return agent;

@@ -169,8 +169,9 @@ void sweep_reconcile_hold(struct engine *engine,
 
 /* ---- job_time.c: agents in jobs with a time limit. */
 
-void attempt_note_duration(const struct attempt *attempt,
-                           const struct rec_ended *ended);
+void engine_note_duration(struct engine *engine,
+                          const struct attempt *attempt,
+                          const struct rec_ended *ended);
 /* Whether so many trials of the sweep, one after the other, are likely to finish there.
  */
 bool agent_has_time(const struct engine *engine,

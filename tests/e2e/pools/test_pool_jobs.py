@@ -39,8 +39,8 @@ def test_a_pool_job(lab):
     limit = "has reached a submit limit: QOSMaxSubmitJobPerUserLimit"
     run.wait_err(limit)
     for command in (["pool"], ["ls"], ["explain", "s"]):
-        shown = lab.winnow(*command, env={"COLUMNS": "300"}).out
-        assert limit in shown, shown
+        shown = lab.winnow(*command, env={"COLUMNS": "300"})
+        assert limit in shown.out + shown.err, shown
     pool = lab.json("pool")[0]
     equal((pool["state"], pool["fails"], pool["max_waiting"]), ("in use", 0, 1))
     assert " active " in lab.winnow("pool").out

@@ -275,7 +275,7 @@ def checks_leave_no_job(lab):
     pool.call("check", WINNOW_JOB=NAME % 0)
     equal(site.load("jobs"), [])
     lab.write("site/nodes-down", "")
-    for kind, hold, queue in (("slurm", "--hold", "--partition=x"), ("pbs", "-h", "-qx"),
+    for kind, hold, queue in (("slurm", "--begin=now+1day", "--partition=x"), ("pbs", "-h", "-qx"),
                               ("lsf", "-H", "-qx")):
         pool.program = repo("packaging", "pools", kind)
         site.save("jobs", [])

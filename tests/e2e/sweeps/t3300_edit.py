@@ -43,7 +43,7 @@ def finished(lab):
           ("would change", "budget.trials", 1))
     equal((lab.state(), lab.json("show", "s")["revision"]), ("finished", 1))
     done = lab.winnow("edit", "s", "--set", "budget.trials=7")
-    equal(done.out, "s running, revision 2: changed budget.trials\n")
+    equal(done.out, "s waiting, revision 2: changed budget.trials\n")
     assert "winnow resume s" in done.err, done
     lab.winnow("resume", "s", "--slots", "2")
     equal((lab.state(), lab.counts()["finished"]), ("finished", 7))

@@ -281,7 +281,7 @@ VERBS = {
                   run_ids=["{parent}"])],
     **{verb: case(READ, **S) for verb in """explain revisions trials best logs outputs progress
        summary search_trials order columns importance failures findings curves
-       timeline subject warnings""".split()},
+       timeline subject warnings allocation""".split()},
     **{verb: case(READ, ref="{sweep}") for verb in ("show", "resolve", "history")},
     **{verb: case(READ, run="{trial}") for verb in ("descendants", "lineage", "metrics", "log",
                                                     "artifacts")},
@@ -289,7 +289,7 @@ VERBS = {
     "rows": case(READ, **S, numbers="0"),
     "effects": case(READ, **S, parameter="x"),
     **{verb: case(LIST) for verb in """ls events agents pools gauges experiments keys names
-       deleted""".split()},
+       deleted waiting""".split()},
     "runs": case(LIST, limit=1),
     "tree": case(LIST, limit=1),
     "search": case(LIST, max_results=1),

@@ -17,9 +17,10 @@ SWEEP = {"sweep": "one"}
 # A route gets each case that fills its path; `number` makes the reference that of a trial.
 CASES = {
     **{name: [{}] for name in """ls runs experiments tree keys search names deleted agents pools
-       gauges""".split()},
+       gauges waiting""".split()},
     **{name: [SWEEP] for name in """trials columns curves timeline order best importance failures
-       findings summary progress revisions logs outputs search_trials subject warnings""".split()},
+       findings summary progress revisions logs outputs search_trials subject warnings
+       allocation""".split()},
     **{name: [{"ref": "one"}, {"ref": "one", "number": 1}] for name in ("show", "history")},
     **{name: [{"run": "{trial}"}, {"run": "one", "number": 1}] for name in ("metrics", "log")},
     **{name: [{"run": "one"}] for name in ("descendants", "lineage", "artifacts")},

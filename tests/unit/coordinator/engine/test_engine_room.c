@@ -146,6 +146,11 @@ static void test_it_is_explained(void **state)
     EXPECT(&rig, "big", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "free slot has 8 cpus", "" },
            { EXPLAIN_KEPT,
              "agent 'a' is reserving resources for it as they become free", NULL });
+    const struct agent *agent = map_u64_get(&rig.engine->peers, 1);
+    rig_started(&rig, 1,
+                attempt_key_of(container_of(list_first(&agent->attempts),
+                                            struct attempt, agent_node)),
+                1);
     EXPECT(&rig, "small", OF_SWEEP, { EXPLAIN_AGENTS_FULL, "free slot has 1 cpu", "" },
            { EXPLAIN_KEPT, "agent 'a' is reserving 8 cpus for sweep 'big'",
              "winnow pause big" },
