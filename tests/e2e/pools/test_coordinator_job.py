@@ -68,7 +68,7 @@ def check_crash_loop_is_bounded(lab, slurm):
     await_coordinator(lab, 4)
     # A pool's job that starts just after the crash would take over, and reset the count.
     wait_for("the trial", lambda: len(lab.lines("starts")) == 3)
-    state = "home/launch.d/" + os.listdir(lab.path("home/launch.d"))[0]
+    state = "home/launch.d/" + lab.json("show", "s")["id"]
     launch = json.loads(lab.read(state))
     equal(launch["job_starts"], 1)
     lab.write(state, json.dumps({**launch, "job_starts": 10}))
