@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# Descriptions of plots and their SVG renderer, pure.
-add_module(figure .)
+# Plots, their descriptions and their renderers for SVG and the web page, pure.
+add_module(figure . plots)
 target_link_libraries(figure PUBLIC base)

@@ -81,6 +81,7 @@ panel_add_line(struct figure_panel *panel, enum line_style style, const char *la
     struct figure_line *line = mem_alloc(sizeof *line);
     line->style = style;
     line->label = label;
+    line->trial = FIGURE_NO_TRIAL;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression) */
     vec_push(&panel->lines, line);
     return line;
@@ -102,7 +103,7 @@ bool panel_add_mark(struct figure_panel *panel, double x, double y, enum marker 
     if (isnan(x) || isnan(y)) {
         return false;
     }
-    struct figure_mark mark = { { x, y }, marker };
+    struct figure_mark mark = { { x, y }, marker, { x, y }, FIGURE_NO_TRIAL };
     int x_side = side_of(&panel->x.scale, x);
     int y_side = side_of(&panel->y.scale, y);
     if (x_side != 0) {
@@ -115,6 +116,16 @@ bool panel_add_mark(struct figure_panel *panel, double x, double y, enum marker 
     }
     vec_push(&panel->marks, mark);
     return true;
+}
+
+void panel_add_trial(struct figure_panel *panel,
+                     struct figure_point at,
+                     enum marker marker,
+                     int64_t trial)
+{
+    if (panel_add_mark(panel, at.x, at.y, marker)) {
+        panel->marks.ptr[panel->marks.len - 1].trial = trial;
+    }
 }
 
 bool panel_is_empty(const struct figure_panel *panel)

@@ -4,6 +4,7 @@
 #define FIGURE_FIGURE_H
 
 #include "base/base.h"
+#include "base/json.h"
 
 /* ---- scale.c: maps values to positions on an axis, and chooses round tick values. */
 
@@ -57,9 +58,14 @@ enum marker {
     MARKER_NR
 };
 
+/* In place of the number of the trial that an element stands for. */
+#define FIGURE_NO_TRIAL (-1)
+
 struct figure_mark {
     struct figure_point at; /* an infinite coordinate is the edge of the panel */
     enum marker marker;
+    struct figure_point value; /* also if it is beyond an axis */
+    int64_t trial;
 };
 
 enum line_style {
@@ -75,6 +81,7 @@ struct figure_line {
     size_t series;     /* of LINE_SERIES, from 0 */
     bool steps;        /* each y holds until the next x */
     const char *label; /* for the legend; may be NULL or shared by several lines */
+    int64_t trial;
     VEC(struct figure_point) points; /* a y of NaN is a gap */
 };
 
@@ -90,6 +97,7 @@ enum fill {
 struct figure_bar {
     struct figure_point from, to;
     enum fill fill;
+    int64_t trial;
 };
 
 /* A horizontal error bar. */
@@ -107,7 +115,7 @@ struct figure_row_text {
 /* An observation of a function of both axes. */
 struct figure_sample {
     struct figure_point at;
-    double value; /* NaN: unknown, but considered bad */
+    double value;
 };
 
 /* A function of both axes, drawn as shades or filled contours. */
@@ -170,9 +178,32 @@ void line_add_point(struct figure_line *line, double x, double y);
  * Returns false and adds nothing if a coordinate is NaN. */
 bool panel_add_mark(struct figure_panel *panel, double x, double y, enum marker marker);
 
+/* The same for a mark that stands for a trial. */
+void panel_add_trial(struct figure_panel *panel,
+                     struct figure_point at,
+                     enum marker marker,
+                     int64_t trial);
+
 bool panel_is_empty(const struct figure_panel *panel);
 /* Whether any panel has this marker. */
 bool figure_has_marker(const struct figure *figure, enum marker marker);
+
+/* ---- surface.c: estimates a panel's surface from its samples. */
+
+struct surface;
+
+/* NULL if no sample has a finite value. The panel must outlive the result. */
+struct surface *surface_fit(const struct figure_panel *panel) MUST_USE;
+void surface_cleanup(struct surface **surface);
+#define AUTO_SURFACE CLEANUP(surface_cleanup)
+
+/* The middle of the colour band at a point, from 0 for the best to 1 for the worst. NaN
+ * far from all samples. */
+double surface_badness(const struct surface *surface, struct figure_point at);
+
+/* ---- json.c: describes a figure for the web page; see docs/reference/http.md. */
+
+json_t *figure_json(const struct figure *figure) MUST_USE;
 
 /* ---- svg.c: renders a figure for print, as a self-contained SVG 1.1 document.
  *

@@ -138,6 +138,25 @@ struct outline outline_trace(const struct node_grid *grid, double level);
 void outline_fini(struct outline *outline);
 #define AUTO_OUTLINE CLEANUP(outline_fini)
 
+/* ---- surface.c ---- */
+
+/* In place of a band: far from all samples. */
+#define SURFACE_BLANK SIZE_MAX
+
+/* Calls `visit` for the regions to fill, each over the previous ones, which leaves no
+ * seams between them. Their points are fractions of the frame, from its lower left
+ * corner. */
+void surface_regions(const struct surface *surface,
+                     void (*visit)(void *ctx,
+                                   size_t band,
+                                   const struct outline *region),
+                     void *ctx);
+
+/* "#rrggbb"; owned. */
+char *surface_colour(const struct figure_surface *surface,
+                     const struct levels *levels,
+                     size_t band) MUST_USE;
+
 /* ---- ticks.c: the ticks of a numeric axis in print, with typeset labels. */
 
 #define TICKS_MINOR_MAX 128

@@ -32,7 +32,7 @@ static void option_pair_fini(struct option_pair *pair)
 static enum err_code fetch_metric(const struct plot *plot,
                                   const char *metric,
                                   const char *goal,
-                                  struct trials *trials,
+                                  struct plot_trials *trials,
                                   struct err *err)
 {
     struct plot one = *plot;
@@ -57,7 +57,7 @@ struct match {
 typedef VEC(struct match) matches;
 
 /* Both lists ascend by number, but may differ if runs were added in between. */
-static void match_trials(const struct trials *both[2], matches *out)
+static void match_trials(const struct plot_trials *both[2], matches *out)
 {
     size_t k = 0;
     for (size_t i = 0; i < both[0]->len; i++) {
@@ -72,7 +72,8 @@ static void match_trials(const struct trials *both[2], matches *out)
     }
 }
 
-static void push_match(json_t *found, const struct trials *both[2], struct match match)
+static void
+push_match(json_t *found, const struct plot_trials *both[2], struct match match)
 {
     json_t *name = json_array_get(both[0]->name, match.at[0]);
     json_push(json_object_get(found, "numbers"),
@@ -85,7 +86,7 @@ static void push_match(json_t *found, const struct trials *both[2], struct match
     }
 }
 
-static json_t *empty_results(const struct trials *both[2])
+static json_t *empty_results(const struct plot_trials *both[2])
 {
     json_t *found = json_object();
     json_t *objectives = json_array();
@@ -104,7 +105,7 @@ static json_t *empty_results(const struct trials *both[2])
     return found;
 }
 
-static json_t *rank_trials(const struct trials *both[2])
+static json_t *rank_trials(const struct plot_trials *both[2])
 {
     AUTO_VEC matches all = { 0 };
     match_trials(both, &all);
@@ -132,14 +133,14 @@ static json_t *rank_trials(const struct trials *both[2])
 }
 
 enum err_code metric_front(const struct plot *plot,
-                           const struct subject *subject,
+                           const struct plot_subject *subject,
                            json_t **out,
                            struct err *err)
 {
     CLEANUP(option_pair_fini) struct option_pair metrics = split_option(plot->metric);
     CLEANUP(option_pair_fini) struct option_pair goals = split_option(plot->goal);
-    AUTO_TRIALS struct trials y = { .subject = *subject };
-    AUTO_TRIALS struct trials x = { .subject = *subject };
+    AUTO_TRIALS struct plot_trials y = { .subject = *subject };
+    AUTO_TRIALS struct plot_trials x = { .subject = *subject };
     if (metrics.second == NULL) {
         return err_set(err, ERR_USAGE,
                        "a Pareto front of '%s' needs two metrics, as in --metric "
@@ -161,6 +162,6 @@ enum err_code metric_front(const struct plot *plot,
                        "--metric accuracy,latency",
                        metrics.second);
     }
-    *out = rank_trials((const struct trials *[]){ &y, &x });
+    *out = rank_trials((const struct plot_trials *[]){ &y, &x });
     return ERR_OK;
 }

@@ -48,7 +48,8 @@ static void add_bar(struct figure_panel *panel, double y, double length, enum fi
 {
     struct figure_bar bar = { { 0, y - BAR_THICKNESS / 2 },
                               { length, y + BAR_THICKNESS / 2 },
-                              fill };
+                              fill,
+                              FIGURE_NO_TRIAL };
     vec_push(&panel->bars, bar);
 }
 
@@ -159,7 +160,7 @@ static void draw_shares(const struct plot *plot, const json_t *result)
 }
 
 static void describe_shares(struct figure *figure,
-                            const struct subject *subject,
+                            const struct plot_subject *subject,
                             const json_t *result)
 {
     const json_t *rows = json_object_get(result, "parameters");
@@ -191,7 +192,7 @@ enum err_code plot_importance(struct plot *plot, struct err *err)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *response = NULL;
-    struct subject subject;
+    struct plot_subject subject;
     if (subject_find(plot, plot_sweep(plot, 0), &subject, err) != ERR_OK) {
         return err->code;
     }
@@ -285,7 +286,7 @@ static void draw_rungs(const struct plot *plot, const char *name, const json_t *
 enum err_code plot_rungs(struct plot *plot, struct err *err)
 {
     AUTO_JSON json_t *response = NULL;
-    struct subject subject;
+    struct plot_subject subject;
     enum err_code code = subject_find(plot, plot_sweep(plot, 0), &subject, err);
     if (code == ERR_OK && subject.logged) {
         return err_set(err, ERR_USAGE,

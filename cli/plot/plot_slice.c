@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* plot_slice.c – the objective against each parameter, in small panels that are
+/* plot_slice.c – `winnow plot slice`, in small panels that are
  * placed side by side if two fit. */
 #include "cli/plot/internal.h"
 
@@ -14,7 +14,7 @@
 #define PANELS_DEFAULT 6
 
 static void add_rows(const struct plot *plot,
-                     const struct trials *trials,
+                     const struct plot_trials *trials,
                      const struct param_axis *axis)
 {
     for (size_t i = 0; i < trials->len && !plot->drawn; i++) {
@@ -35,67 +35,24 @@ static void add_rows(const struct plot *plot,
     }
 }
 
-/* Integers in a range narrower than this are jittered like choices. */
-#define WHOLE_MAX 20
-
-static bool has_few_integers(const struct param_axis *axis)
+/* The panel with that index shows that parameter. */
+static void print_panel(const struct plot *plot,
+                        const struct plot_trials *trials,
+                        const size_t *params,
+                        size_t index,
+                        size_t width,
+                        struct strbuf *out)
 {
-    return axis->scale.integer && !axis->scale.log
-           && axis->scale.high - axis->scale.low < WHOLE_MAX;
-}
-
-/* The x position of a trial. Discrete values are jittered by the golden ratio, so that
- * their trials do not form one column. */
-static double spread(const struct param_axis *axis, size_t trial)
-{
-    double place = fmod((double)trial * 0.618034, 1) - 0.5;
-    bool few = has_few_integers(axis);
-    double x = param_axis_at(axis, trial);
-    double moved = x + place * 0.7;
-    bool inside = moved >= axis->scale.low && moved <= axis->scale.high;
-    return axis->items != NULL || (few && inside) ? moved : x;
-}
-
-/* What the panels share. */
-struct slices {
-    const struct trials *trials;
-    struct figure_axis y;
-    size_t best;  /* SIZE_MAX: none */
-    size_t width; /* in cells */
-    bool spread;  /* some panel has moved its marks */
-};
-
-static void draw_panel(const struct plot *plot,
-                       struct slices *slices,
-                       size_t param,
-                       struct strbuf *out)
-{
-    const struct trials *trials = slices->trials;
-    struct param_axis axis = param_axis(plot->figure, trials, param);
-    const char *count =
-        axis.active < trials->len
-            ? figure_text(plot->figure, " (%zu of %zu %ss)", axis.active, trials->len,
-                          trials->subject.noun)
-            : "";
-    struct figure_axis x = { axis.scale,
-                             figure_text(plot->figure, "%s%s", axis.name, count) };
-    struct figure_panel *panel = figure_add_panel(plot->figure, x, slices->y);
-    for (size_t i = 0; i < trials->len; i++) {
-        add_trial(panel, trials, i, spread(&axis, i));
-    }
-    if (slices->best != SIZE_MAX) {
-        panel_add_mark(panel, spread(&axis, slices->best),
-                       trials_value(trials, slices->best), MARKER_BEST);
-    }
-    slices->spread = slices->spread || axis.items != NULL || has_few_integers(&axis);
+    const struct figure_panel *panel = plot->figure->panels.ptr[index];
+    struct param_axis axis = param_axis(plot->figure, trials, params[index]);
     AUTO_FREE char *title =
-        mem_printf("%s%s%s", axis.name, axis.scale.log ? ", log" : "", count);
-    display_pad(str_from(title), slices->width, DISPLAY_ASCII, out);
+        mem_printf("%s%s%s", axis.name, axis.scale.log ? ", log" : "",
+                   panel->x.title + strlen(axis.name));
+    display_pad(str_from(title), width, DISPLAY_ASCII, out);
     strbuf_addc(out, '\n');
     plot_print_panel(plot, panel,
-                     (struct chart_format){ .width = slices->width,
-                                            .height = PANEL_ROWS,
-                                            .glyphs = trial_glyphs },
+                     (struct chart_format){
+                         .width = width, .height = PANEL_ROWS, .glyphs = trial_glyphs },
                      out);
     add_rows(plot, trials, &axis);
 }
@@ -117,57 +74,48 @@ print_pair(const struct strbuf *left, const struct strbuf *right, struct strbuf 
     }
 }
 
-static void describe(const struct plot *plot, const struct slices *slices)
+/* Lines would hide the marks in the few rows of a terminal's panel. */
+static void add_means(const struct plot *plot,
+                      const struct plot_trials *trials,
+                      const size_t *params,
+                      size_t len)
 {
-    struct figure *figure = plot->figure;
-    const struct subject *subject = &slices->trials->subject;
-    figure->title =
-        figure_text(figure, "%s: %s by parameter", subject->name, slices->y.title);
-    figure->description =
-        figure_text(figure, "The value of %s in each %s, with one panel per parameter.",
-                    slices->y.title, subject->noun);
-    describe_trials(plot, slices->trials, slices->best);
-    if (slices->spread) {
-        figure_note(figure, "Points of discrete parameters are jittered horizontally.");
-    }
-    if (figure->panels.len == 0) {
-        figure_note(figure, "There are no parameters to plot.");
+    for (size_t i = 0; i < len && plot->svg; i++) {
+        struct param_axis axis = param_axis(plot->figure, trials, params[i]);
+        const json_t *names = json_object_get(trials->json, "params");
+        AUTO_JSON json_t *args = json_object_with(
+            "parameter", json_string_value(json_array_get(names, params[i])));
+        AUTO_JSON json_t *effects = NULL;
+        if (subject_query(plot, &trials->subject, "effects", args, &effects, NULL)
+            == ERR_OK) {
+            slice_add_mean(plot->figure->panels.ptr[i], &axis, effects);
+        }
     }
 }
 
 static void draw(const struct plot *plot,
-                 const struct trials *trials,
+                 const struct plot_trials *trials,
                  const size_t *params,
                  size_t len)
 {
-    struct slices slices = { .trials = trials, .best = SIZE_MAX };
-    struct value_range range = { .len = trials->len, .maximize = trials->maximize };
-    range.values = mem_alloc_array(trials->len + 1, sizeof *range.values);
-    for (size_t i = 0; i < trials->len; i++) {
-        range.values[i] = trials_value(trials, i);
-        slices.best = trials_improves(trials, i, slices.best) ? i : slices.best;
-    }
-    slices.y.scale = value_scale(&range);
-    slices.y.title = figure_text(plot->figure, "%s", json_text(trials->json, "metric"));
-    mem_free(range.values);
+    struct scale y = slice_figure(plot->figure, trials, params, len);
     bool pairs = len > 1 && plot->width >= 2 * PANEL_CELLS_MIN + PANEL_GAP;
-    slices.width = pairs ? (plot->width - PANEL_GAP) / 2 : plot->width;
+    size_t width = pairs ? (plot->width - PANEL_GAP) / 2 : plot->width;
     for (size_t i = 0; i < len; i += pairs ? 2 : 1) {
         AUTO_STRBUF struct strbuf left = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
         AUTO_STRBUF struct strbuf right = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-        draw_panel(plot, &slices, params[i], &left);
+        print_panel(plot, trials, params, i, width, &left);
         if (pairs && i + 1 < len) {
-            draw_panel(plot, &slices, params[i + 1], &right);
+            print_panel(plot, trials, params, i + 1, width, &right);
         }
         print_pair(&left, &right, plot->out);
     }
-    plot_legend(plot, trials, &slices.y.scale, "");
-    describe(plot, &slices);
+    plot_legend(plot, trials, &y, "");
 }
 
 enum err_code plot_slice(struct plot *plot, struct err *err)
 {
-    AUTO_TRIALS struct trials trials = { .important = PANELS_DEFAULT };
+    AUTO_TRIALS struct plot_trials trials = { .important = PANELS_DEFAULT };
     size_t first = 0;
     enum err_code code = params_fetch(plot, &trials, &first, err);
     if (code != ERR_OK) {
@@ -186,6 +134,7 @@ enum err_code plot_slice(struct plot *plot, struct err *err)
     plot_caption(plot, INK_STRONG, "%s: %s by parameter",
                  json_text(trials.json, "sweep"), json_text(trials.json, "metric"));
     draw(plot, &trials, params, len);
+    add_means(plot, &trials, params, len);
     if (named == 0 && len < all) {
         plot_caption(plot, INK_FAINT, "%zu more parameters: name them to plot them",
                      all - len);

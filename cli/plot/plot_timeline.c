@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* plot_timeline.c – attempts over time. The terminal has a line for each attempt or
- * agent; the figure has space for concurrent attempts in lanes (timeline_figure.c). */
+ * agent; the figure has space for concurrent attempts in lanes (figure/plots/). */
 #include "cli/plot/internal.h"
 
 #include <math.h>
 
 #include "base/json_reader.h"
 
-/* Time intervals of a figure with too many attempts to draw each. */
-#define FIGURE_BUCKETS 100
 /* More are drawn agent by agent. */
 #define ATTEMPTS_DRAWN 30
 
@@ -97,23 +95,13 @@ draw_timeline(const struct plot *plot, const json_t *response, struct span all)
 
 /* Adds `name` to the attempts of logged runs. Without it they keep their numbers. */
 static void add_names(const struct plot *plot,
-                      const struct subject *subject,
+                      const struct plot_subject *subject,
                       const json_t *attempts)
 {
-    AUTO_TRIALS struct trials runs = { .subject = *subject, .complete = true };
+    AUTO_TRIALS struct plot_trials runs = { .subject = *subject, .complete = true };
     struct err ignored;
-    if (trials_fetch(plot, false, &runs, &ignored) != ERR_OK) {
-        return;
-    }
-    size_t run = 0;
-    for (size_t i = 0; i < json_array_size(attempts); i++) {
-        json_t *attempt = json_array_get(attempts, i);
-        while (number_at(runs.number, run) < json_num(attempt, "trial")) {
-            run++;
-        }
-        if (number_at(runs.number, run) == json_num(attempt, "trial")) {
-            json_put_str(attempt, "name", trials_name(plot, &runs, run));
-        }
+    if (trials_fetch(plot, false, &runs, &ignored) == ERR_OK) {
+        timeline_add_names(plot->figure, &runs, attempts);
     }
 }
 
@@ -123,8 +111,8 @@ enum err_code plot_timeline(struct plot *plot, struct err *err)
     AUTO_JSON json_t *args = json_object();
     struct span all = { .name_cells = plot->width < 60 ? 10 : 18 };
     all.width = plot->width - all.name_cells - 2 - (plot->width < 60 ? 8 : 10);
-    json_put_i64(args, "buckets", plot->svg ? FIGURE_BUCKETS : (int64_t)all.width);
-    struct subject subject;
+    json_put_i64(args, "buckets", plot->svg ? TIMELINE_BUCKETS : (int64_t)all.width);
+    struct plot_subject subject;
     if (subject_find(plot, plot_sweep(plot, 0), &subject, err) != ERR_OK
         || subject_refuse_metric(plot, &subject, err) != ERR_OK
         || subject_query(plot, &subject, "timeline", args, &response, err) != ERR_OK) {
@@ -142,7 +130,7 @@ enum err_code plot_timeline(struct plot *plot, struct err *err)
         json_push(plot->rows, json_deep_copy(json_array_get(rows, i)));
     }
     if (plot->svg) {
-        timeline_describe(plot->figure, &subject, response);
+        timeline_figure(plot->figure, &subject, response);
     } else if (json_array_size(agents) == 0) {
         plot_caption(plot, INK_PLAIN, "%s: no agent has run a trial yet",
                      json_text(response, "sweep"));

@@ -12,7 +12,7 @@ static bool is_sweep(const json_t *found)
 
 enum err_code subject_find(const struct plot *plot,
                            const char *ref,
-                           struct subject *out,
+                           struct plot_subject *out,
                            struct err *err)
 {
     AUTO_JSON json_t *run = NULL;
@@ -25,7 +25,7 @@ enum err_code subject_find(const struct plot *plot,
         return err->code;
     }
     const json_t *found = sweep ? run : summary;
-    *out = (struct subject){
+    *out = (struct plot_subject){
         .ref = ref,
         .name = figure_text(plot->figure, "%s", json_text(found, "name")),
         .logged = !is_sweep(found),
@@ -35,7 +35,7 @@ enum err_code subject_find(const struct plot *plot,
 }
 
 void subject_announce(const struct plot *plot,
-                      const struct subject *subject,
+                      const struct plot_subject *subject,
                       enum objective_use use)
 {
     json_decref(objective_announce(plot->opts, plot->look, subject->ref, use));
@@ -59,7 +59,7 @@ void subject_report_choice(const json_t *response)
 }
 
 enum err_code subject_refuse_metric(const struct plot *plot,
-                                    const struct subject *subject,
+                                    const struct plot_subject *subject,
                                     struct err *err)
 {
     /* One pair of options works for all plots of logged runs, which have no objective
@@ -73,7 +73,7 @@ enum err_code subject_refuse_metric(const struct plot *plot,
 }
 
 enum err_code subject_query(const struct plot *plot,
-                            const struct subject *subject,
+                            const struct plot_subject *subject,
                             const char *query,
                             json_t *args,
                             json_t **out,
@@ -83,14 +83,4 @@ enum err_code subject_query(const struct plot *plot,
     json_put_optional(args, "metric", plot->metric);
     json_put_optional(args, "goal", plot->goal);
     return look_query(plot->look, query, args, out, err);
-}
-
-const char *subject_member(const struct plot *plot,
-                           const struct subject *subject,
-                           const char *name,
-                           int64_t number)
-{
-    return name != NULL && name[0] != '\0'
-               ? figure_text(plot->figure, "%s", name)
-               : figure_text(plot->figure, "%s %lld", subject->noun, (long long)number);
 }

@@ -5,7 +5,6 @@
 #include <math.h>
 
 #include "base/minmax.h"
-#include "cli/term/chart_surface.h"
 
 /* More marks would hide a surface. */
 #define SURFACE_MARKS_MAX 150
@@ -17,6 +16,24 @@ struct chart_glyph chart_series_glyph(size_t series)
     static const char marks[] = "o+*#%@";
     return (struct chart_glyph){ marks[series % (sizeof marks - 1)],
                                  (enum ink)(INK_FIRST + series % INK_SERIES) };
+}
+
+static void draw_surface(struct chart *chart, const struct figure_panel *panel)
+{
+    AUTO_SURFACE struct surface *surface = surface_fit(panel);
+    for (size_t row = 0; surface != NULL && row < chart->height; row++) {
+        double y =
+            scale_inverse(&chart->y, 1 - ((double)row + 0.5) / (double)chart->height);
+        for (size_t column = 0; column < chart->width; column++) {
+            double x =
+                scale_inverse(&chart->x, ((double)column + 0.5) / (double)chart->width);
+            double badness = surface_badness(surface, (struct figure_point){ x, y });
+            if (!isnan(badness)) {
+                chart_shade(chart, column, row,
+                            CHART_SHADES - (unsigned)(badness * CHART_SHADES));
+            }
+        }
+    }
 }
 
 static void draw_marks(struct chart *chart,
@@ -96,9 +113,7 @@ void chart_print_panel(const struct figure_panel *panel,
 {
     AUTO_CHART struct chart chart = chart_new(
         format->style, panel->x.scale, panel->y.scale, format->width, format->height);
-    if (panel->surface.title != NULL) {
-        chart_draw_surface(&chart, &panel->surface);
-    }
+    draw_surface(&chart, panel);
     draw_marks(&chart, panel, format->glyphs);
     for (size_t i = 0; i < panel->lines.len; i++) {
         const struct figure_line *line = panel->lines.ptr[i];

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/sort.h"
-#include "cli/io/trial_rank.h"
+#include "figure/plots/trial_rank.h"
 
 #define MINUTE_MS 60000.0
 

@@ -19,13 +19,14 @@
 #define RUN_CURVES_MAX 200
 #define CURVE_POINTS   300
 #define OUTPUT_BYTES   INT64_C(65536)
-/* As the page requests them for its chart of all curves, and for its timeline. */
+/* As the page requests them for its plots. */
 #define ALL_CURVES_MAX      1000
 #define ALL_CURVES_POINTS   50
 #define ATTEMPTS_LISTED_MAX 5000
-/* The most important parameters whose effects are included, alone and in pairs. */
-#define EFFECTS_MAX      12
-#define EFFECT_PAIRS_MAX 4
+#define PLOT_ROWS           4000
+/* The most important parameters whose plots are included, alone and in all pairs. */
+#define SLICES_MAX         12
+#define CONTOUR_PARAMS_MAX 4
 
 struct page_data {
     struct look *look;
@@ -62,16 +63,23 @@ static const json_t *add_part(struct page_data *report, const char *query, json_
     return add_response(report, path, query, args);
 }
 
-static void
-add_effect(struct page_data *report, const char *parameter, const char *with)
+/* `parameter` and `with` may be NULL. */
+static void add_plot(struct page_data *report,
+                     const char *kind,
+                     const char *parameter,
+                     const char *with,
+                     int64_t limit)
 {
     AUTO_FREE char *key =
-        mem_printf("effects\n%s%s%s", parameter, with != NULL ? "\n" : "",
-                   with != NULL ? with : "");
+        mem_printf("plot\n%s%s%s%s%s", kind, parameter != NULL ? "\n" : "",
+                   text_or(parameter, ""), with != NULL ? "\n" : "", text_or(with, ""));
     json_t *args = json_copy(report->args);
-    json_put_str(args, "parameter", parameter);
+    json_put_str(args, "kind", kind);
+    json_put_optional(args, "parameter", parameter);
     json_put_optional(args, "with", with);
-    add_response(report, key, "effects", args);
+    json_put_i64(args, "limit", limit);
+    json_put_i64(args, "points", ALL_CURVES_POINTS);
+    add_response(report, key, "plot", args);
 }
 
 static void add_plots(struct page_data *report)
@@ -79,25 +87,24 @@ static void add_plots(struct page_data *report)
     const json_t *params =
         json_object_get(add_part(report, "importance", NULL), "parameters");
     size_t len = json_array_size(params);
-    for (size_t i = 0; i < len && i < EFFECTS_MAX; i++) {
+    for (size_t i = 0; i < len && i < SLICES_MAX; i++) {
         const char *name = json_text(json_array_get(params, i), "parameter");
-        add_effect(report, name, NULL);
-        for (size_t k = 0; i < EFFECT_PAIRS_MAX && k < len && k < EFFECT_PAIRS_MAX;
-             k++) {
+        add_plot(report, "slice", name, NULL, PLOT_ROWS);
+        /* The page pairs a parameter with the most important other one by default. */
+        size_t others = i < CONTOUR_PARAMS_MAX ? CONTOUR_PARAMS_MAX : 1;
+        for (size_t k = 0; k < len && k < others; k++) {
             if (k != i) {
-                add_effect(report, name,
-                           json_text(json_array_get(params, k), "parameter"));
+                add_plot(report, "contour", name,
+                         json_text(json_array_get(params, k), "parameter"), PLOT_ROWS);
             }
         }
     }
-    json_t *curves = json_object();
-    json_put_i64(curves, "limit", ALL_CURVES_MAX);
-    json_put_i64(curves, "points", ALL_CURVES_POINTS);
-    add_part(report, "curves", curves);
-    json_t *timeline = json_object();
-    json_put_i64(timeline, "limit", ATTEMPTS_LISTED_MAX);
-    add_part(report, "timeline", timeline);
-    add_part(report, "allocation", json_object());
+    add_plot(report, "history", NULL, NULL, PLOT_ROWS);
+    add_plot(report, "parallel", NULL, NULL, PLOT_ROWS);
+    add_plot(report, "front", NULL, NULL, PLOT_ROWS);
+    add_plot(report, "curves", NULL, NULL, ALL_CURVES_MAX);
+    add_plot(report, "timeline", NULL, NULL, ATTEMPTS_LISTED_MAX);
+    add_part(report, "allocation", NULL);
 }
 
 static void add_curve(struct page_data *report, const char *run, const char *metric)

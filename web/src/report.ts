@@ -108,11 +108,9 @@ unknown {
       return trials.filter(({ number }) => wanted.has(number));
     case "trials":
       return trials;
-    case "curves":
-      return embedded && { curves: (embedded as { curves: { number: number }[] }).curves
-        .filter(({ number }) => wanted.has(number)) };
-    case "effects":
-      return answers[["effects", fields.get("parameter"), ...fields.getAll("with")].join("\n")];
+    case "plot":
+      return answers[["plot", ...["kind", "parameter", "with"].flatMap((name) =>
+        fields.getAll(name))].join("\n")];
     default:
       return embedded;
   }

@@ -2,11 +2,10 @@
 """`winnow plot -o svg`: the figures show the rows of `-o json` where their axes say, and
 remain readable with awkward names and with little to draw."""
 
-import json
 import math
-import subprocess
 
-from lab import WINNOW, Lab, equal
+from ask_tell import study
+from lab import Lab, equal
 from svg_figure import Figure, find, texts, vertices
 
 KINDS = ("history", "slice", "contour", "curves", "importance", "rungs", "timeline")
@@ -21,24 +20,6 @@ space: {n: {int: [1, 4]}, m: {int: [0, 1]}}
 search: {sampler: grid}
 budget: {failures: {first: 0, max: 100%}}
 """
-
-
-def study(lab, name, spec, trials, run_trial):
-    """Runs `run_trial(call, number, params)` for each trial of an ask-tell study."""
-    spec = {"sweep": 1, "name": name, "objective": {"metric": "loss"},
-            "search": {"sampler": "random", "seed": 1}, **spec}
-    file = lab.write(f"{name}.yaml", json.dumps(spec, ensure_ascii=False))
-    with subprocess.Popen([WINNOW, "ask-tell", file, "--home", lab.home], text=True,
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-        def call(**request):
-            print(json.dumps(request), file=process.stdin, flush=True)
-            response = json.loads(process.stdout.readline())
-            assert "error" not in response, response
-            return response
-
-        for _ in range(trials):
-            trial = call(ask=True)
-            run_trial(call, trial["trial"], trial["params"])
 
 
 def figure(lab, *args):

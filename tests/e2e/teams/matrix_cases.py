@@ -288,6 +288,7 @@ VERBS = {
     "results": case(READ, sweep="{pareto}"),
     "rows": case(READ, **S, numbers="0"),
     "effects": case(READ, **S, parameter="x"),
+    "plot": case(READ, **S, kind="history"),
     **{verb: case(LIST) for verb in """ls events agents pools gauges experiments keys names
        deleted waiting""".split()},
     "runs": case(LIST, limit=1),

@@ -27,6 +27,7 @@ CASES = {
     "explain": [SWEEP, {**SWEEP, "trial": 1}],
     "rows": [{**SWEEP, "numbers": "0,2"}],
     "effects": [{**SWEEP, "parameter": "x"}],
+    "plot": [{**SWEEP, "kind": "history"}, {**SWEEP, "kind": "slice", "parameter": "x"}],
     "results": [{"sweep": "two"}],
     "groups": [{"group_by": "params.x"}],
     "resolve": [{"ref": "last"}],

@@ -52,8 +52,9 @@ const listed = async () => (await names()).map(Number).sort((a, b) => a - b);
 const numbersOf = (fits) => trials.filter(({ params }) => fits(params)).map(({ number }) => number);
 const triesOf = (fits) => [...RATES.keys()].filter(fits).map((i) => `try-${i}`).sort();
 
-/** Where a value is on an axis over the given values, which has a margin of 3 % at each end. */
-const on = (value, low, high) => (0.03 + (value - low) / (high - low)) / 1.06;
+/** Where a value is on an axis over the given values, which has a margin of 5 % at each end, or
+ * of `top` for marks at its upper edge. */
+const on = (value, low, high, top = 0.05) => (0.05 + (value - low) / (high - low)) / (1.05 + top);
 
 /** Moves the pointer to fractions of the plot's axes. */
 async function point(plot, x, y) {
@@ -84,14 +85,14 @@ test("learning curves name their trials, and a drag selects them everywhere", as
   page.on("request", (request) => requests.push(request.url()));
   await open("sweeps/grid");
   await settled();
-  assert.deepEqual(requests.filter((url) => /\/(curves|effects|timeline)/.test(url)), []);
+  assert.deepEqual(requests.filter((url) => /kind=(curves|slice|contour|timeline)/.test(url)), []);
   await tab("Learning curves");
   const curves = figure("loss of all trials by step");
   const [best] = numbersOf(({ n, opt }) => n === 1 && opt === "a");
   assert.match(await tooltip(curves, on(1, 0, 1), on(9.5, 10, 100)),
     new RegExp(`^trial ${best} finished step 1: 10 loss 10 n 1 opt a`));
   assert.deepEqual(await legend(curves), ["best", "failed", "finished"]);
-  await drag(curves, [0.96, on(26, 10, 100)], [0.995, on(46, 10, 100)]);
+  await drag(curves, [0.94, on(26, 10, 100)], [0.995, on(46, 10, 100)]);
   assert.deepEqual(await listed(), numbersOf(({ n }) => n === 3 || n === 4));
   await page.reload();
   await page.getByText("4 of 16 trials selected").waitFor();
@@ -110,8 +111,9 @@ test("slice and contour open on the most important parameter and follow the filt
   await open("sweeps/grid?plot=parameters");
   const slice = figure("loss by n");
   const contour = figure("loss by n and opt");
-  const aboveFailures = (0.06 + on(52, 10, 71)) / 1.06;
-  assert.match(await tooltip(slice, on(5, 1, 8), aboveFailures), /loss 51 n 5 opt b/);
+  const [trial] = numbersOf(({ n, opt }) => n === 5 && opt === "b");
+  const jitter = 0.7 * ((trial * 0.618034) % 1 - 0.5);
+  assert.match(await tooltip(slice, on(5 + jitter, 1, 8), on(51, 10, 71, 0.12)), /loss 51 n 5 opt b/);
   const texts = textsOf(await svg(contour));
   assert.deepEqual(["n", "opt", "a", "b", "loss", "10", "best"].filter((text) => !texts.includes(text)), []);
   await drag(slice, [on(1.5, 1, 8), 0.5], [on(3.5, 1, 8), 0.5]);
@@ -138,7 +140,7 @@ test("parallel coordinates and the timeline select, too", async () => {
   const timeline = figure("timeline of the trials");
   assert.deepEqual(await legend(timeline), ["best", "failed", "finished"]);
   await button("By trial").click();
-  await drag(timeline, [0.5, 0.002], [0.5, on(3.5, -0.42, 15.42)]);
+  await drag(timeline, [0.5, 0.002], [0.5, (0.03 + 3.92 / 15.84) / 1.06]);
   assert.equal(fields().get("trials"), "0-3");
   assert.deepEqual(await listed(), [0, 1, 2, 3]);
 });
@@ -171,8 +173,7 @@ test("a logged parent shows its best child and most important parameter", async 
     new RegExp(`^#/compare\\?runs=${runs[4]},\\w{32}$`));
   await assertAccessible();
   await page.getByLabel("parameter importance").getByRole("link").first().click();
-  // The axis ends at the third quartile, with room to mark the runs beyond it.
-  assert.match(await tooltip(figure("val_loss by lr"), on(12, 0, 17), on(65, 1, 65) / 1.06), /^try-12/);
+  assert.match(await tooltip(figure("val_loss by lr"), on(12, 0, 17), on(65, 1, 170)), /^try-12/);
 });
 
 test("hostile names stay text in plots, selections and saved pictures", async () => {

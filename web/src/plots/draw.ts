@@ -174,8 +174,9 @@ function textsOf({ x, y, texts = [] }: Figure, area: Area): object[] {
 
 function series(options: object, draw: (area: Area) => object[]): object {
   return { type: "custom", data: [[0, 0]], silent: true, emphasis: { disabled: true }, ...options,
+    // Otherwise ECharts reuses the last drawing's elements by their index, with their old styles.
     renderItem: ({ coordSys }: { coordSys: Area }) =>
-      ({ type: "group", children: draw(coordSys) }) };
+      ({ type: "group", $mergeChildren: false, children: draw(coordSys) }) };
 }
 
 /** `width` only decides the ticks of the x axis. */

@@ -11,7 +11,7 @@ import { useRows } from "../table/rows";
 import { Trials } from "../table/trials";
 import { Best } from "./best";
 import { useBest, useSelectedBest } from "./best_trials";
-import { columnsOf, differs } from "./columns";
+import { columnsOf, differs, PLOT_ROWS } from "./columns";
 import type { Column, ColumnsAnswer } from "./columns";
 import { Failures } from "./failures";
 import { Filter } from "./filter";
@@ -24,9 +24,6 @@ import type { Ranges } from "./selection";
 import { SelectionBar } from "./selection_bar";
 import { useQuery, useVersions } from "./subject";
 import type { Subject } from "./subject";
-
-/** More points make plots slower, not clearer; the extremes are among them. */
-const PLOT_ROWS = 4000;
 
 /** The same object until a range changes, so that sorting draws no plot again. */
 function useRanges(params: Column[]): Ranges {

@@ -2,6 +2,9 @@
 // A sweep's trials as column arrays, for the plots and the selection.
 import type { TrialState } from "../types";
 
+/** More points make plots slower, not clearer; the extremes are among them. */
+export const PLOT_ROWS = 4000;
+
 export interface Axis {
   kind: "float" | "int" | "choice";
   low?: number;

@@ -93,9 +93,9 @@ export function query<T>(subject: Subject, route: string, fields: Fields = {},
 
 /** Requests nothing without a route, and again for each `version`. */
 export function useQuery<T>(subject: Subject, route: string | undefined, fields: Fields,
-                            version: string | number | undefined): Answer<T> {
+                            version: string | number | undefined, every = 0): Answer<T> {
   return useAnswer<T>(route === undefined ? undefined : `sweeps/${subject.id}/${route}`,
-    { ...subject.objective, ...fields }, 0, version);
+    { ...subject.objective, ...fields }, every, version);
 }
 
 export function trialName(subject: Subject, number: number, name?: string | null): string {

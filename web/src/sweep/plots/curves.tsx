@@ -7,26 +7,37 @@ import { Failure } from "../../failure";
 import { count, digits } from "../../format";
 import { trialsIn } from "../../plots/figure";
 import type { Figure, Mark } from "../../plots/figure";
-import { extent, scaleOver } from "../../plots/scale";
 import { Card, Empty, Loading } from "../../ui";
 import { MetricPicker } from "../metric_picker";
 import { trialsField } from "../selection";
 import { useQuery } from "../subject";
-import { useHistories } from "./histories";
-import type { Curve } from "./histories";
-import { layersByRole, roleOf, sampleNote, TALL, Toggle, TrialPlot } from "./trials";
+import { markOf, scaleOf, useComputed, zoomedOutToLog } from "./computed";
+import type { Panel } from "./computed";
+import { layersByRole, roleOf, TALL, Toggle, TrialPlot } from "./trials";
 import type { PlotData, Role } from "./trials";
 
 const LOG_FIELD = "curve.log";
+const CURVES_MAX = 1000;
+/** The server's limit. */
+const SELECTED_MAX = 500;
+/** Many curves get fewer points each, which keeps their extremes. */
+const ALL_POINTS = 50_000;
+const POINTS_MAX = 200;
+const REFRESH_MS = 3000;
 const STOPPED: Role[] = ["cancelled", "pruned", "failed"];
+
+interface Props {
+  data: PlotData;
+  live: boolean;
+}
 
 function opacityOf(lines: number): number {
   return Math.min(0.75, Math.max(0.14, 3.5 / Math.sqrt(lines)));
 }
 
-function figureOf(data: PlotData, metric: string, curves: Curve[], log: boolean): Figure {
-  const marks = curves.map(({ number, state, step, value }): [Role, Mark] =>
-    [roleOf(data, number, state), { x: step, y: value, trial: number }]);
+function figureOf(data: PlotData, panel: Panel): Figure {
+  const marks = panel.lines.map((line): [Role, Mark] =>
+    [roleOf(data, line.trial ?? NaN, "finished"), markOf(line)]);
   const shown = marks.filter(([role]) => role !== "unselected").length;
   const opacity = opacityOf(shown);
   // Where trials stopped, which their faint lines alone hardly show.
@@ -34,8 +45,8 @@ function figureOf(data: PlotData, metric: string, curves: Curve[], log: boolean)
     [role, { x: x.slice(-1), y: y.slice(-1) }]), STOPPED.map((role) =>
     [role, { shape: "dot", size: 3.5, opacity: 0.7 }]));
   return {
-    x: scaleOver("step", "integer", curves.map(({ step }) => step)),
-    y: scaleOver(metric, log ? "log" : "linear", curves.map(({ value }) => value)),
+    x: scaleOf(panel.x),
+    y: scaleOf(panel.y),
     layers: layersByRole(data, marks, [
       ["unselected", { shape: "line", opacity: 0.4 * opacityOf(marks.length - shown) }],
       ["cancelled", { shape: "line", opacity: 0.7 * opacity }],
@@ -49,28 +60,37 @@ function figureOf(data: PlotData, metric: string, curves: Curve[], log: boolean)
   };
 }
 
-function CurvePlot({ data, metric }: { data: PlotData; metric: string }): JSX.Element {
-  const { subject, columns, selected } = data;
-  const { curves, requested, error } = useHistories(data, metric);
+/** Of too many trials the server takes the best and a sample, unless some are selected. */
+function curveFields({ columns, selected }: PlotData, key: string):
+Record<string, string | number> {
+  const numbers = columns.trials > CURVES_MAX ? [...selected ?? []].slice(0, SELECTED_MAX) : [];
+  const curves = numbers.length || Math.min(columns.trials, CURVES_MAX);
+  return { key, limit: CURVES_MAX, points: Math.min(POINTS_MAX, Math.floor(ALL_POINTS / curves)),
+    ...(numbers.length > 0 ? { numbers: numbers.join() } : {}) };
+}
+
+function CurvePlot({ data, metric, live }: Props & { metric: string }): JSX.Element {
+  const { subject } = data;
+  const { plot, error } = useComputed(data, "curves", curveFields(data, metric),
+    live ? REFRESH_MS : 0);
   const log = address.value.fields.has(LOG_FIELD);
-  const figure = useMemo(() => curves && figureOf(data, metric, curves, log), [data, curves, log]);
-  if (curves === undefined || figure === undefined) {
+  const panel = useMemo(() => plot && (log ? zoomedOutToLog(plot.panels[0]) : plot.panels[0]),
+    [plot, log]);
+  const figure = useMemo(() => panel && figureOf(data, panel), [data, panel]);
+  if (panel === undefined || figure === undefined) {
     return error === undefined ? <Loading height={TALL} /> : <Failure error={error} />;
   }
-  if (!curves.some(({ step }) => step.length > 1)) {
+  if (!panel.lines.some(({ x }) => x.length > 1)) {
     return (
       <Empty title={`No learning curves of ${metric}`} command={subject.logged
         ? 'mlflow.log_metric("loss", loss, step=epoch)' : 'print(f"step={epoch} loss={loss}")'}>
         Choose another metric, or report this one at every step.</Empty>
     );
   }
-  const started = columns.trials - columns.state.filter((state) => state === "queued").length;
-  const sample = sampleNote(data, requested, started);
-  const hidden = log && (extent(curves.map(({ value }) => value))?.[0] ?? 1) <= 0;
-  const preferring = selected === undefined ? "" : " that prefers the selected ones";
-  const note = count(curves.length, "curve") +
-    (sample === undefined ? "" : `, from a ${sample}${preferring}`) +
-    (hidden ? "; the log scale leaves out values of 0 or less" : "");
+  const hidden = log && panel.lines.some(({ y }) => y.some((value) => (value ?? 1) <= 0));
+  const note = [`${count(panel.lines.length, "curve")}.`,
+    ...hidden ? ["The log scale leaves out values of 0 or less."] : log ? [] : plot?.notes ?? [],
+  ].join(" ");
   return (
     <TrialPlot name={`curves.${metric}`} label={`${metric} of all ${subject.noun}s by step`}
       data={data} figure={figure} height={TALL} note={note}
@@ -94,7 +114,7 @@ function useDefaultMetric(data: PlotData, wanted: boolean): string | undefined {
       subject.metric;
 }
 
-export function Curves({ data }: { data: PlotData }): JSX.Element {
+export function Curves({ data, live }: Props): JSX.Element {
   const chosen = address.value.fields.get("curve");
   const fallback = useDefaultMetric(data, chosen === null);
   const metric = chosen ?? fallback;
@@ -108,7 +128,7 @@ export function Curves({ data }: { data: PlotData }): JSX.Element {
             }} />}
     </>}>
       {metric === undefined ? <Loading height={TALL} />
-        : <CurvePlot key={metric} data={data} metric={metric} />}
+        : <CurvePlot key={metric} {...{ data, metric, live }} />}
     </Card>
   );
 }

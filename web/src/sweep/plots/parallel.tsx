@@ -11,9 +11,10 @@ import { Card } from "../../ui";
 import { bestTenth } from "../columns";
 import type { Column } from "../columns";
 import { endsOf, keyOf, rangeField, VALUE } from "../selection";
-import { bestLabel, FLOAT, isSelected, paramScale, scatterOf, TrialPlot, wantsLog } from "./trials";
+import { offAxisLayer, scaleOf, useComputed, zoomedOutToLog } from "./computed";
+import type { Computed } from "./computed";
+import { bestLabel, FLOAT, isSelected, scatterOf, TrialPlot, wantsLog } from "./trials";
 import type { PlotData } from "./trials";
-import { isOffScale, offScaleLayer, valueScale, withinScale } from "./value_axis";
 
 /** More axes side by side cannot be read. */
 const AXES_MAX = 10;
@@ -24,41 +25,61 @@ const CATEGORIES_MAX = 12;
 /** Half the width of a brush, as a share of the distance between two axes. */
 const BRUSH = 0.1;
 
+/** Below the axes: where a trial passes a parameter that it does not have. */
+const INACTIVE = -0.07;
+
 interface Dimension extends Omit<Column, "name"> {
   key: string;
   scale: Scale;
 }
 
+/** It also names the parameters of the panels after the first. */
+type Axes = Computed & { params: string[] };
+
 /** Of too many parameters the most important ones, in their own order; then the objective. */
-function dimensionsOf(data: PlotData, important: Column[], log: boolean): Dimension[] {
+function dimensionsOf(data: PlotData, plot: Axes, important: Column[], log: boolean): Dimension[] {
   const shown = new Set(important.slice(0, AXES_MAX));
+  const objective = log ? zoomedOutToLog(plot.panels[0]) : plot.panels[0];
+  const values = new Float64Array(data.columns.rows).fill(NaN);
+  for (const { trial: trials, y } of objective.marks.filter(({ marker }) => marker !== "failed")) {
+    trials.forEach((trial, i) => {
+      values[data.columns.rowOf.get(trial) ?? -1] = y[i] ?? NaN;
+    });
+  }
   return [
-    ...data.params.filter((param) => shown.has(param))
-      .map((param) => ({ ...param, key: keyOf(param), scale: paramScale(param) })),
-    { key: VALUE, axis: FLOAT, values: data.columns.value, scale: valueScale(data, log) },
+    ...data.params.filter((param) => shown.has(param)).flatMap((param) => {
+      const panel = plot.params.includes(param.name)
+        ? plot.panels[plot.params.indexOf(param.name) + 1] : undefined;
+      return panel === undefined ? [] : [{ ...param, key: keyOf(param), scale: scaleOf(panel.x) }];
+    }),
+    { key: VALUE, axis: FLOAT, values, scale: scaleOf(objective.y) },
   ];
 }
 
 /** One mark on the objective's axis, where the lines of values beyond it end. */
-function offScaleMarks(values: Float64Array, dimensions: Dimension[]): Mark[] {
+function offAxisMarks(plot: Axes, dimensions: Dimension[]): Mark[] {
   const { scale } = dimensions.at(-1) as Dimension;
-  const value = values.find((one) => isOffScale(scale, one));
-  return value === undefined ? []
-    : [{ x: [dimensions.length - 1], y: [fraction(scale, withinScale(scale, value))] }];
+  return plot.panels[0].marks.filter(({ value }) => value !== undefined)
+    .map(({ y: [edge = NaN] }) => ({ x: [dimensions.length - 1], y: [fraction(scale, edge)] }));
+}
+
+function heightOf({ scale, values }: Dimension, row: number): number {
+  const value = values[row] ?? NaN;
+  return Number.isNaN(value) ? INACTIVE : fraction(scale, value);
 }
 
 function lineLayers(data: PlotData, dimensions: Dimension[]): Layer[] {
   const { columns } = data;
   const color = colors();
   const best = bestTenth(columns);
-  const rows = Array.from(columns.value.keys()).filter((row) => !Number.isNaN(columns.value[row]));
+  const { values } = dimensions.at(-1) as Dimension;
+  const rows = Array.from(values.keys()).filter((row) => !Number.isNaN(values[row]));
   const selected = (row: number): boolean => isSelected(data, columns.number[row]);
   const x = Array.from(dimensions.keys());
   const lines = (fits: (row: number) => boolean, most = LINES_MAX): Mark[] => rows.filter(fits)
     .filter((row, _, all) => scatterOf(row) < most / all.length)
     .map((row) => ({ x, trial: columns.number[row] ?? NaN,
-      y: dimensions.map(({ scale, values }) =>
-        fraction(scale, withinScale(scale, values[row] ?? NaN))) }));
+      y: dimensions.map((dimension) => heightOf(dimension, row)) }));
   const others = (finished: boolean): Mark[] => lines((row) => selected(row) && !best.has(row) &&
     (columns.state[row] === "finished") === finished);
   const opacity = Math.min(0.55, Math.max(0.07, 3 / Math.sqrt(data.selected?.size ?? rows.length)));
@@ -70,21 +91,23 @@ function lineLayers(data: PlotData, dimensions: Dimension[]): Layer[] {
     { shape: "line", label: columns.front === undefined ? "best 10 %" : bestLabel(data),
       color: color.best, size: best.size > 20 ? 1 : 1.5, opacity: best.size > 20 ? 0.45 : 0.85,
       marks: lines((row) => selected(row) && best.has(row)) },
-    offScaleLayer(offScaleMarks(columns.value, dimensions)),
   ];
 }
 
-function figureOf(data: PlotData, dimensions: Dimension[]): Figure {
+function figureOf(data: PlotData, dimensions: Dimension[], offAxis: Mark[]): Figure {
+  const inactive = dimensions.slice(0, -1).flatMap(({ values }, x) =>
+    (values.some(Number.isNaN) ? [{ x, y: INACTIVE, text: "unused" }] : []));
   const axes = dimensions.map((_, at) => ({ x: [at, at], y: [0, 1] }));
   const x = categoryScale("", dimensions.map(({ scale }) => scale.title));
   return {
     x: { ...x, low: -0.35, high: x.high + 0.05 },
-    y: { title: "", kind: "linear", low: -0.01, high: 1.01, categories: [] },
-    layers: [...lineLayers(data, dimensions),
+    y: { title: "", kind: "linear", low: inactive.length > 0 ? 1.5 * INACTIVE : -0.01, high: 1.01,
+      categories: [] },
+    layers: [...lineLayers(data, dimensions), offAxisLayer(offAxis),
       { shape: "line", color: colors().quiet, marks: axes }],
     texts: dimensions.flatMap(({ scale }, at) => ticksOf(scale, TICKS)
       .filter((_, i, all) => i % Math.ceil(all.length / CATEGORIES_MAX) === 0)
-      .map((tick) => ({ x: at, y: fraction(scale, tick.at), text: tick.label }))),
+      .map((tick) => ({ x: at, y: fraction(scale, tick.at), text: tick.label }))).concat(inactive),
   };
 }
 
@@ -92,10 +115,13 @@ function figureOf(data: PlotData, dimensions: Dimension[]): Figure {
 export function Parallel({ data, important }: { data: PlotData; important: Column[] }):
 JSX.Element {
   const { subject, columns, params, ranges } = data;
-  const log = wantsLog();
+  const { plot, error } = useComputed<Axes>(data, "parallel");
+  const log = wantsLog(data);
   const shown = params.length > AXES_MAX ? important : params;
-  const dimensions = useMemo(() => dimensionsOf(data, shown, log), [data, shown, log]);
-  const figure = useMemo(() => figureOf(data, dimensions), [dimensions]);
+  const dimensions = useMemo(() => (plot === undefined ? [] : dimensionsOf(data, plot, shown, log)),
+    [data, plot, shown, log]);
+  const figure = useMemo(() =>
+    plot && figureOf(data, dimensions, log ? [] : offAxisMarks(plot, dimensions)), [dimensions]);
   const brushes = dimensions.flatMap(({ key, axis, scale }, at): Region[] => {
     const y = endsOf(ranges.get(key), axis)?.map((end) => fraction(scale, end));
     return y === undefined ? [] : [{ x: [at - BRUSH, at + BRUSH], y: y as Point }];
@@ -115,7 +141,7 @@ JSX.Element {
   return (
     <Card title="Parallel coordinates" note={note || "drag along an axis to select"}>
       <TrialPlot name="parallel" label={`parameters of all ${subject.noun}s and ${subject.metric}`}
-        {...{ data, figure, brushes, snap, onSelect }} />
+        {...{ data, figure, error, brushes, snap, onSelect }} />
     </Card>
   );
 }

@@ -6,9 +6,8 @@ import { Card, Empty } from "../../ui";
 import type { Column } from "../columns";
 import { Contour } from "./contour";
 import { Slice } from "./slice";
-import { sampleNote, Toggle } from "./trials";
+import { allowsLog, sampleNote, Toggle } from "./trials";
 import type { PlotData } from "./trials";
-import { allowsLog } from "./value_axis";
 
 interface PickerProps {
   label: string;
@@ -41,6 +40,7 @@ JSX.Element {
     );
   }
   const note = sampleNote(data, columns.rows, columns.trials);
+  const hint = subject.ranked ? "darker is better" : undefined;
   return (
     <>
       <Card title="Slice" note={note} actions={<>
@@ -52,7 +52,7 @@ JSX.Element {
         <Slice key={across.name} data={data} param={across} />
       </Card>
       {up === undefined ? null : (
-        <Card title="Contour" note={note ?? `estimated mean of all ${subject.noun}s`} actions={
+        <Card title="Contour" note={note ?? hint} actions={
           <Picker label="second parameter" params={others} chosen={up} onChoose={(y) => {
             choose({ y });
           }} />}>

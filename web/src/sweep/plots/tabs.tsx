@@ -60,7 +60,7 @@ function OpenPlots({ data, important, live }: Props & { data: PlotData }): JSX.E
     return <Timeline data={data} live={live} />;
   }
   if (tab === "curves" && subject.metric !== "") {
-    return <Curves data={data} />;
+    return <Curves data={data} live={live} />;
   }
   if (columns.value.every(Number.isNaN)) {
     return (

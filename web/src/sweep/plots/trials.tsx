@@ -2,20 +2,20 @@
 // What the plots of the sweep page share: their data, the look of a trial, and its tooltip.
 import type { JSX } from "preact";
 import { address, choose } from "../../address";
+import { Failure } from "../../failure";
 import { cell, count, digits } from "../../format";
 import { colors } from "../../plots/colors";
-import type { Hit, Layer, Mark } from "../../plots/figure";
-import { Plot } from "../../plots/plot";
+import type { Figure, Hit, Layer, Mark, Point } from "../../plots/figure";
+import { Plot, PLOT_HEIGHT } from "../../plots/plot";
 import type { PlotProps } from "../../plots/plot";
-import { categoryScale, scaleOver } from "../../plots/scale";
-import type { Scale } from "../../plots/scale";
+import { extent } from "../../plots/scale";
 import type { TrialState } from "../../types";
-import { StateBadge, stateOf } from "../../ui";
+import { Loading, StateBadge, stateOf } from "../../ui";
 import type { Axis, Column, Columns } from "../columns";
+import { keyOf, rangeField } from "../selection";
 import type { Ranges } from "../selection";
 import { openTrial, trialName } from "../subject";
 import type { Subject } from "../subject";
-import { failedLevel, isOffScale, offScaleLayer, withinScale } from "./value_axis";
 
 /** It is the same object until one of its parts changes, so that polling draws nothing. */
 export interface PlotData {
@@ -44,26 +44,26 @@ export function isSelected({ selected }: PlotData, trial: number | undefined): b
 }
 
 /** A number from 0 to 1 that is fixed for a trial, and spreads consecutive trials evenly. */
-export function scatterOf(trial: number, seed = 0): number {
-  return (trial * (seed === 0 ? 0.618_033_988_75 : 0.414_213_562_37)) % 1;
+export function scatterOf(trial: number): number {
+  return (trial * 0.618_033_988_75) % 1;
 }
 
-/** Dots of a choice are spread this far to both sides, so that they do not hide each other. */
-export const JITTER = 0.25;
+/** The server spreads the dots of a choice or of few integers this far to both sides. */
+const JITTER = 0.35;
 
-export function positionOf(param: Column, row: number, trial: number, seed = 0): number {
-  const offset = param.axis.kind === "choice" ? JITTER * (2 * scatterOf(trial, seed) - 1) : 0;
-  return (param.values[row] ?? NaN) + offset;
+/** A drag that touches the dots of a choice selects that choice. */
+export function paramField(param: Column, ends: Point | undefined): Record<string, string> {
+  const reach = param.axis.kind === "choice" ? JITTER : 0;
+  return rangeField(keyOf(param), param.axis, ends && [ends[0] - reach, ends[1] + reach]);
 }
 
-export function paramScale({ name, axis, values }: Column): Scale {
-  const kind = axis.log === true ? "log" : axis.kind === "int" ? "integer" : "linear";
-  return axis.kind === "choice" ? categoryScale(name, (axis.items ?? []).map(cell))
-    : scaleOver(name, kind, [values, [axis.low ?? NaN, axis.high ?? NaN]]);
+/** Whether the objective can have a logarithmic axis without losing trials. */
+export function allowsLog(columns: Columns): boolean {
+  return (extent([columns.value])?.[0] ?? 0) > 0;
 }
 
-export function wantsLog(): boolean {
-  return address.value.fields.has("log");
+export function wantsLog({ columns }: PlotData): boolean {
+  return address.value.fields.has("log") && allowsLog(columns);
 }
 
 /** Switches a field of the URL on and off. */
@@ -79,10 +79,12 @@ export function Toggle({ field, label }: { field: string; label: string }): JSX.
 /** How a trial is drawn. */
 export type Role = "unselected" | "infeasible" | "best" | TrialState;
 
+/** `state` is for a trial that is not among the columns. */
 export function roleOf(data: PlotData, trial: number, state: TrialState): Role {
   const row = data.columns.rowOf.get(trial);
   return !isSelected(data, trial) ? "unselected" : data.best.has(trial) ? "best"
-    : row !== undefined && data.columns.missed(row) ? "infeasible" : state;
+    : row !== undefined && data.columns.missed(row) ? "infeasible"
+    : data.columns.state[row ?? -1] ?? state;
 }
 
 export function bestLabel({ subject }: PlotData): string {
@@ -123,24 +125,6 @@ export function dotLayers(data: PlotData, marks: [Role, Mark][]): Layer[] {
   ]);
 }
 
-/** Dots at the trials' values. A failed trial has none, so it is marked along the lower edge. */
-export function valueLayers(data: PlotData, scale: Scale, x: (row: number) => number): Layer[] {
-  const { number, state, value } = data.columns;
-  const inside: [Role, Mark][] = [];
-  const outside: Mark[] = [];
-  number.forEach((trial, row) => {
-    const own = value[row] ?? NaN;
-    const y = Number.isNaN(own) && state[row] === "failed" ? failedLevel(scale) : own;
-    const mark = { x: [x(row)], y: [withinScale(scale, y)], trial };
-    if (!Number.isNaN(x(row) + y) && isOffScale(scale, y)) {
-      outside.push(mark);
-    } else if (!Number.isNaN(x(row) + y)) {
-      inside.push([roleOf(data, trial, state[row] ?? "queued"), mark]);
-    }
-  });
-  return [offScaleLayer(outside), ...dotLayers(data, inside)];
-}
-
 /** For the title of a plot that shows only some trials. */
 export function sampleNote({ subject }: PlotData, shown: number, total: number):
 string | undefined {
@@ -149,6 +133,7 @@ string | undefined {
 }
 
 const TOOLTIP_PARAMS = 8;
+const CAPTION_PX = 20;
 
 function Description({ data, trial, detail }: { data: PlotData; trial: number; detail: string }):
 JSX.Element {
@@ -170,15 +155,22 @@ JSX.Element {
   );
 }
 
-interface Props extends Omit<PlotProps, "onOpen" | "describe"> {
+interface Props extends Omit<PlotProps, "onOpen" | "describe" | "figure"> {
   data: PlotData;
+  /** undefined until it has arrived. */
+  figure: Figure | undefined;
+  error?: Error | undefined;
   /** A line of the tooltip; the default is the mark's own. */
   detail?: (hit: Hit) => string;
 }
 
-export function TrialPlot({ data, detail, ...plot }: Props): JSX.Element {
+export function TrialPlot({ data, detail, figure, error, ...plot }: Props): JSX.Element {
+  if (figure === undefined) {
+    return error === undefined ? <Loading height={(plot.height ?? PLOT_HEIGHT) + CAPTION_PX} />
+      : <Failure error={error} />;
+  }
   return (
-    <Plot {...plot} onOpen={(trial) => void openTrial(data.subject, trial)}
+    <Plot {...plot} figure={figure} onOpen={(trial) => void openTrial(data.subject, trial)}
       describe={(hit) => <Description data={data} trial={hit.mark.trial ?? NaN}
         detail={detail?.(hit) ?? hit.mark.detail ?? ""} />} />
   );

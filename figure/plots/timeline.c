@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* timeline_figure.c – a row for each agent. It has a bar for each attempt, in as many
+/* timeline.c – a row for each agent. It has a bar for each attempt, in as many
  * lanes as ran concurrently, or the agent's load if the attempts are too many to list.
  * A few logged runs, which have names but no agents, get a row each. */
-#include "cli/plot/internal.h"
+#include "figure/plots/plots.h"
 
 #include <stdlib.h>
 
@@ -26,6 +26,7 @@ struct timeline {
 
 struct attempt {
     int64_t start_ms, end_ms;
+    int64_t trial;
     size_t index; /* in the response */
     enum fill fill;
     size_t lane;
@@ -87,7 +88,8 @@ static void add_attempt(const struct timeline *t,
     struct figure_bar bar = { { time_of(t, attempt->start_ms),
                                 y - lane * LANE_FILL / 2 },
                               { time_of(t, attempt->end_ms), y + lane * LANE_FILL / 2 },
-                              attempt->fill };
+                              attempt->fill,
+                              attempt->trial };
     vec_push(&t->panel->bars, bar);
 }
 
@@ -96,6 +98,7 @@ static struct attempt attempt_at(const json_t *all, size_t index)
     const json_t *one = json_array_get(all, index);
     return (struct attempt){ .start_ms = json_int(one, "start_time"),
                              .end_ms = json_int(one, "end_time"),
+                             .trial = json_int(one, "trial"),
                              .index = index,
                              .fill = fill_of(json_text(one, "end")) };
 }
@@ -147,6 +150,7 @@ static void add_load(const struct timeline *t, size_t row, double most)
                 { (double)(i + 1) * bucket,
                   bottom - ROW_FILL * number_at(busy, i) / most },
                 failing ? FILL_BAD : FILL_STRONG,
+                FIGURE_NO_TRIAL,
             };
             vec_push(&t->panel->bars, bar);
         }
@@ -202,8 +206,8 @@ rows_axis(struct figure *figure, const json_t *rows, const char *key, const char
     return (struct figure_axis){ scale_items(names, len), title };
 }
 
-void timeline_describe(struct figure *figure,
-                       const struct subject *subject,
+double timeline_figure(struct figure *figure,
+                       const struct plot_subject *subject,
                        const json_t *response)
 {
     static const struct {
@@ -247,5 +251,22 @@ void timeline_describe(struct figure *figure,
         describe_attempts(figure, &t, attempts);
     } else {
         describe_load(figure, &t);
+    }
+    return t.unit_ms;
+}
+
+void timeline_add_names(struct figure *figure,
+                        const struct plot_trials *runs,
+                        const json_t *attempts)
+{
+    size_t run = 0;
+    for (size_t i = 0; i < json_array_size(attempts); i++) {
+        json_t *attempt = json_array_get(attempts, i);
+        while (number_at(runs->number, run) < json_num(attempt, "trial")) {
+            run++;
+        }
+        if (number_at(runs->number, run) == json_num(attempt, "trial")) {
+            json_put_str(attempt, "name", trials_name(figure, runs, run));
+        }
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial_rank.h – compares the rows of a response to the `columns` query. */
-#ifndef CLI_IO_TRIAL_RANK_H
-#define CLI_IO_TRIAL_RANK_H
+#ifndef FIGURE_PLOTS_TRIAL_RANK_H
+#define FIGURE_PLOTS_TRIAL_RANK_H
 
 #include "base/json.h"
 

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* param_axis.c – builds parameter axes from the keys `params`, `about` and `x` of
  * the `columns` query. */
-#include "cli/plot/internal.h"
+#include "figure/plots/plots.h"
 
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "base/printable.h"
 
 #define LABEL_BYTES_MAX 65536
 
 static const char *clean(struct figure *figure, const char *text)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(LABEL_BYTES_MAX);
-    output_clean(text, &out);
+    printable_add(str_from(text), "", &out);
     return figure_text(figure, "%s", strbuf_cstr(&out));
 }
 
@@ -44,7 +45,7 @@ static void read_numbers(struct param_axis *axis, const json_t *about)
 }
 
 struct param_axis
-param_axis(struct figure *figure, const struct trials *trials, size_t param)
+param_axis(struct figure *figure, const struct plot_trials *trials, size_t param)
 {
     const json_t *about = json_array_get(json_object_get(trials->json, "about"), param);
     const json_t *names = json_object_get(trials->json, "params");
@@ -64,19 +65,26 @@ param_axis(struct figure *figure, const struct trials *trials, size_t param)
     return axis;
 }
 
-double param_axis_at(const struct param_axis *axis, size_t trial)
+double param_axis_position(const struct param_axis *axis, const json_t *value)
 {
-    const json_t *value = json_array_get(axis->x, trial);
     for (size_t i = 0; i < json_array_size(axis->items); i++) {
         if (json_equal(value, json_array_get(axis->items, i)) == 1) {
             return (double)i;
         }
     }
-    return axis->items == NULL ? number_at(axis->x, trial) : (double)NAN;
+    return axis->items == NULL && json_is_number(value) ? json_number_value(value)
+                                                        : (double)NAN;
 }
 
-enum err_code
-param_find(const struct trials *trials, const char *name, size_t *out, struct err *err)
+double param_axis_at(const struct param_axis *axis, size_t trial)
+{
+    return param_axis_position(axis, json_array_get(axis->x, trial));
+}
+
+enum err_code param_find(const struct plot_trials *trials,
+                         const char *name,
+                         size_t *out,
+                         struct err *err)
 {
     const json_t *params = json_object_get(trials->json, "params");
     size_t len = json_array_size(params);
@@ -95,40 +103,7 @@ param_find(const struct trials *trials, const char *name, size_t *out, struct er
         nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
 }
 
-static enum err_code
-fetch_points(const struct plot *plot, struct trials *trials, struct err *err)
-{
-    subject_announce(plot, &trials->subject, OBJECTIVE_RANKING);
-    return trials_fetch(plot, true, trials, err);
-}
-
-enum err_code params_fetch(const struct plot *plot,
-                           struct trials *trials,
-                           size_t *first_param_out,
-                           struct err *err)
-{
-    enum err_code code = subject_find(plot, plot_sweep(plot, 0), &trials->subject, err);
-    *first_param_out = plot->args_len > 0 && code == ERR_OK ? 1 : 0;
-    if (code == ERR_OK) {
-        return fetch_points(plot, trials, err);
-    }
-    struct err ignored;
-    if (plot->args_len == 0 || (code != ERR_NOTFOUND && code != ERR_INVALID)
-        || subject_find(plot, "last", &trials->subject, &ignored) != ERR_OK) {
-        return code;
-    }
-    if (fetch_points(plot, trials, err) != ERR_OK) {
-        return err->code;
-    }
-    /* The name is that of a run without children, but may be a parameter's too. */
-    size_t param = 0;
-    return code == ERR_INVALID
-                   && param_find(trials, plot->args[0], &param, NULL) != ERR_OK
-               ? code
-               : ERR_OK;
-}
-
-size_t params_important(const struct trials *trials, size_t *out)
+size_t params_important(const struct plot_trials *trials, size_t *out)
 {
     const json_t *names = json_object_get(trials->json, "important");
     size_t len = 0;
