@@ -70,10 +70,15 @@ static void sample_runs(struct sample *sample, const struct choice_scope *scope)
 static size_t count_metrics(struct db *db, uint64_t run, struct map_u64 *counts)
 {
     size_t len = 0;
+    struct map_u64 CLEANUP(map_u64_fini) repeated = repeated_params(db, run);
     struct stmt *row = stmt_of(db, SQL_LATEST_KEYS_OF_RUN, run);
-    for (; stmt_next(row); len++) {
+    while (stmt_next(row)) {
         uint64_t key = col_u64(row, 0);
-        map_u64_set(counts, key, map_number((uintptr_t)map_u64_get(counts, key) + 1));
+        if (!map_u64_has(&repeated, key)) {
+            map_u64_set(counts, key,
+                        map_number((uintptr_t)map_u64_get(counts, key) + 1));
+            len++;
+        }
     }
     return len;
 }
@@ -305,10 +310,4 @@ struct objective_choice objective_choose(struct db *db,
         guess_goal(&sample, &choice);
     }
     return choice;
-}
-
-struct objective_choice objective_choice_of_parent(struct db *db, uint64_t parent)
-{
-    const struct choice_scope scope = { .parent = parent };
-    return objective_choose(db, &scope, NULL, NULL);
 }

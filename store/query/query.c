@@ -198,9 +198,15 @@ void put_metrics(struct store_reader *reader, json_t *object, uint64_t run)
 {
     json_t *metrics = json_object();
     json_put(object, "metrics", metrics);
+    struct map_u64 CLEANUP(map_u64_fini) repeated = repeated_params(&reader->db, run);
+    json_t *names = NULL;
     struct stmt *row = stmt_of(&reader->db, SQL_LATEST_OF, run);
     while (stmt_next(row)) {
         put_named(metrics, col_text(row, 0), json_f64(col_f64(row, 2)));
+        if (map_u64_has(&repeated, col_u64(row, 8))) {
+            names = names != NULL ? names : put_array(object, "repeated_params");
+            json_push(names, json_utf8(col_text(row, 0)));
+        }
     }
 }
 

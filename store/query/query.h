@@ -6,6 +6,7 @@
 #include "base/base.h"
 #include "base/json.h"
 #include "base/json_reader.h"
+#include "base/map.h"
 #include "core/spec/space.h"
 #include "core/spec/sweep_spec.h"
 #include "store/source.h"
@@ -140,7 +141,12 @@ void put_params(struct store_reader *reader, json_t *object, uint64_t run);
 /* `params` without what a trial's program has logged. */
 void put_chosen_params(struct store_reader *reader, json_t *trial, uint64_t run);
 void put_tags(struct store_reader *reader, json_t *object, uint64_t run);
+/* Also `repeated_params`, the names of those that views leave out, if there are any. */
 void put_metrics(struct store_reader *reader, json_t *object, uint64_t run);
+
+/* The keys of a run's metrics that only repeat one of its parameters; never that of an
+ * objective. Owned. */
+struct map_u64 repeated_params(struct db *db, uint64_t run) MUST_USE;
 
 /* Adds `interrupted` to a sweep's run or a trial that is running, by the `state` or
  * `status` that the object already has, if nothing holds the sweep. */
@@ -202,9 +208,12 @@ void push_artifacts_below(struct store_reader *reader,
 /* With the last value of each metric. */
 void push_trials_measured(struct store_reader *reader, struct stmt *row, json_t *array);
 void push_runs(struct store_reader *reader, struct stmt *row, json_t *array);
+/* Adds the child of the run `id` that `winnow best` would print, as `best` and
+ * `best_child`, and the mean of its folds; each only if there is one. */
+void put_parent_value(struct store_reader *reader, const char *id, json_t *run);
 /* Summarizes the children of a run that is shown without them, if it has any: their
- * number by the statement `count` in `children`, and the `best` value of a sweep or
- * logged run. */
+ * number by the statement `count` in `children`, the `best` value of a sweep or logged
+ * run, and the mean of folds. */
 void put_children(struct store_reader *reader,
                   json_t *run,
                   uint64_t key,
@@ -353,11 +362,6 @@ struct objective_choice {
 void objective_choice_fini(struct objective_choice *choice);
 #define AUTO_OBJECTIVE_CHOICE CLEANUP(objective_choice_fini)
 
-/* The remembered or guessed objective of the children of a run that is no sweep. Reads
- * only a few of them. No best run may be claimed if goal_source is CHOICE_UNKNOWN.
- * Errors are the connection's. */
-struct objective_choice objective_choice_of_parent(struct db *db, uint64_t parent);
-
 /* The runs for which an objective is chosen. */
 struct choice_scope {
     uint64_t parent;      /* a run or sweep; 0: the experiment */
@@ -366,7 +370,8 @@ struct choice_scope {
     size_t runs_len;
 };
 
-/* The general form. `metric` and `goal` are the user's choice, or NULL. */
+/* `metric` and `goal` are the user's choice, or NULL. Reads only a few runs. No best
+ * run may be claimed if goal_source is CHOICE_UNKNOWN. Errors are the connection's. */
 struct objective_choice objective_choose(struct db *db,
                                          const struct choice_scope *scope,
                                          const char *metric,

@@ -186,7 +186,26 @@ static void read_failed(struct store_reader *reader,
     }
 }
 
-/* Logged runs have no output, so their tags are all that is known of the cause. */
+/* An experiment also has trials of sweeps. Logged runs have no output, so their tags
+ * are all that is known of the cause. */
+static void add_failed_member(struct store_reader *reader,
+                              uint64_t run,
+                              size_t at,
+                              struct causes *causes)
+{
+    struct stmt *trial = stmt_of(&reader->db, SQL_TRIAL_FAILED, run);
+    if (stmt_next(trial)) {
+        add_failed(reader, trial, false, at, causes);
+        stmt_end(trial);
+        return;
+    }
+    AUTO_FREE char *tag = member_failure_cause(&reader->db, run);
+    AUTO_STRBUF struct strbuf key = STRBUF_INIT((size_t)64 * 1024);
+    strbuf_adds(&key, "failed ");
+    add_without_digits(text_or(tag, ""), &key);
+    add_row(causes, strbuf_str(&key), text_or(tag, "FAILED"), "", at);
+}
+
 static void read_failed_members(const struct subject *subject,
                                 const struct columns *columns,
                                 struct causes *causes)
@@ -196,11 +215,7 @@ static void read_failed_members(const struct subject *subject,
         members_metric(db, subject->members, subject->objective.metric);
     for (size_t i = 0; i < columns->rows; i++) {
         if (columns->states[i] == TRIAL_FAILED) {
-            AUTO_FREE char *tag = member_failure_cause(db, columns->runs[i]);
-            AUTO_STRBUF struct strbuf key = STRBUF_INIT((size_t)64 * 1024);
-            strbuf_adds(&key, "failed ");
-            add_without_digits(text_or(tag, ""), &key);
-            add_row(causes, strbuf_str(&key), text_or(tag, "FAILED"), "", i);
+            add_failed_member(subject->reader, columns->runs[i], i, causes);
         } else if (columns->states[i] == TRIAL_FINISHED
                    && metric->column.cells.ptr[i].label != 0) {
             add_row(causes, STR_LIT("nan"), "diverged: NaN", "", i);

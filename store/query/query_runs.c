@@ -83,10 +83,9 @@ static void put_best_of_subject(struct subject *subject, json_t *run)
     }
 }
 
-/* The child that `winnow best` would print, if it would print one. */
-static void put_best_child(struct store_reader *reader, json_t *run)
+void put_parent_value(struct store_reader *reader, const char *id, json_t *run)
 {
-    const struct subject_args args = { .text = json_text(run, "run_id") };
+    const struct subject_args args = { .text = id };
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &args, &subject);
     if (reader->db.failure.code == ERR_NOTFOUND) {
@@ -94,6 +93,7 @@ static void put_best_child(struct store_reader *reader, json_t *run)
                    "the run is deleted, or no child has the remembered metric");
     } else if (db_ok(&reader->db)) {
         put_best_of_subject(&subject, run);
+        put_mean_of_folds(&reader->db, subject.run, subject.choice.metric, run);
     }
 }
 
@@ -109,7 +109,7 @@ void put_children(struct store_reader *reader,
     json_put_i64(run, "children", children);
     if (strcmp(json_text(run, "kind"), "run") == 0
         && stmt_u64(stmt_of(&reader->db, SQL_LOGGED_CHILD_ANY, key)) != 0) {
-        put_best_child(reader, run);
+        put_parent_value(reader, json_text(run, "run_id"), run);
     } else if (strcmp(json_text(run, "kind"), "sweep") == 0) {
         AUTO_STANDINGS struct standings standings = sweep_standings(reader, key, 1);
         const struct standing *best = standings_best(&standings);

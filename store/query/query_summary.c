@@ -135,6 +135,9 @@ json_t *query_summary(struct store_reader *reader, struct json_reader *args)
         put_best(&subject, result);
         put_version(subject_runs(&subject), result);
     }
+    if (subject.kind == SUBJECT_RUN) {
+        put_mean_of_folds(&reader->db, subject.run, subject.choice.metric, result);
+    }
     return result;
 }
 

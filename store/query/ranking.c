@@ -5,10 +5,9 @@
 
 #include "core/states.h"
 
-/* `ranks_running`: running trials count like pruned ones. */
-static void add_columns(struct standings *standings,
-                        const struct columns *columns,
-                        bool ranks_running)
+void standings_add_columns(struct standings *standings,
+                           const struct columns *columns,
+                           bool ranks_running)
 {
     for (size_t i = 0; i < columns->rows; i++) {
         uint8_t state = columns->states[i];
@@ -27,7 +26,7 @@ static struct standings by_objective(struct store_reader *reader,
     struct standings standings = standings_begin_sweep(&reader->db, sweep, count);
     columns = columns != NULL ? columns : cache_peek(reader, sweep);
     if (columns != NULL) {
-        add_columns(&standings, columns, false);
+        standings_add_columns(&standings, columns, false);
     } else {
         standings_add_rows(&standings, trials_of(&reader->db, SQL_COLUMNS_LIGHT,
                                                  SQL_COLUMNS_LIGHT_PASSED, sweep));
@@ -73,10 +72,12 @@ static void follow_search(struct db *db, uint64_t parent, struct standings *stan
     }
 }
 
-void standings_sort_children(struct db *db,
-                             uint64_t parent,
-                             const char *metric,
-                             struct standings *standings)
+/* Of data splits only the one that counts is kept, and the parent's own winner leads
+ * those that tie for first place. */
+static void standings_sort_children(struct db *db,
+                                    uint64_t parent,
+                                    const char *metric,
+                                    struct standings *standings)
 {
     enum data_phase split = children_split(db, parent, search_name(db, metric));
     if (split != DATA_PHASE_NONE) {
@@ -92,7 +93,8 @@ static struct standings of_members(const struct subject *subject, size_t count)
     struct standings standings =
         standings_begin(&subject->objective, are_children ? SIZE_MAX : count);
     if (subject->choice.goal_source != CHOICE_UNKNOWN) {
-        add_columns(&standings, &subject->columns, members_never_end(subject->members));
+        standings_add_columns(&standings, &subject->columns,
+                              members_never_end(subject->members));
     }
     if (are_children) {
         standings_sort_children(&subject->reader->db, subject->run,

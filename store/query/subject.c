@@ -205,8 +205,11 @@ static bool read_last_values(struct subject *subject)
         bool ended = columns->states[i] == TRIAL_FINISHED
                      || columns->states[i] == TRIAL_PRUNED
                      || (ranks_running && columns->states[i] == TRIAL_RUNNING);
-        columns->values[i] = ended ? cell->number : (double)NAN;
-        any = any || cell->label != 0 || !isnan(cell->number);
+        double value = metric->searches[i] ? best_child_value(
+                           &subject->reader->db, columns->runs[i], &subject->objective)
+                                           : cell->number;
+        columns->values[i] = ended ? value : (double)NAN;
+        any = any || cell->label != 0 || !isnan(value);
     }
     if (subject->kind == SUBJECT_EXPERIMENT) {
         use_results_of_trials(subject);

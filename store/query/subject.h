@@ -103,6 +103,10 @@ json_t *subject_metrics(const struct subject *subject, size_t max) MUST_USE;
 
 /* ---- ranking.c ---- */
 
+/* `ranks_running`: running trials count like pruned ones. */
+void standings_add_columns(struct standings *standings,
+                           const struct columns *columns,
+                           bool ranks_running);
 /* The best `count` trials of a sweep, as its file ranks them. */
 struct standings
 sweep_standings(struct store_reader *reader, uint64_t sweep, size_t count);
@@ -111,12 +115,6 @@ sweep_standings(struct store_reader *reader, uint64_t sweep, size_t count);
 struct standings subject_standings(const struct subject *subject,
                                    const struct columns *columns,
                                    size_t count);
-/* As standings_sort, for all children of a run. Of data splits only the one that counts
- * is kept, and the parent's own winner leads those that tie for first place. */
-void standings_sort_children(struct db *db,
-                             uint64_t parent,
-                             const char *metric,
-                             struct standings *standings);
 /* For each row its rank, from 1; 0 unless it has a final value that satisfies the
  * constraints. The caller frees the array. */
 uint32_t *standings_ranks(const struct standings *standings,

@@ -49,7 +49,6 @@ selection_stmt(const struct selection *selection, enum sql_id id, uint64_t key);
 
 struct child {
     uint64_t run;
-    enum run_status status;
     bool in_scope;  /* its experiment is selected */
     bool is_member; /* it is an active logged run, as the parent's analysis includes */
 };
@@ -69,11 +68,10 @@ struct tree_row {
     json_t *json; /* borrowed */
 };
 
-/* Adds `children` to each row, and `best` where one of them has a result. */
+/* Adds `children` to the row, and `best` if one of them has a result. */
 void children_summarize(struct store_reader *reader,
                         const struct selection *selection,
-                        const struct tree_row *rows,
-                        size_t len);
+                        const struct tree_row *parent);
 
 /* ---- browse_cache.c: caches what sorting and filtering a table do not change: the
  * runs of its level, and the summaries of large families; also the matches of a
@@ -91,7 +89,7 @@ struct run_set browse_cache_runs(struct store_reader *reader,
 const struct matches *browse_cache_matches(struct store_reader *reader,
                                            const struct selection *selection);
 
-/* As children_summarize. */
+/* As children_summarize, for each row. */
 void browse_cache_summarize(struct store_reader *reader,
                             const struct selection *selection,
                             const struct tree_row *rows,

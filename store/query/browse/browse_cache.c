@@ -135,21 +135,17 @@ void browse_cache_summarize(struct store_reader *reader,
                             size_t len)
 {
     struct browse_cache *cache = cache_for(reader, selection);
-    AUTO_VEC VEC(struct tree_row) missing = { 0 };
-    for (size_t i = 0; i < len; i++) {
-        const json_t *summary = map_u64_get(&cache->summaries, rows[i].run);
+    for (size_t i = 0; i < len && db_ok(&reader->db); i++) {
+        json_t *summary = map_u64_get(&cache->summaries, rows[i].run);
         if (summary != NULL) {
             copy_summary(summary, rows[i].json);
-        } else {
-            vec_push(&missing, rows[i]);
+            continue;
         }
-    }
-    children_summarize(reader, selection, missing.ptr, missing.len);
-    for (size_t i = 0; i < missing.len && db_ok(&reader->db); i++) {
-        if (json_int(missing.ptr[i].json, "children") >= CHILDREN_MIN) {
-            json_t *summary = json_object();
-            copy_summary(missing.ptr[i].json, summary);
-            map_u64_set(&cache->summaries, missing.ptr[i].run, summary);
+        children_summarize(reader, selection, &rows[i]);
+        if (db_ok(&reader->db) && json_int(rows[i].json, "children") >= CHILDREN_MIN) {
+            summary = json_object();
+            copy_summary(rows[i].json, summary);
+            map_u64_set(&cache->summaries, rows[i].run, summary);
         }
     }
 }

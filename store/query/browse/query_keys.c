@@ -28,7 +28,8 @@ struct key {
     char *name;        /* NULL: it does not match `q` */
     char *first_value; /* of a parameter */
     bool varies;
-    size_t runs; /* in the sample */
+    size_t runs;    /* in the sample */
+    size_t repeats; /* of these runs, those in which a metric repeats a parameter */
     int priority;
 };
 
@@ -75,10 +76,16 @@ static void extend_sample(struct key_finder *finder, size_t runs_max, size_t row
                                                         : SQL_BROWSE_TAG_KEYS;
     size_t end = finder->runs->runs.len < runs_max ? finder->runs->runs.len : runs_max;
     for (size_t rows = 0; finder->sampled < end && rows < rows_max; finder->sampled++) {
-        struct stmt *row = stmt_of(finder->selection->db, sql,
-                                   sampled_run(finder->runs, finder->sampled));
+        uint64_t run = sampled_run(finder->runs, finder->sampled);
+        struct map_u64 CLEANUP(map_u64_fini) repeated =
+            finder->entity == FILTER_METRIC
+                ? repeated_params(finder->selection->db, run)
+                : (struct map_u64){ 0 };
+        struct stmt *row = stmt_of(finder->selection->db, sql, run);
         for (; stmt_next(row); rows++) {
-            note_key(finder, col_i64(row, 0), col_text(row, 1))->runs++;
+            struct key *key = note_key(finder, col_i64(row, 0), col_text(row, 1));
+            key->runs++;
+            key->repeats += map_u64_has(&repeated, col_u64(row, 0)) ? 1 : 0;
         }
     }
 }
@@ -158,6 +165,12 @@ static bool is_inherited(const struct key_finder *finder, const char *name)
     return stmt_i64(row, 0) != 0;
 }
 
+/* A metric that only repeats a parameter is found by a search for its name. */
+static bool is_listed(const struct key_finder *finder, const struct key *key)
+{
+    return key->repeats == 0 || key->repeats < key->runs || finder->query[0] != '\0';
+}
+
 /* Lower comes first. */
 static int priority_of(const struct key_finder *finder, const struct key *key)
 {
@@ -196,7 +209,7 @@ static bool push_keys(struct key_finder *finder, size_t limit, json_t *list)
         if (key == NULL && is_inherited(finder, col_text(names, 1))) {
             key = note_key(finder, col_i64(names, 0), NULL);
         }
-        if (key != NULL) {
+        if (key != NULL && is_listed(finder, key)) {
             key->name = mem_strdup(col_text(names, 1));
             key->priority = priority_of(finder, key);
             vec_push(&found, *key);

@@ -111,12 +111,10 @@ bool selection_next_child(const struct selection *selection,
     if (!stmt_next(row)) {
         return false;
     }
-    int64_t status = col_i64(row, 2);
     *child_out = (struct child){ .run = col_u64(row, 0),
-                                 .status = (enum run_status)status,
                                  .in_scope = map_u64_has(&selection->experiments,
                                                          col_u64(row, 1)),
-                                 .is_member = status != 0 };
+                                 .is_member = col_i64(row, 2) != 0 };
     return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "analysis/analysis.h"
 #include "analysis/infer_space.h"
+#include "core/repeat.h"
 #include "core/tracking/filter.h"
 #include "core/vocabulary.h"
 #include "store/query/query.h"
@@ -42,6 +43,7 @@ struct member_key {
     enum filter_field field;
     struct logged_column column;
     uint32_t *folds;  /* of a metric: the number of children whose mean the cell is */
+    bool *searches;   /* of a metric: the cell is empty; see best_child_value */
     size_t of_splits; /* of a metric: cells that have only one split of the children */
 };
 
@@ -59,15 +61,11 @@ struct members {
     json_t *param_notes;
 };
 
-/* Borrowed until the next call or query. Empty after an error. */
+/* Owned by the caller. Empty after an error. */
+struct members *members_read(struct db *db, enum subject_kind kind, uint64_t key);
+/* The same, borrowed until the next call or query. */
 struct members *
 members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key);
-/* Logged runs with ascending keys and MLflow's statuses, whatever their parents. Owned
- * by the caller. */
-struct members *members_of_runs(struct db *db,
-                                const uint64_t *runs,
-                                const uint8_t *statuses,
-                                size_t len);
 void members_destroy(struct members *members);
 
 /* Whether they are logged runs of which none has finished or was pruned. Some programs
@@ -100,13 +98,29 @@ void experiment_select_members(struct db *db,
  * folds of one cross-validation or the splits of one dataset. */
 bool runs_are_search(struct db *db, const uint64_t *runs, size_t len);
 
-/* ---- member_keys.c ---- */
+/* ---- parent_value.c ---- */
 
 /* If the children of `run` that have the metric `key` are data splits, such as train
  * and val: the one that counts. */
 enum data_phase children_split(struct db *db, uint64_t run, int64_t key);
 /* SQL_METRIC_OF_FOLDS or SQL_CURVE_OF_FOLDS, over the children that count. */
 struct stmt *folds_stmt(struct db *db, enum sql_id id, uint64_t run, int64_t key);
+
+/* The value that a run gets from those of its children that have the metric `key`. */
+struct parent_value {
+    bool is_search;           /* the best child has the value, and there are no folds */
+    struct run_summary folds; /* or repeats */
+};
+struct parent_value parent_value(struct db *db, uint64_t run, int64_t key);
+
+/* Adds `mean`, `spread`, `folds`, `mean_of` and `failed_folds` if the run's value is
+ * the mean of several children. `metric` may be NULL. */
+void put_mean_of_folds(struct db *db, uint64_t run, const char *metric, json_t *object);
+
+/* The value of a run whose children are a search; NaN: none is ranked. */
+double best_child_value(struct db *db, uint64_t run, const struct objective *objective);
+
+/* ---- member_keys.c ---- */
 
 /* The last value of a metric for each of the columns' runs; NaN: none. `found_out` may
  * be NULL. */
@@ -117,7 +131,7 @@ void metric_read_last(struct db *db,
                       bool *found_out);
 
 /* Borrowed until the next call. A member that lacks a metric has the mean of its
- * children, if they have it. */
+ * folds, if they have it. */
 const struct member_key *
 members_key(struct db *db, struct members *members, const struct filter_key *key);
 const struct member_key *

@@ -45,36 +45,6 @@ void metric_read_last(struct db *db,
     }
 }
 
-enum data_phase children_split(struct db *db, uint64_t run, int64_t key)
-{
-    struct stmt *row = stmt_of(db, SQL_SPLIT_THAT_COUNTS, run);
-    bind_i64(row, key);
-    return (enum data_phase)stmt_u64(row);
-}
-
-struct stmt *folds_stmt(struct db *db, enum sql_id id, uint64_t run, int64_t key)
-{
-    enum data_phase split = children_split(db, run, key);
-    struct stmt *row = stmt_of(db, id, run);
-    bind_i64(row, key);
-    bind_i64(row, split);
-    return row;
-}
-
-/* Returns the number of folds. */
-static uint32_t
-read_mean_of_folds(struct db *db, uint64_t run, int64_t key, double *out)
-{
-    uint32_t folds = 0;
-    struct stmt *row = folds_stmt(db, SQL_METRIC_OF_FOLDS, run, key);
-    if (stmt_next(row)) {
-        folds = col_u32(row, 0);
-        *out = col_f64(row, 1);
-        stmt_end(row);
-    }
-    return folds;
-}
-
 /* The mean of the folds that happened to succeed would flatter a run. One that has as
  * many as any other has repeated its failed folds. */
 static void drop_incomplete_means(struct db *db,
@@ -88,7 +58,7 @@ static void drop_incomplete_means(struct db *db,
     }
     for (size_t i = 0; i < columns->rows; i++) {
         if (folds[i] > 0 && folds[i] < most
-            && stmt_u64(stmt_of(db, SQL_FAILED_FOLD_ANY, columns->runs[i])) != 0) {
+            && stmt_u64(stmt_of(db, SQL_FAILED_FOLDS, columns->runs[i])) != 0) {
             folds[i] = 0;
             values[i] = (double)NAN;
         }
@@ -111,7 +81,11 @@ static void drop_training_results(struct db *db,
         struct stmt *row = stmt_of(db, SQL_METRIC_OF_FOLDS, columns->runs[i]);
         bind_i64(row, key);
         bind_i64(row, DATA_PHASE_TRAIN);
-        if (stmt_u64(row) == folds[i]) {
+        uint32_t training = 0;
+        while (stmt_next(row)) {
+            training++;
+        }
+        if (training == folds[i]) {
             folds[i] = 0;
             values[i] = (double)NAN;
         }
@@ -125,10 +99,14 @@ read_metric(struct db *db, const struct columns *columns, struct member_key *out
     AUTO_FREE bool *found = mem_alloc_array(columns->rows + 1, sizeof *found);
     int64_t key = search_name(db, out->column.name);
     out->folds = mem_alloc_array(columns->rows + 1, sizeof *out->folds);
+    out->searches = mem_alloc_array(columns->rows + 1, sizeof *out->searches);
     metric_read_last(db, columns, out->column.name, values, found);
     for (size_t i = 0; i < columns->rows; i++) {
         if (!found[i] && key != 0) {
-            out->folds[i] = read_mean_of_folds(db, columns->runs[i], key, &values[i]);
+            struct parent_value parent = parent_value(db, columns->runs[i], key);
+            values[i] = parent.folds.value;
+            out->folds[i] = parent.folds.len;
+            out->searches[i] = parent.is_search;
             out->of_splits +=
                 out->folds[i] > 0
                 && children_split(db, columns->runs[i], key) != DATA_PHASE_NONE;
@@ -226,6 +204,6 @@ members_metric(struct db *db, struct members *members, const char *metric)
 void member_key_fini(struct member_key *key)
 {
     logged_column_fini(&key->column);
-    mem_free(key->folds);
-    key->folds = NULL;
+    mem_free(mem_take(&key->folds));
+    mem_free(mem_take(&key->searches));
 }

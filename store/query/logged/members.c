@@ -140,6 +140,10 @@ static void apply_tag(struct db *db,
     struct stmt *row = stmt_use(db, SQL_RUNS_WITH_TAG);
     bind_text(row, name);
     bind_text(row, values);
+    size_t last = columns->rows - 1;
+    bind_u64(row, columns->runs[columns->by_run != NULL ? columns->by_run[0] : 0]);
+    bind_u64(row,
+             columns->runs[columns->by_run != NULL ? columns->by_run[last] : last]);
     while (stmt_next(row)) {
         size_t at = columns_row_of_run(columns, col_u64(row, 0));
         if (at < columns->rows && columns->agents[at] == 0) {
@@ -161,13 +165,16 @@ static void apply_state_tags(struct db *db, struct columns *columns)
     apply_tag(db, columns, "winnow.state", "[\"excluded\"]", COLUMNS_EXCLUDED);
 }
 
-static void read_members(struct db *db, struct members *members)
+struct members *members_read(struct db *db, enum subject_kind kind, uint64_t key)
 {
     static const enum sql_id statements[] = {
         [SUBJECT_SWEEP] = SQL_MEMBERS_OF_SWEEP,
         [SUBJECT_RUN] = SQL_MEMBERS_OF_PARENT,
         [SUBJECT_EXPERIMENT] = SQL_MEMBERS_OF_EXPERIMENT,
     };
+    struct members *members = mem_alloc(sizeof *members);
+    members->kind = kind;
+    members->key = key;
     AUTO_VEC member_list list = { 0 };
     struct stmt *row = stmt_of(db, statements[members->kind], members->key);
     while (stmt_next(row)) {
@@ -181,9 +188,10 @@ static void read_members(struct db *db, struct members *members)
     if (moved) {
         index_by_run(&members->columns);
     }
-    if (members->kind != SUBJECT_SWEEP) {
+    if (members->kind != SUBJECT_SWEEP && members->columns.rows > 0) {
         apply_state_tags(db, &members->columns);
     }
+    return members;
 }
 
 struct members *
@@ -194,32 +202,10 @@ members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key)
     if (members == NULL || version < 0 || members->version != version
         || members->kind != kind || members->key != key) {
         members_destroy(members);
-        members = mem_alloc(sizeof *members);
-        members->kind = kind;
-        members->key = key;
-        read_members(&reader->db, members);
+        members = members_read(&reader->db, kind, key);
         members->version = db_ok(&reader->db) ? version : -1;
         reader->members = members;
     }
-    return members;
-}
-
-struct members *members_of_runs(struct db *db,
-                                const uint64_t *runs,
-                                const uint8_t *statuses,
-                                size_t len)
-{
-    struct members *members = mem_alloc(sizeof *members);
-    struct columns *columns = &members->columns;
-    members->kind = SUBJECT_RUN;
-    columns_reserve(columns, len + 1);
-    for (; columns->rows < len; columns->rows++) {
-        columns->runs[columns->rows] = runs[columns->rows];
-        columns->states[columns->rows] =
-            (uint8_t)state_of_status(statuses[columns->rows]);
-        columns->agents[columns->rows] = 0;
-    }
-    apply_state_tags(db, columns);
     return members;
 }
 

@@ -17,7 +17,7 @@ struct tally {
     size_t missing, nan, infinite; /* among the finished ones */
     size_t running;
     double best_running; /* NaN: none */
-    size_t of_folds, fewer_folds, of_splits;
+    size_t of_folds, fewer_folds, of_splits, of_searches;
 };
 
 static const char *runs_are(size_t count)
@@ -60,8 +60,9 @@ static struct tally tally_metric(struct subject *subject)
     struct tally tally = { .best_running = (double)NAN };
     for (size_t i = 0; i < columns->rows; i++) {
         const struct logged_cell *cell = &metric->column.cells.ptr[i];
-        bool has = cell->label != 0 || !isnan(cell->number);
+        bool has = cell->label != 0 || !isnan(cell->number) || metric->searches[i];
         tally.have += has ? 1 : 0;
+        tally.of_searches += metric->searches[i] ? 1 : 0;
         if (columns->states[i] == TRIAL_FINISHED) {
             tally.missing += has ? 0 : 1;
             tally.nan += cell->label != 0 ? 1 : 0;
@@ -171,6 +172,12 @@ static void note_values(struct subject *subject, json_t *notes)
                  mem_printf("in %zu run%s, '%s' is the mean of the child runs, such "
                             "as folds",
                             tally.of_folds, plural(tally.of_folds), metric));
+    }
+    if (tally.of_searches > 0) {
+        add_note(notes,
+                 mem_printf("in %zu run%s, '%s' is that of the best child run; to "
+                            "average folds, log their index as the parameter 'fold'",
+                            tally.of_searches, plural(tally.of_searches), metric));
     }
     if (tally.fewer_folds > 0) {
         add_note(notes,
