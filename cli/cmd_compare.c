@@ -5,8 +5,8 @@
  * for each metric; people are told of metrics, too, only where they differ. Owns the
  * table. Knows the JSON of `show`.
  *
- * A sweep or an experiment is represented by its best run. With --metric or --goal, so
- * is a parent whose children vary parameters. */
+ * A sweep, an experiment or another search is represented by its best run, and a parent
+ * of folds by their mean. */
 #include "cli/io/io.h"
 
 #include <limits.h>
@@ -23,6 +23,7 @@
 #include "cli/io/output.h"
 #include "cli/tables/tables.h"
 #include "cli/term/term.h"
+#include "client/reports/search_outline.h"
 
 /* Text of one table. */
 #define TABLE_BYTES_MAX ((size_t)16 * 1024 * 1024)
@@ -35,6 +36,7 @@ struct compare {
     size_t len;
     json_t *answers;
     json_t *rows;
+    bool for_people; /* the output is a table */
     json_t *same;    /* rows of what all have alike, with the value as `same` */
     json_t *parents; /* responses of `subject`, by the id of a run's parent */
     char *metric;    /* the objective that all share, owned; NULL: none */
@@ -56,9 +58,16 @@ static void compare_fini(struct compare *compare)
 
 /* ---- the runs ---- */
 
-/* A trial has a result of its own, whatever it logs below itself. A logged parent has
- * parameters and metrics too, so it is a search only if an option asks for that. */
-static bool is_search(const struct compare *compare, const char *text)
+static bool is_objective_given(const struct compare *compare)
+{
+    return opt_given(compare->opts, OPT_METRIC) || opt_given(compare->opts, OPT_GOAL);
+}
+
+/* A trial has a result of its own, whatever it logs below itself. So has a logged
+ * parent with the metric of its children, unless an option asks for these. `run` is the
+ * response of `show`, if there is one. */
+static bool
+is_search(const struct compare *compare, const char *text, const json_t *run)
 {
     AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *subject = NULL;
@@ -70,13 +79,17 @@ static bool is_search(const struct compare *compare, const char *text)
         || !json_flag(subject, "search")) {
         return false;
     }
-    if (strcmp(json_text(subject, "kind"), "run") != 0
-        || opt_given(compare->opts, OPT_METRIC) || opt_given(compare->opts, OPT_GOAL)) {
+    if (strcmp(json_text(subject, "kind"), "run") != 0 || is_objective_given(compare)) {
         return true;
     }
-    if (json_str(subject, "metric") != NULL) {
+    const char *metric = json_str(subject, "metric");
+    if (json_object_get(run, "best") != NULL
+        && json_object_get(json_object_get(run, "metrics"), metric) == NULL) {
+        return true;
+    }
+    if (metric != NULL) {
         output_say("showing the run '%s' itself; for its best child, add --metric '%s'",
-                   text, json_text(subject, "metric"));
+                   text, metric);
     }
     return false;
 }
@@ -93,7 +106,7 @@ static enum err_code read_best(const struct compare *compare,
     AUTO_JSON json_t *best = NULL;
     json_decref(
         objective_announce(compare->opts, compare->look, text, OBJECTIVE_RANKING));
-    if (look_query(compare->look, "subject", args, &subject, err) != ERR_OK) {
+    if (look_query(compare->look, "summary", args, &subject, err) != ERR_OK) {
         return err->code;
     }
     json_put_i64(args, "count", 1);
@@ -113,13 +126,36 @@ static enum err_code read_best(const struct compare *compare,
                    json_text(subject, "metric"));
     }
     json_copy_member(*out, "name", *out, "best run");
+    json_copy_member(*out, "run_id", *out, "best_id");
     json_copy_member(subject, "name", *out, "name");
     json_copy_member(subject, "id", *out, "run_id");
     json_copy_member(trial, "params", *out, "params");
     json_copy_member(trial, "value", json_object_get(*out, "metrics"),
                      json_text(subject, "metric"));
     json_put(*out, "objective", json_incref(subject));
-    return ERR_OK;
+    return search_outline_put(compare->look, subject, *out, err);
+}
+
+/* Without options, a logged parent keeps its own parameters and metrics. */
+static enum err_code
+read_run(const struct compare *compare, const char *text, json_t **out, struct err *err)
+{
+    AUTO_JSON json_t *own = NULL;
+    enum err_code code = look_ask(compare->look, "show", "ref", text, &own, err);
+    if (!is_search(compare, text, own)) {
+        *out = mem_take(&own);
+        return code;
+    }
+    code = read_best(compare, text, out, err);
+    if (code == ERR_OK && json_str(own, "run_id") != NULL
+        && !is_objective_given(compare)) {
+        json_object_update(json_object_get(*out, "params"),
+                           json_object_get(own, "params"));
+        json_object_update(json_object_get(*out, "metrics"),
+                           json_object_get(own, "metrics"));
+        json_copy_member(own, "status", *out, "status");
+    }
+    return code;
 }
 
 /* Titles are keys of the rows, so they must differ from each other and the other keys.
@@ -145,9 +181,7 @@ title_of(const struct compare *compare, const json_t *run, const char *text)
 static enum err_code add_run(struct compare *compare, const char *text, struct err *err)
 {
     json_t *run = NULL;
-    enum err_code code = is_search(compare, text)
-                             ? read_best(compare, text, &run, err)
-                             : look_ask(compare->look, "show", "ref", text, &run, err);
+    enum err_code code = read_run(compare, text, &run, err);
     if (code != ERR_OK) {
         return code;
     }
@@ -167,12 +201,14 @@ static enum err_code add_run(struct compare *compare, const char *text, struct e
 
 /* ---- the objective ---- */
 
-/* That of the search or parent to which the run belongs; borrowed. NULL: unknown. */
+/* That of the search or parent to which the run belongs, or else that of its folds;
+ * borrowed. NULL: unknown. */
 static const json_t *objective_of(struct compare *compare, const json_t *run)
 {
     const char *parent = text_or(json_str(run, "sweep_id"), json_str(run, "parent_id"));
-    if (json_object_get(run, "objective") != NULL || parent == NULL) {
-        return json_object_get(run, "objective");
+    const json_t *own = json_object_get(run, "objective");
+    if (own != NULL || parent == NULL) {
+        return own != NULL ? own : json_object_get(run, "folds");
     }
     if (json_object_get(compare->parents, parent) == NULL) {
         AUTO_JSON json_t *args = objective_args(compare->opts, parent);
@@ -182,6 +218,30 @@ static const json_t *objective_of(struct compare *compare, const json_t *run)
         }
     }
     return json_object_get(compare->parents, parent);
+}
+
+/* A run that lacks the objective metric gets the mean of its folds, as in `best`, and
+ * their summary as `folds`. */
+static void add_mean(struct compare *compare, json_t *run)
+{
+    json_object_del(run, "folds");
+    if (json_object_get(run, "children") == NULL) {
+        return;
+    }
+    const char *id = text_or(json_str(run, "best_id"), json_text(run, "run_id"));
+    AUTO_JSON json_t *args = objective_args(compare->opts, id);
+    AUTO_JSON json_t *summary = NULL;
+    json_put_optional(args, "metric", json_str(objective_of(compare, run), "metric"));
+    if (look_query(compare->look, "summary", args, &summary, NULL) != ERR_OK
+        || json_str(summary, "mean_of") == NULL) {
+        return;
+    }
+    json_t *metrics = json_object_get(run, "metrics");
+    const json_t *own = json_object_get(metrics, json_text(summary, "mean_of"));
+    if (own == NULL || json_equal(own, json_object_get(summary, "mean"))) {
+        json_copy_member(summary, "mean", metrics, json_text(summary, "mean_of"));
+        json_put(run, "folds", json_incref(summary));
+    }
 }
 
 static bool is_guessed(const json_t *objective)
@@ -294,42 +354,56 @@ static void add_row(struct compare *compare,
         first = i == 0 ? value : first;
         differs = differs || (value == NULL) != (first == NULL)
                   || (value != NULL && json_equal(value, first) == 0);
-        if (value != NULL && i == mark) {
+        const json_t *folds = json_object_get(compare->runs[i], "folds");
+        bool is_mean = compare->for_people && strcmp(group, "metrics") == 0
+                       && strcmp(json_text(folds, "mean_of"), name) == 0;
+        if (value != NULL && (i == mark || is_mean)) {
             AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-            output_cell(value, &text);
-            strbuf_addc(&text, '*');
+            if (is_mean) {
+                output_mean(folds, &text);
+            } else {
+                output_cell(value, &text);
+            }
+            strbuf_adds(&text, i == mark ? "*" : "");
             json_put_str(row, compare->titles[i], strbuf_cstr(&text));
+            differs = differs || is_mean;
         } else if (value != NULL) {
             json_put(row, compare->titles[i], json_incref(value));
         }
     }
     if (differs) {
         json_push(compare->rows, json_incref(row));
-    } else if (first != NULL) {
+    } else if (first != NULL && strcmp(group, "space") != 0) {
         json_put(row, "same", json_incref(first));
         json_push(compare->same, json_incref(row));
     }
 }
 
-/* A row for every name that any run has in this member. */
-static void
-add_group(struct compare *compare, const char *group, bool always, bool marks)
+/* System metrics, and repeated parameters that --columns does not name. */
+static bool
+is_hidden(const struct compare *compare, const json_t *run, const char *metric)
 {
-    AUTO_JSON json_t *seen = json_object();
+    return compare->for_people
+           && (!output_is_for_tables(metric)
+               || (output_repeats_param(run, metric)
+                   && !opt_given(compare->opts, OPT_COLUMNS)));
+}
+
+/* A row for every name that any run has in this member, and that is not in `seen`. */
+static void add_group(struct compare *compare, const char *group, json_t *seen)
+{
+    bool metrics = strcmp(group, "metrics") == 0;
     for (size_t i = 0; i < compare->len; i++) {
         const char *name = NULL;
         json_t *value = NULL;
         json_object_foreach(json_object_get(compare->runs[i], group), name, value)
         {
-            bool hidden = marks && !output_is_for_tables(name);
-            if (hidden || json_object_get(seen, name) != NULL) {
-                continue;
+            if (json_object_get(seen, name) == NULL
+                && !(metrics && is_hidden(compare, compare->runs[i], name))) {
+                json_put_bool(seen, name, true);
+                add_row(compare, group, name, metrics && !compare->for_people,
+                        compare->len);
             }
-            json_put_bool(seen, name, true);
-            bool objective =
-                compare->metric != NULL && strcmp(name, compare->metric) == 0;
-            add_row(compare, group, name, always,
-                    marks && objective ? best_of(compare, name) : compare->len);
         }
     }
 }
@@ -415,18 +489,58 @@ static enum err_code print_table(const struct compare *compare,
     return table_print(&table, rows, out, err);
 }
 
-/* People see what differs, metrics too, and why a run ended beside how. */
-static void add_rows(struct compare *compare, bool for_people)
+static size_t count_with(const struct compare *compare, const char *key)
 {
+    size_t count = 0;
+    for (size_t i = 0; i < compare->len; i++) {
+        count += json_object_get(compare->runs[i], key) != NULL ? 1 : 0;
+    }
+    return count;
+}
+
+/* The shared objective with its best value marked, or else that of each run. */
+static void add_objectives(struct compare *compare, json_t *seen)
+{
+    for (size_t i = 0; i < compare->len; i++) {
+        const char *metric =
+            text_or(compare->metric,
+                    json_str(objective_of(compare, compare->runs[i]), "metric"));
+        if (metric != NULL && any_has_metric(compare, metric)
+            && json_object_get(seen, metric) == NULL) {
+            json_put_bool(seen, metric, true);
+            add_row(compare, "metrics", metric, count_with(compare, "objective") > 0,
+                    compare->metric != NULL ? best_of(compare, metric) : compare->len);
+        }
+    }
+}
+
+/* People see the objective first, what differs, metrics too, and why a run ended beside
+ * how. */
+static void add_rows(struct compare *compare)
+{
+    AUTO_JSON json_t *params = json_object();
+    AUTO_JSON json_t *metrics = json_object();
+    AUTO_JSON json_t *outline = json_object();
+    if (compare->for_people) {
+        add_objectives(compare, metrics);
+    }
     add_row(compare, "", "best run", false, compare->len);
     add_row(compare, "", "state", false, compare->len);
-    if (for_people) {
+    if (compare->for_people) {
         add_row(compare, "", "cause", false, compare->len);
     }
     add_row(compare, "", "status", false, compare->len);
     add_row(compare, "", "excluded", false, compare->len);
-    add_group(compare, "params", false, false);
-    add_group(compare, "metrics", !for_people, for_people);
+    add_group(compare, "params", params);
+    add_group(compare, "metrics", metrics);
+    if (!compare->for_people && count_with(compare, "folds") > 0) {
+        add_row(compare, "folds", "folds", true, compare->len);
+        add_row(compare, "folds", "spread", true, compare->len);
+    }
+    if (count_with(compare, "objective") == compare->len) {
+        add_group(compare, "trials", outline);
+        add_group(compare, "space", outline);
+    }
 }
 
 static enum err_code print(const struct compare *compare,
@@ -495,16 +609,6 @@ static void warn_of_other_data(const struct compare *compare)
     }
 }
 
-static bool has_search(const struct compare *compare)
-{
-    for (size_t i = 0; i < compare->len; i++) {
-        if (json_object_get(compare->runs[i], "objective") != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int cmd_compare(const struct opts *opts)
 {
     struct compare compare = { .opts = opts,
@@ -521,18 +625,22 @@ static int cmd_compare(const struct opts *opts)
     }
     for (size_t i = 0; i < compare.len; i++) {
         compare.titles[i] = title_of(&compare, compare.runs[i], opts->args[i]);
+        add_mean(&compare, json_array_get(compare.answers, i));
     }
-    if (code == ERR_OK && format == OUTPUT_TABLE) {
+    compare.for_people = format == OUTPUT_TABLE;
+    if (code == ERR_OK && compare.for_people) {
         interrupted_show(compare.answers);
         code = find_objective(&compare, &err);
-    } else if (code == ERR_OK && !has_search(&compare)) {
+    } else if (code == ERR_OK
+               && count_with(&compare, "objective") + count_with(&compare, "folds")
+                      == 0) {
         opt_warn_unused(
             opts, OPTS(OPT_METRIC, OPT_GOAL),
             "on single runs in JSON, CSV and TSV, which mark no best value");
     }
     if (code == ERR_OK) {
         warn_of_other_data(&compare);
-        add_rows(&compare, format == OUTPUT_TABLE);
+        add_rows(&compare);
         code = print(&compare, opts, format, &status, &err);
     }
     compare_fini(&compare);
@@ -545,9 +653,10 @@ const struct verb cli_compare = {
     .args_max = COMPARE_RUNS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, LIST_OPTIONS),
     .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
     .summary = "Compare the parameters and metrics of runs side by side",
-    .text = "The best value of the objective is marked with *. A sweep or an experiment is\n"
-            "represented by its best run. With --metric or --goal, so is a parent whose\n"
-            "children vary parameters.\n\n"
+    .text = "The objective comes first, and its best value is marked with *. A sweep, an\n"
+            "experiment or a parent whose children vary parameters is represented by its best\n"
+            "run; trial counts and search spaces follow where they differ. A parent of folds\n"
+            "is represented by their mean and standard deviation.\n\n"
             REF_TEXT,
     .example = "  winnow compare last/3 last/17\n"
                "  winnow compare study-a study-b --metric auc --goal max\n",

@@ -184,10 +184,30 @@ walk_tree(struct run_tree *tree, json_t **runs_out, struct err *err)
     return code;
 }
 
+/* In a table, the mean of folds takes the place of the luckiest one. */
+static enum err_code
+next_with_means(void *ctx, json_t **rows_out, bool *more_out, struct err *err)
+{
+    enum err_code code = run_tree_next(ctx, rows_out, more_out, err);
+    for (size_t i = 0; i < json_array_size(*rows_out); i++) {
+        json_t *run = json_array_get(*rows_out, i);
+        if (json_str(run, "mean_of") != NULL) {
+            AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+            output_mean(run, &text);
+            json_put_str(run, "best", strbuf_cstr(&text));
+            json_put(run, "best_child",
+                     json_object_with("metric", json_text(run, "mean_of")));
+        }
+    }
+    return code;
+}
+
 /* Leaves the members that the `runs` query returns for a whole tree. */
 static void remove_summaries(json_t *runs)
 {
-    static const char *const summary[] = { "children", "best", "best_child" };
+    static const char *const summary[] = { "children", "best",        "best_child",
+                                           "mean",     "spread",      "folds",
+                                           "mean_of",  "failed_folds" };
     for (size_t i = 0; i < json_array_size(runs); i++) {
         for (size_t k = 0; k < ARRAY_LEN(summary); k++) {
             json_object_del(json_array_get(runs, i), summary[k]);
@@ -252,7 +272,7 @@ static int cmd_runs(const struct opts *opts)
         return output_fail(&err);
     }
     const struct list list = {
-        .next = as_tree ? run_tree_next : list_next_page,
+        .next = as_tree ? next_with_means : list_next_page,
         .ctx = as_tree ? (void *)&tree : (void *)&pages,
         .columns = as_tree ? tree_columns : run_columns,
         .columns_len = as_tree ? ARRAY_LEN(tree_columns) : ARRAY_LEN(run_columns),
@@ -286,9 +306,9 @@ const struct verb cli_runs = {
     .summary = "List or search all runs, including those of MLflow clients",
     .text = "Lists runs with their params and metrics, newest first. REF limits the list to\n"
             "that sweep or run and its nested runs. --tree shows top-level runs, each with\n"
-            "its number of children and their best value; name one or use --depth to expand\n"
-            "them. With --filter a tree has the matching runs and their ancestors, and\n"
-            "--order-by sorts the children of each run.\n\n"
+            "its number of children and their best value, or the mean of folds; name one or\n"
+            "use --depth to expand them. With --filter a tree has the matching runs and their\n"
+            "ancestors, and --order-by sorts the children of each run.\n\n"
             INTERNAL_TEXT "\n"
             TABLE_TEXT FILTER_TEXT REF_TEXT,
     .example = "  winnow runs --filter \"metrics.acc > 0.9 and tags.team = 'vision'\" -n 20\n"

@@ -71,7 +71,7 @@ grid_from_columns(struct grid *grid, const struct output_column *columns, size_t
 /* The columns of trials and runs must not depend on whether a command was killed. */
 static bool is_json_only(const json_t *row, const char *key)
 {
-    return strcmp(key, JSON_ONLY_KEY) == 0
+    return strcmp(key, JSON_ONLY_KEY) == 0 || strcmp(key, "repeated_params") == 0
            || (strcmp(key, "next") == 0 && json_object_get(row, "trials") != NULL)
            || (strcmp(key, "interrupted") == 0
                && json_object_get(row, "run_id") != NULL);
@@ -404,6 +404,20 @@ add_members(const char *head, json_t *members, size_t width, struct strbuf *out)
     }
 }
 
+/* The best of several folds is luck, and a repeated parameter is no result. */
+static void remove_misleading(json_t *run)
+{
+    const json_t *repeated = json_object_get(run, "repeated_params");
+    for (size_t i = 0; i < json_array_size(repeated); i++) {
+        json_object_del(json_object_get(run, "metrics"),
+                        json_string_value(json_array_get(repeated, i)));
+    }
+    if (json_object_get(run, "mean_of") != NULL) {
+        json_object_del(run, "best");
+        json_object_del(run, "best_child");
+    }
+}
+
 void output_object(const json_t *object, enum output_format format, struct strbuf *out)
 {
     const char *key = NULL;
@@ -421,6 +435,7 @@ void output_object(const json_t *object, enum output_format format, struct strbu
     }
     AUTO_JSON json_t *members = json_deep_copy(object);
     json_object_del(members, JSON_ONLY_KEY);
+    remove_misleading(members);
     size_t width = member_width(members);
     json_object_foreach(members, key, value)
     {

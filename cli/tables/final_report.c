@@ -209,7 +209,7 @@ add_finished(const struct final_report *report, const json_t *first, struct strb
     }
     json_object_foreach(json_object_get(run, "metrics"), name, value)
     {
-        if (!str_starts(str_from(name), STR_LIT(SYSTEM_METRICS))) {
+        if (output_is_for_tables(name) && !output_repeats_param(run, name)) {
             strbuf_adds(out, "  ");
             output_clean(name, out);
             strbuf_adds(out, ": ");

@@ -7,6 +7,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/json_reader.h"
 #include "base/printable.h"
 #include "base/times.h"
 #include "core/spec/sweep_spec.h"
@@ -66,6 +67,30 @@ void output_cell_as(const json_t *value, enum output_kind kind, struct strbuf *o
 bool output_is_for_tables(const char *key)
 {
     return !str_starts(str_from(key), STR_LIT(SYSTEM_METRICS));
+}
+
+bool output_repeats_param(const json_t *run, const char *metric)
+{
+    const json_t *names = json_object_get(run, "repeated_params");
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (str_eq_c(str_from(json_string_value(json_array_get(names, i))), metric)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void output_mean(const json_t *parent, struct strbuf *out)
+{
+    output_cell(json_object_get(parent, "mean"), out);
+    if (json_is_number(json_object_get(parent, "spread"))) {
+        strbuf_addf(out, " ± %.2g", json_num(parent, "spread"));
+    }
+    strbuf_addf(out, " (mean of %lld", (long long)json_int(parent, "folds"));
+    if (json_int(parent, "failed_folds") > 0) {
+        strbuf_addf(out, ", %lld failed", (long long)json_int(parent, "failed_folds"));
+    }
+    strbuf_addc(out, ')');
 }
 
 /* ---- paths ---------------------------------------------------------------------- */

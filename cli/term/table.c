@@ -71,7 +71,10 @@ static void find_fields(struct table *table, const json_t *row)
         AUTO_FREE char *head = mem_strndup(path, (size_t)(star - path));
         json_object_foreach(json_object_get(row, head), name, value)
         {
-            table_expect(table, head, name);
+            if (table->wanted != NULL || strcmp(head, "metrics") != 0
+                || !output_repeats_param(row, name)) {
+                table_expect(table, head, name);
+            }
         }
     }
 }

@@ -59,6 +59,11 @@ const json_t *output_value_at(const json_t *row, const char *path);
 /* Whether tables show this metric. System metrics would crowd out the user's, so they
  * appear only in `winnow metrics` and in machine-readable formats. */
 bool output_is_for_tables(const char *key);
+/* Whether the run lists the metric in `repeated_params`; tables then leave it out. */
+bool output_repeats_param(const json_t *run, const char *metric);
+
+/* "0.71 ± 0.25 (mean of 3)", from the `mean`, `spread` and `folds` of a parent. */
+void output_mean(const json_t *parent, struct strbuf *out);
 
 /* Appends text with each control character (base/printable.h) replaced by a space. */
 void output_clean(const char *text, struct strbuf *out);

@@ -66,8 +66,8 @@ def parse_logged_params(rows: Sequence[Row]) -> None:
 
 def trial_frame(pandas: Any, rows: Sequence[Row], required: Sequence[str]) -> Any:
     """The fields in the order of pandas.json_normalize, then the metrics."""
-    fields = pandas.json_normalize([{key: value for key, value in row.items() if key != "metrics"}
-                                    for row in rows])
+    fields = pandas.json_normalize([{key: value for key, value in row.items()
+                                     if key not in ("metrics", "repeated_params")} for row in rows])
     if "excluded" in fields.columns:
         fields["excluded"] = fields["excluded"].notna()
     missing = [name for name in required if name not in fields.columns]

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Formats numbers and times. Tables, text, axes and tooltips all use the same number format.
+import type { FoldMean } from "./types";
 
 /** As in the terminal, so that a value can be recognised in both. */
 const PRECISION = 6;
@@ -92,6 +93,12 @@ export function spread(mean: number | string | null | undefined,
                        deviation?: number | string | null, precision = PRECISION): string {
   return [formatValue(mean ?? undefined, precision), formatValue(deviation ?? undefined, 2)]
     .filter((text) => text !== "").join(" ± ");
+}
+
+/** "0.71 ± 0.25 (mean of 3)", as in the terminal. */
+export function meanText(parent: FoldMean): string {
+  const failed = parent.failed_folds === undefined ? "" : `, ${parent.failed_folds} failed`;
+  return `${spread(parent.mean, parent.spread)} (mean of ${parent.folds ?? 0}${failed})`;
 }
 
 /** "12.5 %", or "–" if unknown. Only exact shares are written as 0 % and 100 %. */

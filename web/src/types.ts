@@ -104,8 +104,17 @@ export interface Step {
   model?: string;
 }
 
+/** Only of a run whose children repeat one configuration, as folds do. */
+export interface FoldMean {
+  mean?: number | string;
+  spread?: number | string;
+  folds?: number;
+  mean_of?: string;
+  failed_folds?: number;
+}
+
 /** What `show` gives of a trial or of a run that a client made. */
-export interface RunDetails {
+export interface RunDetails extends FoldMean {
   run_id: string;
   name?: string;
   number?: number;
@@ -124,6 +133,8 @@ export interface RunDetails {
   end_time?: number;
   params: Record<string, unknown>;
   metrics?: Record<string, number>;
+  /** The metrics that only repeat a parameter. */
+  repeated_params?: string[];
   tags?: Record<string, string>;
   attempts_list?: Attempt[];
   steps?: Step[];

@@ -171,6 +171,36 @@ def unusual_children(server):
     assert "is deleted" in server.get(parent, "summary", 404)
 
 
+def means_of_folds(lab, server):
+    """first-1 has the luckiest fold, 0.9, and the lower mean."""
+    shown = lab.json("show", "first-1")
+    for found in shown, server.get(shown["run_id"], "summary"):
+        equal((found["mean"], found["folds"], found["mean_of"]), (0.5, 2, "val_f1"))
+        assert math.isclose(found["spread"], statistics.stdev([0.9, 0.1])), found
+    assert "mean" not in server.get("first", "summary"), "a search"
+    assert not re.search("^best", lab.winnow("show", "first-1").out, re.MULTILINE)
+    tree = lab.winnow("runs", "--tree", "first").out
+    assert re.search(r"first-1 .* 0.5 ± 0.57 \(mean of 2\) +val_f1", tree), tree
+    table = lab.winnow("compare", "first-0", "first-1", "--metric", "val_f1").out
+    assert re.search(r"val_f1 +0.6 ± 0.14 \(mean of 2\)\* +0.5 ± 0.57", table), table
+    equal({row["name"]: row["first-1"] for row in lab.json("compare", "first-0", "first-1")
+           if row["name"] != "spread"}, {"c": "1", "val_f1": 0.5, "folds": 2})
+
+
+def nested_searches(lab, server):
+    server.use("nested")
+    top = server.log("models")
+    for name, scores in ("forest", [0.1, 0.9]), ("boosting", [0.6, 0.7]):
+        search = server.log(name, top, {"model": name})
+        for depth, score in enumerate(scores):
+            server.log("trial", search, {"depth": depth}, {"auc": score})
+        server.log("pruned", search, {"depth": 5}, {"auc": 1}, {"state": "PRUNED"})
+    equal([row["value"] for row in server.get(top, "trials")], [0.9, 0.7])
+    equal([row["value"] for row in server.get(top, "trials", goal="min")], [0.1, 0.6])
+    has_note(server.get(top, "summary"), "that of the best child run")
+    equal(lab.json("show", "forest")["best"], 0.9)
+
+
 def folds_and_experiments(lab, server):
     server.use("mixed")
     for name, scores in (("first", [[0.5, 0.7], [0.9, 0.1]]), ("second", [[0.6, 0.8], [0.1, 0.2]])):
@@ -190,8 +220,11 @@ def folds_and_experiments(lab, server):
     has_note(summary, "mean of the child runs")
     equal(server.get(summary["id"], "trials/2")["name"], "second-0")
     equal(server.get("first", "curves", numbers=1)["curves"][0]["value"], [0.5])
-    table = lab.winnow("compare", "first", "second", "--goal", "max").out
-    assert re.search(r"best run +first-0 +second-0\n", table) and "0.7*" in table, table
+    for options in [], ["--goal", "max"]:
+        table = lab.winnow("compare", "first", "second", *options).out
+        assert re.search(r"second\nval_f1 +0.6 ± 0.14 \(mean of 2\) +0.7 ± 0.14 \(mean of 2\)\*\n"
+                         r"best run +first-0 +second-0\n", table), table
+    means_of_folds(lab, server)
     assert "0.9*" in lab.winnow("compare", "first/1/0", "second/0/0").out, "equal names"
     lab.fails("rm", "fold", says="several runs are named")
     equal(lab.json("best", "experiment:mixed", "--goal", "min")["name"], "second-1")
@@ -345,11 +378,59 @@ run: {retry: {failed: 1, backoff: 0s}}
     equal((best["params"]["x"], best["value"]), (1, 1))
 
 
+PRINTS_ARGUMENTS = """case $2 in
+  4) echo "RuntimeError: the batch does not fit" >&2; exit 1 ;;
+  5) echo "FileNotFoundError: no such shard" >&2; exit 1 ;;
+esac
+printf 'lr=%.5f learning_rate=%s layers=%s size=%s\\n' "$1" "$1" "$2" "$2"
+echo "epochs=$(($2 == 3 ? 7 : 9))"
+"""
+
+
+def two_sweeps(lab):
+    lab.write("train.sh", PRINTS_ARGUMENTS)
+    for name, low, high in ("one", 2, 4), ("two", 5, 6):
+        lab.winnow("run", "-q", "--http", "none", lab.write("s.yaml", f"""sweep: 1
+name: {name}
+command: bash train.sh {{lr}} {{layers}} {{size}} {{epochs}}
+objective: {{metric: size, goal: min}}
+space: {{lr: [0.0123456789], layers: {{int: [{low}, {high}]}}, size: [2], epochs: [9]}}
+search: {{sampler: grid}}
+"""), status=None)
+    equal(sorted(cause["words"] for cause in lab.json("failures", "experiment:Default")),
+          ["FileNotFoundError: no such shard", "RuntimeError: the batch does not fit"])
+
+    shown = lab.json("show", "one/best")
+    equal(shown["repeated_params"], ["epochs", "layers", "learning_rate", "lr"], "not `size`")
+    equal(shown["metrics"]["lr"], 0.01235)
+    equal(re.findall(r"^metrics\.(\w+)", lab.winnow("show", "one/best").out, re.MULTILINE), ["size"])
+    assert "learning_rate" not in lab.winnow("runs", "one").out
+    assert "0.0123" in lab.winnow("runs", "one", "--columns", "learning_rate").out
+    header = lab.winnow("runs", "one", "-o", "csv").out.splitlines()[0]
+    assert "metrics.lr" in header and "repeated" not in header, header
+    rows = [line.split() for line in lab.winnow("compare", "one/0", "one/1").out.splitlines()]
+    equal([row for row in rows if row[0] in ("layers", "epochs")],
+          [["layers", "2", "3"], ["epochs", "9", "7"]], "epochs is a result of one trial")
+
+    table = lab.winnow("compare", "one", "two").out
+    assert re.search(r"two\nsize +2\* +6\nbest run +one/0 +two/1\nlayers +2 +6\n"
+                     r"trials.finished +2 +1\nspace.layers +2 to 4, int +5 to 6, int\n$",
+                     table), table
+
+    server = Server(lab)
+    equal([name for name in server.get("one", "summary")["metrics"] if "/" not in name],
+          ["size", "epochs"])
+    for query, names in ("", {"size", "epochs"}), ("learning", {"learning_rate"}):
+        keys = json.loads(server.client.raw("GET", f"/api/winnow/v1/keys?q={query}")[1])
+        equal({key["name"] for key in keys["metrics"] if "/" not in key["name"]}, names)
+
+
 def shapes(lab):
     server = Server(lab)
     server.use("shapes")
     unusual_children(server)
     folds_and_experiments(lab, server)
+    nested_searches(lab, server)
     frameworks(server)
     ties(server)
     bad_input(server)
@@ -359,4 +440,4 @@ def shapes(lab):
     misleading_folds(lab, server)
 
 
-main(study, shapes, own_trials)
+main(study, shapes, own_trials, two_sweeps)

@@ -80,6 +80,7 @@ def descendants_of_a_logged_run(lab):
     last = log("last-child", study)
     for run, loss in ((chain[1], 2), (last, 1)):
         client.post("runs/log-metric", run_id=run, key="loss", value=loss, timestamp=1)
+        client.post("runs/log-parameter", run_id=run, key="depth", value=str(loss))
         client.post("runs/update", run_id=run, status="FINISHED")
     shown = lab.json("show", "study")
     equal((shown["children"], shown["best"], shown["best_child"]),

@@ -258,12 +258,17 @@ test("selected runs are tagged, deleted and restored, and failures are reported"
   await page.getByText("No deleted runs").waitFor();
   const experiment = await createExperiment("nested");
   const parent = await logRun({ experiment, name: "outer" });
-  const trial = await logRun({ experiment, parent, name: "inner" });
+  const trial = await logRun({ experiment, parent, name: "inner", params: { depth: 7 } });
   for (const loss of [1, 2, "NaN"]) {
     await logRun({ experiment, parent: trial, name: "fold", metrics: { loss: loss === 2 ? 2 : 1, auc: loss } });
   }
   await go(`runs/${trial}`);
   await page.getByText("1.5 ± 0.71 (n = 2)").waitFor();
+  await page.getByText("(mean of 3)").waitFor();
+  await page.getByRole("link", { name: "fold" }).first().click();
+  await page.getByText("Child runs of inner").waitFor();
+  await page.getByRole("row", { name: "depth 7" }).waitFor();
+  assert.equal(await page.getByRole("link", { name: "fold" }).count(), 3);
   await go(`experiments/${experiment}`);
   await box("outer").click();
   const [dialog] = await Promise.all([page.waitForEvent("dialog"), button("Delete").click()]);

@@ -21,7 +21,8 @@ interface Row {
 }
 
 function rowsOf(runs: ComparedRun[], kind: Kind): Row[] {
-  const names = new Set(runs.flatMap((run) => Object.keys(run[kind] ?? {})));
+  const names = new Set(runs.flatMap((run) => Object.keys(run[kind] ?? {})
+    .filter((name) => kind !== "metrics" || run.repeated_params?.includes(name) !== true)));
   return [...names].filter((name) => kind !== "tags" || !SHOWN_TAGS.has(name)).map((name) => {
     const values = runs.map((run) => own<unknown>(run[kind], name));
     return { name, values, texts: kind === "tags" ? values.map(exact) : apart(values) };

@@ -2,7 +2,7 @@
 // The columns of the run table: what each shows of a run or a group, and how wide it is.
 import { useRef } from "preact/hooks";
 import { linkTo, linkWith } from "../address";
-import { cell, count, digits, exact, span, spread, time } from "../format";
+import { cell, count, digits, exact, meanText, span, spread, time } from "../format";
 import { stateOf } from "../ui";
 import { NOUNS, own, splitKey } from "./keys";
 import { sortsGroups } from "./source";
@@ -46,7 +46,7 @@ export function bestContent(best: BestChild): Content {
   const { metric, goal, value, guessed, mean } = best;
   const name = metric.length > METRIC_NAME_MAX ? metric.slice(0, METRIC_NAME_MAX) + "…" : metric;
   if (mean !== undefined) {
-    return { text: `mean ${name} ${digits(mean)}`,
+    return { text: `${name} ${meanText(best)}`,
       detail: `The children repeat one configuration. Their mean ${metric} is ${exact(mean)}` };
   }
   return { text: `${name} ${digits(value)}${guessed ? "*" : ""}`,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The responses of the routes for browsing (docs/reference/http.md).
+import type { FoldMean } from "../types";
 
 /** NaN and the infinities are strings. */
 export type Metric = number | string;
@@ -12,15 +13,13 @@ export interface Experiment {
   last_time?: number;
 }
 
-export interface BestChild {
+export interface BestChild extends FoldMean {
   metric: string;
   goal: "min" | "max";
   value: Metric;
   run_id: string;
   name?: string;
   guessed: boolean;
-  /** Only if the children repeat one configuration, as folds do. */
-  mean?: Metric;
 }
 
 export interface Run {

@@ -23,6 +23,7 @@ export interface Child {
   lifecycle_stage?: string;
   params: Record<string, unknown>;
   metrics: Record<string, unknown>;
+  repeated_params?: string[];
 }
 
 interface Family {
@@ -60,7 +61,8 @@ interface Column {
 function columnsOf(runs: Child[]): { columns: Column[]; omitted: number } {
   const all = (of: Column["of"]): Column[] =>
     [...new Set(runs.flatMap((run) => Object.keys(run[of])))].map((name) => ({ of, name }));
-  const metrics = all("metrics").filter(({ name }) => !SYSTEM.test(name));
+  const metrics = all("metrics").filter(({ name }) => !SYSTEM.test(name) &&
+    runs.some((run) => name in run.metrics && run.repeated_params?.includes(name) !== true));
   const params = all("params").filter(({ name }) =>
     runs.some((run) => exact(run.params[name]) !== exact(runs[0]?.params[name])));
   const columns = [...metrics.slice(0, COLUMNS_MAX), ...params.slice(0, COLUMNS_MAX)];
@@ -69,7 +71,11 @@ function columnsOf(runs: Child[]): { columns: Column[]; omitted: number } {
 
 const nameOf = (child: Child): string => child.name ?? child.run_id.slice(0, 8);
 
-export function Children({ runs, partial }: Family): JSX.Element | null {
+/** Failed and killed runs are left out of a mean, as they are for `winnow best`. */
+const counts = ({ status }: Child): boolean => status !== "FAILED" && status !== "KILLED";
+
+export function Children({ runs, partial, title = "Child runs" }: Family & { title?: string }):
+JSX.Element | null {
   const { shown, search, footer } = useListing(runs, nameOf, "child runs", ROWS);
   const { columns, omitted } = useMemo(() => columnsOf(runs), [runs]);
   if (runs.length === 0) {
@@ -79,7 +85,7 @@ export function Children({ runs, partial }: Family): JSX.Element | null {
   const note = (partial ? `the first ${runs.length}` : String(runs.length)) +
     (omitted === 0 ? "" : ` (${count(omitted, "column")} not shown)`);
   return (
-    <Card flush title="Child runs" note={note} actions={search}>
+    <Card flush title={title} note={note} actions={search}>
       <Scroll low label="children"><table class="rows">
         <thead><tr><th>Run</th><th>State</th>
           {columns.map(({ of, name }) => <th key={of + name} class="number">{name}</th>)}
@@ -96,7 +102,8 @@ export function Children({ runs, partial }: Family): JSX.Element | null {
         {runs.length < 2 || columns[0]?.of !== "metrics" ? null : (
           <tfoot><tr><th scope="row" colSpan={2}>Mean ± deviation</th>
             {columns.map(({ of, name }) => <td key={of + name} class="number">
-              {of === "metrics" ? summaryOf(runs.map((child) => child.metrics[name])) : ""}</td>)}
+              {of !== "metrics" ? ""
+                : summaryOf(runs.filter(counts).map((child) => child.metrics[name]))}</td>)}
           </tr></tfoot>
         )}
       </table></Scroll>

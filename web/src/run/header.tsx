@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { copy, useAct } from "../act";
 import { linkTo } from "../address";
 import { change, post } from "../api";
-import { span, time } from "../format";
+import { meanText, span, time } from "../format";
 import { useLoad } from "../load";
 import { availability } from "../session";
 import type { Action } from "../session";
@@ -103,6 +103,8 @@ export function Header(props: Props): JSX.Element {
         <Facts items={[
           ["Objective", run.value === undefined ? undefined
             : <strong><Value value={run.value} /></strong>],
+          [run.mean_of ?? "Mean", run.mean === undefined ? undefined
+            : <strong>{meanText(run)}</strong>],
           ["Started", time(run.start_time)],
           ["Duration", end === undefined || run.start_time === undefined ? undefined
             : span(end - run.start_time)],

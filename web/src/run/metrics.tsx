@@ -28,8 +28,9 @@ export function useMetrics(run: RunDetails, live: boolean): Metric[] | undefined
   return useMemo(() => {
     const all = data ?? (error === undefined ? undefined
       : Object.entries(run.metrics ?? {}).map(([key, value]) => ({ key, value })));
-    return all?.toSorted((a, b) => Number(SYSTEM.test(a.key)) - Number(SYSTEM.test(b.key)));
-  }, [data, error]);
+    return all?.filter(({ key }) => run.repeated_params?.includes(key) !== true)
+      .toSorted((a, b) => Number(SYSTEM.test(a.key)) - Number(SYSTEM.test(b.key)));
+  }, [data, error, run]);
 }
 
 function Row({ metric, extremes }: { metric: Metric; extremes: boolean }): JSX.Element {

@@ -94,9 +94,10 @@ interface Props {
   run: RunDetails;
   /** The sweep, if winnow ran the trial. */
   sweep: string | undefined;
+  title?: string;
 }
 
-export function Params({ run, sweep }: Props): JSX.Element | null {
+export function Params({ run, sweep, title = "Parameters" }: Props): JSX.Element | null {
   const best = useBest(sweep);
   const names = Object.keys(run.params);
   const { shown, search, footer } = useListing(names, (name) => name, "parameters", ROWS);
@@ -104,7 +105,7 @@ export function Params({ run, sweep }: Props): JSX.Element | null {
     { label: "this trial", color: "var(--best)" },
     { label: "best trials", color: "var(--finished)", shape: "square" }]} />;
   return names.length === 0 ? null : (
-    <Card flush title="Parameters" note={names.length} actions={<>{legend}{search}</>}>
+    <Card flush title={title} note={names.length} actions={<>{legend}{search}</>}>
       <Scroll low label="parameters"><table class="rows">
         <thead><tr><th>Parameter</th><th class={best.length === 0 ? "half" : "number"}>Value</th>
           {best.length === 0 ? null : <th colSpan={2}>In the best {best.length} trials</th>}

@@ -44,6 +44,18 @@ function NothingLogged({ live }: { live: boolean }): JSX.Element {
   );
 }
 
+/** The parameters of a fold's configuration, and its siblings. */
+function Configuration({ parent }: { parent: RunDetails }): JSX.Element {
+  const family = useChildren(parent.run_id, isLive(parent));
+  const name = parent.name ?? parent.run_id.slice(0, 8);
+  return (
+    <div class="grid">
+      <Params run={parent} sweep={undefined} title={`Parameters of ${name}`} />
+      {family === undefined ? null : <Children {...family} title={`Child runs of ${name}`} />}
+    </div>
+  );
+}
+
 interface Props {
   run: RunDetails;
   position: Position | undefined;
@@ -66,6 +78,10 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const { data: files } = useLoad((signal) => listArtifacts(id, "", signal), [id, state]);
   const metrics = useMetrics(run, live);
   const family = useChildren(id, live);
+  const { data: parent } = useAnswer<RunDetails>(
+    run.parent_id === undefined ? undefined : `runs/${run.parent_id}`, {}, 0, state);
+  const isFold = parent !== undefined && parent.run_id === run.parent_id &&
+    (parent.folds !== undefined || parent.attempts_list !== undefined);
   const { steps } = run;
   const hasChildren = family !== undefined && family.runs.length > 0 && steps === undefined;
   const bare = metrics?.length === 0 && family?.runs.length === 0 && trial === undefined &&
@@ -80,6 +96,7 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       {steps !== undefined ? <WorkflowGraph steps={steps} />
         : bare ? <NothingLogged live={live} /> : null}
       <div class="grid"><Params run={run} sweep={sweep} /><Metrics metrics={metrics ?? []} /></div>
+      {isFold ? <Configuration parent={parent} /> : null}
       <Curves runs={[{ run_id: id, label: run.name ?? "" }]} live={state === "running"}
         metrics={(metrics ?? []).filter(({ count }) => count !== 1).map(({ key }) => key)} />
       {hasChildren ? <Children {...family} /> : null}
