@@ -137,8 +137,11 @@ static void apply_tag(struct db *db,
                       const char *values,
                       uint8_t state)
 {
-    struct stmt *row = stmt_use(db, SQL_RUNS_WITH_TAG);
-    bind_text(row, name);
+    int64_t key = search_name(db, name);
+    if (key == 0 || columns->rows == 0) {
+        return;
+    }
+    struct stmt *row = stmt_of(db, SQL_RUNS_WITH_TAG, (uint64_t)key);
     bind_text(row, values);
     size_t last = columns->rows - 1;
     bind_u64(row, columns->runs[columns->by_run != NULL ? columns->by_run[0] : 0]);
@@ -188,7 +191,7 @@ struct members *members_read(struct db *db, enum subject_kind kind, uint64_t key
     if (moved) {
         index_by_run(&members->columns);
     }
-    if (members->kind != SUBJECT_SWEEP && members->columns.rows > 0) {
+    if (members->kind != SUBJECT_SWEEP) {
         apply_state_tags(db, &members->columns);
     }
     return members;

@@ -403,7 +403,8 @@ search: {{sampler: grid}}
     shown = lab.json("show", "one/best")
     equal(shown["repeated_params"], ["epochs", "layers", "learning_rate", "lr"], "not `size`")
     equal(shown["metrics"]["lr"], 0.01235)
-    equal(re.findall(r"^metrics\.(\w+)", lab.winnow("show", "one/best").out, re.MULTILINE), ["size"])
+    equal(re.findall(r"^metrics\.(\w+)", lab.winnow("show", "one/best").out, re.MULTILINE),
+          ["size"])
     assert "learning_rate" not in lab.winnow("runs", "one").out
     assert "0.0123" in lab.winnow("runs", "one", "--columns", "learning_rate").out
     header = lab.winnow("runs", "one", "-o", "csv").out.splitlines()[0]
