@@ -154,14 +154,17 @@ function count() {
   };
   const ask = window.fetch;
   window.asked = 0;
+  window.requests = 0;
   window.fetch = async (...words) => {
     const seen = /\/rows|\/order.*max_results/.test(words[0]) ? 1 : 0;
     window.asked += seen;
+    window.requests++;
     try {
       return await ask(...words);
     } finally {
       setTimeout(() => {
         window.asked -= seen;
+        window.requests--;
       }, 0);
     }
   };
@@ -232,23 +235,47 @@ async function drag(page, times) {
   return p95(took);
 }
 
+/** In the page: opens a tab, and returns the milliseconds until its plots were last drawn. */
+async function drawsPlots([tab, plots]) {
+  const begin = tab === 0 ? 0 : performance.now();
+  document.querySelector(`#plot-tab-${tab}`).click();
+  let last = 0;
+  for (let quiet = 0; quiet < 30; quiet++) {
+    await new Promise(requestAnimationFrame);
+    const shown = document.querySelectorAll("figure canvas").length >= plots;
+    quiet = shown && !window.drawn && window.requests === 0 ? quiet : 0;
+    last = window.drawn || !shown ? performance.now() : last;
+    window.drawn = false;
+  }
+  return last - begin;
+}
+
+/** The number of plots in each tab. */
+const TABS = { overview: 2, curves: 1, parameters: 2, timeline: 1 };
+
 const rows = [];
+const median = (three) => three.toSorted((a, b) => a - b)[1];
 const ms = (time) => `${Math.round(time)} ms`;
 
 async function size(browser, trials) {
   const server = await serveSweep(trials, 20, 20);
-  const paints = [];
+  const paints = { "first paint": [] };
   let page;
   for (let i = 0; i < 3; i++) {
     await page?.context().close();
     page = await (await browser.newContext({ viewport: { width: 1400, height: 1000 } })).newPage();
     await prepare(page);
     await page.goto(`${server.url}/#/sweeps/last`);
-    paints.push(await page.evaluate(() => window.settled()));
+    paints["first paint"].push(await page.evaluate(() => window.settled()));
+    for (const [tab, [name, plots]] of Object.entries(TABS).entries()) {
+      (paints[name] ??= []).push(await page.evaluate(drawsPlots, [tab, plots]));
+    }
   }
+  await page.getByRole("tab", { name: "Overview" }).click();
   await historyPlot(page).waitFor();
   await page.waitForTimeout(2000);
-  const row = { trials, "first paint": ms(paints.sort((a, b) => a - b)[1]) };
+  const row = { trials, ...Object.fromEntries(Object.entries(paints).map(([name, times]) =>
+    [name, ms(median(times))])) };
   row.sort = ms(await timed(page, 20, sorts));
   row.scroll = ms(await timed(page, 20, scrolls));
   row.filter = ms(await timed(page, 18, filters));
