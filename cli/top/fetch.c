@@ -13,8 +13,7 @@
 #include "client/connection/client.h"
 #include "client/launch/launch.h"
 #include "core/cause.h"
-#include "pruners/registry.h"
-#include "samplers/registry.h"
+#include "store/query/budget.h"
 
 /* After reading a trend, wait this many times as long as the read took. */
 #define TREND_PAUSE 300
@@ -135,25 +134,13 @@ static const json_t *find_sweep(const json_t *sweeps, const char *id)
 static void read_file(struct top_fetch *fetch, struct top_update *out)
 {
     AUTO_JSON json_t *revisions = NULL;
-    struct sweep_spec *spec = NULL;
     if (look_ask(fetch->look, "revisions", "sweep", fetch->sweep, &revisions, NULL)
         != ERR_OK) {
         return;
     }
     const json_t *newest = json_array_get(revisions, json_array_size(revisions) - 1);
-    const char *text = json_text(newest, "text");
-    uint32_t rules = (uint32_t)json_integer_value(json_object_get(newest, "rules"));
-    struct sweep_spec_input input = { .text = text,
-                                      .text_len = strlen(text),
-                                      .source = "",
-                                      .samplers = &sampler_registry_all,
-                                      .pruners = &pruner_registry_all,
-                                      .command_optional = true,
-                                      .rules = &rules };
-    if (sweep_spec_parse(&input, &spec, NULL) == ERR_OK) {
-        out->total = sweep_spec_trials(spec);
-        sweep_spec_destroy(spec);
-    }
+    uint32_t rules = (uint32_t)json_int(newest, "rules");
+    out->total = stored_budget_of(json_text(newest, "text"), rules).trials;
     out->has_total = true;
     fetch->has_total = true;
 }

@@ -3,6 +3,7 @@
 #ifndef CLI_TOP_INTERNAL_H
 #define CLI_TOP_INTERNAL_H
 
+#include "analysis/pace.h"
 #include "base/base.h"
 #include "base/json.h"
 #include "cli/term/canvas.h"
@@ -20,22 +21,14 @@ json_t *top_failures(struct look *look, const char *sweep);
 /* ---- trend.c: the best value after each trial of a sweep, and the rate at which
  * trials end. */
 
-/* The rate is computed from this many recent trials. */
-#define TREND_RECENT 128u
-
 struct trend {
     struct points best; /* each improvement and the last trial; x counts ended trials */
-    int64_t recent[TREND_RECENT]; /* ms, ascending */
-    size_t recent_len;
-    int64_t median_ms; /* median duration of the recent trials */
+    struct pace pace;
 };
 
 /* Reads the response to `columns`. */
 void trend_read(const json_t *columns, struct trend *out);
 void trend_fini(struct trend *trend);
-
-/* Trials per minute; 0: unknown. Idle periods are mostly excluded. */
-double trend_rate(const struct trend *trend, int64_t now_ms);
 
 /* ---- update.c: the model's request for data, and the update that it gets back. Both
  * own their contents, so that they can move between threads. */

@@ -643,7 +643,7 @@ void top_model_take(struct top_model *model, struct top_update *update)
     if (update->has_trend) {
         trend_fini(&model->trend);
         model->trend = update->trend;
-        update->trend = (struct trend){ .recent_len = 0 };
+        update->trend = (struct trend){ .best = { 0 } };
     }
     model->total = update->has_total ? update->total : model->total;
     if (update->rejected) {

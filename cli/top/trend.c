@@ -5,20 +5,14 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/sort.h"
 #include "figure/plots/trial_rank.h"
-
-#define MINUTE_MS 60000.0
-
-/* A gap longer than this plus twice the median duration counts as idle. */
-#define IDLE_MS 10000
 
 /* A trial that ended. */
 struct ended {
     int64_t time_ms;
     double value;
     double rank; /* see trial_rank */
-    int64_t took_ms;
+    int64_t start_ms;
 };
 
 static int by_time(const void *a, const void *b)
@@ -44,29 +38,27 @@ static struct ended *read_ended(const json_t *columns, size_t *len)
             || strcmp(state, "queued") == 0) {
             continue;
         }
-        int64_t start_ms = json_integer_value(json_array_get(starts, i));
         list[(*len)++] = (struct ended){
             .time_ms = time_ms,
             .value = json_number_value(json_array_get(values, i)),
             .rank = trial_rank(columns, i),
-            .took_ms = start_ms > 0 ? time_ms - start_ms : 0,
+            .start_ms = json_integer_value(json_array_get(starts, i)),
         };
     }
     qsort(list, *len, sizeof *list, by_time);
     return list;
 }
 
-/* The trials that ended last. */
-static void read_recent(const struct ended *list, size_t len, struct trend *out)
+static struct pace pace_of(const struct ended *list, size_t len)
 {
-    int64_t took[TREND_RECENT] = { 0 };
-    size_t from = len > TREND_RECENT ? len - TREND_RECENT : 0;
+    int64_t starts[PACE_RECENT];
+    int64_t ends[PACE_RECENT];
+    size_t from = len > PACE_RECENT ? len - PACE_RECENT : 0;
     for (size_t i = from; i < len; i++) {
-        took[out->recent_len] = list[i].took_ms;
-        out->recent[out->recent_len++] = list[i].time_ms;
+        starts[i - from] = list[i].start_ms;
+        ends[i - from] = list[i].time_ms;
     }
-    sort_i64(took, out->recent_len);
-    out->median_ms = took[out->recent_len / 2];
+    return pace_make(starts, ends, len - from);
 }
 
 void trend_read(const json_t *columns, struct trend *out)
@@ -75,7 +67,7 @@ void trend_read(const json_t *columns, struct trend *out)
     double best = (double)NAN;
     double best_rank = HUGE_VAL;
     AUTO_FREE struct ended *list = read_ended(columns, &len);
-    *out = (struct trend){ .recent_len = 0 };
+    *out = (struct trend){ .pace = pace_of(list, len) };
     for (size_t i = 0; i < len; i++) {
         if (list[i].rank < best_rank) {
             best_rank = list[i].rank;
@@ -83,7 +75,6 @@ void trend_read(const json_t *columns, struct trend *out)
             vec_push(&out->best, ((struct point){ (double)(i + 1), best }));
         }
     }
-    read_recent(list, len, out);
     if (out->best.len > 0) {
         vec_push(&out->best, ((struct point){ (double)len, best }));
     }
@@ -92,19 +83,5 @@ void trend_read(const json_t *columns, struct trend *out)
 void trend_fini(struct trend *trend)
 {
     vec_fini(&trend->best);
-    trend->recent_len = 0;
-}
-
-double trend_rate(const struct trend *trend, int64_t now_ms)
-{
-    int64_t most_ms = IDLE_MS + 2 * trend->median_ms;
-    int64_t sum_ms = 0;
-    for (size_t i = 1; i <= trend->recent_len; i++) {
-        int64_t next = i < trend->recent_len ? trend->recent[i] : now_ms;
-        int64_t gap_ms = next - trend->recent[i - 1];
-        sum_ms += gap_ms < most_ms ? gap_ms : most_ms;
-    }
-    return trend->recent_len > 1 && sum_ms > 0
-               ? (double)(trend->recent_len - 1) * MINUTE_MS / (double)sum_ms
-               : 0;
+    trend->pace.recent_len = 0;
 }

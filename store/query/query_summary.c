@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "core/states.h"
+#include "store/query/budget.h"
 
 #define METRICS_LISTED 200
 
@@ -129,6 +130,8 @@ json_t *query_summary(struct store_reader *reader, struct json_reader *args)
     put_subject(&subject, true, result);
     if (subject_is_logged(&subject)) {
         put_state(&subject, put_counts(subject_runs(&subject), result), result);
+    } else {
+        summary_put_budget(&subject, result);
     }
     if (subject.members != NULL) {
         drop_objective(result);

@@ -95,9 +95,11 @@ static void test_trend(void **state)
     assert_int_equal(trend.best.len, 3);
     assert_true(trend.best.ptr[0].x == 3 && trend.best.ptr[0].y == 0.5);
     assert_true(trend.best.ptr[2].x == 4 && trend.best.ptr[2].y == 0.25);
-    assert_true(trend_rate(&trend, 9000) == 22.5);
-    trend.recent[0] = -1000000; /* a pause is none of its pace */
-    assert_true(trend_rate(&trend, 9000) > 10);
+    assert_true(pace_rate(&trend.pace, 9000) == 22.5);
+    assert_int_equal(pace_left_ms(4, 3, 1, 9), 120000);
+    assert_int_equal(pace_left_ms(4, 9, 1, 9), 0);
+    trend.pace.recent[0] = -1000000; /* a pause is none of its pace */
+    assert_true(pace_rate(&trend.pace, 9000) > 10);
     trend_fini(&trend);
     json_put_bool(columns, "pruned_ranked", true);
     trend_read(columns, &trend);

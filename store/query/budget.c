@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* budget.c – reads the budget from a sweep's newest file. */
+#include "store/query/budget.h"
+
+#include "analysis/pace.h"
+#include "base/sys/clock.h"
+#include "pruners/registry.h"
+#include "samplers/registry.h"
+
+/* Columns of SQL_SWEEP_REVISIONS. */
+enum {
+    COL_TEXT = 3,
+    COL_RULES = 5
+};
+
+struct stored_budget stored_budget_of(const char *text, uint32_t rules)
+{
+    const struct sweep_spec_input input = { .text = text,
+                                            .text_len = strlen(text),
+                                            .source = "",
+                                            .samplers = &sampler_registry_all,
+                                            .pruners = &pruner_registry_all,
+                                            .command_optional = true,
+                                            .rules = &rules };
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    if (sweep_spec_parse(&input, &spec, NULL) != ERR_OK) {
+        return (struct stored_budget){ .trials = 0 };
+    }
+    return (struct stored_budget){ sweep_spec_trials(spec), spec->budget.time_ms };
+}
+
+static struct stored_budget read_budget(const struct subject *subject)
+{
+    AUTO_FREE char *newest = NULL;
+    uint32_t rules = 0;
+    struct stmt *row = stmt_of(&subject->reader->db, SQL_SWEEP_REVISIONS, subject->run);
+    while (stmt_next(row)) {
+        mem_free(newest);
+        newest = mem_strdup(text_or(col_text(row, COL_TEXT), ""));
+        rules = col_u32(row, COL_RULES);
+    }
+    return stored_budget_of(text_or(newest, ""), rules);
+}
+
+void summary_put_budget(struct subject *subject, json_t *summary)
+{
+    const struct stored_budget budget = read_budget(subject);
+    if (budget.trials == 0 || budget.trials > INT64_MAX) {
+        return;
+    }
+    json_put_i64(summary, "total", (int64_t)budget.trials);
+    if (strcmp(json_text(summary, "state"), "running") != 0
+        || json_flag(summary, "interrupted")) {
+        return;
+    }
+    const json_t *counts = json_object_get(summary, "trials");
+    const struct columns *trials = cache_peek(subject->reader, subject->run);
+    trials = trials != NULL ? trials : subject_runs(subject);
+    const struct pace pace = pace_make(trials->starts, trials->ends, trials->rows);
+    int64_t now_ms = clock_wall().ms;
+    int64_t left_ms =
+        pace_left_ms(pace_rate(&pace, now_ms),
+                     json_int(counts, "finished") + json_int(counts, "pruned"),
+                     json_int(counts, "failed"), budget.trials);
+    /* The estimate would be too long if `budget.time` ends the sweep first. */
+    int64_t whole_ms = now_ms - json_int(summary, "start_time") + left_ms;
+    if (left_ms > 0 && (budget.time_ms == 0 || whole_ms <= budget.time_ms)) {
+        json_put_i64(summary, "left_ms", left_ms);
+    }
+}
