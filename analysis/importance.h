@@ -76,6 +76,11 @@ struct weight {
     size_t headline;      /* rank in the headline, from 1; 0: not in it */
 };
 
+/* The effect is certain, or its share is large enough to mention although it is not. */
+bool weight_is_notable(const struct weight *weight);
+/* The trials sufficed for an estimate, and it is not notable. */
+bool weight_is_negligible(const struct weight *weight);
+
 struct weight_of_pair {
     size_t params[2];
     double share; /* of their interaction */

@@ -507,11 +507,19 @@ void explain_forecast(const json_t *forecast, const json_t *best, struct strbuf 
 
 static void add_findings(const json_t *found, struct strbuf *out)
 {
-    const json_t *notes = json_object_get(json_object_get(found, "findings"), "notes");
+    const json_t *findings = json_object_get(found, "findings");
+    const json_t *notes = json_object_get(findings, "notes");
+    const char *lead = json_str(json_object_get(findings, "lead"), "text");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         const json_t *note = json_array_get(notes, i);
         add_label(json_text(note, "kind"), out);
         output_clean(json_text(note, "text"), out);
+        strbuf_addc(out, '\n');
+        lead = strcmp(json_text(note, "kind"), "noise") != 0 ? lead : NULL;
+    }
+    if (lead != NULL) {
+        add_label("lead", out);
+        output_clean(lead, out);
         strbuf_addc(out, '\n');
     }
 }

@@ -7,6 +7,7 @@
 #include "analysis/findings/findings.h"
 
 #include <math.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "core/states.h"
@@ -31,6 +32,12 @@
 #define PAIRS_MIN 6u
 /* Bounds the time of a sweep with many parameters. */
 #define TESTS_MAX 12u
+
+enum support {
+    SUPPORT_NONE,
+    SUPPORT_EARLY, /* it rests on the forecasts for pruned trials */
+    SUPPORT_FULL
+};
 
 struct search {
     const struct trials *trials;
@@ -159,12 +166,12 @@ static bool improves_to_the_end(const struct search *search,
     return inner.mean - at_end >= INSIDE_DEVIATIONS * inner.deviation;
 }
 
-static bool model_agrees(struct search *search,
-                         const struct param_scale *scale,
-                         const struct bound *bound)
+static enum support model_support(struct search *search,
+                                  const struct param_scale *scale,
+                                  const struct bound *bound)
 {
     if (model_of(search) == NULL) {
-        return false;
+        return SUPPORT_NONE;
     }
     const struct profile profile = profile_of(search, scale);
     double end = scale_place(scale, scale_value(scale, bound->side == SIDE_UPPER));
@@ -176,12 +183,22 @@ static bool model_agrees(struct search *search,
                           <= sqrt(search->model->process.noise) / 2;
     bool crowded =
         bound->exact || crowd_distance(search->model, scale, end) <= NEAR_SHARE;
-    return (at_end || as_good) && crowded && profile.rise >= EFFECT_MIN
-           && improves_to_the_end(search, scale, bound->side)
-           && search->tests++ < TESTS_MAX
-           && surrogate_effect_evidence(search->model, bound->param)
-                  >= (bound->exact ? EVIDENCE_MIN : EVIDENCE_NEAR_MIN)
-           && surrogate_effect_is_final(search->model, bound->param);
+    if (!((at_end || as_good) && crowded && profile.rise >= EFFECT_MIN)) {
+        return SUPPORT_NONE;
+    }
+    /* Forecasts are too rough for a model to be sure of the last stretch. */
+    const struct trials *trials = search->trials;
+    bool excused = at_end && bound->exact
+                   && memchr(trials->states, TRIAL_PRUNED, trials->len) != NULL;
+    bool sure = improves_to_the_end(search, scale, bound->side);
+    if (!(sure || excused) || search->tests++ >= TESTS_MAX
+        || !(surrogate_effect_evidence(search->model, bound->param)
+             >= (bound->exact ? EVIDENCE_MIN : EVIDENCE_NEAR_MIN))) {
+        return SUPPORT_NONE;
+    }
+    return sure && surrogate_effect_is_final(search->model, bound->param)
+               ? SUPPORT_FULL
+               : SUPPORT_EARLY;
 }
 
 /* Whether the best trial is near a bound that is a number. After an edit it may be
@@ -235,10 +252,17 @@ static bool examine(struct search *search, size_t param, struct bounds *bounds)
     bool open = true;
     scale_init(&scale, space, param, none);
     if (limits_apply(space, param) && is_near(search, &scale, &bound)
-        && !is_refuted(search, &bound)
-        && (pairs_agree(search, &bound) || model_agrees(search, &scale, &bound))) {
-        bounds->all[bounds->len++] = bound;
-        open = !bound.exact;
+        && !is_refuted(search, &bound)) {
+        enum support support = pairs_agree(search, &bound)
+                                   ? SUPPORT_FULL
+                                   : model_support(search, &scale, &bound);
+        if (support == SUPPORT_FULL) {
+            bounds->all[bounds->len + bounds->early_len] = bounds->all[bounds->len];
+            bounds->all[bounds->len++] = bound;
+            open = !bound.exact;
+        } else if (support == SUPPORT_EARLY) {
+            bounds->all[bounds->len + bounds->early_len++] = bound;
+        }
     }
     scale_fini(&scale);
     return open;

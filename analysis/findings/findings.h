@@ -56,6 +56,9 @@ struct bound {
 struct bounds {
     struct bound *all; /* owned */
     size_t len;
+    /* Those that only the forecasts for pruned trials show. They follow the first
+     * `len`. */
+    size_t early_len;
     /* The best trial is exactly on a bound in every parameter that has an effect, so
      * the space has no better point. */
     bool cornered;
@@ -168,8 +171,13 @@ struct range {
     bool flat; /* the model has seen enough of it and finds no effect */
 };
 
-/* Writes one range for each parameter. `best` is a row of `trials`. */
-void ranges_find(const struct trials *trials, size_t best, struct range *ranges_out);
+/* Writes one range for each parameter. `best` is a row of `trials`. `lasting` has a
+ * flag for each parameter whose effect is known to outlast the start of a curve, or is
+ * NULL. */
+void ranges_find(const struct trials *trials,
+                 size_t best,
+                 const bool *lasting,
+                 struct range *ranges_out);
 
 /* ---- rereading.c: whether the best report or a trailing mean clearly selects another
  * trial than the last report does. Curves hold losses: less is better. */

@@ -48,7 +48,14 @@ struct survey {
     struct span *spans;
     size_t len;
     struct counted counted;
+    const bool *lasting;
 };
+
+static bool effect_lasts(const struct survey *survey, size_t param)
+{
+    return (survey->lasting != NULL && survey->lasting[param])
+           || surrogate_effect_is_final(survey->model, param);
+}
 
 static const double *point_at(const struct survey *survey, size_t i)
 {
@@ -133,8 +140,7 @@ static void narrow(const struct survey *survey, size_t param, struct range *rang
         low >= DROP_SHARE && witnesses(survey, param, 0, low) >= WITNESSES_MIN;
     bool drops_high =
         1 - high >= DROP_SHARE && witnesses(survey, param, high, 1) >= WITNESSES_MIN;
-    if (!(drops_low || drops_high)
-        || !surrogate_effect_is_final(survey->model, param)) {
+    if (!(drops_low || drops_high) || !effect_lasts(survey, param)) {
         return;
     }
     if (drops_low) {
@@ -193,7 +199,7 @@ cut_collapsed(const struct survey *survey, size_t param, struct range *range)
         }
     }
     if ((cut.low > range->low || cut.high < range->high)
-        && surrogate_effect_is_final(survey->model, param)) {
+        && effect_lasts(survey, param)) {
         *range = cut;
     }
 }
@@ -256,7 +262,10 @@ is_flat(const struct survey *survey, const struct surrogate *good, size_t param)
            && is_ignored(survey, good, param, FLAT_SHARE_GOOD);
 }
 
-void ranges_find(const struct trials *trials, size_t best, struct range *ranges_out)
+void ranges_find(const struct trials *trials,
+                 size_t best,
+                 const bool *lasting,
+                 struct range *ranges_out)
 {
     const struct space *space = trials->space;
     const double none[2] = { (double)NAN, (double)NAN };
@@ -276,7 +285,8 @@ void ranges_find(const struct trials *trials, size_t best, struct range *ranges_
         surrogate_create(trials, best, SURROGATE_GOOD);
     struct param_scale *AUTO_FREE scales = mem_alloc_array(space->len, sizeof *scales);
     struct span *AUTO_FREE spans = mem_alloc_array(space->len, sizeof *spans);
-    struct survey survey = { model, scales, spans, space->len, count_trials(trials) };
+    struct survey survey = { model,  scales, spans, space->len, count_trials(trials),
+                             lasting };
     for (size_t p = 0; p < space->len; p++) {
         scale_init(&scales[p], space, p, none);
         spans[p] = (struct span){ HUGE_VAL, -HUGE_VAL };

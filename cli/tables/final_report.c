@@ -362,8 +362,9 @@ static bool needs_wider_range(const struct final_report *report)
     const json_t *bounds = json_object_get(report->findings, "bounds");
     bool needs = false;
     for (size_t i = 0; i < json_array_size(bounds); i++) {
-        needs = needs
-                || json_is_false(json_object_get(json_array_get(bounds, i), "natural"));
+        const json_t *bound = json_array_get(bounds, i);
+        needs =
+            needs || !(json_flag(bound, "natural") || json_flag(bound, "negligible"));
     }
     return needs;
 }

@@ -22,8 +22,11 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
     const char *name = json_text(bound, "parameter");
     const char *side = json_text(bound, "side");
     UNUSED(findings);
-    if (json_flag(bound, "natural")) {
-        return; /* the range cannot be widened */
+    if (json_flag(bound, "natural") || json_flag(bound, "negligible")) {
+        return; /* a wider range is impossible, or not worth it */
+    }
+    if (json_flag(bound, "early")) {
+        strbuf_adds(out, "judging by the early curves of pruned trials, ");
     }
     if (json_object_get(bound, "objective") != NULL) {
         strbuf_addf(out, "for %s, ", json_text(bound, "objective"));
@@ -59,8 +62,13 @@ static void print_noise(const json_t *findings, const json_t *gap, struct strbuf
     const json_t *measure = json_object_get(gap, "deviation") != NULL ? gap : noise;
     const char *source = json_text(noise, "source");
     bool estimated = strcmp(source, "estimated") == 0;
-    strbuf_addf(out, "%s within the noise (±%.2g per run, %s)",
-                estimated ? "may be" : "is", number_at(measure, "deviation"),
+    if (json_flag(gap, "within_noise")) {
+        strbuf_adds(out, estimated ? "may be within" : "is within");
+    } else {
+        strbuf_adds(out,
+                    estimated ? "is probably real: it exceeds" : "is real: it exceeds");
+    }
+    strbuf_addf(out, " the noise (±%.2g per run, %s)", number_at(measure, "deviation"),
                 estimated ? "estimated from similar trials; a non-smooth objective "
                             "would look the same"
                 : strcmp(source, "repeats") == 0
@@ -70,16 +78,26 @@ static void print_noise(const json_t *findings, const json_t *gap, struct strbuf
 
 static void print_lead(const json_t *findings, const json_t *lead, struct strbuf *out)
 {
+    double best = number_at(findings, "trial");
+    double other = number_at(lead, "over");
     if (json_flag(lead, "by_repeats")) {
         strbuf_addf(out,
                     "trial %.0f has a better value than trial %.0f, but that may be "
                     "luck: repeats decide the ranking",
-                    number_at(lead, "over"), number_at(findings, "trial"));
-    } else if (json_flag(lead, "within_noise")) {
-        strbuf_addf(out, "the lead of trial %.0f over trial %.0f, %.2g, ",
-                    number_at(findings, "trial"), number_at(lead, "over"),
-                    number_at(lead, "by"));
+                    other, best);
+        return;
+    }
+    if (number_at(lead, "by") == 0 && !json_flag(lead, "within_noise")) {
+        strbuf_addf(out, "trials %.0f and %.0f are tied", best, other);
+        return;
+    }
+    strbuf_addf(out, "the lead of trial %.0f over trial %.0f, %.2g, ", best, other,
+                number_at(lead, "by"));
+    if (json_object_get(findings, "noise") != NULL) {
         print_noise(findings, lead, out);
+    } else {
+        strbuf_adds(
+            out, "may or may not be real: the noise is unknown without repeated runs");
     }
 }
 
@@ -242,6 +260,20 @@ add_note(json_t *findings, const char *kind, const json_t *part, print_fn print)
     }
 }
 
+/* Only a doubtful lead is worth a note. */
+static void put_lead_text(json_t *findings)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(NOTE_BYTES_MAX);
+    json_t *lead = json_object_get(findings, "lead");
+    if (lead != NULL) {
+        print_lead(findings, lead, &text);
+        json_put_str(lead, "text", strbuf_cstr(&text));
+    }
+    if (json_flag(lead, "by_repeats") || json_flag(lead, "within_noise")) {
+        add_note(findings, "noise", lead, print_lead);
+    }
+}
+
 void findings_put_notes(json_t *findings)
 {
     const json_t *bounds = json_object_get(findings, "bounds");
@@ -266,7 +298,7 @@ void findings_put_notes(json_t *findings)
     add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);
     add_note(findings, "runs", json_object_get(findings, "runs"), print_runs);
     add_note(findings, "erratic", json_object_get(findings, "erratic"), print_erratic);
-    add_note(findings, "noise", json_object_get(findings, "lead"), print_lead);
+    put_lead_text(findings);
     for (size_t i = 0; i < json_array_size(bounds); i++) {
         add_note(findings, "bound", json_array_get(bounds, i), print_bound);
     }

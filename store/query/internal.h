@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "analysis/analysis.h"
+#include "analysis/importance.h"
 #include "base/json.h"
 #include "store/query/query.h"
 #include "store/query/subject.h"
@@ -63,6 +63,10 @@ void outcomes_fini(struct outcomes *outcomes);
 /* At most `most` names of parameters: the important ones by their shares, then the
  * others in the order of the file. New reference. */
 json_t *outcomes_important(const struct outcome_source *source, size_t most) MUST_USE;
+
+/* The importance of each parameter, in the order of the space; owned. */
+struct weight *outcomes_weights(const struct outcome_source *source,
+                                size_t objective) MUST_USE;
 
 /* ---- pareto_flags.c: annotates tables and plots of a sweep with several objectives or
  * constraints: the Pareto front and violated constraints. */

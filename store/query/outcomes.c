@@ -224,6 +224,22 @@ void outcomes_fini(struct outcomes *outcomes)
     mem_free(outcomes->stopped);
 }
 
+struct weight *outcomes_weights(const struct outcome_source *source, size_t objective)
+{
+    struct weight *weights =
+        mem_alloc_array(source->columns->space->len + 1, sizeof *weights);
+    AUTO_OUTCOMES struct outcomes outcomes = { .metric = NULL };
+    if (outcomes_read(source, objective, NULL, &outcomes)) {
+        struct importance found;
+        importance_find(&found, &outcomes.trials, false);
+        for (size_t i = 0; i < found.len; i++) {
+            weights[found.weights[i].param] = found.weights[i];
+        }
+        importance_fini(&found);
+    }
+    return weights;
+}
+
 json_t *outcomes_important(const struct outcome_source *source, size_t most)
 {
     json_t *names = json_array();

@@ -135,6 +135,15 @@ static void want_sample(void *ctx, const struct columns *columns, bool *wanted_o
     }
 }
 
+/* The importance has a sample of its own. */
+static void want_points(void *ctx, const struct columns *columns, bool *wanted_out)
+{
+    struct inquiry *inquiry = ctx;
+    want_sample(inquiry, columns, wanted_out);
+    outcomes_want(&(struct outcome_source){ .subject = inquiry->subject }, columns,
+                  wanted_out);
+}
+
 /* Final values of finished trials, and forecasts for stopped ones: a last value depends
  * on when the trial was stopped. `best` is a row of the sample, and keeps its value. */
 static void select_result(struct inquiry *inquiry, size_t result, size_t best)
@@ -545,8 +554,16 @@ static void put_guess(const struct inquiry *inquiry, json_t *result)
 
 /* ---- bounds, forecast and ranges ---- */
 
+static struct weight *read_weights(const struct inquiry *inquiry, size_t objective)
+{
+    const struct outcome_source source = { .subject = inquiry->subject,
+                                           .columns = inquiry->columns };
+    return outcomes_weights(&source, objective);
+}
+
 /* Appends those of one objective; true when its best trial is cornered. The values of
- * the first objective are already selected. */
+ * the first objective are already selected. The importance is shown next to this
+ * advice, so the two must agree. */
 static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
 {
     size_t best = sampled(inquiry, best_in(inquiry, inquiry->columns, objective));
@@ -554,8 +571,15 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
         select_result(inquiry, objective, best);
     }
     struct bounds bounds = bounds_find(&inquiry->trials, best);
-    for (size_t i = 0; i < bounds.len; i++) {
+    size_t len = bounds.len + bounds.early_len;
+    AUTO_FREE struct weight *weights =
+        len > 0 ? read_weights(inquiry, objective) : NULL;
+    for (size_t i = 0; i < len; i++) {
         const struct bound *bound = &bounds.all[i];
+        const struct weight *weight = &weights[bound->param];
+        if (i >= bounds.len && !weight_is_notable(weight)) {
+            continue;
+        }
         const struct param *param = &inquiry->trials.space->params[bound->param];
         double x = trials_point(&inquiry->trials, best)[bound->param];
         json_t *item = json_object_with("parameter", param->name);
@@ -564,6 +588,12 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
         json_put_f64(item, "value", limits_number(param, x));
         json_put_bool(item, "exact", bound->exact);
         json_put_bool(item, "natural", bound->natural);
+        if (weight_is_negligible(weight)) {
+            json_put_bool(item, "negligible", true);
+        }
+        if (i >= bounds.len && !weight->important) {
+            json_put_bool(item, "early", true);
+        }
         if (inquiry->trials.inferred) {
             json_put_bool(item, "observed", true);
         }
@@ -618,10 +648,15 @@ static void put_ranges(struct inquiry *inquiry, json_t *result)
     const struct sweep_spec *spec = inquiry->ranking->spec;
     struct range *AUTO_FREE ranges = mem_alloc_array(space->len + 1, sizeof *ranges);
     bool *AUTO_FREE matters = mem_alloc_array(space->len + 1, sizeof *matters);
+    bool *AUTO_FREE lasting = mem_alloc_array(space->len + 1, sizeof *lasting);
+    AUTO_FREE struct weight *weights = read_weights(inquiry, 0);
+    for (size_t p = 0; p < space->len; p++) {
+        lasting[p] = weights[p].important;
+    }
     for (size_t k = 0; k < (spec != NULL ? results_len(spec) : 1); k++) {
         size_t best = sampled(inquiry, inquiry->best[0]);
         select_result(inquiry, k, best);
-        ranges_find(&inquiry->trials, best, ranges);
+        ranges_find(&inquiry->trials, best, lasting, ranges);
         for (size_t p = 0; p < space->len; p++) {
             matters[p] = matters[p] || !ranges[p].flat;
         }
@@ -723,7 +758,7 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
                         subject.ranking != NULL ? subject.ranking : &no_ranking };
     json_t *result = json_object();
     json_put(result, "bounds", json_array());
-    inquiry.columns = subject_columns(&subject, want_sample, &inquiry);
+    inquiry.columns = subject_columns(&subject, want_points, &inquiry);
     /* All findings are about the best trial, which needs a goal. */
     if (db_ok(&reader->db) && inquiry.columns->space != NULL
         && subject.choice.goal_source != CHOICE_UNKNOWN) {

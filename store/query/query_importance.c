@@ -79,6 +79,9 @@ weight_json(const struct weight *weight, const struct trials *trials, bool fast)
     if (weight->important) {
         json_put_bool(row, "important", true);
     }
+    if (weight_is_negligible(weight) && !fast) {
+        json_put_bool(row, "negligible", true);
+    }
     if (weight->headline > 0) {
         json_put_i64(row, "headline", (int64_t)weight->headline);
     }

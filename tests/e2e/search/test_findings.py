@@ -46,6 +46,36 @@ def bounds(lab):
     equal((bound["parameter"], bound["natural"]), ("dropout", True))
 
 
+def bounds_with_pruning(lab):
+    """Only three trials finish, all on the bound. `tiny` is on a bound too, and hardly matters."""
+    points = [{"x": 1, "tiny": i / 10} for i in range(3)]
+    points += [{"x": i * 7 % 30 / 30, "tiny": i * 11 % 30 / 30} for i in range(30)]
+    file = write_sweep(lab, "cut", "{x: {float: [0, 1]}, tiny: {float: [0, 1]}}",
+                       f"enqueue: {json.dumps(points)}", len(points))
+    requests = []
+    for number, point in enumerate(points):
+        losses = [2 - point["x"] + point["tiny"] / 20 + 1 / step for step in range(1, 10)]
+        requests += [{"ask": True}]
+        requests += [{"report": number, "step": step, "value": loss}
+                     for step, loss in enumerate(losses if number < 3 else losses[:3])]
+        requests += [{"tell": number, "value": losses[-1]} if number < 3
+                     else {"tell": number, "state": "pruned"}]
+    ask_tell(lab, file, requests)
+    said = lab.winnow("best", "cut").err
+    says(said, "early curves of pruned trials, the best x is on its upper bound, 1: a wider")
+    assert "tiny" not in said, said
+
+
+def bounds_agree_with_importance(lab):
+    result = run(lab, "minor", 'print "y=" ({x} - 3)^2 + {tiny} / 1000',
+                 "{x: {int: [1, 5]}, tiny: {int: [2, 6]}}")
+    equal([row.get("negligible") for row in lab.json("importance", "minor")], [None, True])
+    bound, = lab.json("explain", "minor")["findings"]["bounds"]
+    equal((bound["parameter"], bound["negligible"]), ("tiny", True))
+    assert "wider" not in result.out + result.err, result
+    says(lab.winnow("explain", "minor").out, "may or may not be real: the noise is unknown")
+
+
 def noise_and_guess(lab):
     program = 'print "y=" ({x} - 2)^2 / 100 + r / 10'
     result = run(lab, "noisy", program, "{x: {int: [1, 3], guess: 1}}",
@@ -56,6 +86,7 @@ def noise_and_guess(lab):
                  "search: {sampler: grid}\nrepeats: 3")
     says(result.out, "trial 1 is better by 1 (91 %)\n")
     assert "noise" not in result.out, result
+    says(lab.winnow("explain", "exact").out, "1, is real: it exceeds the noise")
     said = lab.winnow("confirm", "exact", "-k", "2", "--repeats", "2", "--http", "none").err
     says(said, "gave the same value")
     assert "significantly better" not in said, said
@@ -248,5 +279,5 @@ def parameters_that_may_not_arrive(lab):
 main(parameters_that_may_not_arrive, bounds, noise_and_guess, failed_runs, confirm_constraints,
      infinite_run, stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
      rough_objective_with_repeats, collapsed_run, near_zero_and_edited, best_after_confirm,
-     model_after_confirm,
+     model_after_confirm, bounds_with_pruning, bounds_agree_with_importance,
      other_reads)

@@ -90,7 +90,7 @@ static void ranges_hold_the_optimum(void **state)
     UNUSED(state);
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sweep_init(&sweep, seed, 0.2, seed % 2 == 0 ? 0 : 0.01);
-        ranges_find(&sweep.trials, sweep.best, ranges);
+        ranges_find(&sweep.trials, sweep.best, NULL, ranges);
         assert_true(ranges[0].low <= 0.2 && ranges[0].high >= 0.2);
         assert_true(ranges[1].low <= 0.6 && ranges[1].high >= 0.6);
         assert_true(ranges[0].high - ranges[0].low + ranges[1].high - ranges[1].low
@@ -121,7 +121,7 @@ static void early_effects_do_not_count(void **state)
         }
         struct bounds bounds = bounds_find(&sweep.trials, sweep.best);
         assert_int_equal(bounds.len, 0);
-        ranges_find(&sweep.trials, sweep.best, ranges);
+        ranges_find(&sweep.trials, sweep.best, NULL, ranges);
         assert_true(ranges[2].low == 0 && ranges[2].high == 1);
         bounds_fini(&bounds);
         sweep_spec_destroy(sweep.spec);
