@@ -7,6 +7,7 @@
 #include <uv.h>
 
 #include "base/json_reader.h"
+#include "base/sys/fsx.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/http/http.h"
 #include "coordinator/requests/requests.h"
@@ -69,7 +70,13 @@ static enum err_code read_identity(const struct ui *ui,
     AUTO_JSON json_t *identity = NULL;
     enum err_code code = look_track(look, EP_WHOAMI, request, &identity, err);
     if (code == ERR_OK) {
-        json_put(identity, "unavailable", list_unavailable(ui, look_is_held(look)));
+        bool has_coordinator = look_is_held(look);
+        AUTO_FREE char *home = NULL;
+        json_put(identity, "unavailable", list_unavailable(ui, has_coordinator));
+        if (!has_coordinator && why_read_only(ui) == NULL
+            && fsx_real_path(ui->config.where.home, &home, NULL) == ERR_OK) {
+            json_put_str(identity, "idle_home", home);
+        }
         json_emit(identity, out, false);
     }
     return code;

@@ -2,6 +2,7 @@
 // Runs a user action after asking for confirmation, and shows its result or error.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { me } from "./session";
 
 type Act = (question: string, change: () => Promise<string | undefined>) => Promise<void>;
 
@@ -43,4 +44,20 @@ export async function copy(text: string): Promise<string> {
     }
   }
   return "Copied: " + text;
+}
+
+/** A word as a shell reads it. */
+export function quoted(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : "'" + word.replaceAll("'", "'\\''") + "'";
+}
+
+/** The page starts no trials. While no command does, this is the line that runs these commands,
+ * such as "resume last"; otherwise undefined. */
+export function commandFor(...commands: string[]): string | undefined {
+  const home = me.value?.idle_home;
+  return home && commands.map((words) => `winnow ${words} --home ${quoted(home)}`).join(" && ");
+}
+
+export async function offer(command: string): Promise<string> {
+  return "This page cannot start trials, so run this command in a terminal. " + await copy(command);
 }

@@ -53,7 +53,7 @@ export function linkWith(fields: Record<string, string>): string {
 
 /** Changes fields of the present view; "" removes one. Does not add to the history. */
 export function choose(fields: Record<string, string>): void {
-  history.replaceState(null, "", linkWith(fields));
+  history.replaceState(history.state, "", linkWith(fields));
   address.value = read();
 }
 
@@ -65,4 +65,11 @@ export function field(name: string): string {
 /** The distinct items of a comma-separated list. */
 export function itemsOf(list: string): string[] {
   return [...new Set(list.split(",").filter((item) => item !== ""))];
+}
+
+/** Adds an item to the list in a field, or removes it. */
+export function toggle(name: string, item: string): void {
+  const items = itemsOf(field(name));
+  const next = items.includes(item) ? items.filter((other) => other !== item) : [...items, item];
+  choose({ [name]: next.join() });
 }

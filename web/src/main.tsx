@@ -6,6 +6,7 @@ import { useEffect, useErrorBoundary } from "preact/hooks";
 import { address } from "./address";
 import { setToken, token, tokenWanted } from "./api";
 import { DataView } from "./lineage/trees";
+import { watchScrolling } from "./scroll_history";
 import { me, watchIdentity } from "./session";
 import { Navigation } from "./ui";
 import { Agents } from "./views/agents";
@@ -107,5 +108,6 @@ if (root !== null) {
   if (window.winnowReport === undefined) {
     watchIdentity();
   }
+  watchScrolling();
   render(<Page />, root);
 }

@@ -19,6 +19,8 @@ export interface Identity {
   permissions: { object: string; actions: string[] }[];
   /** Only from `winnow ui`: the requests that it cannot carry out now, with the reason. */
   unavailable?: Record<string, string>;
+  /** Only from `winnow ui`: its home, while that is writable and no command runs there. */
+  idle_home?: string;
 }
 
 const AVAILABILITY_POLL_MS = 3000;

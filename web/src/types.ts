@@ -33,7 +33,7 @@ export interface Sweep {
 export type ChoiceSource = "file" | "given" | "remembered" | "guessed" | "unknown";
 
 /** The `summary` of a sweep, a run with children or an experiment. */
-export interface Summary extends Omit<Sweep, "metric" | "goal"> {
+export interface Summary extends Omit<Sweep, "metric" | "goal">, FoldMean {
   kind?: "sweep" | "run" | "experiment";
   experiment_id?: string;
   /** Absent if no run has a metric. */
@@ -46,6 +46,9 @@ export interface Summary extends Omit<Sweep, "metric" | "goal"> {
   notes?: string[];
   /** Changes with the runs, their states and their values, unless a sweep file ranks them. */
   version?: string;
+  /** The finished and pruned trials at which a sweep ends, and the estimated time until then. */
+  total?: number;
+  left_ms?: number;
 }
 
 export interface Trial {

@@ -100,6 +100,19 @@ test("two clicks from the start page lead to the best child and the main paramet
   await heading(`trial-${BEST}`).waitFor();
 });
 
+test("logged parents are compared by their best children", async () => {
+  await go("sweeps");
+  await page.getByRole("checkbox", { name: "compare study-a" }).check();
+  await page.getByRole("checkbox", { name: "compare study-b" }).check();
+  await link("Compare 2").click();
+  const results = page.getByLabel("comparison of results");
+  assert.match(await results.innerText(), /Best value\t0\.25\t0\.2500001\n/);
+  assert.equal(await results.getByRole("link", { name: `trial-${BEST}` }).last().getAttribute("href"),
+    `#/runs/${runs[`study-b/trial-${BEST}`]}`);
+  await page.getByLabel("Only differences").uncheck();
+  await results.getByText("0.001 to 0.024").first().waitFor();
+});
+
 test("experiments are searched, opened together and restored", async () => {
   const old = await createExperiment("old vision");
   await track("POST", "experiments/delete", { experiment_id: old });
@@ -313,6 +326,23 @@ test("runs of different parents are compared with their curves and images", asyn
   await go(`compare?runs=${best[0].id},nothing`);
   await page.getByRole("alert").getByText("nothing is left out").waitFor();
   await heading("Compare 1 run").waitFor();
+});
+
+test("parents of folds are compared by their means", async () => {
+  const experiment = await createExperiment("folds");
+  const parents = [];
+  for (const scores of [[0.5, 0.7, 0.9], [0.75, 0.8, 0.85]]) {
+    parents.push(await logRun({ experiment, name: `cv-${parents.length}` }));
+    for (const [fold, accuracy] of scores.entries()) {
+      await logRun({ experiment, parent: parents.at(-1), name: `fold-${fold}`, params: { fold },
+        metrics: { accuracy } });
+    }
+  }
+  await open(`compare?runs=${parents.join()}`);
+  await page.getByRole("rowheader", { name: "Mean of folds" }).waitFor();
+  const text = await page.getByLabel("comparison of results").innerText();
+  assert.match(text, /0\.7 ± 0\.2 \(mean of 3\)\t0\.8 ± 0\.05 \(mean of 3\)/);
+  assert.doesNotMatch(text, /Best/);
 });
 
 test("MLflow's links lead to the matching views", async () => {

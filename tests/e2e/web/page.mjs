@@ -2,6 +2,7 @@
 // Each view of the page in a browser, against a coordinator with a sweep running: what people
 // click, drag and type.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, request as ask } from "node:http";
 import { join } from "node:path";
@@ -51,6 +52,10 @@ test("a sweep answers without a click", async () => {
   await page.getByRole("link", { name: `trial ${best.number}` }).waitFor();
   assert.equal(await page.locator(".window tbody tr").first().locator("td").nth(1).innerText(),
     String(best.number));
+  const [, second] = JSON.parse(winnow("best", "digits", "-k", "2", "-o", "json"));
+  const runnerUp = await page.getByText("Runner-up").innerText();
+  assert.ok(runnerUp.startsWith(`Runner-up: trial ${second.number} with ${second.value};`), runnerUp);
+  assert.ok(runnerUp.includes(JSON.parse(winnow("explain", "digits", "-o", "json")).findings.lead.text));
   await page.getByText("too deep").first().waitFor();
   await page.locator(".plots canvas").first().waitFor();
 });
@@ -114,6 +119,62 @@ test("tables and plots are saved as files", async () => {
   assert.match((await saved(button("SVG").first())).toString(), /<path/);
 });
 
+test("the table and its CSV have the chosen columns", async () => {
+  const { run_id: run } = JSON.parse(winnow("show", "digits/0", "-o", "json"));
+  await track("POST", "runs/log-batch", { run_id: run, tags: [{ key: "gpu type", value: "a100" }],
+    metrics: [{ key: "latency", value: 12.5, timestamp: 1 }] });
+  await open("sweeps/digits?sort=number");
+  await page.getByRole("button", { name: "Columns" }).click();
+  const chooser = page.getByRole("dialog", { name: "Columns" });
+  await chooser.getByLabel("opt", { exact: true }).uncheck();
+  await chooser.getByLabel("latency").check();
+  await chooser.getByLabel("gpu type").check();
+  await page.locator(".window tbody tr").first().getByText("a100").waitFor();
+  assert.match(await page.locator(".window tbody tr").first().innerText(), /\t12\.5\ta100\t/);
+  await page.keyboard.press("Escape");
+  const [head, first] = (await saved(page.getByRole("button", { name: "CSV" }))).toString().split("\n");
+  assert.match(head, /^number,state,params.lr,params.depth,metrics.latency,tags.gpu type,value,/);
+  assert.match(first, /^0,\w+,[^,]+,\d,12\.5,a100,/);
+  await page.getByRole("button", { name: "gpu type" }).click();
+  await settled();
+  assert.equal(await page.getByRole("alert").count(), 0);
+  await page.getByRole("button", { name: "Columns" }).click();
+  await chooser.getByRole("button", { name: "Default columns" }).click();
+  await page.getByRole("columnheader", { name: "opt" }).waitFor();
+});
+
+test("Back restores the scroll position of the page and the table", async () => {
+  await open("sweeps/digits");
+  await settled();
+  const isScrolled = () => scrollY === 300 && document.querySelector(".window")?.scrollTop === 600;
+  await page.locator(".window").evaluate((table) => {
+    scrollTo(0, 300);
+    table.scrollTo(0, 600);
+  });
+  await settled();
+  assert.ok(await page.evaluate(isScrolled));
+  await page.locator(".window tbody a").first().evaluate((link) => link.click());
+  await page.getByRole("heading", { name: /^digits\/\d/ }).waitFor();
+  await page.goBack();
+  await page.waitForFunction(isScrolled);
+});
+
+test("a directory of artifacts is saved as one archive", async () => {
+  const run = await logRun({ name: "with files" });
+  const files = { "out/empty": "", [`out/deep/${"é".repeat(70)}.txt`]: "x".repeat(513), "other": "y" };
+  for (const [path, body] of Object.entries(files)) {
+    await fetch(`${url}/api/2.0/mlflow-artifacts/artifacts/0/${run}/artifacts/${path}`, { method: "PUT", body });
+  }
+  await open(`runs/${run}`);
+  const input = await saved(page.locator(".file", { hasText: "out/" }).getByRole("button", { name: "TAR" }));
+  const target = join(directory, "unpacked");
+  mkdirSync(target);
+  assert.equal(execFileSync("tar", ["-xvf", "-", "-C", target], { input, encoding: "utf8" }).trim().split("\n").length, 2);
+  for (const path of Object.keys(files).slice(0, 2)) {
+    assert.equal(readFileSync(join(target, path), "utf8"), files[path]);
+  }
+});
+
 test("a drag selects everywhere", async () => {
   await open("sweeps/digits");
   const plot = await page.locator(".plots canvas").nth(1).boundingBox();
@@ -169,6 +230,22 @@ run: {resources: {cpus: 0}}
   await page.waitForFunction(() => /\t[89]\t1\t/
     .test(document.querySelector(".window tbody tr")?.innerText));
   assert.match(page.url(), /sort=metrics/);
+});
+
+test("sweeps are ticked and compared by their results", async () => {
+  await open("sweeps");
+  await page.getByRole("checkbox", { name: "compare digits" }).check();
+  await page.getByRole("checkbox", { name: "compare front" }).check();
+  await page.getByRole("link", { name: "Compare 2" }).click();
+  const cells = (name) => card("Results").getByRole("row")
+    .filter({ has: page.getByRole("rowheader", { name, exact: true }) }).last().locator("td").allInnerTexts();
+  const best = JSON.parse(winnow("best", "digits", "-o", "json"));
+  await card("Results").getByRole("link", { name: `trial ${best.number}`, exact: true }).first().waitFor();
+  assert.deepEqual(await cells("Objective"), ["maximize acc", "minimize err, minimize size"]);
+  assert.deepEqual(await cells("Best value"), [String(best.value), "5"]);
+  assert.deepEqual(await cells("Trials on the Pareto front"), ["–", "4"]);
+  assert.deepEqual(await cells("lr"), ["1e-4 to 1, log scale", "–"]);
+  await assertAccessible();
 });
 
 test("runs: curves, output, next one; comparison", async () => {

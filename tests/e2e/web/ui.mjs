@@ -2,7 +2,7 @@
 // `winnow ui` in a browser: one page outlives sweeps and their coordinators.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
 import { background, directory, open, page, start, startBrowser, winnow } from "./harness.mjs";
@@ -46,6 +46,8 @@ test("one page shows a finished sweep, a live one, and that after its coordinato
   await row("second", "running").getByText("loss 22").waitFor();
 
   await open("sweeps/second");
+  await page.getByText("2 of 3 trials").waitFor();
+  await page.getByText(/^about .* left$/).waitFor();
   await page.getByRole("button", { name: "Stop" }).click();
   await exited;
   await open("");
@@ -53,11 +55,29 @@ test("one page shows a finished sweep, a live one, and that after its coordinato
   assert.equal(await page.evaluate(() => window.neverReloaded), true);
 });
 
-test("an action that needs a coordinator is disabled with the reason", async () => {
+test("an action that would start trials gives its command", async () => {
   await open("sweeps/first/0");
-  const button = page.getByRole("button", { name: "Reproduce", disabled: true });
-  assert.match(await button.getAttribute("title"), /no coordinator/);
+  const offered = async (name) => {
+    await page.getByRole("button", { name }).click();
+    const text = await page.getByRole("status").getByText("cannot start trials").innerText();
+    return /winnow (.*)$/.exec(text)[1].split(" ");
+  };
+  const { run_id: run } = JSON.parse(winnow("show", "first/0", "-o", "json"));
+  await page.getByText("Add tag").waitFor();
+  await page.waitForResponse(async (response) => response.url().endsWith("whoami") &&
+    (await response.json()).idle_home !== undefined); // the last coordinator has exited
+  assert.deepEqual(await offered("Reproduce"),
+    ["reproduce", run, "--home", realpathSync(join(directory, "home"))]);
   assert.ok(await page.getByRole("button", { name: "Add tag" }).isEnabled());
+
+  await open("sweeps/second");
+  const resume = await offered("Resume");
+  assert.equal(JSON.parse(winnow("show", "second", "-o", "json")).state, "stopped");
+  await page.getByRole("button", { name: "Edit" }).click();
+  await page.getByLabel("sweep file").getByText(`winnow ${resume.join(" ")}`).waitFor();
+  release(11);
+  winnow(...resume, "--http", "none");
+  await page.locator("header").getByText("finished", { exact: true }).waitFor();
 });
 
 test("an MLflow directory is read-only", async () => {

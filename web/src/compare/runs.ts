@@ -13,6 +13,8 @@ export interface ComparedRun extends RunDetails {
   /** Its name, made unique within the comparison. */
   label: string;
   parent: { id: string; name: string } | undefined;
+  /** It is a sweep, or has children. */
+  isParent: boolean;
   experiment_id?: string;
   lifecycle_stage?: string;
 }
@@ -23,12 +25,13 @@ export interface Comparison {
 }
 
 /** A sweep has `id` instead of `run_id`. */
-type Shown = Omit<RunDetails, "run_id"> & { run_id?: string; id?: string };
+type Shown = Omit<RunDetails, "run_id"> & { run_id?: string; id?: string; children?: number };
 
 async function loadRun(path: string, reference: string, signal: AbortSignal): Promise<ComparedRun> {
   const shown = await get<Shown>(path, {}, signal);
   const run = { ...shown, run_id: shown.run_id ?? shown.id ?? reference };
-  return { ...run, reference, label: nameOf(run), parent: undefined };
+  return { ...run, reference, label: nameOf(run), parent: undefined,
+    isParent: shown.run_id === undefined || shown.children !== undefined };
 }
 
 const parentOf = (run: RunDetails): string | undefined => run.parent_id ?? run.sweep_id;

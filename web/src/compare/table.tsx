@@ -3,7 +3,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import { linkTo } from "../address";
 import { own } from "../experiments/keys";
-import type { Kind } from "../experiments/keys";
 import { contains } from "../experiments/search";
 import { apart, exact, span, time } from "../format";
 import { Scroll } from "../scroll";
@@ -20,12 +19,13 @@ interface Row {
   texts: string[];
 }
 
-function rowsOf(runs: ComparedRun[], kind: Kind): Row[] {
-  const names = new Set(runs.flatMap((run) => Object.keys(run[kind] ?? {})
-    .filter((name) => kind !== "metrics" || run.repeated_params?.includes(name) !== true)));
-  return [...names].filter((name) => kind !== "tags" || !SHOWN_TAGS.has(name)).map((name) => {
-    const values = runs.map((run) => own<unknown>(run[kind], name));
-    return { name, values, texts: kind === "tags" ? values.map(exact) : apart(values) };
+/** For each run, its values by name. */
+type Columns = (Record<string, unknown> | undefined)[];
+
+function rowsOf(columns: Columns, format: (values: unknown[]) => string[]): Row[] {
+  return [...new Set(columns.flatMap((column) => Object.keys(column ?? {})))].map((name) => {
+    const values = columns.map((column) => own(column, name));
+    return { name, values, texts: format(values) };
   });
 }
 
@@ -36,7 +36,7 @@ function differsAt({ values, texts }: Row, i: number): boolean {
 
 const differs = (row: Row): boolean => row.values.some((_, i) => differsAt(row, i));
 
-interface Props {
+export interface TableProps {
   runs: ComparedRun[];
   search: string;
   /** Also the rows that are equal. */
@@ -46,16 +46,22 @@ interface Props {
   without: (run: ComparedRun) => string;
 }
 
-function Section({ runs, search, all, kind, title }: Pick<Props, "runs" | "search" | "all"> &
-{ kind: Kind; title: string }): JSX.Element | null {
-  const rows = rowsOf(runs, kind).filter(({ name }) => contains(name, search));
+interface SectionProps extends Pick<TableProps, "search" | "all"> {
+  title: string;
+  columns: Columns;
+  format?: (values: unknown[]) => string[];
+}
+
+export function Section({ columns, search, all, title, format = apart }: SectionProps):
+JSX.Element | null {
+  const rows = rowsOf(columns, format).filter(({ name }) => contains(name, search));
   const different = rows.filter(differs);
   const { shown, footer } = useListing(all ? rows : different, ({ name }) => name,
     title.toLowerCase(), ROWS);
   return rows.length === 0 ? null : (
     <tbody>
-      <tr class="section"><th scope="rowgroup" colSpan={runs.length + 1}>{title}{" "}
-        {runs.length < 2 ? null
+      <tr class="section"><th scope="rowgroup" colSpan={columns.length + 1}>{title}{" "}
+        {columns.length < 2 ? null
           : <span class="quiet">{different.length} of {rows.length} differ</span>}</th></tr>
       {shown.map((row) => (
         <tr key={row.name}><th scope="row" class="words">{row.name}</th>
@@ -68,12 +74,12 @@ function Section({ runs, search, all, kind, title }: Pick<Props, "runs" | "searc
           })}
         </tr>
       ))}
-      {footer === null ? null : <tr><td colSpan={runs.length + 1}>{footer}</td></tr>}
+      {footer === null ? null : <tr><td colSpan={columns.length + 1}>{footer}</td></tr>}
     </tbody>
   );
 }
 
-function Overview({ runs }: Pick<Props, "runs">): JSX.Element {
+function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
   const row = (label: string, content: (run: ComparedRun) => ComponentChildren): JSX.Element => (
     <tr><th scope="row">{label}</th>
       {runs.map((run) => <td key={run.reference} class="words">{content(run)}</td>)}</tr>
@@ -91,9 +97,11 @@ function Overview({ runs }: Pick<Props, "runs">): JSX.Element {
   );
 }
 
-export function ComparisonTable({ runs, search, all, linkOf, without }: Props): JSX.Element {
+/** A column for each run; `children` are its bodies. */
+export function Table({ runs, linkOf, without, label, children }: TableProps &
+{ label: string; children: ComponentChildren }): JSX.Element {
   return (
-    <Scroll label="comparison"><table class="rows comparison"
+    <Scroll label={label}><table class="rows comparison"
       style={{ "--columns": runs.length + 1 }}>
       <thead><tr><td />{runs.map((run, i) => (
         <th key={run.reference} scope="col" class="words">
@@ -102,10 +110,25 @@ export function ComparisonTable({ runs, search, all, linkOf, without }: Props): 
             aria-label={`Remove ${run.label}`}>✕</a>
         </th>
       ))}</tr></thead>
-      <Overview runs={runs} />
-      <Section kind="metrics" title="Metrics" {...{ runs, search, all }} />
-      <Section kind="params" title="Parameters" {...{ runs, search, all }} />
-      <Section kind="tags" title="Tags" {...{ runs, search, all }} />
+      {children}
     </table></Scroll>
+  );
+}
+
+export function ComparisonTable(props: TableProps): JSX.Element {
+  const { runs } = props;
+  const tags = runs.map((run) => Object.fromEntries(
+    Object.entries(run.tags ?? {}).filter(([name]) => !SHOWN_TAGS.has(name))));
+  const measured = new Set(runs.flatMap((run) => Object.keys(run.metrics ?? {})
+    .filter((name) => run.repeated_params?.includes(name) !== true)));
+  const metrics = runs.map((run) => Object.fromEntries(
+    Object.entries(run.metrics ?? {}).filter(([name]) => measured.has(name))));
+  return (
+    <Table {...props} label="comparison">
+      <Overview runs={runs} />
+      <Section {...props} title="Metrics" columns={metrics} />
+      <Section {...props} title="Parameters" columns={runs.map(({ params }) => params)} />
+      <Section {...props} title="Tags" columns={tags} format={(values) => values.map(exact)} />
+    </Table>
   );
 }

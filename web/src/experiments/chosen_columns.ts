@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides which parameters, metrics and tags the table shows: those in the URL, else those last
-// chosen for these experiments in this browser, else the ones that differ between runs.
+// chosen for this table in this browser, else the default.
 import { useEffect } from "preact/hooks";
 import { choose, field } from "../address";
 import { isKey } from "./keys";
@@ -27,7 +27,7 @@ function parse(text: string): string[] | undefined {
   }
 }
 
-function defaultsOf({ metrics, params }: Keys): string[] {
+export function defaultsOf({ metrics, params }: Keys): string[] {
   const varying = params.filter(({ varies }) => varies);
   return [
     ...metrics.filter(({ name }) => !name.startsWith("system/")).slice(0, DEFAULT_METRICS)
@@ -53,8 +53,9 @@ function remember(name: string, text: string): void {
   }
 }
 
-export function useChosenColumns(experiments: string, available: Keys | undefined): ChosenColumns {
-  const name = `winnow-columns ${location.pathname} ${experiments}`;
+/** `table`: the ids of its experiments, or that of its sweep. */
+export function useChosenColumns(table: string, defaults: string[] | undefined): ChosenColumns {
+  const name = `winnow-columns ${location.pathname} ${table}`;
   const given = field("columns");
   const text = given === "" ? recall(name) : given;
   useEffect(() => {
@@ -63,7 +64,7 @@ export function useChosenColumns(experiments: string, available: Keys | undefine
     }
   }, [text, given]);
   return {
-    keys: parse(text) ?? (available === undefined ? undefined : defaultsOf(available)),
+    keys: parse(text) ?? defaults,
     set: (keys) => {
       const columns = keys === undefined ? "" : JSON.stringify(keys);
       remember(name, columns);

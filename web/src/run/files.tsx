@@ -4,9 +4,11 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { address } from "../address";
 import { fileAddress, getFile, token } from "../api";
+import { tar } from "../archive";
 import { Failure } from "../failure";
 import { bytes } from "../format";
 import { useLoad } from "../load";
+import { download, Save as SaveAs } from "../save";
 import { Card, Loading, useListing } from "../ui";
 import { ArtifactImage, IMAGE, listArtifacts } from "./images";
 import type { Artifact } from "./images";
@@ -50,6 +52,27 @@ function Save({ run, file }: FileProps): JSX.Element {
     onClick={(event) => void save(event)}>Save</a>;
 }
 
+/** One file at a time, because a directory may have thousands. `signal` is never aborted, so the
+ * download continues in another view. */
+async function readDirectory(run: string, directory: string, signal: AbortSignal):
+Promise<{ path: string; content: Blob }[]> {
+  let files: { path: string; content: Blob }[] = [];
+  for (const { path, is_dir: isDirectory } of await listArtifacts(run, directory, signal)) {
+    files = files.concat(isDirectory ? await readDirectory(run, path, signal)
+      : { path, content: await getFile(run, path) });
+  }
+  return files;
+}
+
+/** `path` is "" for all files of the run. */
+function SaveDirectory({ run, path }: { run: string; path: string }): JSX.Element {
+  const save = async (): Promise<void> => {
+    const files = await readDirectory(run, path, new AbortController().signal);
+    download(`${path === "" ? run.slice(0, 8) : path}.tar`, tar(files));
+  };
+  return <SaveAs choices={[["TAR", save]]} />;
+}
+
 function Directory({ run, file }: FileProps): JSX.Element {
   const { data, error } = useLoad((signal) => listArtifacts(run, file.path, signal), [file.path]);
   return data !== undefined ? <List run={run} files={data} />
@@ -65,7 +88,7 @@ function Entry({ run, file }: FileProps): JSX.Element {
         <button class="plain" aria-expanded={open} onClick={() => {
           setOpen(!open);
         }}>{file.path.split("/").pop()}{file.is_dir ? "/" : ""}</button>
-        {file.is_dir ? null : <>
+        {file.is_dir ? <SaveDirectory run={run} path={file.path} /> : <>
           <span class="quiet number">{bytes(file.file_size)}</span><Save {...{ run, file }} /></>}
       </div>
       {!open ? null : file.is_dir ? <Directory {...{ run, file }} />
@@ -99,5 +122,6 @@ export function Files({ run, files }: Props): JSX.Element | null {
     }
   }, [files.length > 0]);
   return files.length === 0 ? null
-    : <Card title="Files"><div ref={place}><List run={run} files={files} /></div></Card>;
+    : <Card title="Files" actions={<SaveDirectory run={run} path="" />}>
+        <div ref={place}><List run={run} files={files} /></div></Card>;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The top of the run view: where the run belongs, its state, and what can be done with it.
 import type { JSX } from "preact";
-import { copy, useAct } from "../act";
+import { commandFor, copy, offer, quoted, useAct } from "../act";
 import { linkTo } from "../address";
 import { change, post } from "../api";
 import { meanText, span, time } from "../format";
@@ -34,11 +34,6 @@ interface Props {
   onChange: () => void;
 }
 
-/** A word as a shell reads it. */
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : "'" + word.replaceAll("'", "'\\''") + "'";
-}
-
 function Neighbours({ position: { sweep, number } }: { position: Position }): JSX.Element {
   return (
     <span class="segments">
@@ -57,12 +52,15 @@ function Actions({ run, trial, argv, hasChildren, allowed, act, onChange }:
       location.hash = linkTo(["sweeps", made.id]);
       return undefined;
     });
+  const command = commandFor(`reproduce ${run.run_id}`);
   return (
     <>
       {argv === undefined ? null : <button onClick={() => {
         void act("", () => copy(argv.map(quoted).join(" ")));
       }}>Copy command</button>}
       {trial === undefined || !allowed("run") ? null
+        : command !== undefined
+          ? <button onClick={() => void act("", () => offer(command))}>Reproduce</button>
         : <button {...availability("reproduce")}
           onClick={() => void reproduce(trial)}>Reproduce</button>}
       {trial === undefined ? null : <StopButton {...{ run, act, onChange }} />}

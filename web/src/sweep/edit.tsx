@@ -2,7 +2,7 @@
 // Edits the file of a sweep. A dry run shows the changes before they are applied.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useAct } from "../act";
+import { commandFor, useAct } from "../act";
 import { get, post } from "../api";
 import { time } from "../format";
 import type { Sweep } from "../types";
@@ -63,6 +63,7 @@ export function Edit({ sweep, onClose }: Props): JSX.Element {
   const [resume, setResume] = useState(sweep.state !== "paused");
   const field = useRef<HTMLTextAreaElement>(null);
   const { act, said } = useAct();
+  const command = commandFor(`resume ${sweep.id.slice(0, 8)}`);
   const send = async (dry: boolean): Promise<Outcome> => {
     const newest = revisions.at(-1)?.revision;
     try {
@@ -111,6 +112,8 @@ export function Edit({ sweep, onClose }: Props): JSX.Element {
         <button class="primary">Save</button>
         <button type="button" onClick={onClose}>Close</button>
       </div>
+      {command === undefined ? null : <p class="quiet">This page cannot start trials. After saving,
+        run <code>{command}</code></p>}
       {said}
     </form>
   );

@@ -2,7 +2,7 @@
 // The top of the sweep page: the subject's name, progress, objective and actions.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { useAct } from "../act";
+import { commandFor, offer, useAct } from "../act";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { post } from "../api";
@@ -22,24 +22,30 @@ interface Action {
   verb: string;
   label: string;
   question: string;
+  /** The command line that replaces it while nothing would run the trials. */
+  command?: string | undefined;
 }
 
 function actionsOf(sweep: Sweep, mayRun: boolean): Action[] {
   const { name, trials, state } = sweep;
   const actions: Action[] = [];
-  if (state === "running") {
+  const id = sweep.id.slice(0, 8);
+  if (state === "running" && sweep.interrupted !== true) {
     actions.push({ verb: "pause", label: "Pause",
       question: `Pause ${name}? Running trials continue.` });
   }
-  if ((state === "paused" || state === "stopped") && mayRun) {
-    actions.push({ verb: "resume", label: "Resume", question: `Resume ${name}?` });
+  const command = commandFor(`resume ${id}`);
+  const isIdle = sweep.interrupted === true && command !== undefined;
+  if ((state === "paused" || state === "stopped" || isIdle) && mayRun) {
+    actions.push({ verb: "resume", label: "Resume", question: `Resume ${name}?`, command });
   }
   if (state === "running" || state === "paused") {
     actions.push({ verb: "stop", label: "Stop", question: `Stop ${name} and its trials?` });
   }
   if (trials.failed > 0 && mayRun) {
     actions.push({ verb: "retry", label: `Retry ${trials.failed} failed`,
-      question: `Retry ${trials.failed} failed trials of ${name}?` });
+      question: `Retry ${trials.failed} failed trials of ${name}?`,
+      command: commandFor(`retry ${id}`, `resume ${id}`) });
   }
   return actions;
 }
@@ -51,9 +57,12 @@ const STATE_COLORS: [TrialState, string][] = [["finished", "var(--finished)"],
 function Progress({ subject }: { subject: Subject }): JSX.Element {
   const { trials, noun, start_time: start, end_time: end, interrupted, waiting } = subject;
   const states = STATE_COLORS.filter(([state]) => trials[state] > 0);
+  const { total = 0, left_ms: left } = subject;
+  const done = trials.finished + trials.pruned;
   return (
     <div class="progress">
-      <strong>{count(trialCount(subject), noun)}</strong>
+      <strong>{done >= total ? count(trialCount(subject), noun)
+        : `${done.toLocaleString("en-US")} of ${count(total, noun)}`}</strong>
       {states.length === 0 ? null : <span class="shares">{states.map(([state, background]) =>
         <span key={state} style={{ background, flexGrow: trials[state] }} />)}</span>}
       {states.map(([state, color]) => (
@@ -62,6 +71,8 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
       ))}
       {start === undefined || (end === undefined && !subject.live) ? null
         : <span class="quiet">{span((end ?? Date.now()) - start)}</span>}
+      {left === undefined || waiting !== undefined ? null
+        : <span>about {span(Math.max(1000, left))} left</span>}
     </div>
   );
 }
@@ -99,14 +110,16 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
   const crumbs = useCrumbs(subject);
   const state = stateOf(subject);
   const rights = useSweepRights(subject.logged ? undefined : subject.id);
+  const perform = ({ verb, question, command }: Action): Promise<void> =>
+    (command !== undefined ? act("", () => offer(command)) : act(question, async () => {
+      await post(`sweeps/${subject.id}/${verb}`);
+      return undefined;
+    }));
   const controls = !rights.control ? null : (
     <>
       {actionsOf(subject, rights.run).map((action) => (
         <button key={action.verb} {...availability(action.verb)}
-          onClick={() => void act(action.question, async () => {
-          await post(`sweeps/${subject.id}/${action.verb}`);
-          return undefined;
-        })}>{action.label}</button>
+          onClick={() => void perform(action)}>{action.label}</button>
       ))}
       {rights.run && <button aria-expanded={edits} {...availability("edit")} onClick={() => {
         setEdits(!edits);

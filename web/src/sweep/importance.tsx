@@ -18,6 +18,8 @@ interface Share {
   when?: string;
   /** Its rank among the significant ones, from 1. */
   headline?: number;
+  /** The findings give no advice on its range. */
+  negligible?: boolean;
 }
 
 export interface ImportanceResult {
@@ -55,6 +57,12 @@ function percent(share: number | null | undefined): number {
   return Math.round((share ?? 0) * 100);
 }
 
+function Others({ label, shares }: { label: string; shares: Share[] }): JSX.Element | null {
+  return shares.length === 0 ? null : <p class="quiet footnote">
+    {label}: {shares.length > LISTED ? count(shares.length, "other parameter")
+      : shares.map(({ parameter }) => parameter).join(", ")}</p>;
+}
+
 function Shares({ result, noun }: { result: ImportanceResult; noun: string }): JSX.Element {
   const all = ranking(result);
   const significant = all.some(({ headline }) => headline !== undefined);
@@ -87,9 +95,10 @@ function Shares({ result, noun }: { result: ImportanceResult; noun: string }): J
           </div>
         ))}
       </div>
-      {others.length === 0 ? null : <p class="quiet footnote">
-        Less or no effect seen: {others.length > LISTED ? count(others.length, "other parameter")
-          : others.map(({ parameter }) => parameter).join(", ")}</p>}
+      <Others label="Smaller or unclear effect"
+        shares={others.filter(({ negligible }) => negligible !== true)} />
+      <Others label="Little or no effect seen"
+        shares={others.filter(({ negligible }) => negligible === true)} />
     </>
   );
 }

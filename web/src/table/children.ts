@@ -14,6 +14,7 @@ export interface Child {
   end_time?: number;
   params: Record<string, unknown>;
   metrics: Record<string, number | string>;
+  tags?: Record<string, string>;
   children: number;
 }
 
@@ -27,31 +28,30 @@ export interface Children {
 const CHILDREN_MAX = 200;
 const METRICS_MAX = 6;
 
-async function fetchChildren(subject: Subject, params: string[], parent: string):
+async function fetchChildren(subject: Subject, chosen: string[], parent: string):
 Promise<Children> {
   const scope = { parent, internal: 1 };
   const keys = await get<{ metrics: { name: string }[] }>("keys", { ...scope, limit: METRICS_MAX });
   const metrics = new Set([subject.metric, ...keys.metrics.map(({ name }) => name)]);
   metrics.delete("");
-  const columns = [...[...metrics].map((name) => "metrics." + name),
-    ...params.map((name) => "params." + name)];
+  const columns = [...new Set([...[...metrics].map((name) => "metrics." + name), ...chosen])];
   return get<Children>("tree", { ...scope, order_by: "start_time, run_name",
     limit: CHILDREN_MAX, columns: JSON.stringify(columns) });
 }
 
 /** The children of the expanded runs, by the id of their parent. */
-export function useChildren(subject: Subject, params: string[], expanded: string[]):
+export function useChildren(subject: Subject, chosen: string[], expanded: string[]):
 Map<string, Children> {
   const [loaded, setLoaded] = useState(new Map<string, Children>());
   useEffect(() => {
     for (const parent of expanded) {
-      void fetchChildren(subject, params, parent)
+      void fetchChildren(subject, chosen, parent)
         .catch((error: unknown) => ({ total: 0, rows: [], error: (error as Error).message }))
         .then((children) => {
           setLoaded((before) => new Map(before).set(parent, children));
         });
     }
-  }, [expanded.join(), params.length, subject.version, subject.interrupted]);
+  }, [expanded.join(), chosen.join(), subject.version, subject.interrupted]);
   return new Map([...loaded].filter(([parent]) => expanded.includes(parent)));
 }
 

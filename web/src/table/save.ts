@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Saves the filtered, sorted table as a file.
 import { csv, download } from "../save";
-import { paramsOf, query } from "../sweep/subject";
+import { query } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
+import { fetchCells, valuesOf } from "./cells";
 
 async function trialsOf(sweep: Subject, numbers: number[]): Promise<Trial[]> {
   const trials = await query<Trial[]>(sweep, "trials");
@@ -20,16 +21,16 @@ export async function saveJson(sweep: Subject, numbers: number[]): Promise<void>
 const COLUMNS = ["value", "step", "attempts", "run_id", "agent", "cause", "start_time", "end_time",
   "cpu_ms", "memory_bytes"] as const;
 
-/** The columns of `winnow trials -o csv`, which `winnow import` reads. */
-export async function saveCsv(sweep: Subject, numbers: number[]): Promise<void> {
+/** The columns of `winnow trials -o csv`, which `winnow import` reads. `chosen` replaces their
+ * parameters, and adds metrics and tags. */
+export async function saveCsv(sweep: Subject, numbers: number[], chosen: string[] | undefined):
+Promise<void> {
   const trials = await trialsOf(sweep, numbers);
-  const params = [...new Set(trials.flatMap((trial) => Object.keys(trial.params)))];
+  const cells = await fetchCells(trials.map((trial) => trial.run_id), chosen ?? []);
+  const keys = chosen ?? [...new Set(trials.flatMap((trial) => Object.keys(trial.params)))]
+    .map((name) => "params." + name);
   const columns = sweep.logged ? [...COLUMNS, "name" as const] : COLUMNS;
-  const head = ["number", "state", ...params.map((name) => "params." + name), ...columns];
-  const lines = trials.map((trial): unknown[] => {
-    const values = paramsOf(trial);
-    return [trial.number, trial.state, ...params.map((name) => values[name]),
-      ...columns.map((name) => trial[name])];
-  });
-  download(`${sweep.name}.csv`, csv([head, ...lines]));
+  const lines = trials.map((trial): unknown[] => [trial.number, trial.state,
+    ...valuesOf(trial, keys, cells), ...columns.map((name) => trial[name])]);
+  download(`${sweep.name}.csv`, csv([["number", "state", ...keys, ...columns], ...lines]));
 }

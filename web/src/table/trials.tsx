@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 // The table of trials, sorted and filtered by the server.
 import type { ComponentChildren, JSX } from "preact";
-import { useCallback } from "preact/hooks";
-import { choose, field, itemsOf, linkTo } from "../address";
+import { useCallback, useState } from "preact/hooks";
+import { choose, field, itemsOf, linkTo, toggle } from "../address";
+import { CompareBox, CompareButton } from "../compare/ticks";
+import { ColumnChooser } from "../experiments/choosers";
+import { useChosenColumns } from "../experiments/chosen_columns";
+import type { ChosenColumns } from "../experiments/chosen_columns";
+import { own, splitKey } from "../experiments/keys";
 import { count, digits, span } from "../format";
+import { useLoad } from "../load";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
 import { clearSelection } from "../sweep/selection_bar";
-import { compareLink, paramsOf, trialLink, trialName } from "../sweep/subject";
+import { trialLink, trialName } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 import { Card, Empty, StateBadge, stateOf, Value } from "../ui";
+import { fetchCells, valuesOf } from "./cells";
+import type { Cells } from "./cells";
 import { nestedRows, useChildren } from "./children";
 import type { Nested } from "./children";
 import { BEST_FIRST } from "./order";
@@ -31,12 +39,19 @@ interface Props {
   best: Set<number> | undefined;
 }
 
-/** Metrics of the objectives after the first. */
-function furtherOf({ objectives = [] }: Subject): string[] {
-  return objectives.slice(1).map(({ metric }) => metric);
+interface TableProps extends Props {
+  /** The chosen columns. */
+  keys: string[];
+  cells: Cells | undefined;
 }
 
-function Head({ subject, params, sort }: Props): JSX.Element {
+/** The further objectives, and the parameters that vary. */
+function defaultKeys({ subject: { objectives = [] }, params }: Props): string[] {
+  return [...objectives.slice(1).map(({ metric }) => "metrics." + metric),
+    ...params.map((name) => "params." + name)];
+}
+
+function Head({ subject, keys, sort }: TableProps): JSX.Element {
   const byValue = subject.goal === "min" ? "value" : "value desc";
   const [key, down] = (sort === BEST_FIRST ? byValue : sort).split(/ (?=desc$)/);
   const column = (name: string, by: string, number = true): JSX.Element => {
@@ -54,18 +69,10 @@ function Head({ subject, params, sort }: Props): JSX.Element {
       <td />
       {column(subject.logged ? "Run" : "Trial", "number", false)}{column("State", "state", false)}
       {column(subject.metric || "Value", "value")}
-      {furtherOf(subject).map((name) => column(name, searchKey("metrics", name)))}
-      {params.map((name) => column(name, searchKey("params", name)))}
+      {keys.map(splitKey).map(([kind, name]) => column(name, searchKey(kind, name)))}
       <th class="number">Duration</th>{subject.logged ? <td /> : <th>Last line</th>}
     </tr>
   );
-}
-
-/** Adds an id to a list in the URL, or removes it. */
-function toggle(name: string, id: string): void {
-  const ids = itemsOf(field(name));
-  const next = ids.includes(id) ? ids.filter((other) => other !== id) : [...ids, id];
-  choose({ [name]: next.join() });
 }
 
 interface NameProps {
@@ -81,10 +88,7 @@ JSX.Element {
   const open = itemsOf(field("open")).includes(id);
   return (
     <>
-      <td><input type="checkbox" aria-label={`compare ${name}`}
-        checked={itemsOf(field("compare")).includes(id)} onChange={() => {
-          toggle("compare", id);
-        }} /></td>
+      <td><CompareBox id={id} name={name} /></td>
       <td class="name" style={{ "--depth": depth }}>
         {below === 0 ? null : <button class="open" aria-expanded={open} title={count(below, "child",
           "children")} aria-label={`children of ${name}`} onClick={() => {
@@ -111,9 +115,9 @@ function LineCell({ text }: { text: string | undefined }): JSX.Element {
   return <td class="line" title={text}><div>{text}</div></td>;
 }
 
-function TrialRow({ subject, params, best, trial }: Props & { trial: Trial }): JSX.Element {
+function TrialRow({ subject, keys, cells, best, trial }: TableProps & { trial: Trial }):
+JSX.Element {
   const name = trialName(subject, trial.number, trial.name);
-  const values = paramsOf(trial);
   const missed = trial.missed?.join(", ");
   const line = trial.state === "failed" ? trial.last_line ?? trial.cause : trial.last_line;
   const mark = subject.objectives !== undefined ? trial.front === true && "front"
@@ -127,21 +131,20 @@ function TrialRow({ subject, params, best, trial }: Props & { trial: Trial }): J
       <td title={trial.exclusion_reason ?? trial.cause}><StateBadge state={stateOf(trial)} />
         {mark === false ? null : <> <span class="badge highlight">{mark}</span></>}
         {missed === undefined ? null : <span class="quiet"> misses {missed}</span>}</td>
-      <ValueCells values={[trial.value, ...furtherOf(subject).map((key) => trial.values?.[key]),
-        ...params.map((key) => values[key])]} />
+      <ValueCells values={[trial.value, ...valuesOf(trial, keys, cells)]} />
       <td class="number">{duration(trial, stateOf(trial) === "running")}</td>
       <LineCell text={line} />
     </tr>
   );
 }
 
-function NestedRow({ subject, params, nested }: Props & { nested: Nested }): JSX.Element {
-  const metrics = [subject.metric, ...furtherOf(subject)];
+function NestedRow({ subject, keys, nested }: TableProps & { nested: Nested }): JSX.Element {
+  const shown = ["metrics." + subject.metric, ...keys];
   if ("rest" in nested) {
     const { total, rows, error } = nested.rest;
     return (
       <tr class="child"><td />
-        <td class="name" colSpan={metrics.length + params.length + 4}
+        <td class="name" colSpan={shown.length + 4}
           style={{ "--depth": nested.depth }}>
           {error ?? <a href={linkTo(["sweeps", nested.parent])}>
             {count(total - rows.length, "more run")}</a>}
@@ -156,35 +159,49 @@ function NestedRow({ subject, params, nested }: Props & { nested: Nested }): JSX
         <a href={linkTo(["runs", child.run_id])}>{name}</a>
       </NameCells>
       <td><StateBadge state={stateOf(child)} /></td>
-      <ValueCells values={[...metrics.map((key) => child.metrics[key]),
-        ...params.map((key) => child.params[key])]} />
+      <ValueCells values={shown.map(splitKey).map(([kind, key]) => own(child[kind], key))} />
       <td class="number">{duration(child, stateOf(child) === "running")}</td>
-      <LineCell text={Object.entries(child.metrics).filter(([key]) => !metrics.includes(key))
+      <LineCell text={Object.entries(child.metrics)
+        .filter(([key]) => !shown.includes("metrics." + key))
         .map(([key, value]) => `${key} ${digits(value)}`).join(", ")} />
     </tr>
   );
 }
 
-function Actions({ subject, order }: Props): JSX.Element {
-  const compared = itemsOf(field("compare"));
+function Actions({ subject, order, columns, isDefault }:
+Props & { columns: ChosenColumns; isDefault: boolean }): JSX.Element {
+  const scope = subject.kind === "experiment" ? { experiments: subject.experiment_id ?? "" }
+    : { parent: subject.id };
   return (
     <>
-      {compared.length < 2 ? <span class="quiet">Tick {subject.noun}s to compare them</span>
-        : <a class="button primary" href={compareLink(compared)}>Compare {compared.length}</a>}
-      <Save choices={[["CSV", () => saveCsv(subject, order.numbers)],
+      <CompareButton noun={subject.noun} />
+      {window.winnowReport === undefined ? <ColumnChooser {...{ scope, columns }} /> : null}
+      <Save choices={[
+        ["CSV", () => saveCsv(subject, order.numbers, isDefault ? undefined : columns.keys)],
         ["JSON", () => saveJson(subject, order.numbers)]]} />
     </>
   );
 }
 
-export function Trials(props: Props): JSX.Element {
-  const { subject, order, rows, params, sort, selection } = props;
-  const children = useChildren(subject, params, itemsOf(field("open")));
+export function Trials(given: Props): JSX.Element {
+  const { subject, order, rows, sort, selection } = given;
+  const defaults = defaultKeys(given);
+  const columns = useChosenColumns(subject.id, defaults);
+  const { keys = defaults } = columns;
+  const [shown, setShown] = useState("");
+  const ids = itemsOf(shown).flatMap((number) => rows.row(Number(number))?.run_id ?? []);
+  const further = keys.filter((key) => !defaults.includes(key));
+  const { data: cells } = useLoad((signal) => fetchCells(ids, further, signal),
+    [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers]);
+  const props = { ...given, keys, cells };
+  const children = useChildren(subject, keys, itemsOf(field("open")));
   const items: (number | Nested)[] = children.size === 0 ? order.numbers
     : order.numbers.flatMap((number) =>
       [number, ...nestedRows(children, rows.row(number)?.run_id ?? "")]);
   const onShow = useCallback((first: number, last: number): void => {
-    rows.show(items.slice(first, last).filter((item) => typeof item === "number"));
+    const numbers = items.slice(first, last).filter((item) => typeof item === "number");
+    rows.show(numbers);
+    setShown(numbers.join());
   }, [rows.show, items]);
   const row = (index: number): JSX.Element => {
     const item = items[index] ?? NaN;
@@ -196,7 +213,8 @@ export function Trials(props: Props): JSX.Element {
       : <tr key={item}><td /><td class="name">{subject.logged ? "" : item}</td></tr>;
   };
   return (
-    <Card flush title={subject.logged ? "Runs" : "Trials"} actions={<Actions {...props} />}
+    <Card flush title={subject.logged ? "Runs" : "Trials"}
+      actions={<Actions {...given} columns={columns} isDefault={keys === defaults} />}
       note={order.whole ? order.numbers.length.toLocaleString("en-US") : undefined}>
       <Window total={items.length} screen={20} subject={selection + sort} busy={order.busy}
         row={row} onShow={onShow} head={<Head {...props} />} />

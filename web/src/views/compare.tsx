@@ -5,6 +5,7 @@ import { address, choose, field, itemsOf, linkTo, linkWith } from "../address";
 import { get } from "../api";
 import { AddRun } from "../compare/add";
 import { ComparedImages } from "../compare/images";
+import { ComparedParents } from "../compare/parents";
 import { COMPARED_MAX, loadComparison } from "../compare/runs";
 import type { ComparedRun, Comparison } from "../compare/runs";
 import { ComparisonTable } from "../compare/table";
@@ -59,6 +60,8 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
   };
   const linkOf = (run: ComparedRun): string =>
     linkTo(sweep === undefined ? ["runs", run.run_id] : ["sweeps", sweep, run.reference]);
+  const table = { runs, search, all, linkOf, without };
+  const ids = runs.map((run) => run.run_id);
   return (
     <>
       <PageHeader title={runs.length === 0 ? "Compare" : `Compare ${count(runs.length, "run")}`}
@@ -66,7 +69,11 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
           <Search label="Search names" value={search} onInput={(text) => {
             choose({ search: text });
           }} />
-          {served ? <AddRun ids={runs.map((run) => run.run_id)} /> : null}
+          <label><input type="checkbox" checked={!all} disabled={runs.length === 1}
+            onChange={() => {
+              choose({ all: all ? "" : "1" });
+            }} /> Only differences</label>
+          {served ? <AddRun ids={ids} /> : null}
         </>} />
       <Notices given={references.length} failures={failures} />
       {data === undefined ? <Loading /> : runs.length === 0 ? (
@@ -74,12 +81,10 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
           an <a href={linkTo(["experiments"])}>experiment</a>.</Empty></Card>
       ) : (
         <>
-          <Card flush title="Values" note={<><mark>Marked</mark> if unlike the first run</>}
-            actions={<label><input type="checkbox" checked={!all} disabled={runs.length === 1}
-              onChange={() => {
-                choose({ all: all ? "" : "1" });
-              }} /> Only differences</label>}>
-            <ComparisonTable {...{ runs, search, all, linkOf, without }} />
+          {served && runs.every(({ isParent }) => isParent)
+            ? <ComparedParents ids={ids} {...table} /> : null}
+          <Card flush title="Values" note={<><mark>Marked</mark> if unlike the first run</>}>
+            <ComparisonTable {...table} />
           </Card>
           <ComparedCurves runs={runs} search={search} />
           {served ? <ComparedImages runs={runs} search={search} /> : null}

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { field, itemsOf, linkTo } from "../address";
 import { useAnswer } from "../answer";
-import { COLUMNS_MAX, useChosenColumns } from "../experiments/chosen_columns";
+import { COLUMNS_MAX, defaultsOf, useChosenColumns } from "../experiments/chosen_columns";
 import { isKey, parseOrder } from "../experiments/keys";
 import { ALL_EXPERIMENTS, analysisLink } from "../experiments/experiment";
 import type { Query } from "../experiments/source";
@@ -64,7 +64,7 @@ export function RunsView({ path }: { path: string[] }): JSX.Element {
     ...(field("internal") === "1" ? { internal: "1" } : {}) };
   const keyScope = { ...scope, ...(field("parent") === "" ? {} : { parent: field("parent") }) };
   const { data: keys, error } = useAnswer<Keys>("keys", { ...keyScope, limit: 50 }, POLL_MS);
-  const columns = useChosenColumns(scope.experiments, keys);
+  const columns = useChosenColumns(scope.experiments, keys && defaultsOf(keys));
   const unknown = all === undefined ? [] : ids.filter((id) => !found.some((one) => one.id === id));
   if (unknown.length > 0 || ids.length === 0) {
     return (

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { field, linkTo } from "../address";
 import { useAnswer } from "../answer";
+import { CompareBox, CompareButton } from "../compare/ticks";
 import { bestContent, nameOf } from "../experiments/columns";
 import type { Content } from "../experiments/columns";
 import { Toggle } from "../experiments/controls";
@@ -70,6 +71,7 @@ function Line({ entry, experiment }: { entry: Entry; experiment: string }): JSX.
   const { best, origin } = entry;
   return (
     <tr>
+      <td class="tick"><CompareBox id={entry.id} name={entry.name} /></td>
       <th scope="row" class="words">
         <a href={linkTo(["sweeps", entry.id])}>{entry.name}</a>
         {origin === "" ? null : <> <span class="badge">{origin}</span></>}
@@ -93,7 +95,7 @@ JSX.Element {
   return (
     <>
       <Scroll label="sweeps"><table class="rows">
-        <thead><tr><th>Name</th><th>State</th><th class="number">Runs</th><th>Best</th>
+        <thead><tr><td /><th>Name</th><th>State</th><th class="number">Runs</th><th>Best</th>
           <th>Experiment</th><th>Started</th></tr></thead>
         <tbody>{entries.map((entry) => (
           <Line key={entry.id} entry={entry} experiment={names.get(entry.experiment) ?? "…"} />
@@ -164,8 +166,9 @@ export function Sweeps(): JSX.Element {
       {empty === true ? <Welcome /> : (
         <div class="start">
           <Card flush title="Running and recent" note="sweeps, and logged runs with children"
-            actions={<>{internal === 0 ? null
-              : <Toggle name="internal" label={`Internal sweeps (${internal})`} />}{search}</>}>
+            actions={<>{entries.length < 2 ? null : <CompareButton noun="sweep" />}
+              {internal === 0 ? null
+                : <Toggle name="internal" label={`Internal sweeps (${internal})`} />}{search}</>}>
             {!loaded ? (error === undefined ? <Loading /> : null) : entries.length === 0
               ? <NoParents /> : <Entries entries={shown} experiments={experiments ?? []} />}
             {footer}
