@@ -10,6 +10,7 @@ import { paramsOf, query, subjectOf, trialLink, trialName } from "../sweep/subje
 import type { Subject } from "../sweep/subject";
 import type { Summary, Trial } from "../types";
 import { Card, Loading, Value } from "../ui";
+import { Histories } from "./histories";
 import { Section, Table } from "./table";
 import type { TableProps } from "./table";
 
@@ -89,16 +90,21 @@ export function ComparedParents({ ids, ...table }: TableProps & { ids: string[] 
   const { data, error } = useLoad((signal) =>
     Promise.all(ids.map((id) => loadParent(id, signal))), [ids.join()]);
   const parents = data?.map(({ subject }) => subject.id).join() === ids.join() ? data : undefined;
+  const comparable = parents?.every(({ subject, best }) => best !== undefined &&
+    objectiveText(subject) === objectiveText(parents[0]?.subject ?? subject));
   return (
-    <Card flush title="Results" label="results">
-      {error !== undefined ? <Failure error={error} /> : parents === undefined ? <Loading /> : (
-        <Table {...table} label="comparison of results">
-          <Results parents={parents} />
-          <Section {...table} title="Parameters of the best trial"
-            columns={parents.map(({ best }) => best && paramsOf(best))} />
-          <Section {...table} title="Search space" columns={parents.map(({ space }) => space)} />
-        </Table>
-      )}
-    </Card>
+    <>
+      <Card flush title="Results" label="results">
+        {error !== undefined ? <Failure error={error} /> : parents === undefined ? <Loading /> : (
+          <Table {...table} label="comparison of results">
+            <Results parents={parents} />
+            <Section {...table} title="Parameters of the best trial"
+              columns={parents.map(({ best }) => best && paramsOf(best))} />
+            <Section {...table} title="Search space" columns={parents.map(({ space }) => space)} />
+          </Table>
+        )}
+      </Card>
+      {comparable === true ? <Histories ids={ids} /> : null}
+    </>
   );
 }
