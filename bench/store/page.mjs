@@ -258,7 +258,7 @@ const median = (three) => three.toSorted((a, b) => a - b)[1];
 const ms = (time) => `${Math.round(time)} ms`;
 
 async function size(browser, trials) {
-  const server = await serveSweep(trials, 20, 20);
+  const server = await serveSweep(trials, 100, 20);
   const paints = { "first paint": [] };
   let page;
   for (let i = 0; i < 3; i++) {
