@@ -222,9 +222,10 @@ put_forecasts(const struct outcome_source *source, const bool *keep, json_t *res
 static const struct columns *
 read_columns(struct subject *subject, bool points, struct wanted *wanted)
 {
-    const struct columns *cached = points && subject->members == NULL
+    const struct columns *cached = subject->members != NULL ? NULL
+                                   : points
                                        ? cache_columns(subject->reader, subject->run)
-                                       : NULL;
+                                       : cache_peek(subject->reader, subject->run);
     return cached != NULL ? cached
            : points       ? subject_columns(subject, want, wanted)
                           : subject_runs(subject);

@@ -109,7 +109,7 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
       </div>
       {order.error === undefined ? null : <Failure error={order.error} />}
       {error !== undefined && data === undefined ? <Failure error={error} />
-        : <Plots data={data} live={live} important={weighed ? important : undefined} />}
+        : <Plots {...{ subject, step, data, live }} important={weighed ? important : undefined} />}
       <Trials {...{ subject, order, rows, sort }} params={params.map(({ name }) => name)}
         selection={filter + list} best={data?.best} />
     </>

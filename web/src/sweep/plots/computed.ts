@@ -40,16 +40,16 @@ export interface Computed {
   notes: string[];
 }
 
-interface Response<T> {
+export interface Response<T = unknown> {
   plot: (Computed & T) | undefined;
   error: Error | undefined;
 }
 
-/** Requests it again when enough trials have changed. */
-export function useComputed<T>({ subject, step }: PlotData, kind: string,
+/** Requests it again when enough trials have changed, and nothing if `kind` is "". */
+export function useComputed<T>({ subject, step }: Pick<PlotData, "subject" | "step">, kind: string,
                                fields: Record<string, string | number> = {}, every = 0):
 Response<T> {
-  const { data: plot, error } = useQuery<Computed & T>(subject, "plot",
+  const { data: plot, error } = useQuery<Computed & T>(subject, kind === "" ? undefined : "plot",
     { kind, limit: PLOT_ROWS, ...fields }, step, every);
   return { plot, error };
 }

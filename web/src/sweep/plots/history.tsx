@@ -8,8 +8,8 @@ import { colors } from "../../plots/colors";
 import type { Layer } from "../../plots/figure";
 import { Card } from "../../ui";
 import { endsOf, NUMBER, rangeField, VALUE } from "../selection";
-import { markOf, scatterFigure, useComputed } from "./computed";
-import type { Panel } from "./computed";
+import { markOf, scatterFigure } from "./computed";
+import type { Panel, Response } from "./computed";
 import { allowsLog, FLOAT, INTEGER, sampleNote, Toggle, TrialPlot, wantsLog } from "./trials";
 import type { PlotData } from "./trials";
 
@@ -19,9 +19,8 @@ function bestSoFar({ lines }: Panel): Layer[] {
       marks: [markOf(line)] }]));
 }
 
-export function History({ data }: { data: PlotData }): JSX.Element {
+export function History({ data, plot, error }: Response & { data: PlotData }): JSX.Element {
   const { subject, columns, ranges } = data;
-  const { plot, error } = useComputed(data, "history");
   const log = wantsLog(data);
   const figure = useMemo(() => plot && scatterFigure(data, plot, log, bestSoFar),
     [data, plot, log]);

@@ -11,8 +11,8 @@ import { Card } from "../../ui";
 import { bestTenth } from "../columns";
 import type { Column } from "../columns";
 import { endsOf, keyOf, rangeField, VALUE } from "../selection";
-import { offAxisLayer, scaleOf, useComputed, zoomedOutToLog } from "./computed";
-import type { Computed } from "./computed";
+import { offAxisLayer, scaleOf, zoomedOutToLog } from "./computed";
+import type { Computed, Response } from "./computed";
 import { bestLabel, FLOAT, isSelected, scatterOf, TrialPlot, wantsLog } from "./trials";
 import type { PlotData } from "./trials";
 
@@ -34,7 +34,7 @@ interface Dimension extends Omit<Column, "name"> {
 }
 
 /** It also names the parameters of the panels after the first. */
-type Axes = Computed & { params: string[] };
+export type Axes = Computed & { params: string[] };
 
 /** Of too many parameters the most important ones, in their own order; then the objective. */
 function dimensionsOf(data: PlotData, plot: Axes, important: Column[], log: boolean): Dimension[] {
@@ -112,10 +112,9 @@ function figureOf(data: PlotData, dimensions: Dimension[], offAxis: Mark[]): Fig
 }
 
 /** `important`: the parameters that vary, the most important first. */
-export function Parallel({ data, important }: { data: PlotData; important: Column[] }):
-JSX.Element {
+export function Parallel({ data, important, plot, error }:
+Response<Axes> & { data: PlotData; important: Column[] }): JSX.Element {
   const { subject, columns, params, ranges } = data;
-  const { plot, error } = useComputed<Axes>(data, "parallel");
   const log = wantsLog(data);
   const shown = params.length > AXES_MAX ? important : params;
   const dimensions = useMemo(() => (plot === undefined ? [] : dimensionsOf(data, plot, shown, log)),

@@ -5,10 +5,13 @@ import { address, choose } from "../../address";
 import { PLOT_HEIGHT } from "../../plots/plot";
 import { Card, Empty, Loading, useDarkMode } from "../../ui";
 import type { Column } from "../columns";
+import { useComputed } from "./computed";
+import type { Response } from "./computed";
 import { Curves } from "./curves";
 import { Front } from "./front";
 import { History } from "./history";
 import { Parallel } from "./parallel";
+import type { Axes } from "./parallel";
 import { Parameters } from "./parameters";
 import { Timeline } from "./timeline";
 import type { PlotData } from "./trials";
@@ -43,7 +46,7 @@ export function PlotTabs(): JSX.Element {
   );
 }
 
-interface Props {
+interface Props extends Pick<PlotData, "subject" | "step"> {
   data: PlotData | undefined;
   /** The parameters that vary, the most important first; undefined until that is known. */
   important: Column[] | undefined;
@@ -53,7 +56,8 @@ interface Props {
 /** As high as a card with a plot, so that the table does not move when the plots arrive. */
 const PLACEHOLDER = <Card><Loading height={PLOT_HEIGHT + 60} /></Card>;
 
-function OpenPlots({ data, important, live }: Props & { data: PlotData }): JSX.Element {
+function OpenPlots({ data, important, live, history, parallel }:
+Props & { data: PlotData; history: Response; parallel: Response<Axes> }): JSX.Element {
   const { subject, columns, params } = data;
   const [tab] = TABS[openTab()] ?? [];
   if (tab === "timeline") {
@@ -74,8 +78,9 @@ function OpenPlots({ data, important, live }: Props & { data: PlotData }): JSX.E
   }
   return (
     <>
-      {params.length === 0 ? null : <Parallel data={data} important={important ?? params} />}
-      <History data={data} />
+      {params.length === 0 ? null
+        : <Parallel data={data} important={important ?? params} {...parallel} />}
+      <History data={data} {...history} />
       {subject.objectives === undefined ? null : <Front data={data} />}
     </>
   );
@@ -83,9 +88,14 @@ function OpenPlots({ data, important, live }: Props & { data: PlotData }): JSX.E
 
 export function Plots({ data, ...props }: Props): JSX.Element {
   const dark = useDarkMode();
+  // The first screen's plots are requested together with `data`, and before the slow analyses.
+  const isOverview = openTab() === 0 && props.subject.metric !== "";
+  const history = useComputed(props, isOverview ? "history" : "");
+  const parallel = useComputed<Axes>(props, isOverview ? "parallel" : "");
   return (
     <div class="plots grid" id="plots" role="tabpanel" aria-labelledby={`plot-tab-${openTab()}`}>
-      {data === undefined ? PLACEHOLDER : <OpenPlots key={dark} data={data} {...props} />}
+      {data === undefined ? PLACEHOLDER
+        : <OpenPlots key={dark} {...{ ...props, data, history, parallel }} />}
     </div>
   );
 }
