@@ -240,7 +240,10 @@ bool joint_has_steps(const struct param *param)
 static double between_logs(double from, double to, double u)
 {
     double low = logscale_log(from);
-    return logscale_exp(low + u * (logscale_log(to) - low));
+    /* Rounding would miss the ends, which a search often takes. */
+    return u <= 0   ? from
+           : u >= 1 ? to
+                    : logscale_exp(low + u * (logscale_log(to) - low));
 }
 
 double

@@ -183,14 +183,14 @@ static enum support model_support(struct search *search,
                           <= sqrt(search->model->process.noise) / 2;
     bool crowded =
         bound->exact || crowd_distance(search->model, scale, end) <= NEAR_SHARE;
-    if (!((at_end || as_good) && crowded && profile.rise >= EFFECT_MIN)) {
-        return SUPPORT_NONE;
-    }
     /* Forecasts are too rough for a model to be sure of the last stretch. */
     const struct trials *trials = search->trials;
-    bool excused = at_end && bound->exact
+    bool excused = bound->exact && fabs(profile.best_place - end) <= INSIDE_SHARE
                    && memchr(trials->states, TRIAL_PRUNED, trials->len) != NULL;
-    bool sure = improves_to_the_end(search, scale, bound->side);
+    if (!((at_end || as_good || excused) && crowded && profile.rise >= EFFECT_MIN)) {
+        return SUPPORT_NONE;
+    }
+    bool sure = (at_end || as_good) && improves_to_the_end(search, scale, bound->side);
     if (!(sure || excused) || search->tests++ >= TESTS_MAX
         || !(surrogate_effect_evidence(search->model, bound->param)
              >= (bound->exact ? EVIDENCE_MIN : EVIDENCE_NEAR_MIN))) {

@@ -35,6 +35,7 @@ struct plot_trials {
     size_t len;
     const json_t *number, *state, *value;   /* arrays */
     const json_t *forecast, *missed, *name; /* arrays, or NULL */
+    size_t best;                            /* SIZE_MAX: none */
     bool maximize;
     bool goal_unknown; /* no trial may be called the best */
 };

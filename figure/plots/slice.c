@@ -43,13 +43,13 @@ static struct figure_axis objective_axis(struct figure *figure,
     };
 }
 
-/* Returns whether its marks are jittered. `best` may be SIZE_MAX. */
+/* Returns whether its marks are jittered. */
 static bool add_panel(struct figure *figure,
                       const struct plot_trials *trials,
                       size_t param,
-                      struct figure_axis y,
-                      size_t best)
+                      struct figure_axis y)
 {
+    size_t best = trials->best;
     struct param_axis axis = param_axis(figure, trials, param);
     struct figure_axis x = { axis.scale, axis.name };
     if (axis.active < trials->len) {
@@ -73,20 +73,16 @@ struct scale slice_figure(struct figure *figure,
                           size_t len)
 {
     struct figure_axis y = objective_axis(figure, trials);
-    size_t best = SIZE_MAX;
     bool is_jittered = false;
-    for (size_t i = 0; i < trials->len; i++) {
-        best = trials_improves(trials, i, best) ? i : best;
-    }
     for (size_t i = 0; i < len; i++) {
-        is_jittered |= add_panel(figure, trials, params[i], y, best);
+        is_jittered |= add_panel(figure, trials, params[i], y);
     }
     figure->title =
         figure_text(figure, "%s: %s by parameter", trials->subject.name, y.title);
     figure->description =
         figure_text(figure, "The value of %s in each %s, with one panel per parameter.",
                     y.title, trials->subject.noun);
-    describe_trials(figure, trials, best);
+    describe_trials(figure, trials, trials->best);
     if (is_jittered) {
         figure_note(figure, "Points of discrete parameters are jittered horizontally.");
     }

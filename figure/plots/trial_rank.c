@@ -33,5 +33,8 @@ double trial_rank(const json_t *columns, size_t row)
     if (!json_is_number(cell(columns, "value", row)) || json_is_null(rank)) {
         return (double)NAN;
     }
-    return rank != NULL ? json_number_value(rank) : rank_by_value(columns, row);
+    /* With several objectives the Pareto front comes first, whatever its values. */
+    return rank != NULL && cell(columns, "front", row) == NULL
+               ? json_number_value(rank)
+               : rank_by_value(columns, row);
 }

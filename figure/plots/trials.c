@@ -31,6 +31,10 @@ void trials_read(struct plot_trials *trials)
         strcmp(json_text(trials->json, "goal_source"), "unknown") == 0;
     trials->len = json_array_size(trials->number);
     trials->maximize = strcmp(json_text(trials->json, "goal"), "max") == 0;
+    trials->best = SIZE_MAX;
+    for (size_t i = 0; i < trials->len; i++) {
+        trials->best = trials_improves(trials, i, trials->best) ? i : trials->best;
+    }
 }
 
 void trials_fini(struct plot_trials *trials)
@@ -62,8 +66,13 @@ bool trials_misses(const struct plot_trials *trials, size_t i)
 
 double trials_value(const struct plot_trials *trials, size_t i)
 {
-    return number_at(trials_has_forecast(trials, i) ? trials->forecast : trials->value,
-                     i);
+    if (!trials_has_forecast(trials, i)) {
+        return number_at(trials->value, i);
+    }
+    /* A forecast is too rough to outdo the best result. */
+    double forecast = number_at(trials->forecast, i);
+    double best = number_at(trials->value, trials->best);
+    return trials->maximize ? fmin(forecast, best) : fmax(forecast, best);
 }
 
 bool trials_is(const struct plot_trials *trials, size_t i, const char *state)
@@ -99,6 +108,8 @@ void trials_put_name(const struct plot_trials *trials, size_t i, json_t *row)
 /* A value is omitted if it is worse than the best 90 % by more than this many times
  * their range. */
 #define OUTLIER_RANGES 2
+/* Fewer values say less about their range, and so the limit is further out. */
+#define OUTLIER_VALUES 16.0
 /* An axis is logarithmic if its ends differ by at least this factor. */
 #define LOG_QUOTIENT 200
 
@@ -120,7 +131,8 @@ struct scale value_scale(const struct value_range *range)
     double best = sorted[0];
     double worst = sorted[n - 1];
     double most = sorted[(n - 1) * 9 / 10];
-    double limit = most + OUTLIER_RANGES * (most - best);
+    double limit =
+        most + OUTLIER_RANGES * fmax(1, OUTLIER_VALUES / (double)n) * (most - best);
     for (size_t i = n; i > 0 && most > best && worst > limit; i--) {
         worst = sorted[i - 1];
     }

@@ -87,7 +87,7 @@ static void print_lead(const json_t *findings, const json_t *lead, struct strbuf
                     other, best);
         return;
     }
-    if (number_at(lead, "by") == 0 && !json_flag(lead, "within_noise")) {
+    if (number_at(lead, "by") == 0) {
         strbuf_addf(out, "trials %.0f and %.0f are tied", best, other);
         return;
     }

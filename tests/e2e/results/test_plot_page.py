@@ -3,6 +3,7 @@
 same fractions of their axes, and the same colours on a contour."""
 
 import functools
+import itertools
 import json
 import math
 import urllib.request
@@ -168,6 +169,7 @@ def pruned_sweep(lab, url):
     values = by_trial(panel, "y")
     assert all(fraction(panel["y"], values[number]) > 0.9
                for number, trial in trials.items() if trial["state"] == "failed")
+    assert min(values.values()) == lab.json("best", "pruned")["value"], "a forecast is the best"
     axes = request(f"{url}/api/winnow/v1/sweeps/pruned/plot?kind=parallel")
     equal(by_trial(axes["panels"][0], "y"), values)
     equal(axes["panels"][1 + axes["params"].index("lr")]["x"], panel["x"])
@@ -188,6 +190,9 @@ def main():
     compare(lab, url, "pruned", "contour", "lr", "momentum")
     compare(lab, url, "pruned", "contour", "lr", "opt")
     pruned_sweep(lab, url)
+    rows = [row for row in lab.json("plot", "history", "two") if row["state"] == "finished"]
+    equal([row["best"] for row in rows],
+          list(itertools.accumulate((row["value"] for row in rows), min)))
     front = compare(lab, url, "two", "front")
     assert max(row["loss"] for row in lab.json("plot", "front", "two") if row["front"]) > 1e4
     assert front["y"]["high"] < 100, "a diverged trial has flattened the front"

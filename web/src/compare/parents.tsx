@@ -53,7 +53,17 @@ function countText(subject: Subject): string {
     .map(([state, number]) => `${number.toLocaleString("en-US")} ${state}`).join(", ") || "none";
 }
 
+/** All have a best trial by the same objective. */
+function areComparable(parents: Parent[]): boolean {
+  return parents.every(({ best }) => best !== undefined) &&
+    new Set(parents.map(({ subject }) => objectiveText(subject))).size === 1;
+}
+
 function Results({ parents }: { parents: Parent[] }): JSX.Element {
+  const losses = parents.map(({ subject, best }) =>
+    (subject.goal === "min" ? 1 : -1) * Number(best?.value));
+  const isBest = (i: number): boolean => parents.length > 1 && areComparable(parents) &&
+    parents[i]?.subject.objectives === undefined && losses[i] === Math.min(...losses);
   const texts = apart(parents.map(({ best }) => best?.value));
   const objectives = parents.map(({ subject }) => objectiveText(subject));
   const row = (label: string, content: (parent: Parent, i: number) => ComponentChildren):
@@ -72,7 +82,8 @@ function Results({ parents }: { parents: Parent[] }): JSX.Element {
             ? <span class="quiet"> (guessed)</span> : null}</>
       ))}
       {row("Best value", ({ best }, i) =>
-        best && <strong><Value value={best.value} text={texts[i]} /></strong>)}
+        best && <><strong><Value value={best.value} text={texts[i]} /></strong>
+          {isBest(i) ? <> <span class="badge highlight">best</span></> : null}</>)}
       {row("Mean of folds", ({ subject }) =>
         (subject.mean === undefined ? undefined : <strong>{meanText(subject)}</strong>))}
       {row("Best trial", ({ subject, best }) => best && (
@@ -90,8 +101,6 @@ export function ComparedParents({ ids, ...table }: TableProps & { ids: string[] 
   const { data, error } = useLoad((signal) =>
     Promise.all(ids.map((id) => loadParent(id, signal))), [ids.join()]);
   const parents = data?.map(({ subject }) => subject.id).join() === ids.join() ? data : undefined;
-  const comparable = parents?.every(({ subject, best }) => best !== undefined &&
-    objectiveText(subject) === objectiveText(parents[0]?.subject ?? subject));
   return (
     <>
       <Card flush title="Results" label="results">
@@ -104,7 +113,7 @@ export function ComparedParents({ ids, ...table }: TableProps & { ids: string[] 
           </Table>
         )}
       </Card>
-      {comparable === true ? <Histories ids={ids} /> : null}
+      {parents !== undefined && areComparable(parents) ? <Histories ids={ids} /> : null}
     </>
   );
 }

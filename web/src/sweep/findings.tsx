@@ -45,9 +45,10 @@ JSX.Element {
           {notes.map(({ text }) => <li key={text}>{shortened(text)}</li>)}
           {forecast === undefined ? null : <li>
             {forecast.trials} more {subject.noun}s: {Math.round(100 * forecast.chance)} % chance of
-            a better result{forecast.noise === undefined ? "" : ", by more than the noise"};{" "}
-            {forecast.percent} % chance that the best stays
-            between {digits(subject.best)} and {digits(forecast.reach)}</li>}
+            a better result{forecast.noise === undefined ? "" : ", by more than the noise"}
+            {digits(subject.best) === digits(forecast.reach) ? null : <>; {forecast.percent} %
+              chance that the best stays
+              between {digits(subject.best)} and {digits(forecast.reach)}</>}</li>}
         </ul>
       )}
     </>

@@ -59,12 +59,14 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
   const states = STATE_COLORS.filter(([state]) => trials[state] > 0);
   const { total = 0, left_ms: left } = subject;
   const done = trials.finished + trials.pruned;
+  const rest = total - done - trials.running;
   return (
     <div class="progress">
       <strong>{done >= total ? count(trialCount(subject), noun)
         : `${done.toLocaleString("en-US")} of ${count(total, noun)}`}</strong>
       {states.length === 0 ? null : <span class="shares">{states.map(([state, background]) =>
-        <span key={state} style={{ background, flexGrow: trials[state] }} />)}</span>}
+        <span key={state} style={{ background, flexGrow: trials[state] }} />)}
+        {rest <= 0 ? null : <span style={{ background: "var(--line)", flexGrow: rest }} />}</span>}
       {states.map(([state, color]) => (
         <span key={state}><Swatch color={color} />{trials[state].toLocaleString("en-US")}{" "}
           {stateOf({ state, interrupted, waiting })}</span>

@@ -10,7 +10,7 @@ import type { Scale } from "../../plots/scale";
 import { Card } from "../../ui";
 import { bestTenth } from "../columns";
 import type { Column } from "../columns";
-import { endsOf, keyOf, rangeField, VALUE } from "../selection";
+import { endsOf, keyOf, rangeField, trialsField, VALUE } from "../selection";
 import { offAxisLayer, scaleOf, zoomedOutToLog } from "./computed";
 import type { Computed, Response } from "./computed";
 import { bestLabel, FLOAT, isSelected, scatterOf, TrialPlot, wantsLog } from "./trials";
@@ -68,6 +68,8 @@ function heightOf({ scale, values }: Dimension, row: number): number {
   return Number.isNaN(value) ? INACTIVE : fraction(scale, value);
 }
 
+const hasForecasts = ({ columns }: PlotData): boolean => columns.state.includes("pruned");
+
 function lineLayers(data: PlotData, dimensions: Dimension[]): Layer[] {
   const { columns } = data;
   const color = colors();
@@ -86,7 +88,8 @@ function lineLayers(data: PlotData, dimensions: Dimension[]): Layer[] {
   return [
     { shape: "line", label: "not selected", color: color.faint, opacity: 0.1,
       marks: lines((row) => !selected(row), LINES_MAX / 4) },
-    { shape: "line", label: "not finished", color: color.pruned, opacity, marks: others(false) },
+    { shape: "line", label: hasForecasts(data) ? "pruned (forecast)" : "not finished",
+      color: color.pruned, opacity, marks: others(false) },
     { shape: "line", label: "finished", color: color.finished, opacity, marks: others(true) },
     { shape: "line", label: columns.front === undefined ? "best 10 %" : bestLabel(data),
       color: color.best, size: best.size > 20 ? 1 : 1.5, opacity: best.size > 20 ? 0.45 : 0.85,
@@ -101,7 +104,7 @@ function figureOf(data: PlotData, dimensions: Dimension[], offAxis: Mark[]): Fig
   const x = categoryScale("", dimensions.map(({ scale }) => scale.title));
   return {
     x: { ...x, low: -0.35, high: x.high + 0.05 },
-    y: { title: "", kind: "linear", low: inactive.length > 0 ? 1.5 * INACTIVE : -0.01, high: 1.01,
+    y: { title: "", kind: "linear", low: inactive.length > 0 ? 1.5 * INACTIVE : -0.01, high: 1.03,
       categories: [] },
     layers: [...lineLayers(data, dimensions), offAxisLayer(offAxis),
       { shape: "line", color: colors().quiet, marks: axes }],
@@ -130,8 +133,14 @@ Response<Axes> & { data: PlotData; important: Column[] }): JSX.Element {
     return { x: [at - BRUSH, at + BRUSH], y };
   };
   const onSelect = ({ x: [left] = [0, 0], y }: Region): void => {
-    const { key, axis, scale } = dimensions[Math.round(left)] as Dimension;
-    choose(rangeField(key, axis, y?.map((end) => valueAt(scale, end)) as Point | undefined));
+    const { key, axis, scale, values } = dimensions[Math.round(left)] as Dimension;
+    const ends = y?.map((end) => valueAt(scale, end)) as Point | undefined;
+    const [low = NaN, high = NaN] = ends ?? [];
+    // A range of values would select pruned trials by what they reached, not by their forecast.
+    choose(key === VALUE && ends !== undefined && hasForecasts(data)
+      ? trialsField(columns.number.filter((_, row) =>
+        (values[row] ?? NaN) >= low && (values[row] ?? NaN) <= high))
+      : rangeField(key, axis, ends));
   };
   const note = [
     params.length > AXES_MAX && `the ${AXES_MAX} most important of ${params.length} parameters`,
