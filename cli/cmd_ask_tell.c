@@ -224,7 +224,7 @@ const struct verb cli_ask_tell = {
             "  {\"claim\":0}                         as ask, for an open or interrupted trial\n"
             "  {\"enqueue\":[{\"lr\":0.1}]}            {\"ok\":true}; runs these points next\n"
             "  {\"best\":true}                       {\"trial\":0,\"value\":0.93}\n"
-            "  {\"info\":true}                       the sweep's id, objectives and space\n\n"
+            "  {\"info\":true}                       id, objectives, space and trials done\n\n"
             "A report also accepts \"values\", to send other objectives and constraints early.\n"
             "A tell accepts \"tags\", a map of strings, and the \"cause\" of a failure.\n"
             "After \"stop\":true, end the trial with {\"tell\":0,\"state\":\"pruned\"}. An invalid\n"

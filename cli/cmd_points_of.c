@@ -29,20 +29,33 @@ static enum err_code read_request(json_t **out, struct err *err)
                           : code;
 }
 
+/* `latest`: the row of its metric in the response to `metrics`. */
+static bool is_result(const json_t *point, const json_t *latest)
+{
+    return json_flag(latest, "ends_with_result")
+           && json_int(point, "step") == json_int(latest, "step")
+           && json_equal(json_object_get(point, "value"),
+                         json_object_get(latest, "value"));
+}
+
 static enum err_code print_page(void *ctx, const json_t *points, struct err *err)
 {
     static const char *const columns[] = { "step", "value", "timestamp" };
     const json_t *run = ctx;
-    if (json_array_size(points) == 0) {
+    size_t len = json_array_size(points);
+    if (len == 0) {
         return ERR_OK;
     }
+    const json_t *last = json_array_get(points, len - 1);
+    const json_t *metrics = json_object_get(run, "metrics");
+    len -= is_result(last, json_object_get(metrics, json_text(last, "key"))) ? 1 : 0;
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(PAGE_BYTES_MAX);
     AUTO_JSON json_t *line = json_object_with("run_id", json_text(run, "run_id"));
     json_copy_member(run, "number", line, "number");
     json_copy_member(json_array_get(points, 0), "key", line, "key");
     for (size_t c = 0; c < ARRAY_LEN(columns); c++) {
         json_t *column = json_array();
-        for (size_t i = 0; i < json_array_size(points); i++) {
+        for (size_t i = 0; i < len; i++) {
             json_t *value = json_object_get(json_array_get(points, i), columns[c]);
             json_push(column, json_incref(value));
         }
@@ -83,7 +96,7 @@ print_run(struct look *look, const char *ref, const json_t *wanted, struct err *
     for (size_t i = 0; i < json_array_size(latest); i++) {
         const char *key = json_str(json_array_get(latest, i), "key");
         if (key != NULL && is_wanted(wanted, key)) {
-            json_put(metrics, key, json_null());
+            json_put(metrics, key, json_incref(json_array_get(latest, i)));
         }
     }
     return export_points(look, run, print_page, run, err);

@@ -347,7 +347,8 @@ static void on_info(const struct study_session *study, struct strbuf *answers)
         strbuf_addc(answers, ':');
         taken_print_spec(spec->space, i, answers);
     }
-    strbuf_addc(answers, '}');
+    strbuf_addf(answers, "},\"done\":%" PRIu32,
+                summary.counts[TRIAL_FINISHED] + summary.counts[TRIAL_PRUNED]);
     if (summary.infeasible) {
         strbuf_addf(answers, ",\"closest\":%" PRIu32, summary.best_trial);
     }

@@ -87,6 +87,10 @@ def _environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[st
                 yield name
 
 
+def _is_subscript(one: dis.Instruction) -> bool:
+    return one.opname == "BINARY_SUBSCR" or (one.opname, one.argrepr) == ("BINARY_OP", "[]")
+
+
 def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) -> dict[str, Any]:
     """Narrows a variable to the attributes or keys that the code reads, if it does nothing else
     with it. A function that reads `args.data` does not depend on `args.trials`."""
@@ -95,7 +99,7 @@ def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) ->
         key = first.argval
         if first.opname == "LOAD_ATTR" and key in fields:
             parts[f".{key}"] = fields[key]
-        elif (first.opname, second.opname) == ("LOAD_CONST", "BINARY_SUBSCR") and (
+        elif first.opname == "LOAD_CONST" and _is_subscript(second) and (
                 type(value) is dict and type(key) is str and key in value):
             parts[f"[{key}]"] = value[key]
         else:
@@ -243,6 +247,25 @@ class Dependencies:
                     self._add(name + part, one, (holder, name, part))
             else:
                 self.suggested.setdefault(name, value)
+
+
+_SAMPLE = """
+import types
+table, options, bound = {"read": 1, "unread": 2}, types.SimpleNamespace(read=1, unread=2), 3
+def sample(trial):
+    return table["read"] + options.read + trial.suggest_float("x", 0, bound)
+"""
+
+
+@functools.lru_cache(maxsize=None)
+def knows_bytecode() -> bool:
+    """Every Python version changes its bytecode. With one that the analysis misreads, variables
+    that a function does not use would count as its own."""
+    scope: dict[str, Any] = {}
+    exec(compile(_SAMPLE, "<sample>", "exec"), scope)
+    used = Dependencies(lambda path: path == "<sample>", ranges=False)
+    used.add_function(scope["sample"])
+    return (set(used.values), set(used.suggested)) == ({"table[read]", "options.read"}, {"bound"})
 
 
 def _unused(name: str, taken: dict[str, Any]) -> str:

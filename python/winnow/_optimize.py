@@ -12,7 +12,9 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
+from winnow._dependencies import knows_bytecode
 from winnow._function_check import FunctionCheck
+from winnow._inspection import guarded
 from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError
 from winnow._progress import Progress
@@ -56,7 +58,7 @@ class _Run:
         self._workers = workers
         self._options = options
         self._check = check
-        self._progress = Progress(options.budget or options.n_trials, options.progress)
+        self._progress = Progress(options.budget, options.n_trials, options.progress)
         self._deadline = time.monotonic() + (
             math.inf if options.timeout is None else options.timeout)
         self._running: dict[int, Trial] = {}
@@ -178,6 +180,7 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
         options.jobs = len(os.sched_getaffinity(0))
     if options.jobs < 1:
         raise ValueError("jobs must be at least 1, or -1 for one per CPU")
+    options.check_function = options.check_function and guarded(knows_bytecode, default=False)
     check = FunctionCheck(study, function)
     if options.check_function and (message := check.before(strict=options.resumes)):
         warn(message)

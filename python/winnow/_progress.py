@@ -29,10 +29,12 @@ def _best(study: Study) -> Trial | None:
 
 
 class Progress:
-    """Progress of one call. If `show` is None, it appears only in a terminal or notebook."""
+    """Progress of one call, or with a `budget` of the whole study. If `show` is None, it appears
+    only in a terminal or notebook."""
 
-    def __init__(self, total: int | None, show: bool | None) -> None:
-        self._total = total
+    def __init__(self, budget: int | None, n_trials: int | None, show: bool | None) -> None:
+        self._has_budget = budget is not None
+        self._total = budget or n_trials
         self._display = _notebook() if show is not False else None
         self._line = self._display is None and (sys.stderr.isatty() if show is None else show)
         self._handle: Any = None
@@ -44,15 +46,18 @@ class Progress:
         self._ended += 1
         if time.monotonic() >= self._next and (self._line or self._display is not None):
             self._next = time.monotonic() + EVERY_S
-            self._show(_best(study))
+            self._show(study)
 
     def finish(self, study: Study) -> None:
         if self._line or self._display is not None:
-            self._show(_best(study))
+            self._show(study)
         if self._line:
             sys.stderr.write("\n")
 
-    def _show(self, best: Trial | None) -> None:
+    def _show(self, study: Study) -> None:
+        best = _best(study)
+        if self._has_budget:  # Earlier calls and other processes count too.
+            self._ended = study._request({"info": True}).get("done", self._ended)
         count = f"{self._ended}" + ("" if self._total is None else f"/{self._total}")
         if self._display is None:
             value = "" if best is None else f", best {best.value:.6g} (trial {best.number})"

@@ -144,6 +144,10 @@ void put_tags(struct store_reader *reader, json_t *object, uint64_t run);
 /* Also `repeated_params`, the names of those that views leave out, if there are any. */
 void put_metrics(struct store_reader *reader, json_t *object, uint64_t run);
 
+/* Whether the metric's last point is the value that a study was told. It has the step
+ * of the last report, and is no part of the learning curve. */
+bool metric_ends_with_result(struct db *db, uint64_t run, int64_t key);
+
 /* The keys of a run's metrics that only repeat one of its parameters; never that of an
  * objective. Owned. */
 struct map_u64 repeated_params(struct db *db, uint64_t run) MUST_USE;

@@ -76,6 +76,11 @@ read_curve(const struct curve_source *source, uint64_t run, struct curve_points 
         bind_i64(row, 0);
     }
     read_points(row, out);
+    size_t len = out->steps.len;
+    if (len > 1 && out->steps.ptr[len - 1] == out->steps.ptr[len - 2]
+        && metric_ends_with_result(db, run, source->key)) {
+        out->steps.len = out->values.len = len - 1;
+    }
     if (out->steps.len == 0 && source->subject->members != NULL) {
         row = folds_stmt(db, SQL_CURVE_OF_FOLDS, run, source->key);
         read_points(row, out);

@@ -59,6 +59,13 @@ static void history(struct store_reader *reader,
     }
 }
 
+bool metric_ends_with_result(struct db *db, uint64_t run, int64_t key)
+{
+    struct stmt *row = stmt_of(db, SQL_ENDS_WITH_RESULT, run);
+    bind_i64(row, key);
+    return stmt_i64(row, 0) != 0;
+}
+
 /* The latest of every key of the history, as the table has it. */
 static void latest(struct store_reader *reader, const struct ref *ref, json_t *array)
 {
@@ -75,6 +82,9 @@ static void latest(struct store_reader *reader, const struct ref *ref, json_t *a
             put_col_f64(item, "max", row, 5);
         }
         put_col_i64(item, "count", row, 6);
+        if (metric_ends_with_result(&reader->db, ref->run, col_i64(row, 8))) {
+            json_put_bool(item, "ends_with_result", true);
+        }
     }
 }
 

@@ -16,6 +16,7 @@ if "WINNOW_UNDER_TEST" in os.environ:
     os.environ["WINNOW_PROGRAM"] = os.environ["WINNOW_UNDER_TEST"]
 
 import winnow  # noqa: E402
+from winnow import _dependencies  # noqa: E402
 from winnow._fingerprint import Fingerprint  # noqa: E402
 
 UNIT = {"x": winnow.uniform(0, 1)}
@@ -135,6 +136,16 @@ class FingerprintTest(unittest.TestCase):
         with winnow.Study(UNIT, home=self.directory / "lab") as study:
             with self.assertWarnsRegex(UserWarning, "changed: its code"):
                 study.optimize(cell("def f(t): return 1")["f"], n_trials=1, callbacks=[other])
+
+    def test_unknown_bytecode_gives_no_warning(self):
+        self.assertTrue(_dependencies.knows_bytecode())
+        _dependencies.knows_bytecode.cache_clear()
+        self.addCleanup(_dependencies.knows_bytecode.cache_clear)
+        scope = cell("cfg = {'read': 1, 'unread': 1}\ndef f(t): return cfg['read']")
+        with unittest.mock.patch.object(_dependencies, "_is_subscript", lambda one: False):
+            with winnow.Study(UNIT) as study:
+                for scope["cfg"]["unread"] in (2, 3):
+                    study.optimize(scope["f"], n_trials=1)
 
     def test_study_without_a_home(self):
         scope = cell("n, last = 1, [0]\ndef f(t):\n last[0] = t.number\n return n")

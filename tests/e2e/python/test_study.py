@@ -6,6 +6,7 @@ import concurrent.futures
 import ctypes
 import enum
 import functools
+import io
 import math
 import multiprocessing
 import os
@@ -28,7 +29,7 @@ if "WINNOW_UNDER_TEST" in os.environ:
     os.environ["WINNOW_PROGRAM"] = os.environ["WINNOW_UNDER_TEST"]
 
 import winnow  # noqa: E402
-from winnow import _channel, _names  # noqa: E402
+from winnow import _channel, _names, _program  # noqa: E402
 
 UNIT = {"x": winnow.uniform(0, 1)}
 GRID = {"search": {"sampler": "grid"}}
@@ -107,6 +108,24 @@ class Homes(Case):
         self.assertEqual((list(forest.best_params), len(forest.trials)), (["depth"], 4))
         svm.close()
         self.assertEqual(svm.best_value, -1)
+
+    def test_progress_counts_earlier_calls(self):
+        for trials in (6, 8):
+            with mock.patch.object(sys, "stderr", io.StringIO()) as shown:
+                winnow.minimize(take_x, UNIT, trials, home=self.home, progress=True)
+            self.assertIn(f"{trials}/{trials} trials", shown.getvalue().rpartition("\r")[2])
+
+    def test_returned_value_is_no_point_of_the_curve(self):
+        def train(trial):
+            for epoch, loss in enumerate([0.9, 0.2, 0.8], 1):
+                trial.report(loss, epoch)
+            return [0.2, 0.8][trial.number]
+
+        self.assertEqual(winnow.minimize(train, UNIT, 2, home=self.home).value, 0.2)
+        plotted = _program.ask("plot", "curves", "--home", self.home)
+        for points in (winnow.curves(home=self.home, frame=False), plotted):
+            self.assertEqual([(point["step"], point["value"]) for point in points],
+                             [(1, 0.9), (2, 0.2), (3, 0.8)] * 2)
 
     def test_kind_of_an_error_at_the_start(self):
         with self.assertRaisesRegex(winnow.WinnowError, "^unknown key 'serch'") as raised:
