@@ -151,7 +151,8 @@ int local_run_result_without(const struct where *where,
                                    .findings = findings,
                                    .importance = importance,
                                    .width = output_width(),
-                                   .has_plot = commands_find("plot") != NULL };
+                                   .has_plot = commands_find("plot") != NULL,
+                                   .names_model = !quiet };
     if (final_report_best(&ending, &found, &out, &err) != ERR_OK) {
         return output_fail(&err);
     }

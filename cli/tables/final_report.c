@@ -310,8 +310,10 @@ bool final_report_warn(const struct final_report *report)
         const json_t *event = json_array_get(events, i);
         if (strcmp(json_text(event, "kind"), "MODEL") == 0) {
             bool is_denied = cause_json_is(event, CAUSE_DENIED);
-            if (is_denied || cause_json_is(event, CAUSE_NO_VERSION)) {
-                output_say("model %s", json_text(event, "cause"));
+            bool is_missing = is_denied || cause_json_is(event, CAUSE_NO_VERSION);
+            if (is_missing || report->names_model) {
+                output_say("%s%s", is_missing ? "model " : "",
+                           json_text(event, "cause"));
             }
             return is_denied;
         }

@@ -47,6 +47,7 @@ struct final_report {
     const json_t *importance; /* see final_report_importance */
     size_t width;             /* of the screen; 0: there is none */
     bool has_plot;            /* this program draws plots */
+    bool names_model;         /* final_report_warn also names a registered version */
 };
 
 /* The response to `importance`, owned; NULL if it is expensive or has too few trials.

@@ -39,7 +39,8 @@ def reason(lab, name):
 
 
 def registers(lab):
-    lab.winnow("run", sweep(lab, "net", ("model:", "keep_files: {best: 1}\nmodel:")), "--quiet")
+    result = lab.winnow("run", sweep(lab, "net", ("model:", "keep_files: {best: 1}\nmodel:")))
+    assert "the model of its best trial 4 is net/1" in result.err, result.err
     version = lab.json("models", "show", "net/1")
     equal((version["run"], version["path"]), ("net/4", "out/m"))
     tags = version["tags"]
