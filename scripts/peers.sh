@@ -14,13 +14,19 @@
 set -eu
 cd "$(dirname "$0")/.."
 export PYTHONDONTWRITEBYTECODE=1
-packages=$(python3 tests/peers/parts.py "$@")
+needs=$(python3 tests/peers/parts.py "$@")
+environment=$(printf '%s\n' "$needs" | head -n 1)
+packages=$(printf '%s\n' "$needs" | tail -n +2)
+if [ "$environment" = several ]; then
+    printf '%s\n' "$packages" | xargs -L 1 scripts/peers.sh
+    exit
+fi
 
-prefix=${WINNOW_PEERS_ENV:-${XDG_CACHE_HOME:-$HOME/.cache}/winnow-peers}
+prefix=${WINNOW_PEERS_ENV:-${XDG_CACHE_HOME:-$HOME/.cache}/winnow-peers${environment:+-$environment}}
 if [ -z "${WINNOW_PEERS_ENV-}" ]; then
     installed=$prefix/winnow-packages
     action=create
-    if [ -e "$installed" ]; then
+    if [ -e "$installed" ] && [ "$environment" != newest ]; then
         action=install
         packages=$(printf '%s\n' "$packages" | grep -vxFf "$installed" || true)
     fi

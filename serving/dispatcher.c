@@ -164,6 +164,7 @@ on_frame(struct dispatcher *dispatcher, uint64_t peer, const struct link_frame *
         .worker = peer,
         .model = frame->model,
         .text = frame->text,
+        .warning = frame->warning,
         .batch = frame->batch,
         .verdict = frame->verdict,
         .is_stray = frame->is_stray,

@@ -129,6 +129,7 @@ enum err_code link_pack(const struct link_frame *frame,
     message.has_model = frame->model != 0;
     message.model = frame->model;
     message.text = unconst(frame->text);
+    message.warning = unconst(frame->warning);
     message.has_batch = frame->batch != 0;
     message.batch = frame->batch;
     message.head = unconst(frame->head);
@@ -207,6 +208,7 @@ static void show(const struct link_read *hold, struct link_frame *out)
         .kind = (enum link_kind)(message->kind - 1),
         .model = message->model,
         .text = text_or(message->text, ""),
+        .warning = message->warning,
         .batch = message->batch,
         .head = text_or(message->head, ""),
         .rows = str_from_n((const char *)message->rows.data, message->rows.len),

@@ -177,6 +177,7 @@ struct link_frame {
     enum link_kind kind;
     uint32_t model;         /* HELLO */
     const char *text;       /* HELLO: where it runs; READY: the runtime; FAILED: why */
+    const char *warning;    /* HELLO: for the user; NULL: none */
     uint64_t batch;         /* WORK, DONE; FAILED: which the program had when
                                it ended, 0: none */
     const char *head;       /* WORK: as in struct work */

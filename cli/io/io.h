@@ -208,7 +208,7 @@
     X(FAST, "fast", 0, NULL, "quick estimate from the best 10 % of trials")            \
     X(REPLICAS, "replicas", 0, "N", "number of model workers (default 1)")             \
     X(ENV, "env", 0, "ENV",                                                            \
-      "system: use this machine's packages, not the model's environment")              \
+      "system (default): this machine's packages; model: build the model's own")       \
     X(TIMEOUT, "timeout", 0, "TIME", "request timeout (default 60s)")                  \
     X(DATA, "data", 0, "FILE", "labelled evaluation data, as a table or JSON lines")   \
     X(SERVED, "served", 0, "TIME",                                                     \

@@ -54,9 +54,9 @@ struct check_trial_config {
     const struct model_folder *folder;
     const struct check_data *data;
     const struct measure_options *measure; /* for the run's own metrics */
-    const char *env; /* `project.env` of its sweep; NULL: the model's own */
-    bool is_remote;  /* agents elsewhere need the files sent */
-    const struct check_trial_step *step; /* NULL: none */
+    const char *env;                       /* as for model_folder_env */
+    bool is_remote;                        /* agents elsewhere need the files sent */
+    const struct check_trial_step *step;   /* NULL: none */
     const char *experiment; /* in a home with users; NULL: the caller's private one */
     bool has_only_metrics;  /* the command of outdated agents, without result files */
 };

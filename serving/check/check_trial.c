@@ -140,6 +140,7 @@ static void add_command(const struct check_trial_config *config, struct strbuf *
 /* A command has an `experiment` in a home with users, whose agents may be other Unix
  * accounts that cannot read the project's directory. */
 static void write_file(const struct check_trial_config *config,
+                       const char *env,
                        const char *experiment,
                        struct strbuf *out)
 {
@@ -153,8 +154,7 @@ static void write_file(const struct check_trial_config *config,
     strbuf_addf(out,
                 "project: {package: %s, copy: false, env: %s}\n"
                 "objective: {metric: rows, goal: max}\n",
-                config->is_remote || experiment != NULL ? "true" : "false",
-                config->env != NULL ? config->env : "auto");
+                config->is_remote || experiment != NULL ? "true" : "false", env);
     if (experiment != NULL) {
         strbuf_adds(out, "experiment: ");
         json_emit_str(str_from(experiment), out);
@@ -260,13 +260,16 @@ enum err_code check_trial_begin(const struct where *where,
         return err_set(err, ERR_VERSION,
                        "the coordinator is too old for this evaluation: upgrade it");
     }
-    if (config->step == NULL
-        && private_experiment_open(where, &experiment, err) != ERR_OK) {
+    const char *env = NULL;
+    if (model_folder_env(config->folder, config->env, &env, err) != ERR_OK
+        || (config->step == NULL
+            && private_experiment_open(where, &experiment, err) != ERR_OK)) {
         return err->code;
     }
     const char *name =
         experiment.name != NULL ? text_or(config->experiment, experiment.name) : NULL;
-    write_file(config, config->step != NULL ? config->step->experiment : name, &text);
+    write_file(config, env, config->step != NULL ? config->step->experiment : name,
+               &text);
     if (text.toobig) {
         return err_set(err, ERR_TOOBIG, "the options of the check exceed 1 MiB");
     }

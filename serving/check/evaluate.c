@@ -300,9 +300,16 @@ static enum err_code run_program(struct evaluation *e)
     int rc = uv_loop_init(&e->loop);
     ASSERT(rc == 0);
     e->code = start_program(e);
+    AUTO_FREE char *warning =
+        e->code == ERR_OK ? program_compare_packages(e->program) : NULL;
     uv_run(&e->loop, UV_RUN_DEFAULT);
     rc = uv_loop_close(&e->loop);
     ASSERT(rc == 0);
+    if (warning != NULL && e->code == ERR_OK) {
+        add_warning(e, str_from(warning));
+    } else if (warning != NULL) {
+        err_wrap(e->err, "%s", warning);
+    }
     return e->code;
 }
 

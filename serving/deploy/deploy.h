@@ -50,6 +50,12 @@ enum err_code model_folder_identify(const struct where *where,
                                     const char *text,
                                     struct model_identity *out,
                                     struct err *err) MUST_USE;
+/* The `project.env` of a sweep that runs the model, for a value of --env or NULL.
+ * ERR_USAGE if that asks for the model's own environment, and it records none. */
+enum err_code model_folder_env(const struct model_folder *folder,
+                               const char *option,
+                               const char **out,
+                               struct err *err) MUST_USE;
 void model_folder_close(struct model_folder *folder);
 #define AUTO_MODEL_FOLDER CLEANUP(model_folder_close)
 
@@ -112,7 +118,7 @@ struct workers_config {
     const char *keys_dir; /* the dispatcher's directory */
     uint32_t model;       /* its number there */
     uint32_t replicas;
-    const char *env; /* `project.env` of the sweep file; NULL: the model's own */
+    const char *env; /* as for model_folder_env */
     bool is_remote;  /* agents elsewhere need the directory sent */
     bool is_batch;   /* of `score`, whose logs do not displace those of servers */
 };

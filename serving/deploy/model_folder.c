@@ -15,6 +15,7 @@
 #include "core/tracking/artifact_path.h"
 #include "core/tracking/tracking.h"
 #include "serving/registry/registry.h"
+#include "serving/worker/worker.h"
 
 #define MODELS "models:/"
 #define RUNS   "runs:/"
@@ -541,6 +542,33 @@ enum err_code model_folder_identify(const struct where *where,
     out->version = source.version;
     out->has_output_tag = source.has_output_tag;
     return code == ERR_OK ? list_files(look, &source, &files, &out->files, err) : code;
+}
+
+enum err_code model_folder_env(const struct model_folder *folder,
+                               const char *option,
+                               const char **out,
+                               struct err *err)
+{
+    static const char *const sources[][2] = {
+        { MODEL_PYTHON_ENV, "{python_env: " MODEL_PYTHON_ENV "}" },
+        { MODEL_CONDA_ENV, "{conda_env: " MODEL_CONDA_ENV "}" },
+        { MODEL_REQUIREMENTS,
+          "{python_env: {dependencies: [-r " MODEL_REQUIREMENTS "]}}" },
+    };
+    *out = text_or(option, "auto");
+    if (strcmp(*out, MODEL_ENV_OWN) != 0) {
+        return ERR_OK;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
+        AUTO_FREE char *path = fsx_path_join(folder->path, sources[i][0]);
+        if (fsx_exists(path)) {
+            *out = sources[i][1];
+            return ERR_OK;
+        }
+    }
+    return err_set(err, ERR_USAGE,
+                   "--env " MODEL_ENV_OWN ": the model has no " MODEL_PYTHON_ENV
+                   ", " MODEL_CONDA_ENV " or " MODEL_REQUIREMENTS);
 }
 
 void model_folder_close(struct model_folder *folder)

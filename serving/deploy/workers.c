@@ -140,8 +140,10 @@ static char *model_label(const struct model_folder *folder)
  * environment. The `on_log` rule keeps an old agent from being quarantined.
  * `experiment` is set in a home with users, whose agents may be other Unix accounts
  * that cannot read the model's directory. */
-static void
-write_file(const struct workers *workers, const char *experiment, struct strbuf *out)
+static void write_file(const struct workers *workers,
+                       const char *env,
+                       const char *experiment,
+                       struct strbuf *out)
 {
     const struct workers_config *config = &workers->config;
     AUTO_FREE char *name = sweep_name(config->folder);
@@ -157,8 +159,7 @@ write_file(const struct workers *workers, const char *experiment, struct strbuf 
                 "project: {package: %s, copy: false, env: %s}\n"
                 "objective: {metric: answered, goal: max}\n",
                 config->model,
-                config->is_remote || experiment != NULL ? "true" : "false",
-                config->env != NULL ? config->env : "auto");
+                config->is_remote || experiment != NULL ? "true" : "false", env);
     if (experiment != NULL) {
         add_text(out, "experiment: ", experiment);
         strbuf_addc(out, '\n');
@@ -304,14 +305,16 @@ enum err_code workers_begin(struct workers *workers, struct err *err)
     AUTO_JSON json_t *response = NULL;
     AUTO_PRIVATE_EXPERIMENT struct private_experiment experiment = { .name = NULL };
     const char *id = NULL;
-    if (private_experiment_open(config->where, &experiment, err) != ERR_OK) {
+    const char *env = NULL;
+    if (model_folder_env(config->folder, config->env, &env, err) != ERR_OK
+        || private_experiment_open(config->where, &experiment, err) != ERR_OK) {
         return err->code;
     }
     if (where_request(config->where, "ls", NULL, &sweeps, NULL) == ERR_OK) {
         end_orphans(config->where, sweeps);
         remove_oldest(config, sweeps);
     }
-    write_file(workers, experiment.name, &text);
+    write_file(workers, env, experiment.name, &text);
     if (spec_file_from_text(strbuf_cstr(&text), "workers of the model",
                             config->folder->path, &file, err)
             != ERR_OK

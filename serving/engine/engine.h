@@ -232,10 +232,11 @@ struct serving_response {
 struct serving_event {
     enum serving_event_kind kind;
     struct mono now;
-    uint64_t worker;  /* its connection */
-    uint32_t model;   /* HELLO */
-    const char *text; /* HELLO: where it runs; READY: the runtime; FAILED: why */
-    uint64_t batch;   /* DONE, FAILED */
+    uint64_t worker;     /* its connection */
+    uint32_t model;      /* HELLO */
+    const char *text;    /* HELLO: where it runs; READY: the runtime; FAILED: why */
+    const char *warning; /* HELLO: for the user; NULL: none */
+    uint64_t batch;      /* DONE, FAILED */
     const struct serving_response
         *responses; /* DONE: to the next chunks of the batch */
     size_t responses_len;

@@ -97,6 +97,7 @@ struct version {
     struct request *example;
     enum batch_verdict verdict; /* the most severe of its workers' */
     char *runtime;              /* NULL: not reported */
+    bool has_warned;            /* of a worker's packages */
     bool refuses_outdated;
     size_t rows_at_once;             /* batch size, set by batch_learn */
     int64_t quickest_ns, slowest_ns; /* batch times, the latter decaying; 0: none */

@@ -82,6 +82,10 @@ static void on_hello(struct serving *serving, const struct serving_event *event)
     worker->since = serving->now;
     list_add_tail(&version->workers, &worker->node);
     map_u64_set(&serving->workers, worker->id, worker);
+    if (event->warning != NULL && !version->has_warned) {
+        version->has_warned = true;
+        effect_report(serving, SERVING_FX_NOTICE, version, event->warning);
+    }
 }
 
 static void on_ready(struct serving *serving,

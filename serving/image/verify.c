@@ -12,8 +12,6 @@
 #define LIBRARY_PATH                                                                   \
     "/lib/x86_64-linux-gnu:/usr/lib/x86_64-linux-gnu:/lib/aarch64-linux-gnu:"          \
     "/usr/lib/aarch64-linux-gnu:/lib64:/usr/lib64:/lib:/usr/lib:/usr/local/lib"
-#define NAME_CHARACTERS                                                                \
-    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 #define PYTHON_REMEDY "add it to the base, or to a directory for --python-env"
 /* Limits the chain of a script, its interpreter, and so on, as Linux does. */
 #define INTERPRETERS_MAX 5
@@ -186,32 +184,25 @@ static bool read_model_file(const struct build *b, const char *name, struct strb
 
 static void verify_requirements(struct build *b, const char *path)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-    if (!read_model_file(b, "requirements.txt", &text)
-        && (rootfs_search(b->root, IMAGE_MODEL, "python_env.yaml") != NULL
-            || rootfs_search(b->root, IMAGE_MODEL, "conda.yaml") != NULL)) {
-        b->config->warn("warning: the model has no readable requirements.txt, so its "
-                        "packages are not checked");
+    AUTO_MODEL_PACKAGES struct model_packages packages =
+        model_packages_read(b->config->model->path);
+    if (!packages.is_known
+        && (rootfs_search(b->root, IMAGE_MODEL, MODEL_PYTHON_ENV) != NULL
+            || rootfs_search(b->root, IMAGE_MODEL, MODEL_CONDA_ENV) != NULL)) {
+        b->config->warn("warning: the model has no readable " MODEL_REQUIREMENTS
+                        ", so its packages are not checked");
     }
-    struct str rest = strbuf_str(&text);
-    char line_end = str_contains(rest, "\n") ? '\n' : '\r';
-    for (struct str line; str_split_next(&rest, line_end, &line);) {
-        line = str_trim(str_sub(line, 0, str_chr(line, '#')));
-        if (line.len == 0 || line.ptr[0] == '-') {
-            continue;
-        }
-        struct str name = str_sub(line, 0, strspn(line.ptr, NAME_CHARACTERS));
-        struct str pin =
-            str_trim(str_sub(line, str_find(line, STR_LIT("==")) + 2, line.len));
-        pin.len = pin.len > 0 ? strspn(pin.ptr, NAME_CHARACTERS "+") : 0;
-        AUTO_FREE char *version = installed_version(b, str_from(path), name);
-        if (version == NULL && str_eq_c(name, "mlflow")) { /* which loads models too */
+    for (size_t i = 0; i < packages.list.len; i++) {
+        const struct model_package *package = &packages.list.ptr[i];
+        AUTO_FREE char *version =
+            installed_version(b, str_from(path), str_from(package->name));
+        if (version == NULL && strcmp(package->name, "mlflow") == 0) {
+            /* It loads models too. */
             version = installed_version(b, str_from(path), STR_LIT("mlflow-skinny"));
         }
-        if (version == NULL
-            || (pin.len > 0 && version[0] != '\0' && !str_eq_c(pin, version))) {
-            b->config->warn("warning: the model requires %.*s, but the image has %s",
-                            STR_ARG(line), text_or(version, "no such package"));
+        if (!model_package_is_met(package, version)) {
+            b->config->warn("warning: the model requires %s, but the image has %s",
+                            package->line, text_or(version, "no such package"));
         }
     }
 }

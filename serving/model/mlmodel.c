@@ -167,6 +167,17 @@ static void read_outputs(const struct source *source,
     }
 }
 
+/* MLflow marks a pydantic field with a default as required, and lets pydantic decide.
+ * The depth is that of the signature, which its parser limits. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void allow_defaults(struct field *field)
+{
+    for (size_t i = 0; i < field->parts_len; i++) {
+        field->parts[i].required &= field->type != FIELD_OBJECT;
+        allow_defaults(&field->parts[i]);
+    }
+}
+
 static enum err_code read_signature(const struct source *source,
                                     const struct yaml_node *root,
                                     struct mlmodel *out)
@@ -193,6 +204,9 @@ static enum err_code read_signature(const struct source *source,
     if (out->signature != NULL && hinted != NULL
         && yaml_as_bool(hinted, &truth) == ERR_OK) {
         out->signature->hinted = truth;
+        for (size_t i = 0; truth && i < out->signature->columns_len; i++) {
+            allow_defaults(&out->signature->columns[i]);
+        }
     }
     return ERR_OK;
 }

@@ -86,6 +86,23 @@ static void respond_error(struct service *service,
     http_answer(service->server, id, &response);
 }
 
+/* A model's errors may name files, whose directories are no business of clients. */
+static void add_without_directories(struct str message, struct strbuf *out)
+{
+    static const char separators[] = " \t'\"(),[]";
+    while (message.len > 0) {
+        struct str word = { .ptr = message.ptr, .len = 0 };
+        size_t name = 0;
+        while (word.len < message.len
+               && strchr(separators, word.ptr[word.len]) == NULL) {
+            name = word.ptr[word.len++] == '/' ? word.len : name;
+        }
+        size_t from = word.ptr[0] == '/' && name > 1 ? name : 0;
+        strbuf_add_str(out, str_sub(message, from, word.len + 1 - from));
+        message = str_sub(message, word.len + 1, message.len);
+    }
+}
+
 /* Responds with MLflow's status and error code for `code`. */
 static void respond_failed(struct service *service,
                            uint64_t id,
@@ -94,7 +111,9 @@ static void respond_failed(struct service *service,
 {
     static const struct http_header again = { "Retry-After", "1" };
     unsigned status = code == ERR_UNSUPPORTED ? 415 : (unsigned)err_http_status(code);
-    respond_error(service, id, status, err_mlflow_code(code), message,
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(RESPONSE_BYTES_MAX);
+    add_without_directories(message, &text);
+    respond_error(service, id, status, err_mlflow_code(code), strbuf_str(&text),
                   status == 503 ? &again : NULL);
 }
 

@@ -108,6 +108,14 @@ const char *program_runtime(const struct program *program)
     return program->runtime;
 }
 
+char *program_compare_packages(const struct program *program)
+{
+    enum model_kind kind = program->config.kind;
+    return kind == MODEL_COMMAND || kind == MODEL_PYTHON
+               ? model_packages_compare(program->config.folder)
+               : NULL;
+}
+
 void program_predict(struct program *program,
                      const char *head,
                      struct str rows,

@@ -159,7 +159,9 @@ static void add_signature(const struct signature *signature, struct strbuf *out)
         const struct field *column = &signature->columns[i];
         if (column->name != NULL) {
             add_string(i > 0 ? ",{\"name\":" : "{\"name\":", column->name, out);
-            strbuf_addf(out, ",\"required\":%s}", column->required ? "true" : "false");
+            strbuf_addf(out, ",\"required\":%s,\"is_string\":%s}",
+                        column->required ? "true" : "false",
+                        column->type == FIELD_STRING ? "true" : "false");
         }
     }
     strbuf_adds(out, "],\"params\":[");

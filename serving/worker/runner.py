@@ -11,9 +11,14 @@ import importlib
 import importlib.util
 import json
 import os
+import re
 import sys
 import traceback
 from typing import Any, BinaryIO
+
+# What libraries add to their messages: XGBoost's time, source line and C++ stack, and the
+# indented part of a Python traceback.
+DEBUG_PARTS = re.compile(r"\[[\d:]+\] \S+:\d+: |(?:Stack trace|Traceback \(.*\)):(?:\n[ \t].*)*")
 
 
 class SourceImporter:
@@ -43,8 +48,8 @@ def error_response(error: BaseException) -> bytes:
     """A one-line error response; the traceback goes to the log."""
     traceback.print_exception(type(error), error, error.__traceback__)
     is_ours = type(error).__module__.startswith("winnow_runner")
-    text = " ".join((str(error) if is_ours else f"{type(error).__name__}: {error}").split())
-    return b"!" + text.encode("utf-8", "replace")
+    text = str(error) if is_ours else f"{type(error).__name__}: {DEBUG_PARTS.sub('', str(error))}"
+    return b"!" + " ".join(text.split()).encode("utf-8", "replace")
 
 
 def open_pipes() -> tuple[BinaryIO, BinaryIO]:

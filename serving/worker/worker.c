@@ -50,6 +50,7 @@ struct worker {
     struct err error; /* why not */
 
     struct mlmodel model;
+    char *warning;           /* of its packages; NULL: none */
     struct program *program; /* NULL: none runs */
     bool is_loaded;          /* and the model is loaded */
     bool is_open;            /* READY was sent on this connection and still holds */
@@ -348,7 +349,8 @@ static void on_up(void *ctx)
     AUTO_FREE char *where = mem_printf("%s, process %ld", host, (long)getpid());
     say(worker, &(struct link_frame){ .kind = LINK_HELLO,
                                       .model = worker->config->model,
-                                      .text = where });
+                                      .text = where,
+                                      .warning = worker->warning });
     send_ready(worker);
 }
 
@@ -459,6 +461,8 @@ static enum err_code run(struct worker *worker, struct err *err)
     enum err_code code = open_all(worker, err);
     if (code == ERR_OK) {
         start_program(worker);
+        worker->warning =
+            worker->program != NULL ? program_compare_packages(worker->program) : NULL;
     } else {
         finish(worker);
     }
@@ -488,5 +492,6 @@ enum err_code worker_run(const struct worker_config *config, struct err *err)
         report_counts(&worker);
     }
     mlmodel_fini(&worker.model);
+    mem_free(worker.warning);
     return code;
 }

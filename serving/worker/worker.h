@@ -96,6 +96,35 @@ enum err_code library_functions(void *library,
                                 void *functions,
                                 struct err *err) MUST_USE;
 
+/* ---- packages.c: the Python packages that a model has recorded. Blocking. */
+
+#define MODEL_PYTHON_ENV   "python_env.yaml"
+#define MODEL_CONDA_ENV    "conda.yaml"
+#define MODEL_REQUIREMENTS "requirements.txt"
+/* The value of --env that builds the environment of these files. */
+#define MODEL_ENV_OWN "model"
+
+/* All owned. */
+struct model_package {
+    char *line, *name;
+    char *pin;        /* the version after ==; "": none */
+    bool is_optional; /* it has an environment marker */
+};
+
+struct model_packages {
+    bool is_known; /* the model lists them in a file that winnow reads */
+    char *python;  /* its version; NULL: unknown */
+    VEC(struct model_package) list;
+};
+
+struct model_packages model_packages_read(const char *folder) MUST_USE;
+void model_packages_fini(struct model_packages *packages);
+#define AUTO_MODEL_PACKAGES CLEANUP(model_packages_fini)
+/* `version`: the installed one; "": it is unknown; NULL: there is none. */
+bool model_package_is_met(const struct model_package *package, const char *version);
+/* A warning that lists how the python3 on PATH differs; owned. NULL: it does not. */
+char *model_packages_compare(const char *folder) MUST_USE;
+
 /* ---- program.c: a loaded model that predicts batches. Runs on the caller's loop.
  *
  * Callbacks come only from the loop, never from inside these functions, and may
@@ -137,6 +166,8 @@ enum err_code program_start(const struct program_config *config,
 /* What runs the model and why, as "NAME: reason". NAME is command, python, libxgboost
  * or lib_lightgbm. Valid until `ended` returns. */
 const char *program_runtime(const struct program *program);
+/* model_packages_compare, unless a C library runs the model. */
+char *program_compare_packages(const struct program *program) MUST_USE;
 /* One batch at a time, and not before `ready`. Fields as in struct link_frame; borrowed
  * for the call. */
 void program_predict(struct program *program,

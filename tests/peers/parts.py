@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The parts of scripts/peers.sh. As a program: prints the packages that the named parts need.
+"""The parts of scripts/peers.sh. As a program, it prints the name of the environment that the named
+parts need and its packages, or "several" and the parts of each environment.
 
 To add a part, add a row to PARTS. `check` names a function of a module in this directory. It gets
 a Lab (tests/lib/lab.py) and the part's `arguments`, and returns a line for the report.
@@ -12,6 +13,11 @@ class Part(NamedTuple):
     packages: str  # of conda-forge, separated by spaces
     check: str
     arguments: tuple = ()
+    environment: str = ""  # a key of PYTHONS
+
+
+# The Python of each environment. The oldest is `requires-python` of pyproject.toml.
+PYTHONS = {"": "python=3.12", "oldest": "python=3.9", "newest": "python"}
 
 
 class Sweep(NamedTuple):
@@ -46,6 +52,7 @@ LIGHTNING = "pytorch-cpu lightning<2.5.2 jsonargparse=4.37 docstring_parser type
 HYDRA = "pytorch-cpu hydra-core"
 RAY = "ray-default>=2.43 pandas pyarrow tensorboardx fsspec"  # for tune.report and tune.RunConfig
 TRAINER = "pytorch-cpu transformers accelerate"
+TABULAR = "mlflow-skinny xgboost lightgbm scikit-learn pandas pydantic"
 
 
 def sweep_part(name, packages):
@@ -77,6 +84,8 @@ PARTS = {
     "teams": Part("mlflow openssl", "mlflow_teams.check"),
     "feature-importance": Part("mlflow xgboost scikit-learn pandas", "feature_importance.check"),
     "models": Part("mlflow xgboost lightgbm catboost scikit-learn pandas", "models.run.check_all"),
+    "oldest": Part(TABULAR, "versions.check_all", environment="oldest"),
+    "newest": Part(TABULAR, "versions.check_all", environment="newest"),
 }
 
 
@@ -89,6 +98,18 @@ def select(names):
     return {name: PARTS[name] for name in names or PARTS}
 
 
+def main(names):
+    chosen = select(names)
+    environments = {part.environment for part in chosen.values()}
+    if len(environments) > 1:
+        print("several")
+        for environment in sorted(environments):
+            print(*(name for name, part in chosen.items() if part.environment == environment))
+    else:
+        environment, = environments
+        needed = {word for part in chosen.values() for word in part.packages.split()}
+        print(environment, PYTHONS[environment], *sorted(needed), sep="\n")
+
+
 if __name__ == "__main__":
-    needed = {word for part in select(sys.argv[1:]).values() for word in part.packages.split()}
-    print("python=3.12", *sorted(needed), sep="\n")
+    main(sys.argv[1:])

@@ -7,12 +7,18 @@ modules are imported by name and have no static types.
 from __future__ import annotations
 
 import importlib
+import re
 from typing import Any
 
 numpy: Any = importlib.import_module("numpy")
 pandas: Any = importlib.import_module("pandas")
 
 Json = Any
+
+
+def version_of(text: str) -> tuple[int, ...]:
+    """The major and minor version."""
+    return tuple(int(part) for part in re.findall(r"\d+", text)[:2])
 
 
 class Refusal(Exception):

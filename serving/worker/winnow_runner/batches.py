@@ -6,6 +6,7 @@ import json
 from collections.abc import Sequence
 from typing import Any, Callable
 
+from .dtypes import strings_as_objects
 from .inputs import FORMS, Build, read_items
 from .loading import load
 from .outputs import as_list, dump, has_row_per_input
@@ -41,7 +42,9 @@ class Model:
             self.head = head
 
     def run(self, lines: bytes) -> Any:
-        return self.predict(self.build(lines), self.params)
+        with strings_as_objects():
+            value = self.build(lines)
+        return self.predict(value, self.params)
 
     def respond_alone(self, lines: bytes) -> bytes:
         try:

@@ -8,15 +8,19 @@ from __future__ import annotations
 
 import functools
 import json
+import sys
 from typing import Any
 
-from . import Refusal, numpy
+from . import Refusal, numpy, version_of
 from .columns import DECLARE, Categories, is_category, make_numeric, select
 from .lightgbm_categories import CategoryLists
 
 Declared = Any  # the model's metadata: Categories by column name
 SPELLINGS_CHECKED_MAX = 4096  # values per column
 UNSEEN = "\x01unseen"
+# By the number of their array type in XGBoost's files.
+XGBOOST_INTEGERS = dict(enumerate(
+    ("int8", "uint8", "int16", "uint16", "int32", "uint32", "int64", "uint64"), 9))
 
 
 class UnstableCodes(Refusal):
@@ -27,12 +31,28 @@ def libraries_of(model: Any) -> set[str]:
     return {str(base.__module__).split(".")[0] for base in type(model).__mro__}
 
 
-def stores_categories(booster: Any) -> bool:
-    """XGBoost does since 3.1, and then recodes its input itself."""
-    if not hasattr(booster, "get_categories"):
-        return False
+def read_categories(name: str, stored: dict[str, Any]) -> Categories | None:
+    """None for strings that XGBoost before 3.4 has garbled, by counting characters as bytes."""
+    if "offsets" not in stored:
+        return Categories(name, stored["values"], XGBOOST_INTEGERS[stored["type"]])
+    text, ends = bytes(byte & 0xff for byte in stored["values"]), stored["offsets"]
+    if not text.isascii() and version_of(sys.modules["xgboost"].__version__) < (3, 4):
+        return None
+    try:
+        return Categories(name, [text[start:end].decode() for start, end in zip(ends, ends[1:])])
+    except UnicodeDecodeError:
+        return None
+
+
+def stored_categories(booster: Any) -> dict[str, Categories]:
+    """XGBoost stores them since 3.1, and raises an error for any other value or dtype."""
+    if not hasattr(booster, "get_categories") or booster.feature_names is None:
+        return {}
     trees = json.loads(booster.save_raw("json"))["learner"]["gradient_booster"]
-    return bool(trees.get("gbtree", trees).get("model", {}).get("cats", {}).get("enc"))
+    lists = trees.get("gbtree", trees).get("model", {}).get("cats", {}).get("enc", [])
+    found = {name: read_categories(name, stored) for name, kind, stored
+             in zip(booster.feature_names, booster.feature_types, lists) if kind == "c"}
+    return {name: known for name, known in found.items() if known is not None}
 
 
 class XGBoostFrames:
@@ -41,12 +61,11 @@ class XGBoostFrames:
         self.names = booster.feature_names or [f"f{i}" for i in range(booster.num_features())]
         self.categorical = [name for name, kind in zip(self.names, booster.feature_types or [])
                             if kind == "c"]
-        self.declared = declared
+        self.known = {**declared, **(stored_categories(booster) if self.categorical else {})}
         self.lists = [declared[name].values for name in self.categorical if name in declared]
-        self.recodes = bool(self.categorical) and stores_categories(booster)
         # A model that was trained on an array takes the codes themselves.
         self.unknown = [name for name in self.categorical
-                        if name not in declared and self.has_names and not self.recodes]
+                        if name not in self.known and self.has_names]
         self.takes_codes = False
         if self.unknown and not is_nested:
             raise self.not_stored(self.unknown[0])
@@ -54,7 +73,8 @@ class XGBoostFrames:
     @staticmethod
     def not_stored(name: str) -> Refusal:
         return Refusal(f"column '{name}' was a pandas category in training: {DECLARE} "
-                       "(XGBoost before 3.1 does not store the categories)")
+                       "(XGBoost stores the categories since 3.1, and those with characters "
+                       "outside ASCII since 3.4)")
 
     def check_codes(self, frame: Any) -> Any:
         """For frames that the model's own code made. Given one row, astype("category") finds at
@@ -63,8 +83,8 @@ class XGBoostFrames:
         for name in self.categorical:
             if name not in frame or not is_category(frame[name]):
                 continue
-            if name in self.declared:
-                frame[name] = self.declared[name].encode(frame[name])
+            if name in self.known:
+                frame[name] = self.known[name].encode(frame[name])
             elif name in self.unknown and len(frame[name].cat.categories) <= 1:
                 raise UnstableCodes(
                     f"the model computes the category codes of column '{name}' from the rows of "
@@ -74,10 +94,8 @@ class XGBoostFrames:
     def prepare(self, frame: Any) -> Any:
         frame = select(frame, self.names)
         for name in self.categorical:
-            if name in self.declared:
-                frame[name] = self.declared[name].encode(frame[name])
-            elif self.recodes:
-                frame[name] = frame[name].convert_dtypes().astype("category")
+            if name in self.known:
+                frame[name] = self.known[name].encode(frame[name])
             elif name in self.unknown and not (is_category(frame[name]) or self.takes_codes):
                 raise self.not_stored(name)
         make_numeric(frame, [name for name in self.categorical if is_category(frame[name])])

@@ -92,10 +92,11 @@ class Categories:
     CSV does not distinguish 7 from "7", so a number also matches the one string that spells it,
     and a string the number that it spells."""
 
-    def __init__(self, name: Any, values: Sequence[Any]) -> None:
+    def __init__(self, name: Any, values: Sequence[Any], dtype: str | None = None) -> None:
         self.name = name
         self.values = pandas.Index(values, tupleize_cols=False).tolist()
-        self.dtype = pandas.CategoricalDtype(self.values)
+        self.dtype = pandas.CategoricalDtype(
+            self.values if dtype is None else pandas.Index(self.values, dtype=dtype))
         self.codes = {value: code for code, value in enumerate(self.values)}
         self.spelled: dict[Any, list[int]] = {}
         for code, value in enumerate(self.values):

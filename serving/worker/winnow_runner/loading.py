@@ -21,6 +21,7 @@ from typing import Any, Callable
 from . import Refusal, numpy, pandas
 from .boosters import UnstableCodes, XGBoostFrames, frames_for, libraries_of, xgboost_booster
 from .columns import Categories, check_matrix
+from .dtypes import Dtypes, strings_as_objects
 from .model_files import XGBoostEstimator, XGBoostModel, load_file
 from .pipelines import PipelineFrames
 
@@ -178,16 +179,19 @@ def serve_estimator(estimator: Any, method_name: str, settings: Settings) -> Pre
     lists = [values for part in (frames, *nested) for values in part.lists]
     needs_probe = any(isinstance(part, XGBoostFrames) and part.unknown for part in nested)
     method = getattr(estimator, method_name)
+    dtypes = Dtypes(settings["columns"])
+    objects = frames.with_none() if isinstance(frames, PipelineFrames) else set()
 
     def predict(value: Any, params: Any) -> Any:
-        value = as_frame(value, bool(frames.names), is_tabular)
+        with strings_as_objects():
+            value = as_frame(value, bool(frames.names), is_tabular)
         options = {name: item for name, item in params.items() if item is not None}
         if isinstance(value, numpy.ndarray):
             check_matrix(lists)
         if not isinstance(value, pandas.DataFrame):
             return method(value, **options)
         check_times(value)
-        value = frames.prepare(apply_signature(value, settings["columns"]))
+        value = dtypes.restore(frames.prepare(apply_signature(value, settings["columns"])), objects)
         if is_opaque and len(value) == value.shape[1]:
             # Code that iterates over the column names would pass the check below by chance.
             longer = value.iloc[[0, *range(len(value))]].reset_index(drop=True)
@@ -228,9 +232,11 @@ def serve_custom(predict: Predict, model: Any, method: Any, settings: Settings) 
             if frames.categorical:
                 intercept_frames(inner, frames.check_codes)
                 predict = probe_first(predict) if frames.unknown else predict
-    if takes_params(method):
-        return predict
-    return check_params(predict, set(), settings)
+    dtypes = Dtypes(settings["columns"])
+
+    def call(value: Any, params: Any) -> Any:
+        return predict(dtypes.restore(value), params)
+    return call if takes_params(method) else check_params(call, set(), settings)
 
 
 def takes_params(method: Any) -> bool:

@@ -10,7 +10,7 @@ import json
 import re
 from typing import Any
 
-from . import Refusal, numpy
+from . import Refusal, numpy, version_of
 
 XGBOOST_VERSION = re.compile(
     rb'"version"\s*:\s*\[\s*(\d+)\s*,\s*(\d+)|version\[#L\0{7}\x03i(.)i(.)', re.S)
@@ -77,7 +77,7 @@ def check_xgboost_version(content: bytes, installed: str) -> None:
     if match is None:
         return
     saved = (int(match[1]), int(match[2])) if match[1] else (ord(match[3]), ord(match[4]))
-    if saved >= (3, 1) > tuple(int(part) for part in re.findall(r"\d+", installed)[:2]):
+    if saved >= (3, 1) > version_of(installed):
         raise Refusal(f"XGBoost {saved[0]}.{saved[1]} saved this model, and the installed "
                       f"{installed} would predict it wrongly: install XGBoost 3.1 or later")
 

@@ -118,6 +118,11 @@ class PipelineFrames:
                 if are_rounded(values[~is_missing]):
                     self.rounded.add(name)
 
+    def with_none(self) -> set[str]:
+        """The columns in which a step knows None as a missing value."""
+        return {name for name, values in self.missing.items()
+                if any(value is None for value in values)}
+
     def restore(self, name: str, column: Any) -> Any:
         known = self.categories.get(name)
         if known is not None and known.dtype.categories.dtype.kind != "O":

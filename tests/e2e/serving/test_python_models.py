@@ -13,6 +13,7 @@ import tempfile
 import types
 import unittest
 import warnings
+from unittest import mock
 
 if not all(map(importlib.util.find_spec, ("xgboost", "sklearn", "pandas"))):
     print("skipped: python3-xgboost, python3-sklearn or python3-pandas is not installed")
@@ -25,10 +26,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
 
 import numpy  # noqa: E402
 import pandas  # noqa: E402
+import runner  # noqa: E402
 import xgboost  # noqa: E402
 from sklearn import compose, impute, linear_model, pipeline, preprocessing  # noqa: E402
 from sklearn.feature_extraction.text import TfidfVectorizer  # noqa: E402
-from winnow_runner import Refusal, batches  # noqa: E402
+from winnow_runner import Refusal, batches, boosters  # noqa: E402
 
 RANDOM = numpy.random.default_rng(1)
 CATEGORIES = {"code": ["c", "12", "b", "007"], "shop": [30, 10, 20]}
@@ -308,6 +310,28 @@ class CustomModels(Case):
                      params={"when": None})
         self.assertEqual(respond(dated, "x", [[1]], params={"when": "2026-01-02T03:04:05"}),
                          [[2026]])
+
+
+class NewerLibraries(Case):
+    """What the installed versions cannot show; tests/peers/versions.py has the real ones."""
+
+    def test_categories_that_xgboost_stores(self):
+        """As XGBoost 3.4.2 saves ["bb", "c", "é"], and [5, 7] of the dtype int32."""
+        strings = {"offsets": [0, 2, 3, 5], "values": [98, 98, 99, -61, -87]}
+        with mock.patch.object(xgboost, "__version__", "3.3.0"):
+            self.assertIsNone(boosters.read_categories("s", strings))
+        with mock.patch.object(xgboost, "__version__", "3.4.2"):
+            known = boosters.read_categories("s", strings)
+        self.assertEqual(known.encode(pandas.Series(["é", "new", None])).codes.tolist(), [2, -1, -1])
+        known = boosters.read_categories("i", {"type": 13, "values": [5, 7]})
+        self.assertEqual(known.encode(pandas.Series([7])).codes.tolist(), [1])
+
+    def test_errors_have_no_stack_trace(self):
+        text = ("[20:07:50] /build/src/data/cat.cc:144: Unknown category\nStack trace:\n"
+                "  [bt] (0) /usr/lib/libxgboost.so(+0x2a) [0x7f]\n  [bt] (1) libffi.so\n\n")
+        with mock.patch.object(runner.traceback, "print_exception"):
+            self.assertEqual(runner.error_response(ValueError(text)),
+                             b"!ValueError: Unknown category")
 
 
 unittest.main()
