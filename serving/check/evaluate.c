@@ -308,7 +308,8 @@ static enum err_code run_program(struct evaluation *e)
     if (warning != NULL && e->code == ERR_OK) {
         add_warning(e, str_from(warning));
     } else if (warning != NULL) {
-        err_wrap(e->err, "%s", warning);
+        AUTO_FREE char *cause = mem_strdup(e->err->msg);
+        e->code = err_set(e->err, e->code, "%s; %s", cause, warning);
     }
     return e->code;
 }

@@ -396,9 +396,13 @@ enum err_code workers_check(struct workers *workers, size_t connected, struct er
         return ERR_OK;
     }
     const json_t *failure = json_object_get(found, "failure");
-    return err_set(err, ERR_STATE, "%s",
-                   failure != NULL ? json_text(failure, "reason")
-                                   : json_text(found, "cause"));
+    if (failure == NULL) {
+        return err_set(err, ERR_STATE, "%s", json_text(found, "cause"));
+    }
+    AUTO_STRBUF struct strbuf place = STRBUF_INIT(FILE_BYTES_MAX);
+    where_add_options(workers->config.where, &place);
+    return err_set(err, ERR_STATE, "%s; see winnow logs %.8s%s",
+                   json_text(failure, "reason"), workers->sweep, strbuf_cstr(&place));
 }
 
 void workers_recover(const struct workers *workers)

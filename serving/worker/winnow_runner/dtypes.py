@@ -8,7 +8,7 @@ import re
 from collections.abc import Container
 from typing import Any
 
-from . import pandas, version_of
+from . import numpy, pandas, version_of
 
 HAS_STR = version_of(pandas.__version__) >= (3, 0)
 
@@ -30,9 +30,8 @@ def trained_with_pandas_3() -> bool:
 class Dtypes:
     def __init__(self, columns: list[dict[str, Any]]) -> None:
         """`columns` are those of the signature."""
-        is_new = trained_with_pandas_3()
-        self.has_str = is_new and HAS_STR
-        self.time = "datetime64[us]" if is_new else "datetime64[ns]"
+        self.had_str = trained_with_pandas_3()
+        self.time = "datetime64[us]" if self.had_str else "datetime64[ns]"
         self.strings = {spec["name"] for spec in columns if spec["is_string"]}
 
     def restore(self, frame: Any, objects: Container[Any] = ()) -> Any:
@@ -43,7 +42,9 @@ class Dtypes:
             if dtype.kind == "M" and dtype != self.time and not hasattr(dtype, "tz"):
                 times = frame[name].astype(self.time)
                 frame[name] = times if times.astype(dtype).equals(frame[name]) else frame[name]
-            elif self.has_str and dtype == object and name not in objects and (
+            elif self.had_str and dtype == object and name not in objects and (
                     name in self.strings or pandas.api.types.infer_dtype(frame[name]) == "string"):
-                frame[name] = frame[name].astype("str")
+                column = frame[name]
+                frame[name] = column.astype("str") if HAS_STR \
+                    else column.where(column.notna(), numpy.nan)
         return frame

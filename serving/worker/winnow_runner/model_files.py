@@ -78,8 +78,8 @@ def check_xgboost_version(content: bytes, installed: str) -> None:
         return
     saved = (int(match[1]), int(match[2])) if match[1] else (ord(match[3]), ord(match[4]))
     if saved >= (3, 1) > version_of(installed):
-        raise Refusal(f"XGBoost {saved[0]}.{saved[1]} saved this model, and the installed "
-                      f"{installed} would predict it wrongly: install XGBoost 3.1 or later")
+        raise Refusal(f"install XGBoost 3.1 or later: {saved[0]}.{saved[1]} saved this model, and "
+                      f"the installed {installed} would predict it wrongly")
 
 
 def load_xgboost(content: bytes, class_name: str) -> Any:

@@ -94,10 +94,11 @@ class PipelineFrames:
             self.learn(step, columns)
 
     def later_encoders(self, parts: Iterable[Any]) -> Iterator[tuple[Any, PipelineFrames]]:
-        """The encoders that follow the model's own code, whose input is restored there."""
+        """The encoders and imputers after the model's own code, whose input is restored there."""
         first = {id(step) for step, _ in self.steps}
         for part in parts:
-            if type(part).__name__ in ENCODERS and feature_names(part) and id(part) not in first:
+            is_known = type(part).__name__ in (*ENCODERS, "SimpleImputer")
+            if is_known and feature_names(part) and id(part) not in first:
                 frames = PipelineFrames(part, {})
                 for known in frames.categories.values():
                     codes = [known.codes[text] for text in MISSING_AS_TEXT if text in known.codes]

@@ -30,7 +30,7 @@ import runner  # noqa: E402
 import xgboost  # noqa: E402
 from sklearn import compose, impute, linear_model, pipeline, preprocessing  # noqa: E402
 from sklearn.feature_extraction.text import TfidfVectorizer  # noqa: E402
-from winnow_runner import Refusal, batches, boosters  # noqa: E402
+from winnow_runner import Refusal, batches, boosters, dtypes  # noqa: E402
 
 RANDOM = numpy.random.default_rng(1)
 CATEGORIES = {"code": ["c", "12", "b", "007"], "shop": [30, 10, 20]}
@@ -325,6 +325,31 @@ class NewerLibraries(Case):
         self.assertEqual(known.encode(pandas.Series(["é", "new", None])).codes.tolist(), [2, -1, -1])
         known = boosters.read_categories("i", {"type": 13, "values": [5, 7]})
         self.assertEqual(known.encode(pandas.Series([7])).codes.tolist(), [1])
+
+    def test_types_of_training(self):
+        def describe(frame):
+            return [[str(frame.day.dtype), frame.town[0] is None]]
+
+        head = {"form": "columns", "columns": [{"name": "day", "type": "datetime"},
+                                               {"name": "town", "type": "string"}]}
+        for is_new, expected in ((True, ["datetime64[us]", False]),
+                                 (False, ["datetime64[ns]", True])):
+            if is_new and pandas.__version__ < "2":
+                expected[0] = "datetime64[ns]"  # its only unit
+            with mock.patch.object(dtypes, "trained_with_pandas_3", lambda: is_new):
+                model = custom(describe)
+            model.read_head(json.dumps(head).encode())
+            response, = model.respond([2], b'["2026-01-02",null]\n["2026-01-03","oslo"]\n')
+            self.assertEqual(json.loads(response[1:]), [expected])
+
+    def test_imputer_after_own_code(self):
+        frame = pandas.DataFrame({"town": ["Oslo", "Rome", numpy.nan] * 10})
+        model = pipeline.make_pipeline(
+            preprocessing.FunctionTransformer(lambda rows: rows.assign(town=rows.town.str.lower())),
+            impute.SimpleImputer(strategy="constant"),
+            preprocessing.OneHotEncoder(handle_unknown="ignore"), linear_model.Ridge())
+        truth = model.fit(frame, [1, 2, 9] * 10).predict(frame)
+        numpy.testing.assert_allclose(predict(load(model), frame), truth)
 
     def test_errors_have_no_stack_trace(self):
         text = ("[20:07:50] /build/src/data/cat.cc:144: Unknown category\nStack trace:\n"
