@@ -139,10 +139,12 @@ test("parallel coordinates and the timeline select, too", async () => {
   await page.getByText("16 attempts on 1 agent").waitFor();
   const timeline = figure("timeline of the trials");
   assert.deepEqual(await legend(timeline), ["best", "failed", "finished"]);
-  await button("By trial").click();
-  await drag(timeline, [0.5, 0.002], [0.5, (0.03 + 3.92 / 15.84) / 1.06]);
-  assert.equal(fields().get("trials"), "0-3");
-  assert.deepEqual(await listed(), [0, 1, 2, 3]);
+  const attempts = JSON.parse(winnow("plot", "timeline", "grid", "-o", "json"));
+  const starts = [...new Set(attempts.map(({ start_time }) => start_time))].sort((a, b) => a - b);
+  const end = Math.max(...attempts.map(({ end_time }) => end_time));
+  await drag(timeline, [0.002, 0.5], [on((starts[3] + starts[4]) / 2, starts[0], end), 0.5]);
+  assert.deepEqual(await listed(), attempts.filter(({ start_time }) => start_time <= starts[3])
+    .map(({ trial }) => trial).sort((a, b) => a - b));
 });
 
 test("a sweep can be ranked by another metric", async () => {

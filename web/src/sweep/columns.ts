@@ -29,8 +29,6 @@ export interface ColumnsAnswer {
   missed?: boolean[];
   /** Only of several objectives. */
   front?: boolean[];
-  start_time: (number | null)[];
-  end_time: (number | null)[];
   params: string[];
   about: Axis[];
   x: unknown[][];
@@ -44,7 +42,7 @@ export interface Column {
 }
 
 export interface Columns
-  extends Pick<ColumnsAnswer, "rows" | "trials" | "number" | "state" | "start_time" | "end_time"> {
+  extends Pick<ColumnsAnswer, "rows" | "trials" | "number" | "state"> {
   name: (string | null)[];
   /** The row of each trial number. */
   rowOf: Map<number, number>;

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// When trials ran: their attempts on each agent, or one row per trial. Logged runs have no agents.
+// When trials ran: their attempts on each agent. Logged runs have no agents.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { address, choose } from "../../address";
+import { choose } from "../../address";
 import { Failure } from "../../failure";
 import { count, span } from "../../format";
 import { trialsIn } from "../../plots/figure";
 import type { Figure, Layer, Mark } from "../../plots/figure";
-import { extent, scaleOver } from "../../plots/scale";
 import { Card, Empty, Loading } from "../../ui";
 import { endsOf, rangeField, START, trialsField } from "../selection";
 import { scaleOf, useComputed } from "./computed";
 import type { Computed } from "./computed";
-import { INTEGER, layersByRole, roleOf, sampleNote, TALL, TrialPlot } from "./trials";
+import { INTEGER, layersByRole, roleOf, TALL, TrialPlot } from "./trials";
 import type { PlotData, Role } from "./trials";
 
 /** Its time axis counts these units from that time. */
@@ -20,11 +19,6 @@ type Bars = Computed & { from_time: number; unit_ms: number };
 
 const ATTEMPTS_MAX = 5000;
 const REFRESH_MS = 3000;
-/** A killed script leaves its run RUNNING. After this long without a start or an end, such bars
- * stop at the last one, so that they do not crowd out the others. */
-const ABANDONED_MS = 24 * 3_600_000;
-/** Half the height of a bar, in rows. */
-const HALF_BAR = 0.42;
 /** Few rows make a low plot instead of thick bars. */
 const ROW_PX = 30;
 const AXIS_PX = 70;
@@ -39,26 +33,8 @@ function barLayers(data: PlotData, marks: [Role, Mark][]): Layer[] {
     opacities.map(([role, opacity]) => [role, { shape: "bar", opacity }]));
 }
 
-function trialFigure(data: PlotData): Figure {
-  const { subject, columns } = data;
-  const latest = extent([columns.start_time, columns.end_time].map((times) => times.map(Number)));
-  const abandoned = subject.logged && Date.now() - (latest?.[1] ?? 0) > ABANDONED_MS;
-  const now = abandoned ? latest?.[1] ?? 0 : Date.now();
-  const marks = columns.number.flatMap((trial, row): [Role, Mark][] => {
-    const state = columns.state[row] ?? "queued";
-    const start = columns.start_time[row] ?? NaN;
-    const end = Math.max(start, columns.end_time[row] ?? (state === "running" ? now : 0));
-    return Number.isNaN(start) || state === "queued" ? [] : [[roleOf(data, trial, state),
-      { x: [start, end], y: [trial - HALF_BAR, trial + HALF_BAR], trial,
-        detail: span(end - start) }]];
-  });
-  return { x: scaleOver("time", "time", marks.map(([, { x }]) => x)),
-    layers: barLayers(data, marks),
-    y: scaleOver(`${subject.noun} number`, "integer", marks.map(([, { y }]) => y)) };
-}
-
 /** In the viewer's time of day. The server's rows count downwards. */
-function agentFigure(data: PlotData, { panels: [panel], from_time, unit_ms }: Bars): Figure {
+function figureOf(data: PlotData, { panels: [panel], from_time, unit_ms }: Bars): Figure {
   const timeOf = (at: number): number => from_time + at * unit_ms;
   const marks = panel.bars.map(({ x, y, fill, trial }): [Role, Mark] => {
     const [start = 0, end = 0] = x.map(timeOf);
@@ -68,7 +44,8 @@ function agentFigure(data: PlotData, { panels: [panel], from_time, unit_ms }: Ba
     // An attempt shows its own end, even if a retry was the best.
     return trial === undefined ? [state, mark]
       : [role === "unselected" || (role === "best" && fill !== "bad") ? role : state,
-          { ...mark, trial, detail: `this attempt: ${state}, ${span(end - start)}` }];
+          { ...mark, trial,
+            detail: `${data.subject.logged ? "" : `this attempt: ${state}, `}${span(end - start)}` }];
   });
   const { title, low, high, categories = [] } = scaleOf(panel.y);
   return { layers: barLayers(data, marks),
@@ -77,67 +54,35 @@ function agentFigure(data: PlotData, { panels: [panel], from_time, unit_ms }: Ba
       categories: categories.map(({ at, label }) => ({ at: -at, label })) } };
 }
 
-interface PlotProps {
-  data: PlotData;
-  name: string;
-  figure: Figure;
-  /** The figure has all trials, so a drag can list them. Otherwise it selects by start time. */
-  complete: boolean;
-  note?: string;
-  rows?: number;
-}
-
-function TimelinePlot({ data, name, figure, complete, note, ...props }: PlotProps): JSX.Element {
-  const { noun } = data.subject;
-  const { rows = figure.y.high - figure.y.low } = props;
-  if (figure.layers.every(({ marks }) => marks.length === 0)) {
+function TimelinePlot({ data, plot }: { data: PlotData; plot: Bars }): JSX.Element {
+  const { noun, logged } = data.subject;
+  const figure = useMemo(() => figureOf(data, plot), [data, plot]);
+  const [{ bars, y: { items = [] } }] = plot.panels;
+  if (bars.length === 0) {
     return <Empty title={`No ${noun} has started`}>The timeline fills as {noun}s run.</Empty>;
   }
+  // Otherwise the bars show the load, and a drag selects by start time.
+  const complete = bars.every(({ trial }) => trial !== undefined);
+  const counts = `${count(bars.length, "attempt")} on ${count(items.length, "agent")}`;
+  const note = [...complete && !logged ? [counts] : [], ...plot.notes].join(". ");
+  const lanes = Math.max(items.length, new Set(complete ? bars.map(({ y }) => y[0]) : []).size);
   return (
-    <TrialPlot name={name} label={`timeline of the ${noun}s`} data={data} figure={figure}
-      height={Math.round(Math.min(TALL, AXIS_PX + ROW_PX * rows))}
-      note={note} brushes={[{ x: endsOf(data.ranges.get(START), INTEGER) }]}
+    <TrialPlot name="agents" label={`timeline of the ${noun}s`} data={data} figure={figure}
+      height={Math.min(TALL, AXIS_PX + ROW_PX * (lanes + 1))} note={note || undefined}
+      brushes={[{ x: endsOf(data.ranges.get(START), INTEGER) }]}
       snap={(region) => (complete ? region : { x: region.x })} onSelect={({ x }, box) => {
         choose(complete ? trialsField(trialsIn(figure, box)) : rangeField(START, INTEGER, x));
       }} />
   );
 }
 
-function ByTrial({ data }: { data: PlotData }): JSX.Element {
-  const figure = useMemo(() => trialFigure(data), [data]);
-  return <TimelinePlot name="trials" data={data} figure={figure}
-    complete={data.columns.rows === data.columns.trials} />;
-}
-
-function ByAgent({ data, live }: { data: PlotData; live: boolean }): JSX.Element {
+export function Timeline({ data, live }: { data: PlotData; live: boolean }): JSX.Element {
   const { plot, error } = useComputed<Bars>(data, "timeline", { limit: ATTEMPTS_MAX },
     live && data.columns.trials < ATTEMPTS_MAX ? REFRESH_MS : 0);
-  const figure = useMemo(() => plot && agentFigure(data, plot), [data, plot]);
-  if (plot === undefined || figure === undefined) {
-    return error === undefined ? <Loading height={TALL} /> : <Failure error={error} />;
-  }
-  const [{ bars, y: { items = [] } }] = plot.panels;
-  const complete = bars.every(({ trial }) => trial !== undefined);
-  const counts = `${count(bars.length, "attempt")} on ${count(items.length, "agent")}`;
-  const note = [...complete ? [counts] : [], ...plot.notes].join(". ");
-  const lanes = Math.max(items.length, new Set(complete ? bars.map(({ y }) => y[0]) : []).size);
-  return <TimelinePlot name="agents" {...{ data, figure, complete, note }} rows={lanes + 1} />;
-}
-
-export function Timeline({ data, live }: { data: PlotData; live: boolean }): JSX.Element {
-  const { subject, columns } = data;
-  const byTrial = subject.logged || address.value.fields.get("rows") === "trials";
-  const choice = (label: string, rows: string): JSX.Element => (
-    <button aria-pressed={byTrial === (rows !== "")} onClick={() => {
-      choose({ rows });
-    }}>{label}</button>
-  );
   return (
-    <Card title="Timeline"
-      note={byTrial ? sampleNote(data, columns.rows, columns.trials) : undefined}
-      actions={subject.logged ? null
-        : <span class="segments">{choice("By agent", "")}{choice("By trial", "trials")}</span>}>
-      {byTrial ? <ByTrial data={data} /> : <ByAgent data={data} live={live} />}
+    <Card title="Timeline">
+      {plot !== undefined ? <TimelinePlot data={data} plot={plot} />
+        : error === undefined ? <Loading height={TALL} /> : <Failure error={error} />}
     </Card>
   );
 }
