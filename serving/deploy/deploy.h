@@ -113,6 +113,7 @@ size_t workers_connected(const struct dispatcher *dispatcher, uint32_t number);
 /* All borrowed until workers_end. */
 struct workers_config {
     const struct where *where;
+    const char *where_options; /* for a suggested command, after a space; or "" */
     const struct model_folder *folder;
     const char *token;    /* dispatcher_token */
     const char *keys_dir; /* the dispatcher's directory */

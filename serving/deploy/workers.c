@@ -399,10 +399,9 @@ enum err_code workers_check(struct workers *workers, size_t connected, struct er
     if (failure == NULL) {
         return err_set(err, ERR_STATE, "%s", json_text(found, "cause"));
     }
-    AUTO_STRBUF struct strbuf place = STRBUF_INIT(FILE_BYTES_MAX);
-    where_add_options(workers->config.where, &place);
     return err_set(err, ERR_STATE, "%s; see winnow logs %.8s%s",
-                   json_text(failure, "reason"), workers->sweep, strbuf_cstr(&place));
+                   json_text(failure, "reason"), workers->sweep,
+                   workers->config.where_options);
 }
 
 void workers_recover(const struct workers *workers)

@@ -424,6 +424,7 @@ begin_workers(struct scorer *score, bool is_remote, struct err *err)
                                  .model = MODEL,
                                  .replicas = score->config.replicas,
                                  .env = score->config.env,
+                                 .where_options = score->config.where_options,
                                  .is_remote = is_remote,
                                  .is_batch = true };
     score->warn_at = NO_WORKER_TICKS;

@@ -268,6 +268,7 @@ static void do_begin(struct version_manager *manager, struct job *job)
                                  .model = served->model,
                                  .replicas = config->replicas,
                                  .env = config->env,
+                                 .where_options = config->where_options,
                                  .is_remote = config->is_remote };
     job->code = workers_begin(&served->workers, &job->err);
 }

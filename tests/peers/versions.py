@@ -127,10 +127,11 @@ def check_predictions(lab, name, rows, expected):
     scored = lab.winnow("score", "./" + name, lab.write("rows.csv", rows.to_csv(index=False)),
                         "--http", "none", "--slots", "1")
     assert "saved with" not in scored.err, scored.err
+    table = csv.DictReader(io.StringIO(scored.out))
     server, url = serve(lab, name)
     records = json.loads(rows.to_json(orient="records", date_format="iso", double_precision=15))
     for way, found in (
-            ("score", [float(row["prediction"]) for row in csv.DictReader(io.StringIO(scored.out))]),
+            ("score", [float(row["prediction"]) for row in table]),
             ("serve", post(url, {"dataframe_records": records})),
             ("single rows", [post(url, {"dataframe_records": [row]})[0] for row in records])):
         numpy.testing.assert_allclose(found, expected, rtol=1e-6, err_msg=f"{name}: {way}")

@@ -322,7 +322,7 @@ class NewerLibraries(Case):
             self.assertIsNone(boosters.read_categories("s", strings))
         with mock.patch.object(xgboost, "__version__", "3.4.2"):
             known = boosters.read_categories("s", strings)
-        self.assertEqual(known.encode(pandas.Series(["é", "new", None])).codes.tolist(), [2, -1, -1])
+        self.assertEqual(list(known.encode(pandas.Series(["é", "new", None])).codes), [2, -1, -1])
         known = boosters.read_categories("i", {"type": 13, "values": [5, 7]})
         self.assertEqual(known.encode(pandas.Series([7])).codes.tolist(), [1])
 

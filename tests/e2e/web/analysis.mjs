@@ -142,8 +142,10 @@ test("parallel coordinates and the timeline select, too", async () => {
   const attempts = JSON.parse(winnow("plot", "timeline", "grid", "-o", "json"));
   const starts = [...new Set(attempts.map(({ start_time }) => start_time))].sort((a, b) => a - b);
   const end = Math.max(...attempts.map(({ end_time }) => end_time));
-  await drag(timeline, [0.002, 0.5], [on((starts[3] + starts[4]) / 2, starts[0], end), 0.5]);
-  assert.deepEqual(await listed(), attempts.filter(({ start_time }) => start_time <= starts[3])
+  const gaps = starts.slice(1).map((start, i) => start - starts[i]);
+  const last = starts[gaps.indexOf(Math.max(...gaps))];
+  await drag(timeline, [0.002, 0.5], [on(last + Math.max(...gaps) / 2, starts[0], end), 0.5]);
+  assert.deepEqual(await listed(), attempts.filter(({ start_time }) => start_time <= last)
     .map(({ trial }) => trial).sort((a, b) => a - b));
 });
 

@@ -40,12 +40,12 @@ function figureOf(data: PlotData, { panels: [panel], from_time, unit_ms }: Bars)
     const [start = 0, end = 0] = x.map(timeOf);
     const mark = { x: [start, end], y: y.map((row) => -row) };
     const state = FILL_STATES[fill];
+    const outcome = data.subject.logged ? "" : `this attempt: ${state}, `;
     const role = roleOf(data, trial ?? NaN, state);
     // An attempt shows its own end, even if a retry was the best.
     return trial === undefined ? [state, mark]
       : [role === "unselected" || (role === "best" && fill !== "bad") ? role : state,
-          { ...mark, trial,
-            detail: `${data.subject.logged ? "" : `this attempt: ${state}, `}${span(end - start)}` }];
+          { ...mark, trial, detail: outcome + span(end - start) }];
   });
   const { title, low, high, categories = [] } = scaleOf(panel.y);
   return { layers: barLayers(data, marks),
