@@ -79,11 +79,12 @@ def measure(args: argparse.Namespace, top: str, length: float, spread: float) ->
 
 def main() -> None:
     parser = argparse.ArgumentParser()
-    parser.add_argument("program", nargs="?", default="build/winnow", type=os.path.abspath)
+    parser.add_argument("program", nargs="?", default="build/winnow")
     parser.add_argument("--jobs", type=int, default=3)
     parser.add_argument("--rounds", type=int, default=4)
     parser.add_argument("--folder")
     args = parser.parse_args()
+    args.program = os.path.abspath(args.program)
     print("| Trial / job | Spread | Jobs | Job seconds | Repeated after the first round "
           "| Account / Slurm |\n| --- | --- | --- | --- | --- | --- |")
     with tempfile.TemporaryDirectory(dir=args.folder) as top, \
