@@ -387,8 +387,12 @@ void engine_on_pool_response(struct engine *engine,
         emit_job(engine, effects, &changes.ptr[i].job, changes.ptr[i].cause);
     }
     pool_changes_fini(&changes);
+    engine->pools_looked = false;
+    if (pool == NULL) {
+        return;
+    }
     bool limited = response->limited && response->call == POOL_ASK;
-    if (pool != NULL && limited && !pool->limit_warned) {
+    if (limited && !pool->limit_warned) {
         pool->limit_warned = true;
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s' has reached a submit limit: %s",
@@ -397,7 +401,7 @@ void engine_on_pool_response(struct engine *engine,
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s' cannot poll its jobs, and keeps trying: %s",
                                pool->spec->name, pool->poll_error));
-    } else if (pool != NULL && !limited && !response->ok && !response->terminated
+    } else if (!limited && !response->ok && !response->terminated
                && response->call != POOL_LOOK && !is_repeated) {
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s': %s", pool->spec->name, response->text));
@@ -406,7 +410,6 @@ void engine_on_pool_response(struct engine *engine,
                     mem_printf("pool '%s': a job failed: %s", pool->spec->name,
                                pool->last_words));
     }
-    engine->pools_looked = false;
 }
 
 /* ---- user commands ---- */

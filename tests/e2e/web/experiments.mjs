@@ -106,7 +106,7 @@ test("logged parents are compared by their best children", async () => {
   await page.getByRole("checkbox", { name: "compare study-b" }).check();
   await link("Compare 2").click();
   const results = page.getByLabel("comparison of results");
-  assert.match(await results.innerText(), /Best value\t0\.25\t0\.2500001\n/);
+  assert.match(await results.innerText(), /Best value\t0\.25 best\t0\.2500001\n/);
   assert.equal(await results.getByRole("link", { name: `trial-${BEST}` }).last().getAttribute("href"),
     `#/runs/${runs[`study-b/trial-${BEST}`]}`);
   await page.getByLabel("Only differences").uncheck();
