@@ -70,13 +70,14 @@ static bool is_named(const json_t *names, const char *name)
 
 static void put_points(const struct columns *columns,
                        const bool *keep,
+                       bool points,
                        const json_t *asked,
                        json_t *result)
 {
     json_t *names = put_array(result, "params");
     json_t *abouts = put_array(result, "about");
     json_t *x = put_array(result, "x");
-    size_t len = columns->space != NULL ? columns->space->len : 0;
+    size_t len = points && columns->space != NULL ? columns->space->len : 0;
     for (size_t i = 0; i < len; i++) {
         json_t *column = json_array();
         json_push(names, json_string(columns->space->params[i].name));
@@ -277,7 +278,7 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
         all = put_important(&wanted, names, result);
         names = all;
     }
-    put_points(columns, keep, names, result);
+    put_points(columns, keep, points != 0, names, result);
     put_identities(&subject, columns, keep, ids != 0, result);
     put_ranks(columns, keep, ranks, result);
     return result;

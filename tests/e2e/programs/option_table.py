@@ -148,7 +148,7 @@ STARTING = [
       for command, test in [("run", "again_and_reuse"), ("submit", "through_a_coordinator")]
       for option in ["--again", "--reuse", "--output"]],
     Effect("submit new.yaml [--set name=other]", "^other$", then="ls --columns name", cluster=""),
-    Effect("submit g.yaml [--new]", r"^g +running", then="ls --columns name,state", cluster=""),
+    Effect("submit g.yaml [--new]", r"^g +waiting", then="ls --columns name,state", cluster=""),
     Effect("submit new.yaml [--follow]", "best trial", cluster="", agent=True),
     Effect("submit new.yaml --follow [--quiet]", "!winnow explain|winnow trials|next", cluster="",
            agent=True),
@@ -160,7 +160,7 @@ CONTROLLING = [
     TestedIn("stop [--drain]", "e2e/sweeps/t1130_steer.py:stop_drain"),
     Effect("edit one --resume [--set run.parallel=3] [--unset search]", "changed.*run.parallel",
            "changed.*search"),
-    Effect("edit one --set budget.trials=9 [--resume]", "^one running"),
+    Effect("edit one --set budget.trials=9 [--resume]", "^one waiting"),
     Effect("edit one --set budget.trials=9 [--dry-run]", "!trials: 9", then="show one"),
     Effect("enqueue g [--file points.jsonl]", "^g/6"),
     *[TestedIn(f"{command} [--delimiter] [--decimal] [--na]", "e2e/serving/test_tables.py:points")
