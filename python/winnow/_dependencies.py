@@ -265,7 +265,7 @@ def knows_bytecode() -> bool:
     exec(compile(_SAMPLE, "<sample>", "exec"), scope)
     used = Dependencies(lambda path: path == "<sample>", ranges=False)
     used.add_function(scope["sample"])
-    return (set(used.values), set(used.suggested)) == ({"table[read]", "options.read"}, {"bound"})
+    return set(used.values) == {"table[read]", "options.read"} and set(used.suggested) == {"bound"}
 
 
 def _unused(name: str, taken: dict[str, Any]) -> str:
