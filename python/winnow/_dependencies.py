@@ -263,7 +263,7 @@ def knows_bytecode() -> bool:
     that a function does not use would count as its own."""
     scope: dict[str, Any] = {}
     exec(compile(_SAMPLE, "<sample>", "exec"), scope)
-    used = Dependencies(lambda path: path == "<sample>", ranges=False)
+    used = Dependencies(lambda path: str(path) == "<sample>", ranges=False)
     used.add_function(scope["sample"])
     return set(used.values) == {"table[read]", "options.read"} and set(used.suggested) == {"bound"}
 
