@@ -121,9 +121,10 @@ struct rec_note {
  *   7  `patience` stops a trial that has not improved by more than `min_delta`; no
  *      pruner stops a trial at its last step; `auto` still counts the hopeless trials
  *      that it stopped when it looks for slow starters
+ *   8  files may have `project.workdir` and `project.writes`
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
-#define SWEEP_RULES 7u
+#define SWEEP_RULES 8u
 
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {

@@ -28,7 +28,8 @@ struct package_filter {
     size_t only_len;
     char **without; /* paths */
     size_t without_len;
-    bool may_miss; /* a pattern that matches nothing is no error */
+    const char *workdir; /* `project.workdir`; borrowed */
+    bool may_miss;       /* a pattern that matches nothing is no error */
     enum package_sharing sharing;
     char *
         *unshared; /* patterns of files that trials must not share, although ignored */

@@ -73,7 +73,7 @@ static void find_link_targets(const char *project, struct env_texts *out)
 void env_apptainer_locate(struct env_work *work)
 {
     const char *original = work->prep->made->left_out.directory;
-    find_link_targets(work->prep->made->directory, &work->link_targets);
+    find_link_targets(work->prep->made->root, &work->link_targets);
     if (original == NULL || !fsx_is_dir(original)) {
         return;
     }

@@ -36,6 +36,16 @@ static const struct prepare_step *const STEPS[] = { &prepare_project, &prepare_c
 /* ---- what was made ----------------------------------------------------------------
  */
 
+void prepared_set_root(struct prepared *prepared,
+                       const struct sweep_file *sweep,
+                       const char *root)
+{
+    mem_free(prepared->root);
+    mem_free(prepared->directory);
+    prepared->root = mem_strdup(root);
+    prepared->directory = project_workdir(&sweep->spec->project, root);
+}
+
 struct prepared *prepared_ref(struct prepared *prepared)
 {
     prepared->refs++;
@@ -53,6 +63,7 @@ void prepared_unref(struct prepared *prepared)
     left_out_fini(&prepared->left_out);
     prepared_inputs_fini(&prepared->inputs);
     strbuf_fini(&prepared->config);
+    mem_free(prepared->root);
     mem_free(prepared->directory);
     mem_free(prepared);
 }

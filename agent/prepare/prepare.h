@@ -116,16 +116,20 @@ struct work_copies;
 /* What programs start with; held by the preparation and by each program. */
 struct prepared {
     size_t refs;
-    char *directory; /* absolute: where they work, or which they get a copy of */
+    char *root;      /* absolute: the project's top, which they may get a copy of */
+    char *directory; /* its `project.workdir` */
     struct cache_entry project; /* holds it, if it is in the cache */
     struct left_out left_out;   /* of the package */
     const char *shared_dir; /* where all trials can write; borrowed; NULL: nowhere */
-    struct work_copies *copies; /* of directory; NULL: none was needed */
+    struct work_copies *copies; /* of root; NULL: none was needed */
     struct environment *env;    /* NULL: the agent's own */
     struct prepared_inputs inputs;
     struct strbuf config;    /* the bytes of the sweep's base config file */
     bool config_unread_told; /* the user was warned that trials do not read it */
 };
+void prepared_set_root(struct prepared *prepared,
+                       const struct sweep_file *sweep,
+                       const char *root);
 struct prepared *prepared_ref(struct prepared *prepared) MUST_USE;
 /* NULL allowed. */
 void prepared_unref(struct prepared *prepared);
@@ -287,7 +291,8 @@ struct sweep_file {
     char *experiment; /* its name; NULL: Default */
     char *experiment_id;
     char *experiment_location;  /* of its runs' artifacts; NULL: the home */
-    char *directory;            /* of the project: directory + project.path */
+    char *root;                 /* of the user's project: directory + project.path */
+    char *directory;            /* its `project.workdir` */
     struct blob_hash package;   /* of the project; empty: `directory` is used itself */
     uint64_t package_bytes;     /* 0: the coordinator does not have it */
     uint64_t kept_bytes;        /* of an attempt's working copy, at most; 0: none */

@@ -80,8 +80,8 @@ static void config_begin(struct preparation *prep)
     if (made->project.fd >= 0 && prepare_is_in_place(prep)) {
         cache_close(&made->project);
         made->project = (struct cache_entry){ .fd = -1 };
-        mem_free(made->directory);
-        made->directory = mem_strdup(prep->sweep->directory);
+        left_out_fini(&made->left_out);
+        prepared_set_root(made, prep->sweep, prep->sweep->root);
     }
     prepare_done(prep, code, &err);
 }

@@ -64,10 +64,10 @@ static enum err_code install(const struct preparation *prep,
 static void read_left_out(const struct preparation *prep)
 {
     struct left_out *list = &prep->made->left_out;
-    *list = left_out_read(prep->made->directory);
+    *list = left_out_read(prep->made->root);
     if (list->directory != NULL && !fsx_is_dir(list->directory)) { /* it has moved */
         mem_free(list->directory);
-        list->directory = mem_strdup(prep->sweep->directory);
+        list->directory = mem_strdup(prep->sweep->root);
     }
 }
 
@@ -75,7 +75,8 @@ static void
 on_cached(struct preparation *prep, struct cache_entry *entry, const struct err *err)
 {
     if (entry != NULL) {
-        prep->made->directory = fsx_path_join(entry->dir, TREE);
+        AUTO_FREE char *tree = fsx_path_join(entry->dir, TREE);
+        prepared_set_root(prep->made, prep->sweep, tree);
         prep->made->project = *entry;
         read_left_out(prep);
     }
@@ -163,7 +164,7 @@ static void project_begin(struct preparation *prep)
         return;
     }
     enum err_code code = look(prep->sweep, &err);
-    prep->made->directory = mem_strdup(prep->sweep->directory);
+    prepared_set_root(prep->made, prep->sweep, prep->sweep->root);
     prepare_done(prep, code, &err);
 }
 

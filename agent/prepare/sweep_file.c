@@ -62,9 +62,16 @@ static enum err_code sweep_file_load(struct sweep_file *file,
         return err_set(err, ERR_INVALID, "the sweep has no command to run");
     }
     const char *path = text_or(file->spec->project.path, ".");
-    file->directory = strcmp(path, ".") == 0
-                          ? mem_strdup(text_or(message->directory, "/"))
-                          : fsx_path_join(text_or(message->directory, "/"), path);
+    file->root = strcmp(path, ".") == 0
+                     ? mem_strdup(text_or(message->directory, "/"))
+                     : fsx_path_join(text_or(message->directory, "/"), path);
+    AUTO_FREE char *real = NULL;
+    if (file->spec->project.workdir != NULL
+        && fsx_real_path(file->root, &real, NULL) == ERR_OK) { /* no ".." in $PWD */
+        mem_free(file->root);
+        file->root = mem_take(&real);
+    }
+    file->directory = project_workdir(&file->spec->project, file->root);
     if (message->project != NULL
         && !blob_hash_parse(str_from(message->project), &file->package)) {
         return err_set(err, ERR_INVALID, "the project's package has a malformed name");
@@ -110,11 +117,12 @@ enum err_code sweep_file_check(const struct sweep_file *file,
                                struct err *err)
 {
     AUTO_STRBUF struct strbuf files = STRBUF_INIT(COMMAND_BYTES_MAX);
+    AUTO_FREE char *unpackaged = project_workdir(
+        &file->spec->project, text_or(prepared->left_out.directory, prepared->root));
     command_files(file->spec->command, file->spec->space, x, &files);
     for (size_t at = 0; at < files.len; at += strlen(files.ptr + at) + 1) {
         AUTO_FREE char *path = fsx_path_join(prepared->directory, files.ptr + at);
-        AUTO_FREE char *original = fsx_path_join(
-            text_or(prepared->left_out.directory, prepared->directory), files.ptr + at);
+        AUTO_FREE char *original = fsx_path_join(unpackaged, files.ptr + at);
         if (!fsx_exists(path) && !fsx_exists(original)) {
             return err_set(err, ERR_NOTFOUND,
                            "no file '%s', which the trial's command needs", path);
@@ -140,6 +148,7 @@ void sweep_file_unref(struct sweep_file *file)
     mem_free(file->experiment);
     mem_free(file->experiment_id);
     mem_free(file->experiment_location);
+    mem_free(file->root);
     mem_free(file->directory);
     mem_free(file->checkpoint_path);
     mem_free(file->launcher);

@@ -42,7 +42,7 @@ static bool lies_in(const char *top, const char *path)
 bool project_source_holds(const struct project_source *source, const char *path)
 {
     AUTO_FREE char *real = NULL;
-    return fsx_real_path(path, &real, NULL) == ERR_OK && lies_in(source->folder, real);
+    return fsx_real_path(path, &real, NULL) == ERR_OK && lies_in(source->root, real);
 }
 
 /* The folder that the file asks for, in what was brought. A link may not lead out: what
@@ -155,6 +155,11 @@ enum err_code project_source_open(const struct project *project,
         code = project->git != NULL ? open_git(project, directory, &opened, &cause)
                                     : open_archive(project, directory, &opened, &cause);
     }
+    if (code == ERR_OK) {
+        opened.root = mem_take(&opened.folder);
+        code = enter(&opened, opened.root, project->workdir, &cause);
+        key = "workdir";
+    }
     if (code != ERR_OK) {
         project_source_close(&opened);
         return err_set(err, code, "%s: project.%s: %s", source, key, cause.msg);
@@ -168,6 +173,7 @@ void project_source_close(struct project_source *source)
     if (source->scratch != NULL) {
         IGNORE_ERR(fsx_remove_tree(source->scratch, NULL), "it is only left over");
     }
+    mem_free(source->root);
     mem_free(source->folder);
     mem_free(source->scratch);
     mem_free(source->uri);

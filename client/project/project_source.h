@@ -13,7 +13,8 @@
 
 /* All owned. */
 struct project_source {
-    char *folder;  /* NULL: not opened */
+    char *root;    /* the project's top, which is packaged */
+    char *folder;  /* where trials start; NULL: not opened */
     char *scratch; /* removed in the end; NULL: the folder is the user's own */
     char *uri;     /* of the project, as MLflow writes it */
     char *

@@ -11,8 +11,7 @@
 #define OUTPUTS_MAX    64u
 #define CODE_PATHS_MAX 1024u
 
-/* `out/model`, also written as `./out/model/`. */
-static char *read_relative_path(struct spec_item item)
+char *spec_relative_path(struct spec_item item)
 {
     const char *text = NULL;
     if (!spec_text(item, &text)) {
@@ -46,7 +45,7 @@ static void read_code(struct spec_item list, struct sweep_spec *spec)
     for (size_t i = 0; i < spec->code_len; i++) {
         struct spec_item item = spec_at(list, list.node->items[i]);
         struct err problem = { 0 };
-        char *path = spec->code[i] = read_relative_path(item);
+        char *path = spec->code[i] = spec_relative_path(item);
         if (path == NULL || strcmp(path, ".") == 0) {
             continue;
         }
@@ -88,11 +87,11 @@ static void read_output(struct spec_item item, struct sweep_spec *spec, size_t i
     struct output_spec *output = &spec->outputs[index];
     if (item.node->kind == YAML_MAP) {
         struct spec_map map = spec_map(item);
-        output->path = read_relative_path(spec_need(&map, "path", ", such as model"));
+        output->path = spec_relative_path(spec_need(&map, "path", ", such as model"));
         read_shared(spec_key(&map, "shared"), spec, &output->shared);
         spec_map_end(&map);
     } else {
-        output->path = read_relative_path(item);
+        output->path = spec_relative_path(item);
     }
     const char *path = output->path;
     if (path != NULL && (!is_inner(path) || strpbrk(path, "*?[]\\") != NULL)) {

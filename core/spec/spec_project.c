@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define WRITES_MAX 1024u
+
 static const char *const copy_words[] = { "auto", "true", "false" };
 
 /* ---- reading ---- */
@@ -97,6 +99,34 @@ static void read_place(struct spec_map *map, struct project *project)
     }
 }
 
+/* NULL for ".". */
+static char *read_inner_path(struct spec_item item, const char *key)
+{
+    AUTO_FREE char *path = spec_relative_path(item);
+    if (path == NULL || strcmp(path, ".") == 0) {
+        return NULL;
+    }
+    if (!str_is_inner_path(str_from(path)) || strlen(path) >= PATH_BYTES_MAX) {
+        spec_fail(item, "'project.%s' needs a path below the project's top, not '%s'",
+                  key, path);
+    }
+    return mem_take(&path);
+}
+
+static void read_writes(struct spec_item list, struct project *project)
+{
+    if (!spec_list(list, WRITES_MAX)) {
+        return;
+    }
+    project->writes = mem_alloc_array(list.node->len, sizeof *project->writes);
+    for (size_t i = 0; i < list.node->len; i++) {
+        char *path = read_inner_path(spec_at(list, list.node->items[i]), "writes");
+        if (path != NULL) {
+            project->writes[project->writes_len++] = path;
+        }
+    }
+}
+
 /* Keys that exclude or need each other. */
 static void check_together(struct spec_item item, const struct project *project)
 {
@@ -124,6 +154,8 @@ bool spec_read_project(struct spec_item item, struct project *project)
     project->entry = mem_strdup(SPEC_ENTRY_DEFAULT);
     project->package = true;
     read_place(&map, project);
+    project->workdir = read_inner_path(spec_key(&map, "workdir"), "workdir");
+    read_writes(spec_key(&map, "writes"), project);
     replace_text(spec_key(&map, "entry"), NAME_BYTES_MAX, &project->entry);
     spec_bool(spec_key(&map, "package"), &project->package);
     project->copying =
@@ -143,10 +175,21 @@ void project_fini(struct project *project)
     mem_free(project->rev);
     mem_free(project->archive);
     mem_free(project->subdir);
+    mem_free(project->workdir);
+    for (size_t i = 0; i < project->writes_len; i++) {
+        mem_free(project->writes[i]);
+    }
+    mem_free(project->writes);
     mem_free(project->entry);
     env_source_fini(&project->env);
     env_options_fini(&project->env_options);
     *project = (struct project){ .path = NULL };
+}
+
+char *project_workdir(const struct project *project, const char *top)
+{
+    return project->workdir != NULL ? mem_printf("%s/%s", top, project->workdir)
+                                    : mem_strdup(top);
 }
 
 bool project_copies(const struct project *project, bool packaged)
@@ -166,7 +209,8 @@ bool project_same_place(const struct project *a, const struct project *b)
 {
     return same_text(a->path, b->path) && same_text(a->git, b->git)
            && same_text(a->rev, b->rev) && same_text(a->archive, b->archive)
-           && same_text(a->subdir, b->subdir) && a->package == b->package;
+           && same_text(a->subdir, b->subdir) && same_text(a->workdir, b->workdir)
+           && a->package == b->package;
 }
 
 /* ---- printing ---- */
@@ -174,8 +218,8 @@ bool project_same_place(const struct project *a, const struct project *b)
 bool spec_project_is_default(const struct project *project)
 {
     return strcmp(project->path, ".") == 0 && project->git == NULL
-           && project->archive == NULL && project->package
-           && project->copying == PROJECT_COPYING_AUTO;
+           && project->archive == NULL && project->package && project->workdir == NULL
+           && project->writes_len == 0 && project->copying == PROJECT_COPYING_AUTO;
 }
 
 static void put_key(const char *key, const char *text, struct strbuf *out)
@@ -196,6 +240,12 @@ void spec_print_project(const struct sweep_spec *spec, struct strbuf *out)
     put_key("rev", project->rev, out);
     put_key("archive", project->archive, out);
     put_key("subdir", project->subdir, out);
+    put_key("workdir", project->workdir, out);
+    for (size_t i = 0; i < project->writes_len; i++) {
+        strbuf_adds(out, i == 0 ? ", writes: [" : ", ");
+        spec_print_text(project->writes[i], out);
+    }
+    strbuf_adds(out, project->writes_len > 0 ? "]" : "");
     put_key("entry", spec->command_from_entry ? project->entry : NULL, out);
     strbuf_addf(out,
                 ", package: %s, copy: %s, env: ", project->package ? "true" : "false",

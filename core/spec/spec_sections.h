@@ -138,6 +138,8 @@ void spec_read_pools(struct spec_item item, struct sweep_spec *spec);
 /* Appends its lines, if there are any. */
 void spec_print_pools(const struct sweep_spec *spec, struct strbuf *out);
 
+/* `out/model`, also written as `./out/model/`; owned. NULL: the item has no text. */
+char *spec_relative_path(struct spec_item item) MUST_USE;
 /* data/spec_files.c: `outputs` and `code`, after `inputs` and all other sections. */
 void spec_read_files(struct spec_map *file, struct sweep_spec *spec);
 /* Appends the lines of these three keys, if there are any. */

@@ -202,6 +202,9 @@ static void note_agent_needs(struct sweep_spec *spec)
     if (spec->project.keeps_files) {
         spec_needs_agent(spec, 5, "sweeps with keep_files");
     }
+    if (spec->project.workdir != NULL || spec->project.writes_len > 0) {
+        spec_needs_agent(spec, 8, "sweeps with 'project.workdir' or 'project.writes'");
+    }
     if (spec->secrets != NULL) {
         spec_needs_agent(spec, 4, "sweeps with secrets");
     }

@@ -208,7 +208,10 @@ struct project {
     char *rev;     /* branch, tag or commit; NULL: what the repository names */
     char *archive; /* path as above; NULL: not from an archive */
     char *subdir;  /* of the repository or archive; NULL: its top */
-    char *entry;   /* entry point of the MLproject file; "main" by default */
+    char *workdir; /* where trials start, below the project's top; NULL: there */
+    char **writes; /* paths below the top that are never links in a working copy */
+    size_t writes_len;
+    char *entry;  /* entry point of the MLproject file; "main" by default */
     bool package; /* agents get the project from the coordinator; else they must see its
                      folder themselves */
     enum project_copying copying;
@@ -217,6 +220,9 @@ struct project {
     struct env_source env; /* as in the file; see sweep_spec_env */
     struct env_options env_options;
 };
+
+/* The directory in which trials start, if the project's top is `top`; owned. */
+char *project_workdir(const struct project *project, const char *top) MUST_USE;
 
 struct tag {
     char *key;
