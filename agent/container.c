@@ -108,7 +108,7 @@ static void add_places(struct wrap *wrap,
                        const struct trial_words *words)
 {
     const struct env_docker *docker = &sweep_spec_env(words->spec)->docker;
-    add_mount(wrap, words->work_dir, "");
+    add_mount(wrap, words->project_root, "");
     add_mount(wrap, words->tmp_dir, "");
     add_mount(wrap, words->checkpoint_dir, "");
     add_mount(wrap, env->socket_path, "");

@@ -475,9 +475,9 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     if (code != ERR_OK) {
         return code;
     }
-    const char *work_dir = NULL;
+    const char *root = NULL;
     struct checkpoint checkpoint = { 0 };
-    code = trial_work_dir_take(trial, &work_dir, err);
+    code = trial_work_dir_take(trial, &root, err);
     if (code == ERR_OK && spec->run.checkpoint != CHECKPOINT_NONE) {
         code = trial_data_take_checkpoint(trial, start->fresh, &checkpoint, err);
     }
@@ -489,6 +489,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     if (trial->is_bound) {
         trial->bound = *start->bound;
     }
+    AUTO_FREE char *work_dir = project_workdir(&spec->project, root);
     AUTO_FREE char *token = tracking_token(trial->agent->tracking, trial->name);
     struct trial_words words = { .spec = spec,
                                  .sweep_id = trial->sweep->sweep_id,
@@ -501,6 +502,8 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .gpu_mask = trial->gpu_mask,
                                  .cpus = start->cpus,
                                  .work_dir = work_dir,
+                                 .project_root = root,
+                                 .original_root = work_copy_original(trial->project),
                                  .tmp_dir = trial->scratch->dir,
                                  .params_path = trial->scratch->params_path,
                                  .artifacts_dir = trial->scratch->artifacts_dir,

@@ -61,6 +61,7 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "WINNOW_NODES",   "WINNOW_NODELIST",
                                          "WINNOW_SEED",    "WINNOW_REPEAT",
                                          "WINNOW_ACCESS",  "WINNOW_CONFIG",
+                                         "WINNOW_COPY",    "WINNOW_ORIGINAL",
                                          "WINNOW_JOIN",    OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (text_has_head(entry, names[i], '=')) {
@@ -384,6 +385,10 @@ static void add_env(struct trial_launch *launch,
     env_add(payload, &launch->envc, "WINNOW_TMP", words->tmp_dir);
     env_add(payload, &launch->envc, "WINNOW_PARAMS", words->params_path);
     env_add(payload, &launch->envc, "WINNOW_ARTIFACTS", words->artifacts_dir);
+    if (words->original_root != NULL) {
+        env_add(payload, &launch->envc, "WINNOW_COPY", words->project_root);
+        env_add(payload, &launch->envc, "WINNOW_ORIGINAL", words->original_root);
+    }
     if (words->config_path != NULL) {
         env_add(payload, &launch->envc, "WINNOW_CONFIG", words->config_path);
     }

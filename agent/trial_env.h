@@ -66,12 +66,14 @@ struct trial_words {
     const char *tracking_token; /* MLFLOW_TRACKING_TOKEN */
     const double *x;
     uint64_t gpu_mask;
-    uint32_t cpus;                         /* that it should use; 0: nothing is said */
-    const char *work_dir;                  /* where it runs */
-    const char *tmp_dir;                   /* WINNOW_TMP */
-    const char *params_path;               /* WINNOW_PARAMS */
-    const char *artifacts_dir;             /* WINNOW_ARTIFACTS */
-    const char *checkpoint_dir;            /* WINNOW_CHECKPOINT_DIR; NULL: none */
+    uint32_t cpus;              /* that it should use; 0: nothing is said */
+    const char *work_dir;       /* where it runs */
+    const char *project_root;   /* the project's top, at or above work_dir */
+    const char *original_root;  /* the real path of which that is a copy; NULL: none */
+    const char *tmp_dir;        /* WINNOW_TMP */
+    const char *params_path;    /* WINNOW_PARAMS */
+    const char *artifacts_dir;  /* WINNOW_ARTIFACTS */
+    const char *checkpoint_dir; /* WINNOW_CHECKPOINT_DIR; NULL: none */
     const struct environment *environment; /* NULL: the agent's own */
     bool resume;               /* … holds something: WINNOW_RESUME=1, else 0 */
     const char *launcher;      /* for run.preload; NULL: Python starts as usual */

@@ -94,10 +94,10 @@ static void link_large_entries(const struct trial *trial)
     const struct sweep_spec *spec = trial->sweep->spec;
     bool implied = spec->project.copying == PROJECT_COPYING_AUTO;
     bool follows_links = sweep_spec_env(spec)->kind != ENV_DOCKER;
-    struct ignore *ignore = read_ignore(prepared->directory);
-    AUTO_DIR struct dir dir = dir_open(prepared->directory);
+    struct ignore *ignore = read_ignore(prepared->root);
+    AUTO_DIR struct dir dir = dir_open(prepared->root);
     while (dir_next(&dir)) {
-        AUTO_FREE char *path = fsx_path_join(prepared->directory, dir.name);
+        AUTO_FREE char *path = fsx_path_join(prepared->root, dir.name);
         if (ignore_matches(NULL, dir.name, true)) { /* .git, __pycache__ */
             continue;
         }
@@ -106,7 +106,7 @@ static void link_large_entries(const struct trial *trial)
             || (implied && is_data && !spec->project.keeps_files)) {
             work_copies_add(prepared->copies, dir.name, path, ENTRY_LINKED);
         } else if (implied && follows_links && (is_data || !spec->project.needs_copy)) {
-            add_by_weight(trial, prepared->directory, dir.name, &(uint64_t){ 0 });
+            add_by_weight(trial, prepared->root, dir.name, &(uint64_t){ 0 });
         }
     }
     ignore_destroy(ignore);
@@ -142,9 +142,9 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     const struct project *project = &trial->sweep->spec->project;
     struct prepared *prepared = trial->prepared;
     bool packaged = prepared->project.fd >= 0;
-    *dir_out = prepared->directory;
+    *dir_out = prepared->root;
     if (!packaged && project->copying != PROJECT_COPYING_ON) {
-        prepared->shared_dir = prepared->directory;
+        prepared->shared_dir = prepared->root;
     }
     if (!project_copies(project, packaged)) {
         return ERR_OK;
@@ -152,13 +152,13 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     if (prepared->copies == NULL) {
         AUTO_FREE char *parent = fsx_path_join(trial->agent->work_dir, "attempts");
         bool is_directory = project->git == NULL && project->archive == NULL;
-        prepared->copies = work_copies_create(
-            trial->agent->loop, prepared->directory,
-            is_directory ? trial->sweep->directory : NULL, parent, err);
+        prepared->copies =
+            work_copies_create(trial->agent->loop, prepared->root,
+                               is_directory ? trial->sweep->root : NULL, parent, err);
         if (prepared->copies == NULL) {
             return err->code;
         }
-        work_copies_inherit_group(prepared->copies, trial->sweep->directory);
+        work_copies_inherit_group(prepared->copies, trial->sweep->root);
         add_left_out(trial);
         if (!packaged) {
             link_large_entries(trial);

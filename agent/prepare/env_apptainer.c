@@ -81,8 +81,10 @@ void env_apptainer_locate(struct env_work *work)
     find_link_targets(original, &work->link_targets);
     if (work->recipe.file != NULL && !fsx_exists(work->recipe.file)) {
         mem_free(work->recipe.file);
+        AUTO_FREE char *workdir =
+            project_workdir(&work->prep->sweep->spec->project, original);
         work->recipe.file = fsx_path_join(
-            original, sweep_spec_env(work->prep->sweep->spec)->docker.image);
+            workdir, sweep_spec_env(work->prep->sweep->spec)->docker.image);
     }
 }
 

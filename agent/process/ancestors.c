@@ -92,35 +92,6 @@ bool ancestors_is_unchanged(const struct ancestors *ancestors)
     return unchanged;
 }
 
-/* Following a link updates its access time. */
-static bool is_followed_link(const struct dir *dir)
-{
-    struct stat status;
-    return fstatat(dir->fd, dir->name, &status, AT_SYMLINK_NOFOLLOW) == 0
-           && S_ISLNK(status.st_mode)
-           && (status.st_atim.tv_sec != status.st_mtim.tv_sec
-               || status.st_atim.tv_nsec != status.st_mtim.tv_nsec);
-}
-
-/* The other links lead to files that are none of the sweep's business. */
-void ancestors_scan_writes(const struct ancestors *ancestors, struct write_scan *scan)
-{
-    AUTO_STRBUF struct strbuf up = STRBUF_INIT(SIZE_MAX / 2);
-    for (size_t i = 0; i < ancestors->levels.len; i++) {
-        const char *dir = ancestors->levels.ptr[i].dir;
-        AUTO_DIR struct dir entries = dir_open(dir);
-        strbuf_adds(&up, "../");
-        while (dir_next(&entries)) {
-            if (is_followed_link(&entries)) {
-                AUTO_FREE char *target =
-                    mem_printf("%s/%s", dir + strlen(ancestors->top), entries.name);
-                AUTO_FREE char *name = fsx_path_join(strbuf_cstr(&up), entries.name);
-                write_scan_run(scan, target, name);
-            }
-        }
-    }
-}
-
 void ancestors_fini(struct ancestors *ancestors)
 {
     vec_free_members(&ancestors->levels, dir);

@@ -77,16 +77,12 @@ struct ancestors {
     bool has_links, is_complete;
 };
 
-struct write_scan;
-
 /* `original` is the real path of the project; NULL: there is nothing to link to. */
 void ancestors_init(struct ancestors *ancestors, const char *top, const char *original);
 /* Call after `end` is created or removed. Only the first call makes links. */
 void ancestors_complete(struct ancestors *ancestors);
 /* Whether no entry was added, replaced or removed since ancestors_complete. */
 bool ancestors_is_unchanged(const struct ancestors *ancestors);
-/* Scans the targets of the links that attempts have followed. */
-void ancestors_scan_writes(const struct ancestors *ancestors, struct write_scan *scan);
 void ancestors_fini(struct ancestors *ancestors);
 
 /* ---- work_copy.c: copies of a project, one for each running attempt.
@@ -130,6 +126,8 @@ void work_copies_close(struct work_copies *copies);
 struct work_copy *work_copy_take(struct work_copies *copies) MUST_USE;
 /* Absolute; there once the copy is made. */
 const char *work_copy_dir(const struct work_copy *copy);
+/* The real path of the user's directory; NULL if it is not here, or `copy` is NULL. */
+const char *work_copy_original(const struct work_copy *copy);
 const struct ancestors *work_copy_ancestors(const struct work_copy *copy);
 bool work_copy_is_made(const struct work_copy *copy);
 /* Makes it; any thread. */
@@ -146,48 +144,5 @@ bool work_copy_is_unchanged(struct work_copy *copy);
 bool work_copy_has_original(const struct work_copy *copy, const char *path);
 /* Nothing of the attempt runs any more. */
 void work_copy_release(struct work_copy *copy);
-
-/* ---- write_watch.c: detects that trials which share a directory write the same path.
- *
- * The directory is scanned after some of the first trials. A file is shared if it was
- * replaced between two scans, and there are too few files like it for each trial to
- * have its own. So a download, a log that grows and the checkpoint of a trial that is
- * still running are not reported. */
-
-/* The files of a directory that were written since some time. */
-struct write_scan {
-    VEC(struct written_file) files;
-    size_t trials;  /* at least so many had finished */
-    size_t entries; /* read so far */
-    struct timespec since;
-};
-
-/* Zeroed: no trial has started. */
-struct write_watch {
-    struct timespec since;
-    size_t trials;
-    struct write_scan last;
-    bool has_reported;
-};
-
-/* One for each sweep, whatever its revision. Starts zeroed. */
-struct write_watches {
-    struct map_u64 by_sweep;
-};
-
-/* Valid until the next call. */
-struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep);
-void write_watch_trial_started(struct write_watch *watch, struct timespec now);
-/* True if the caller is to run the scan and pass it to write_watch_compare. */
-bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out);
-/* Adds a file, or those of a directory under `name`, which may be empty. A scan reads a
- * bounded number of entries, nearest to the top. Blocking; any thread. */
-void write_scan_run(struct write_scan *scan, const char *path, const char *name);
-/* Empties the scan. Returns the relative path of the largest shared file, at most once
- * (owned); NULL: none. */
-char *write_watch_compare(struct write_watch *watch, struct write_scan *scan) MUST_USE;
-
-void write_scan_fini(struct write_scan *scan);
-void write_watches_fini(struct write_watches *watches);
 
 #endif

@@ -190,6 +190,11 @@ const char *work_copy_dir(const struct work_copy *copy)
     return copy->dir;
 }
 
+const char *work_copy_original(const struct work_copy *copy)
+{
+    return copy != NULL ? copy->copies->original : NULL;
+}
+
 const struct ancestors *work_copy_ancestors(const struct work_copy *copy)
 {
     return &copy->ancestors;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* write_watch.c – scans a directory for written files, and compares two scans. */
-#include "agent/process/directories.h"
+#include "agent/process/write_watch.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -8,6 +8,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
 #include "core/ids.h"
+#include "package/package.h"
 
 /* These bound the cost for a whole sweep, whatever the directory holds. */
 #define FIRST_SCANS    8 /* then each time that the number of trials has doubled */
