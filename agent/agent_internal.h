@@ -23,6 +23,7 @@
 #include "agent/process/poller.h"
 #include "agent/process/scratch.h"
 #include "agent/process/trial_log.h"
+#include "agent/process/write_watch.h"
 #include "agent/run_files.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
