@@ -179,6 +179,8 @@ struct trial_inputs;
 enum err_code trial_work_dir_take(struct trial *trial,
                                   const char **dir_out,
                                   struct err *err) MUST_USE;
+/* Makes that copy. Blocking; any thread. */
+enum err_code trial_work_dir_make(struct trial *trial, struct err *err) MUST_USE;
 
 /* Decides the files, and adds their paths to `words`. NULL if it needs none. */
 struct trial_inputs *trial_inputs_create(struct trial_words *words) MUST_USE;

@@ -49,7 +49,7 @@ static void process_close(struct trial *trial)
     trial_data_destroy(mem_take(&trial->data));
     trial_inputs_destroy(mem_take(&trial->inputs));
     if (trial->project != NULL) {
-        work_copy_release(trial->project);
+        work_copy_release(trial->project, trial->no_space);
         trial->project = NULL;
     }
     prepared_unref(trial->prepared);
@@ -582,7 +582,7 @@ static void copy_run(uv_work_t *work)
 {
     struct trial *trial = container_of(work, struct trial, copy);
     if (trial->project != NULL && !work_copy_is_made(trial->project)) {
-        IGNORE_ERR(work_copy_make(trial->project, &trial->copy_err),
+        IGNORE_ERR(trial_work_dir_make(trial, &trial->copy_err),
                    "looked at on the loop's thread");
     }
     if (trial->inputs != NULL && trial->copy_err.code == ERR_OK) {

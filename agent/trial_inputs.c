@@ -8,13 +8,10 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "base/sys/dir.h"
+#include "agent/process/copy_plan.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
-#include "base/sys/walk.h"
 #include "core/config/config.h"
-#include "package/ignore.h"
-#include "package/package.h"
 #include "package/show.h"
 
 #define UNREAD_TAG "winnow.config.unread"
@@ -29,110 +26,15 @@ struct trial_inputs {
 
 /* ---- the working directory ---- */
 
-static bool holds(const char *dir, const char *path)
+static void warn_if_original_is_missing(const struct trial *trial)
 {
-    AUTO_FREE char *outer = NULL;
-    AUTO_FREE char *inner = NULL;
-    return path != NULL && fsx_real_path(dir, &outer, NULL) == ERR_OK
-           && fsx_real_path(path, &inner, NULL) == ERR_OK
-           && (text_has_head(inner, outer, '/') || strcmp(inner, outer) == 0);
-}
-
-/* The project's own directory may be the home. */
-static bool is_home(const struct agent *agent, const char *path)
-{
-    return entry_is_home(path) || entry_is_database(path)
-           || holds(path, agent->work_dir);
-}
-
-static struct ignore *read_ignore(const char *project)
-{
-    AUTO_FREE char *path = fsx_path_join(project, ".winnowignore");
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(IGNORE_BYTES_MAX);
-    struct ignore *ignore = NULL;
-    if (fsx_read_text(path, &text, NULL) == ERR_OK) {
-        IGNORE_ERR(ignore_parse(strbuf_str(&text), &ignore, NULL),
-                   "then everything is copied");
-    }
-    return ignore;
-}
-
-/* Gives the copies an entry of the user's directory `root`, by its present size. */
-static void add_by_weight(const struct trial *trial,
-                          const char *root,
-                          const char *name,
-                          uint64_t *copied)
-{
-    struct prepared *prepared = trial->prepared;
-    AUTO_FREE char *source = fsx_path_join(root, name);
-    bool will_grow =
-        is_home(trial->agent, source) || holds(source, trial->sweep->checkpoint_path);
-    enum entry_placement placement =
-        will_grow ? ENTRY_LINKED : ignored_data_place(root, name, copied);
-    work_copies_add(prepared->copies, name, source, placement);
-    if (placement != ENTRY_COPIED) {
-        prepared->shared_dir = root;
-    }
-    AUTO_WALK struct walk walk = walk_open(source);
-    while (placement == ENTRY_SPLIT && walk_next(&walk)) {
-        AUTO_FREE char *path = fsx_path_join(name, walk.relative);
-        enum entry_placement inner = ignored_data_place(root, path, copied);
-        work_copies_add(prepared->copies, path, walk.path, inner);
-        if (inner != ENTRY_SPLIT) {
-            walk_prune(&walk);
-        }
-    }
-}
-
-/* The user's own directory often has more than the program. A home cannot be copied,
- * and environments and data are not worth it for a copy that the user has not asked
- * for.
- */
-static void link_large_entries(const struct trial *trial)
-{
-    const struct prepared *prepared = trial->prepared;
-    const struct sweep_spec *spec = trial->sweep->spec;
-    bool implied = spec->project.copying == PROJECT_COPYING_AUTO;
-    bool follows_links = sweep_spec_env(spec)->kind != ENV_DOCKER;
-    struct ignore *ignore = read_ignore(prepared->root);
-    AUTO_DIR struct dir dir = dir_open(prepared->root);
-    while (dir_next(&dir)) {
-        AUTO_FREE char *path = fsx_path_join(prepared->root, dir.name);
-        if (ignore_matches(NULL, dir.name, true)) { /* .git, __pycache__ */
-            continue;
-        }
-        bool is_data = fsx_is_dir(path) && ignore_matches(ignore, dir.name, true);
-        if (is_home(trial->agent, path) || (implied && entry_is_environment(path))
-            || (implied && is_data && !spec->project.keeps_files)) {
-            work_copies_add(prepared->copies, dir.name, path, ENTRY_LINKED);
-        } else if (implied && follows_links && (is_data || !spec->project.needs_copy)) {
-            add_by_weight(trial, prepared->root, dir.name, &(uint64_t){ 0 });
-        }
-    }
-    ignore_destroy(ignore);
-}
-
-static void add_left_out(const struct trial *trial)
-{
-    struct prepared *prepared = trial->prepared;
-    const struct left_out *list = &prepared->left_out;
+    const struct left_out *list = &trial->prepared->left_out;
     if (list->directory != NULL && !fsx_is_dir(list->directory)) {
         AUTO_FREE char *text = mem_printf("this agent cannot see '%s', so trials lack "
                                           "the links and ignored files that the "
                                           "package leaves out",
                                           show_path(list->directory).text);
         agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
-    }
-    uint64_t copied[2] = { 0 }; /* large entries must not displace the small ones */
-    for (size_t i = 0; i < list->entries.len; i++) {
-        const struct left_out_entry *entry = &list->entries.ptr[i];
-        AUTO_FREE char *source = fsx_path_join(list->directory, entry->path);
-        if (entry->kind == LEFT_OUT_LINKED) {
-            work_copies_add(prepared->copies, entry->path, source, ENTRY_LINKED);
-        } else {
-            add_by_weight(trial, list->directory, entry->path,
-                          &copied[entry->kind == LEFT_OUT_LARGE]);
-        }
     }
 }
 
@@ -143,31 +45,37 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     struct prepared *prepared = trial->prepared;
     bool packaged = prepared->project.fd >= 0;
     *dir_out = prepared->root;
-    if (!packaged && project->copying != PROJECT_COPYING_ON) {
-        prepared->shared_dir = prepared->root;
-    }
+    prepared->shared_dir = packaged ? prepared->left_out.directory : prepared->root;
     if (!project_copies(project, packaged)) {
         return ERR_OK;
     }
     if (prepared->copies == NULL) {
         AUTO_FREE char *parent = fsx_path_join(trial->agent->work_dir, "attempts");
         bool is_directory = project->git == NULL && project->archive == NULL;
-        prepared->copies =
-            work_copies_create(trial->agent->loop, prepared->root,
-                               is_directory ? trial->sweep->root : NULL, parent, err);
+        prepared->copies = work_copies_create(
+            trial->agent->loop, is_directory ? trial->sweep->root : NULL, parent, err);
         if (prepared->copies == NULL) {
             return err->code;
         }
         work_copies_inherit_group(prepared->copies, trial->sweep->root);
-        add_left_out(trial);
-        if (!packaged) {
-            link_large_entries(trial);
-            work_copies_keep_outer_links(prepared->copies);
-        }
+        warn_if_original_is_missing(trial);
     }
     trial->project = work_copy_take(prepared->copies);
     *dir_out = work_copy_dir(trial->project);
     return ERR_OK;
+}
+
+enum err_code trial_work_dir_make(struct trial *trial, struct err *err)
+{
+    const struct prepared *prepared = trial->prepared;
+    const struct copy_source source = {
+        .spec = trial->sweep->spec,
+        .package = prepared->project.fd >= 0 ? prepared->root : NULL,
+        .directory = text_or(prepared->left_out.directory, trial->sweep->root),
+        .left_out = &prepared->left_out,
+        .growing = { trial->agent->work_dir, trial->sweep->checkpoint_path },
+    };
+    return work_copy_make(trial->project, &source, err);
 }
 
 /* ---- the files ---- */
@@ -236,8 +144,7 @@ static enum err_code write_config(struct trial *trial, struct err *err)
     }
     struct str bytes = strbuf_str(&inputs->merged);
     if (spec->project.needs_copy) {
-        code = overlay_in_copy(trial->launch.work_dir, trial->prepared->directory, path,
-                               bytes, err);
+        code = work_copy_replace(trial->project, inputs->config_path, bytes, err);
     } else {
         AUTO_FREE char *outer = mem_strndup(path, (size_t)(inner - path));
         AUTO_FREE char *from = fsx_path_join(trial->launch.work_dir, outer);
@@ -247,9 +154,6 @@ static enum err_code write_config(struct trial *trial, struct err *err)
     /* Another node's reads may not show here. */
     if (code == ERR_OK && spec->run.resources.nodes == 1) {
         read_watch_begin(&inputs->watch, inputs->config_path);
-    }
-    if (code == ERR_OK && spec->project.needs_copy) {
-        work_copy_accept(trial->project);
     }
     return code;
 }

@@ -14,6 +14,7 @@
 #include "base/sys/beneath.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
+#include "core/spec/project_path.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
@@ -41,8 +42,13 @@ struct search {
 /* ---- finding ---- */
 
 /* Whether another key of the sweep file decides what becomes of it. */
-static bool is_declared(const struct sweep_spec *spec, const char *path, bool is_dir)
+static bool
+is_declared(const struct sweep_spec *spec, const char *from_top, bool is_dir)
 {
+    const char *path = project_path_from_workdir(spec->project.workdir, from_top);
+    if (path == NULL) {
+        return false;
+    }
     bool found = spec->config != NULL && strcmp(spec->config->path, path) == 0;
     for (size_t i = 0; i < spec->outputs_len && !found; i++) {
         found = strcmp(spec->outputs[i].path, path) == 0;

@@ -80,7 +80,7 @@ add_weight(struct copy_cost *sum, const char *path, const struct stat *status)
 {
     mode_t mode = status->st_mode;
     bool is_model = S_ISREG(mode) && entry_is_saved_model(path);
-    sum->has_model |= is_model;
+    sum->has_model |= is_model && !str_ends(str_from(path), STR_LIT(".py"));
     sum->value += ENTRY_WEIGHT;
     sum->entries++;
     if (S_ISREG(mode)) {
@@ -105,6 +105,9 @@ static struct copy_cost weigh(const char *root, const char *path)
     for (size_t n = 0; S_ISDIR(status.st_mode) && n < SMALL_WEIGHT_MAX / ENTRY_WEIGHT
                        && walk_next(&walk);
          n++) {
+        if (ignore_matches(NULL, walk.name, true)) { /* never copied */
+            walk_prune(&walk);
+        }
         add_weight(&sum, walk.path + strlen(root), &walk.status);
     }
     return sum;
@@ -120,7 +123,7 @@ ignored_data_place(const char *root, const char *path, uint64_t *copied)
     }
     bool is_listed =
         weight.entries > 1 && weight.entries <= SMALL_WEIGHT_MAX / ENTRY_WEIGHT;
-    return weight.has_model && is_listed ? ENTRY_SPLIT : ENTRY_LINKED;
+    return is_listed ? ENTRY_SPLIT : ENTRY_LINKED;
 }
 
 static int lightest_first(const void *a, const void *b)

@@ -24,6 +24,26 @@ bool entry_is_incidental(const char *path, bool is_dir);
 /* Judged by the path alone, which is relative to the project. */
 bool entry_is_saved_model(const char *path);
 
+/* ---- project_ignore.c: the ignore files at a project's top and in its working
+ * directory. Paths start at the top. Blocking. */
+
+#define IGNORE_FILE ".winnowignore"
+
+struct project_ignore {
+    struct ignore *top, *inner; /* NULL: no such file */
+    const char *workdir;        /* borrowed; may be NULL */
+};
+
+/* Call project_ignore_fini after a failure too. */
+enum err_code project_ignore_read(const char *root,
+                                  const char *workdir,
+                                  struct project_ignore *out,
+                                  struct err *err) MUST_USE;
+bool project_ignore_matches(const struct project_ignore *ignore,
+                            const char *path,
+                            bool is_dir);
+void project_ignore_fini(struct project_ignore *ignore);
+
 /* ---- ignored_data.c: finds the entries of a project that git ignores, and tells data
  * that is too large to copy for each trial from the rest. Blocking. */
 
@@ -67,8 +87,7 @@ void ignored_data_weigh(struct ignored_data *data, size_t from);
 enum entry_placement {
     ENTRY_COPIED,
     ENTRY_LINKED,
-    ENTRY_SPLIT /* a large directory with saved models, whose entries are placed singly
-                 */
+    ENTRY_SPLIT /* a large directory with few entries, which are placed singly */
 };
 /* `copied` starts at 0, and adds up the weight of the copied entries. */
 enum entry_placement

@@ -26,12 +26,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define IGNORE_FILE ".winnowignore"
-#define OUT_OF_IT   "name it in " IGNORE_FILE
+#define OUT_OF_IT "name it in " IGNORE_FILE
 
 struct scanner {
     struct scan *scan;
-    struct ignore *ignore;
+    struct project_ignore ignore;
     const struct package_filter *filter;
     enum package_sharing sharing;
     struct ignored_data ignored;
@@ -172,6 +171,17 @@ static bool is_unshared(const struct package_filter *filter, const char *path)
     return found;
 }
 
+/* Besides what git ignores, that is the rest of the repository around the working
+ * directory. */
+static bool may_be_data(const struct scanner *s, const char *path, bool is_dir)
+{
+    const char *workdir = s->filter->workdir;
+    if (workdir != NULL && !text_has_head(path, workdir, '/')) {
+        return strcmp(path, workdir) != 0 && !text_has_head(workdir, path, '/');
+    }
+    return ignored_data_git_ignores(&s->ignored, path, is_dir);
+}
+
 /* Notes an entry that agents take from the directory itself, or that is weighed first,
  * and returns whether it is one. */
 static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignored)
@@ -193,7 +203,7 @@ static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignor
         return true;
     }
     bool by_git = !is_ignored && s->sharing == SHARE_GIT_IGNORED
-                  && ignored_data_git_ignores(&s->ignored, path, S_ISDIR(mode));
+                  && may_be_data(s, path, S_ISDIR(mode));
     if ((!is_ignored && !by_git) || (!S_ISDIR(mode) && !S_ISREG(mode))
         || is_unshared(s->filter, path)) {
         return false;
@@ -214,7 +224,8 @@ static enum err_code add_entry(struct scanner *s, char *path)
         return why == ENOENT ? ERR_OK
                              : err_set_errno(s->err, why, "cannot look at a file");
     }
-    bool is_ignored = ignore_matches(s->ignore, path, S_ISDIR(entry.stat.st_mode));
+    bool is_ignored =
+        project_ignore_matches(&s->ignore, path, S_ISDIR(entry.stat.st_mode));
     AUTO_FREE char *full = fsx_path_join(s->ignored.root, path);
     if (!filter_passes(s->filter, path, S_ISDIR(entry.stat.st_mode))
         || entry_is_database(full)
@@ -316,27 +327,6 @@ static void put_in_order(struct scan *scan)
     }
 }
 
-static enum err_code read_ignore(struct scanner *s)
-{
-    AUTO_FD int fd =
-        openat(s->scan->root, IGNORE_FILE, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0) {
-        return errno == ENOENT
-                   ? ERR_OK
-                   : err_set_errno(s->err, errno, "cannot read '%s'", IGNORE_FILE);
-    }
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(IGNORE_BYTES_MAX);
-    enum err_code code = fsx_read_text_fd(fd, IGNORE_FILE, &text, s->err);
-    if (code != ERR_OK) {
-        return code;
-    }
-    code = ignore_parse(strbuf_str(&text), &s->ignore, s->err);
-    if (code != ERR_OK && s->err != NULL) {
-        err_wrap(s->err, "%s", IGNORE_FILE);
-    }
-    return code;
-}
-
 /* Of the ignored entries from this index on, the small ones that only git ignores are
  * packaged after all, except saved models. */
 static enum err_code place_ignored(struct scanner *s, size_t from)
@@ -359,7 +349,9 @@ static enum err_code place_ignored(struct scanner *s, size_t from)
 
 static enum err_code scan_all(struct scanner *s)
 {
-    enum err_code code = read_ignore(s);
+    enum err_code code = project_ignore_read(
+        s->ignored.root, s->filter != NULL ? s->filter->workdir : NULL, &s->ignore,
+        s->err);
     int fd = code == ERR_OK
                  ? openat(s->scan->root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                  : -1;
@@ -414,7 +406,7 @@ enum err_code scan_folder(const char *folder,
                          .files_max = bounds.files_max,
                          .err = err };
     enum err_code code = scan_all(&s);
-    ignore_destroy(s.ignore);
+    project_ignore_fini(&s.ignore);
     ignored_data_fini(&s.ignored);
     put_in_order(&scan);
     left_out_sort(&scan.left_out);

@@ -26,7 +26,7 @@ void step_warn_of_code(struct call *call, struct call_step *step)
     }
     json_object_foreach(resolved->code.files, path, hash)
     {
-        AUTO_FREE char *key = mem_printf("%s/%s", resolved->file.project.folder, path);
+        AUTO_FREE char *key = mem_printf("%s/%s", resolved->file.project.root, path);
         const json_t *earlier = json_object_get(call->code, key);
         if (earlier == NULL) {
             json_object_set_nocheck(call->code, key, hash);

@@ -472,6 +472,7 @@ void preparations_refresh(const struct preparer *preparer)
         for (size_t i = 0; prep->made != NULL && i < prep->made->inputs.len; i++) {
             cache_refresh_use(&prep->made->inputs.ptr[i].entry);
         }
+        work_copies_trim(prep->made != NULL ? prep->made->copies : NULL);
         if (prep->made != NULL && prep->made->env != NULL) {
             cache_refresh_use(&prep->made->env->entry);
         }

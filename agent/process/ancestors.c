@@ -2,6 +2,7 @@
 /* ancestors.c – reproduces the directories above a project around its working copy. */
 #include "agent/process/directories.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -36,7 +37,17 @@ static bool has_more_entries(const char *path, size_t max)
     return count > max;
 }
 
-static void link_level(const struct ancestors *ancestors, size_t index)
+/* No relative path in a program leads to these. */
+static bool is_system_directory(const char *path)
+{
+    return str_list_has(STR_LIT("/bin /boot /dev /etc /lib /lib32 /lib64 /libx32 /proc "
+                                "/run /sbin /sys /usr"),
+                        ' ', path);
+}
+
+/* `inner` is the name of the next level, or of the copy. */
+static void
+link_level(const struct ancestors *ancestors, size_t index, const char *inner)
 {
     const char *dir = ancestors->levels.ptr[index].dir;
     AUTO_FREE char *original = mem_printf("%s/", dir + strlen(ancestors->top));
@@ -48,43 +59,75 @@ static void link_level(const struct ancestors *ancestors, size_t index)
     AUTO_DIR struct dir entries = dir_open(original);
     while (dir_next(&entries)) {
         AUTO_FREE char *target = mem_printf("%s%s", original, entries.name);
-        if (strcmp(entries.name, ".git") != 0) {
+        /* Programs find their root by `.git`, and would otherwise climb into the user's
+         * own directory. git ignores an empty one, but would change a linked one. */
+        if (strcmp(entries.name, ".git") == 0) {
+            IGNORE_ERR(mkdirat(fd, entries.name, 0777), "few programs need it");
+        } else if (strcmp(entries.name, inner) != 0 && !is_system_directory(target)) {
             IGNORE_ERR(symlinkat(target, fd, entries.name),
-                       "it leads to the copy, or the program reports what it lacks");
+                       "the program reports what it lacks");
         }
     }
 }
 
-/* Programs find their root by `.git`, and would otherwise climb into the user's own
- * directory. git ignores an empty one, whereas a link would let it change the user's.
- */
-static void mark_repository(const struct ancestors *ancestors, const char *dir)
+enum err_code directory_restore(const char *path, mode_t mode, struct err *err)
 {
-    AUTO_FREE char *mark = fsx_path_join(dir, ".git");
-    if (ancestors->has_links && fsx_exists(mark + strlen(ancestors->top))
-        && fsx_is_dir(dir)) {
-        IGNORE_ERR(mkdir(mark, 0777), "it is there already");
+    struct stat now;
+    mode = (mode & 0777U) | S_IRWXU;
+    if (lstat(path, &now) != 0 || !S_ISDIR(now.st_mode)) {
+        enum err_code code = fsx_remove_tree(path, err);
+        return code == ERR_OK ? fsx_mkdirs(path, mode, err) : code;
     }
+    /* A directory that has inherited its group still passes it on. */
+    return (now.st_mode & 0777U) == mode
+                   || chmod(path, mode | (now.st_mode & S_ISGID)) == 0
+               ? ERR_OK
+               : err_set_errno(err, errno, "cannot change the mode of '%s'", path);
 }
 
-void ancestors_complete(struct ancestors *ancestors)
+static enum err_code
+make_level(const struct ancestors *ancestors, size_t index, struct err *err)
 {
-    mark_repository(ancestors, ancestors->end);
+    const char *dir = ancestors->levels.ptr[index].dir;
+    const char *inner = text_base_name(index > 0 ? ancestors->levels.ptr[index - 1].dir
+                                                 : ancestors->end);
+    enum err_code code = directory_restore(dir, 0700, err);
+    AUTO_DIR struct dir entries = dir_open(dir);
+    while (code == ERR_OK && dir_next(&entries)) {
+        AUTO_FREE char *path = fsx_path_join(dir, entries.name);
+        code = strcmp(entries.name, inner) != 0 ? fsx_remove_tree(path, err) : ERR_OK;
+    }
+    if (code == ERR_OK && ancestors->has_links) {
+        link_level(ancestors, index, inner);
+    }
+    return code;
+}
+
+enum err_code ancestors_make(const struct ancestors *ancestors, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = ancestors->levels.len; code == ERR_OK && i-- > 0;) {
+        const struct ancestor *level = &ancestors->levels.ptr[i];
+        if (!stamp_holds(AT_FDCWD, level->dir, &level->stamp)) {
+            code = make_level(ancestors, i, err);
+        }
+    }
+    return code;
+}
+
+void ancestors_stamp(struct ancestors *ancestors)
+{
     for (size_t i = 0; i < ancestors->levels.len; i++) {
         struct ancestor *level = &ancestors->levels.ptr[i];
-        if (ancestors->has_links && !ancestors->is_complete) {
-            link_level(ancestors, i);
-            mark_repository(ancestors, level->dir);
-        }
-        IGNORE_ERR(!stamp_take(AT_FDCWD, level->dir, &level->stamp),
+        IGNORE_ERR(!stamp_holds(AT_FDCWD, level->dir, &level->stamp)
+                       && !stamp_take(AT_FDCWD, level->dir, &level->stamp),
                    "then it counts as changed");
     }
-    ancestors->is_complete = true;
 }
 
 bool ancestors_is_unchanged(const struct ancestors *ancestors)
 {
-    bool unchanged = ancestors->is_complete;
+    bool unchanged = true;
     for (size_t i = 0; unchanged && i < ancestors->levels.len; i++) {
         const struct ancestor *level = &ancestors->levels.ptr[i];
         unchanged = stamp_holds(AT_FDCWD, level->dir, &level->stamp);

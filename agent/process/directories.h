@@ -22,13 +22,6 @@ enum err_code overlay_create(const char *dir,
                              const char *path,
                              struct str bytes,
                              struct err *err) MUST_USE;
-/* Replaces the file in `copy`, a copy of `from`. A directory on the path that is a link
- * is replaced by an overlay. */
-enum err_code overlay_in_copy(const char *copy,
-                              const char *from,
-                              const char *path,
-                              struct str bytes,
-                              struct err *err) MUST_USE;
 /* Writes a new file in place of whatever has that name. */
 enum err_code
 overlay_write(const char *path, struct str bytes, struct err *err) MUST_USE;
@@ -60,6 +53,8 @@ struct stamp {
 bool stamp_take(int at, const char *path, struct stamp *stamp_out) MUST_USE;
 /* Nothing was done to it. A stamp that was never taken does not hold. */
 bool stamp_holds(int at, const char *path, const struct stamp *stamp) MUST_USE;
+/* Whether both describe the same version of a file. */
+bool stat_is_same(const struct stat *a, const struct stat *b);
 
 /* ---- ancestors.c: the directories above a working copy. They repeat the project's
  * path, and their other entries are links to the originals, so `../data` leads where it
@@ -74,50 +69,47 @@ struct ancestors {
     char *top;                   /* stands for "/" */
     char *end;                   /* the place of the copy */
     VEC(struct ancestor) levels; /* from the parent of `end` up to `top` */
-    bool has_links, is_complete;
+    bool has_links;
 };
 
 /* `original` is the real path of the project; NULL: there is nothing to link to. */
 void ancestors_init(struct ancestors *ancestors, const char *top, const char *original);
-/* Call after `end` is created or removed. Only the first call makes links. */
-void ancestors_complete(struct ancestors *ancestors);
-/* Whether no entry was added, replaced or removed since ancestors_complete. */
+/* Creates the directories, or undoes what an attempt did to them. */
+enum err_code ancestors_make(const struct ancestors *ancestors,
+                             struct err *err) MUST_USE;
+/* Call once `end` exists. */
+void ancestors_stamp(struct ancestors *ancestors);
+/* Whether no entry was added, replaced or removed since ancestors_stamp. */
 bool ancestors_is_unchanged(const struct ancestors *ancestors);
 void ancestors_fini(struct ancestors *ancestors);
+/* Makes `path` a real, writable directory, in place of any other kind of entry. */
+enum err_code
+directory_restore(const char *path, mode_t mode, struct err *err) MUST_USE;
 
 /* ---- work_copy.c: copies of a project, one for each running attempt.
  *
  * Copying and removing a small project costs several times as much as a short trial. So
- * a copy that an attempt left completely unchanged is reused for the next attempt; any
- * other is removed. Its ancestors are reused even then, unless they changed too.
+ * the next attempt reuses a copy, after the changes of the last one are undone.
  *
  * Everything runs on the loop's thread, except where noted. */
 
+struct copy_source;
 struct uv_loop_s;
 /* Working copies of one directory. */
 struct work_copies;
 /* One of them; it belongs to one attempt at a time. */
 struct work_copy;
 
-/* `from` does not change while there are copies of it, `parent` is a folder of the
- * agent's own. `original` is the user's directory that `from` stands for; may be NULL
- * or missing. NULL and err when there is no place for copies. */
+/* `parent` is a directory of the agent's own. `original` is the user's directory that
+ * the copies stand for; may be NULL or missing. NULL and err when there is no place. */
 struct work_copies *work_copies_create(struct uv_loop_s *loop,
-                                       const char *from,
                                        const char *original,
                                        const char *parent,
                                        struct err *err) MUST_USE;
-/* Copies get `source` at this relative path, instead of a top-level entry of that name.
- * Before the first copy is taken, and parents first. */
-void work_copies_add(struct work_copies *copies,
-                     const char *path,
-                     const char *source,
-                     enum entry_placement placement);
 /* If `dir` passes its group on to new files, so do the copies. */
 void work_copies_inherit_group(const struct work_copies *copies, const char *dir);
-/* Relative links that leave the directory keep their targets in copies. Before the
- * first copy is taken. */
-void work_copies_keep_outer_links(struct work_copies *copies);
+/* Removes the copies that have been idle for a while. NULL allowed. */
+void work_copies_trim(struct work_copies *copies);
 /* Call when the directory is no longer needed. Copies are removed as their attempts
  * release them. NULL allowed. */
 void work_copies_close(struct work_copies *copies);
@@ -131,10 +123,15 @@ const char *work_copy_original(const struct work_copy *copy);
 const struct ancestors *work_copy_ancestors(const struct work_copy *copy);
 bool work_copy_is_made(const struct work_copy *copy);
 /* Makes it; any thread. */
-enum err_code work_copy_make(struct work_copy *copy, struct err *err) MUST_USE;
-/* The agent has changed the copy in a way that it repeats for each attempt, so this
- * does not prevent its reuse. Any thread. */
-void work_copy_accept(struct work_copy *copy);
+enum err_code work_copy_make(struct work_copy *copy,
+                             const struct copy_source *source,
+                             struct err *err) MUST_USE;
+/* Replaces the file at this absolute path, which then counts as unchanged. So it must
+ * be done for each attempt. Any thread. */
+enum err_code work_copy_replace(struct work_copy *copy,
+                                const char *path,
+                                struct str bytes,
+                                struct err *err) MUST_USE;
 /* After the attempt: true if it is quickly seen to have changed nothing. */
 bool work_copy_is_plainly_unchanged(struct work_copy *copy);
 /* After the attempt: whether it changed nothing. Any thread. */
@@ -142,7 +139,7 @@ bool work_copy_is_unchanged(struct work_copy *copy);
 /* Whether the copy had this relative path before the attempt, and it is still the same.
  * Any thread. */
 bool work_copy_has_original(const struct work_copy *copy, const char *path);
-/* Nothing of the attempt runs any more. */
-void work_copy_release(struct work_copy *copy);
+/* Nothing of the attempt runs any more. With `needs_space`, the copy is not kept. */
+void work_copy_release(struct work_copy *copy, bool needs_space);
 
 #endif

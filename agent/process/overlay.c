@@ -108,47 +108,6 @@ enum err_code overlay_create(const char *dir,
     return overlay_write(file, bytes, err);
 }
 
-static enum err_code replace_in_copy(const char *copy,
-                                     const char *from,
-                                     const char *path,
-                                     struct str bytes,
-                                     struct err *err)
-{
-    for (const char *end = strchr(path, '/'); end != NULL; end = strchr(end + 1, '/')) {
-        AUTO_FREE char *dir = mem_printf("%s/%.*s", copy, (int)(end - path), path);
-        AUTO_FREE char *original = mem_printf("%s/%.*s", from, (int)(end - path), path);
-        AUTO_FREE char *target = NULL;
-        struct stat status;
-        if (lstat(dir, &status) == 0 && S_ISDIR(status.st_mode)) {
-            continue;
-        }
-        /* A relative link that leaves the project dangles in the copy. */
-        bool resolves = fsx_real_path(dir, &target, NULL) == ERR_OK;
-        unlink(dir);
-        return overlay_create(dir, resolves ? target : original, end + 1, bytes, err);
-    }
-    AUTO_FREE char *file = fsx_path_join(copy, path);
-    return overlay_write(file, bytes, err);
-}
-
-enum err_code overlay_in_copy(const char *copy,
-                              const char *from,
-                              const char *path,
-                              struct str bytes,
-                              struct err *err)
-{
-    AUTO_FREE char *file = fsx_path_join(copy, path);
-    AUTO_FREE char *root = NULL;
-    AUTO_FREE char *real = NULL;
-    /* Through links within the project, the program may open it by either name. */
-    if (fsx_real_path(copy, &root, NULL) == ERR_OK
-        && fsx_real_path(file, &real, NULL) == ERR_OK
-        && text_has_head(real, root, '/')) {
-        return overlay_write(real, bytes, err);
-    }
-    return replace_in_copy(copy, from, path, bytes, err);
-}
-
 /* ---- whether it was read ---- */
 
 static bool same_access(const struct stat *a, const struct stat *b)

@@ -21,13 +21,17 @@ bool stamp_take(int at, const char *path, struct stamp *stamp_out)
            && fstatat(at, path, &stamp_out->was, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
+bool stat_is_same(const struct stat *a, const struct stat *b)
+{
+    return a->st_ino == b->st_ino && is_same_time(a->st_ctim, b->st_ctim)
+           && is_same_time(a->st_mtim, b->st_mtim) && a->st_mode == b->st_mode
+           && a->st_nlink == b->st_nlink && a->st_uid == b->st_uid
+           && a->st_gid == b->st_gid && a->st_size == b->st_size;
+}
+
 bool stamp_holds(int at, const char *path, const struct stamp *stamp)
 {
-    const struct stat *was = &stamp->was;
     struct stat now;
     return fstatat(at, path, &now, AT_SYMLINK_NOFOLLOW) == 0
-           && now.st_ino == was->st_ino && is_same_time(now.st_ctim, was->st_ctim)
-           && is_same_time(now.st_mtim, was->st_mtim) && now.st_mode == was->st_mode
-           && now.st_nlink == was->st_nlink && now.st_uid == was->st_uid
-           && now.st_gid == was->st_gid && now.st_size == was->st_size;
+           && stat_is_same(&now, &stamp->was);
 }

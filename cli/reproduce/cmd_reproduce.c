@@ -342,7 +342,7 @@ static enum err_code
 compare(struct reproduction *repro, json_t *report, struct err *err)
 {
     AUTO_LOOK struct look *look = NULL;
-    const char *current = repro->now_file.project.folder;
+    const char *current = repro->now_file.project.root;
     if (look_open(&repro->where, &look, err) != ERR_OK
         || run_diff(look, repro->trial, repro->new_id, report, err) != ERR_OK) {
         return err->code;
@@ -356,8 +356,7 @@ compare(struct reproduction *repro, json_t *report, struct err *err)
         filter = code_filter(&repro->now_file, spec);
     }
     filter.may_miss = true;
-    return run_diff_files(repro->then_file.project.folder, current, &filter, report,
-                          err);
+    return run_diff_files(repro->then_file.project.root, current, &filter, report, err);
 }
 
 /* ---- telling ---- */

@@ -23,12 +23,14 @@
 
 /* Words of the command that name files beside the project: agents will not have them.
  */
-static void say_outside(const struct sweep_spec *spec, const char *folder)
+static void say_outside(const struct sweep_spec *spec,
+                        const struct project_source *source)
 {
     for (size_t i = 0; i < command_words_len(spec->command); i++) {
         const char *word = command_word(spec->command, i);
-        AUTO_FREE char *path = fsx_path_join(folder, word);
-        if (strncmp(word, "../", 3) == 0 && fsx_exists(path)) {
+        AUTO_FREE char *path = fsx_path_join(source->folder, word);
+        if (strncmp(word, "../", 3) == 0 && fsx_exists(path)
+            && !project_source_holds(source, path)) {
             output_say(
                 "'%s' is outside the project and is not sent to agents: list "
                 "it in 'inputs', or set 'project.path' to a directory that contains it",
@@ -52,7 +54,7 @@ static enum err_code submit_file(struct ev_submit submit,
         code = project_send(where, file, spec, &sent, err);
     }
     if (code == ERR_OK && sent.origin.package != NULL) {
-        say_outside(spec, file->project.folder);
+        say_outside(spec, &file->project);
     }
     if (code != ERR_OK) {
         return code;

@@ -207,7 +207,7 @@ json_t *preview_project(const struct spec_file *file, const struct sweep_spec *s
     }
     AUTO_CODE_FILTER struct package_filter filter = code_filter(file, spec);
     const struct package_limits limits = { .filter = &filter };
-    if (package_measure(file->project.folder, &limits, &info, &err) == ERR_OK) {
+    if (package_measure(file->project.root, &limits, &info, &err) == ERR_OK) {
         json_put_i64(project, "files", (int64_t)info.files);
         json_put_i64(project, "bytes", (int64_t)info.content_bytes);
     } else {
@@ -216,7 +216,7 @@ json_t *preview_project(const struct spec_file *file, const struct sweep_spec *s
         local.is_local = true;
         AUTO_CODE_FILTER struct package_filter sharing = code_filter(&local, spec);
         const struct package_limits shared = { .filter = &sharing };
-        if (package_measure(file->project.folder, &shared, &info, NULL) == ERR_OK) {
+        if (package_measure(file->project.root, &shared, &info, NULL) == ERR_OK) {
             json_put_bool(project, "needs_shared_files", true);
         }
     }

@@ -8,6 +8,7 @@
 #include "core/config/config.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/pool_spec.h"
+#include "core/spec/project_path.h"
 #include "package/data_hash.h"
 #include "package/manifest.h"
 #include "package/package.h"
@@ -57,6 +58,14 @@ add_path(struct env_texts *list, const char *root, const char *path, bool is_nee
     }
 }
 
+/* Adds a path or pattern of the sweep file. */
+static void
+add_from_top(struct env_texts *list, const struct sweep_spec *spec, const char *path)
+{
+    AUTO_FREE char *from_top = project_path_from_top(spec->project.workdir, path);
+    env_texts_add(list, strcmp(path, ".") == 0 ? path : from_top);
+}
+
 static struct env_texts list_needed(const struct spec_file *file,
                                     const struct sweep_spec *spec,
                                     const char *root)
@@ -64,10 +73,10 @@ static struct env_texts list_needed(const struct spec_file *file,
     struct env_texts list = { .len = 0 };
     struct env_recipe recipe;
     for (size_t i = 0; i < spec->code_len; i++) {
-        env_texts_add(&list, spec->code[i]);
+        add_from_top(&list, spec, spec->code[i]);
     }
     /* spec_file_parse reports the errors of an environment. */
-    if (env_recipe_read(spec, root, &recipe, NULL) == ERR_OK) {
+    if (env_recipe_read(spec, file->project.folder, &recipe, NULL) == ERR_OK) {
         for (size_t i = 0; i < recipe.paths.len; i++) {
             add_path(&list, root, recipe.paths.items[i], true);
         }
@@ -77,7 +86,7 @@ static struct env_texts list_needed(const struct spec_file *file,
         add_path(&list, root, file->mlproject_source, true);
     }
     if (spec->config != NULL) {
-        AUTO_FREE char *base = fsx_path_join(root, spec->config->path);
+        AUTO_FREE char *base = fsx_path_join(file->project.folder, spec->config->path);
         add_path(&list, root, base, true);
     }
     if (text_is_one_of(".", (const char *const *)list.items, list.len)) {
@@ -131,19 +140,19 @@ static struct env_texts list_unshared(const struct sweep_spec *spec)
 {
     struct env_texts list = { .len = 0 };
     for (size_t i = 0; i < spec->artifacts_len; i++) {
-        env_texts_add(&list, spec->artifacts[i].path);
+        add_from_top(&list, spec, spec->artifacts[i].path);
     }
     for (size_t i = 0; i < spec->outputs_len; i++) {
-        env_texts_add(&list, spec->outputs[i].path);
+        add_from_top(&list, spec, spec->outputs[i].path);
     }
     for (size_t i = 0; i < spec->metrics_len; i++) {
         enum metric_source_kind kind = spec->metrics[i].kind;
         if (kind == METRIC_FILE || kind == METRIC_CSV || kind == METRIC_TENSORBOARD) {
-            env_texts_add(&list, spec->metrics[i].text);
+            add_from_top(&list, spec, spec->metrics[i].text);
         }
     }
     if (spec->config != NULL) {
-        env_texts_add(&list, spec->config->path);
+        add_from_top(&list, spec, spec->config->path);
     }
     return list;
 }
@@ -154,12 +163,13 @@ struct package_filter code_filter(const struct spec_file *file,
     AUTO_FREE char *root = NULL;
     struct env_texts only = { .len = 0 };
     struct env_texts without = { .len = 0 };
-    if (fsx_real_path(file->project.folder, &root, NULL) == ERR_OK) {
+    if (fsx_real_path(file->project.root, &root, NULL) == ERR_OK) {
         only = spec->code_len > 0 ? list_needed(file, spec, root) : only;
         without = list_left_out(file, spec, root);
     }
     struct env_texts unshared = list_unshared(spec);
     return (struct package_filter){ .sharing = sharing_of(file, spec),
+                                    .workdir = spec->project.workdir,
                                     .unshared = unshared.items,
                                     .unshared_len = unshared.len,
                                     .only = only.items,
@@ -272,7 +282,7 @@ enum err_code code_version_read(const struct spec_file *file,
                                 struct code_version *out,
                                 struct err *err)
 {
-    const char *folder = file->project.folder;
+    const char *folder = file->project.root;
     AUTO_CODE_FILTER struct package_filter filter = code_filter(file, spec);
     const struct package_limits limits = { .filter = &filter };
     AUTO_FREE char *cache_dir =
@@ -285,7 +295,8 @@ enum err_code code_version_read(const struct spec_file *file,
     }
     AUTO_HASH_CACHE struct hash_cache cache =
         hash_cache_open(cache_dir, folder, strbuf_cstr(&variant));
-    if (hash_environment(spec, folder, &out->environment, err) != ERR_OK) {
+    if (hash_environment(spec, file->project.folder, &out->environment, err)
+        != ERR_OK) {
         return err->code;
     }
     if (scan_folder(folder, &limits, &scan, err) != ERR_OK) {

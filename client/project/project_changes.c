@@ -14,6 +14,7 @@
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "client/project/shell_environment.h"
+#include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
 #include "package/manifest.h"
 #include "package/show.h"
@@ -32,7 +33,8 @@ struct stored {
 /* A revision whose trials run in a directory. */
 struct version {
     struct yaml_node *file;
-    char *directory;
+    char *root, *directory; /* the project's top, and where trials start */
+    const char *workdir;
     char *package; /* path; NULL: none */
     int64_t since_ms;
 };
@@ -70,6 +72,7 @@ static int64_t revision_time_at(const struct stored *stored, int64_t ms)
 static void version_fini(struct version *version)
 {
     yaml_free(version->file);
+    mem_free(version->root);
     mem_free(version->directory);
     mem_free(version->package);
 }
@@ -88,8 +91,11 @@ static bool version_read(const char *home,
     const struct yaml_node *project = yaml_get(version->file, "project");
     project = project != NULL ? project : &none;
     const struct yaml_node *path = yaml_get(project, "path");
-    version->directory = fsx_path_join(json_text(stored->sweep, "directory"),
-                                       path != NULL ? text_or(path->text, ".") : ".");
+    version->root = fsx_path_join(json_text(stored->sweep, "directory"),
+                                  path != NULL ? text_or(path->text, ".") : ".");
+    const struct yaml_node *workdir = yaml_get(project, "workdir");
+    version->workdir = workdir != NULL ? workdir->text : NULL;
+    version->directory = fsx_path_join(version->root, text_or(version->workdir, "."));
     if (blob_hash_parse(str_from(json_text(revision, "project")), &hash)) {
         AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
         version->package = blob_path(blobs, &hash);
@@ -148,7 +154,7 @@ static bool has_changed(const struct stored *stored,
                         const struct version *version,
                         const struct manifest_entry *entry)
 {
-    AUTO_FREE char *path = fsx_path_join(version->directory, entry->path);
+    AUTO_FREE char *path = fsx_path_join(version->root, entry->path);
     const char *base = spec_config_path(version->file);
     bool code = is_code(entry->path)
                 || (entry->executable && strchr(text_base_name(path), '.') == NULL);
@@ -158,11 +164,10 @@ static bool has_changed(const struct stored *stored,
     if (stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
         return code;
     }
-    if (base != NULL && str_starts(str_from(base), STR_LIT("./"))) {
-        base += strlen("./");
-    }
+    AUTO_FREE char *base_from_top =
+        project_path_from_top(version->workdir, text_or(base, ""));
     if (change_ms(&status) <= version->since_ms
-        || strcmp(entry->path, text_or(base, "")) == 0) {
+        || strcmp(entry->path, base_from_top) == 0) {
         return false;
     }
     int64_t last_end_ms = json_int(stored->sweep, "last_end_time");
@@ -176,7 +181,7 @@ static bool has_changed(const struct stored *stored,
 static void
 add_change(struct stored *stored, const struct version *version, const char *name)
 {
-    AUTO_FREE char *path = fsx_path_join(version->directory, name);
+    AUTO_FREE char *path = fsx_path_join(version->root, name);
     struct stat status;
     json_put_bool(stored->changed, show_path(name).text, true);
     if (stat(path, &status) == 0 && change_ms(&status) > stored->change_ms) {
@@ -192,8 +197,9 @@ compare_words(struct stored *stored, const struct version *version, const char *
     struct str word;
     while (str_split_next(&rest, ' ', &word)) {
         word = str_trim(word);
-        AUTO_FREE char *name = mem_strndup(word.ptr, word.len);
-        AUTO_FREE char *path = fsx_path_join(version->directory, name);
+        AUTO_FREE char *given = mem_strndup(word.ptr, word.len);
+        AUTO_FREE char *name = project_path_from_top(version->workdir, given);
+        AUTO_FREE char *path = fsx_path_join(version->root, name);
         struct stat status;
         if (is_code(name) && stat(path, &status) == 0
             && change_ms(&status) > version->since_ms) {
@@ -207,11 +213,11 @@ static void compare(struct stored *stored, const struct version *version)
     CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
     const struct yaml_node *command = yaml_get(version->file, "command");
     struct err err = { 0 };
-    AUTO_FREE char *ignore_file = fsx_path_join(version->directory, ".winnowignore");
+    AUTO_FREE char *ignore_file = fsx_path_join(version->root, IGNORE_FILE);
     bool has_manifest =
         !stored->only_command && version->package != NULL
         && manifest_read_package(version->package, &manifest, &err) == ERR_OK;
-    stored->is_imported |= shell_environment_imports(version->directory);
+    stored->is_imported |= shell_environment_imports(version->root);
     stored->lacks_files |=
         !has_manifest
         || (fsx_exists(ignore_file) && manifest.left_out.entries.len == 0);

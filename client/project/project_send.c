@@ -94,7 +94,7 @@ static enum err_code pack_folder(const struct spec_file *file,
     struct package_limits filtered = package_limits_filled(limits);
     filtered.filter = &filter;
     enum err_code code =
-        package_pack(file->project.folder, &filtered, blob_dir, &out->info, err);
+        package_pack(file->project.root, &filtered, blob_dir, &out->info, err);
     if (code == ERR_OK && file->code_hash != NULL) {
         AUTO_FREE char *tar = blob_path(blob_dir, &out->info.hash);
         code = code_check_package(tar, file->code_hash, err);
@@ -102,7 +102,7 @@ static enum err_code pack_folder(const struct spec_file *file,
     if (code == ERR_OK) {
         out->origin.package = out->info.hash.hex;
     } else if (err != NULL) {
-        err_wrap(err, "project '%s'", file->project.folder);
+        err_wrap(err, "project '%s'", file->project.root);
     }
     return code;
 }
@@ -116,7 +116,7 @@ static enum err_code describe(const struct spec_file *file,
 {
     struct git_state looked = { .commit = NULL };
     if (file->project.git.commit == NULL) {
-        git_look(file->project.folder, &looked);
+        git_look(file->project.root, &looked);
     }
     enum err_code code = keep_diff(&looked, blob_dir, out, err);
     add_tags(out, &file->project, spec,

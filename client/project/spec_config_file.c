@@ -119,7 +119,7 @@ enum err_code spec_config_check(const struct spec_file *file,
     if (code != ERR_OK || !spec->project.needs_copy) {
         return code;
     }
-    if (warn != NULL) {
+    if (warn != NULL && spec->project.workdir == NULL) {
         warn_large_copy(file, spec, warn);
     }
     return check_command(file, spec, err);

@@ -5,6 +5,7 @@
 
 #include "base/ascii.h"
 #include "base/base.h"
+#include "core/spec/project_path.h"
 #include "core/spec/spec_sections.h"
 
 #define SHA256_HEX_LEN 64
@@ -239,8 +240,9 @@ char *spec_config_hash(const struct yaml_node *root)
 static void require_copy(struct spec_item item, struct sweep_spec *spec)
 {
     const char *path = spec->config->path;
+    AUTO_FREE char *from_top = project_path_from_top(spec->project.workdir, path);
     spec->project.needs_copy = true;
-    if (!str_is_inner_path(str_from(path))) {
+    if (!str_is_inner_path(str_from(from_top))) {
         spec_fail(item,
                   "'%s' must be a relative path inside the project, so that each trial "
                   "can replace it in its own copy; or pass {config} in the command",

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_work_copy.c – which copies of a project are handed on, and that none is that
- * somebody has touched. */
+/* test_work_copy.c – what a working copy holds, and that no attempt sees the changes of
+ * an earlier one. */
 #include "tests/lib/test.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "agent/process/directories.h"
+#include "agent/process/copy_plan.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 
@@ -17,6 +17,7 @@ struct fixture {
     struct tmpdir dir;
     uv_loop_t loop;
     struct work_copies *copies;
+    struct sweep_spec spec;
 };
 
 static int setup(void **state)
@@ -34,9 +35,10 @@ static int setup(void **state)
     assert_int_equal(symlink("lib/data", tmpdir_path(&f->dir, "from/link")), 0);
     uv_loop_init(&f->loop);
     AUTO_FREE char *from = mem_strdup(tmpdir_path(&f->dir, "from"));
-    f->copies = work_copies_create(&f->loop, from, from,
-                                   tmpdir_path(&f->dir, "attempts"), &err);
+    f->copies =
+        work_copies_create(&f->loop, from, tmpdir_path(&f->dir, "attempts"), &err);
     assert_non_null(f->copies);
+    f->spec.project.keeps_files = true;
     *state = f;
     return 0;
 }
@@ -56,18 +58,24 @@ static int teardown(void **state)
     return 0;
 }
 
+static enum err_code make(struct fixture *f, struct work_copy *copy, struct err *err)
+{
+    const struct copy_source source = { .spec = &f->spec,
+                                        .directory = tmpdir_path(&f->dir, "from") };
+    return work_copy_make(copy, &source, err);
+}
+
 static struct work_copy *take_made(struct fixture *f)
 {
     struct err err = { 0 };
     struct work_copy *copy = work_copy_take(f->copies);
-    bool made = work_copy_is_made(copy);
-    assert_ok(made ? ERR_OK : work_copy_make(copy, &err), &err);
+    assert_ok(work_copy_is_made(copy) ? ERR_OK : make(f, copy, &err), &err);
     return copy;
 }
 
 static void release(struct fixture *f, struct work_copy *copy)
 {
-    work_copy_release(copy);
+    work_copy_release(copy, false);
     uv_run(&f->loop, UV_RUN_DEFAULT);
 }
 
@@ -89,8 +97,7 @@ static void test_untouched_copy_serves_the_next_attempt(void **state)
     for (int i = 0; i < 3; i++) {
         read_data(file);
         release(f, copy);
-        copy = work_copy_take(f->copies);
-        assert_true(work_copy_is_made(copy));
+        copy = take_made(f);
         assert_string_equal(work_copy_dir(copy), first);
     }
     struct work_copy *other = take_made(f); /* two attempts at a time have two */
@@ -110,11 +117,15 @@ static void shell(const char *dir, const char *command)
     }
     int status = -1;
     assert_int_equal(waitpid(pid, &status, 0), pid);
-    assert_int_equal(status, 0);
+    if (status != 0) {
+        fail_msg("failed: %s", command);
+    }
 }
 
+#define DESCRIBE "(cat lib/data; find .. -printf '%p %y %m %n %l\\n' | sort)"
+
 /* Each in a copy that was made a moment ago. */
-static void test_touched_copy_is_never_handed_on(void **state)
+static void test_changes_are_undone(void **state)
 {
     static const char *const deeds[] = {
         "printf 54321 >lib/data",
@@ -131,7 +142,10 @@ static void test_touched_copy_is_never_handed_on(void **state)
         "touch ../new",
         "touch ../../new",
         "rm ../beside",
-        "mkdir lib/__pycache__",
+        "mkdir lib/__pycache__; touch lib/__pycache__/generated.cpython-311.pyc",
+        "rm -r lib; ln -s ../beside lib",
+        "rm lib/data; mkdir -p lib/data/x; chmod 0 lib/data/x lib",
+        "cd ..; rm -r from; ln -s beside from",
         "rm -rf \"$PWD\"",
         "mv lib/data lib/d; mv lib/d lib/data",
     };
@@ -139,14 +153,13 @@ static void test_touched_copy_is_never_handed_on(void **state)
     for (size_t i = 0; i < ARRAY_LEN(deeds); i++) {
         struct work_copy *copy = take_made(f);
         AUTO_FREE char *dir = mem_strdup(work_copy_dir(copy));
+        shell(dir, DESCRIBE " >../beside/before");
         shell(dir, deeds[i]);
         release(f, copy);
-        assert_false(fsx_exists(dir));
-        struct work_copy *next = work_copy_take(f->copies);
-        if (work_copy_is_made(next)) {
-            fail_msg("handed on after: %s", deeds[i]);
-        }
-        release(f, next);
+        copy = take_made(f);
+        assert_string_equal(work_copy_dir(copy), dir);
+        shell(dir, DESCRIBE " | diff - ../beside/before; test ! -e ../../new");
+        release(f, copy);
         unlink(tmpdir_path(&f->dir, "beside/held"));
     }
 }
@@ -162,7 +175,7 @@ static void test_paths_that_leave_the_copy(void **state)
     shell(dir, "test -f ../beside/data; touch ../from/new; test -f new");
     assert_false(fsx_exists(tmpdir_path(&f->dir, "from/new")));
     release(f, copy);
-    copy = take_made(f); /* a new copy below the same ancestors */
+    copy = take_made(f);
     assert_string_equal(work_copy_dir(copy), dir);
     shell(dir, "test -f ../beside/data; test ! -e new; touch ../new");
     release(f, copy);
@@ -171,23 +184,52 @@ static void test_paths_that_leave_the_copy(void **state)
     release(f, copy);
 }
 
+/* Runs the command as an attempt. */
+static void attempt(struct fixture *f, const char *command)
+{
+    struct work_copy *copy = take_made(f);
+    shell(work_copy_dir(copy), command);
+    release(f, copy);
+}
+
 /* More entries than are looked at without the thread pool. */
-static void test_large_project(void **state)
+static void test_only_changes_are_copied_again(void **state)
 {
     struct fixture *f = *state;
-    for (int i = 0; i < 300; i++) {
-        AUTO_FREE char *name = mem_printf("from/lib/%d", i);
-        tmpdir_write(&f->dir, name, "x");
+    shell(tmpdir_path(&f->dir, "from"),
+          "for i in $(seq 100); do echo x >lib/m$i.py; done");
+    attempt(f, "stat -c '%i %z' lib/m1.py >../beside/before; touch model; : >lib/data;"
+               "mkdir lib/__pycache__; touch lib/__pycache__/m2.cpython-311.pyc");
+    attempt(f, "test ! -e model; test -s lib/data; test -d lib/__pycache__");
+    shell(tmpdir_path(&f->dir, "from"),
+          "echo edited >lib/m2.py; rm lib/m3.py; touch new");
+    attempt(f, "grep -q edited lib/m2.py; test ! -e lib/m3.py; test -f new;"
+               "test ! -e lib/__pycache__; stat -c '%i %z' lib/m1.py | diff - "
+               "../beside/before");
+}
+
+static void test_large_data_is_linked(void **state)
+{
+    struct fixture *f = *state;
+    char workdir[] = "src";
+    char written[] = "runs/last";
+    char *writes[] = { written };
+    f->spec.project = (struct project){
+        .keeps_files = true, .workdir = workdir, .writes = writes, .writes_len = 1
+    };
+    shell(tmpdir_path(&f->dir, "from"),
+          "mkdir -p out/a src/images src/.winnow runs/old runs/last; mkfifo pipe;"
+          "truncate -s 40M out/a/large; touch out/small src/train.py runs/last/log;"
+          "ln -s \"$PWD/out\" src/absolute; ln -s ../../beside src/outer;"
+          "for dir in src/images runs/old; do (cd $dir; seq 1100 | xargs touch); done");
+    for (int i = 0; i < 2; i++) {
+        attempt(f, "test \"$(find * -type l | sort | xargs)\" = "
+                   "'link out/a/large pipe runs/old src/absolute src/images src/outer';"
+                   "test ! -e src/.winnow; test -f src/outer/data; test -s out/a/large;"
+                   "rm src/absolute/small runs/last/log; rm -r out runs");
     }
-    struct work_copy *copy = take_made(f);
-    AUTO_FREE char *dir = mem_strdup(work_copy_dir(copy));
-    release(f, copy);
-    copy = work_copy_take(f->copies);
-    assert_string_equal(work_copy_dir(copy), dir);
-    AUTO_FREE char *file = fsx_path_join(dir, "lib/299");
-    assert_int_equal(truncate(file, 0), 0);
-    release(f, copy);
-    assert_false(fsx_exists(dir));
+    shell(tmpdir_path(&f->dir, "from"),
+          "ls out/small out/a/large runs/last/log runs/old/1 >/dev/null");
 }
 
 /* The sweep's revision is given up while its last attempt still runs. */
@@ -208,9 +250,10 @@ static void test_copy_that_cannot_be_made(void **state)
 {
     struct fixture *f = *state;
     struct err err = { 0 };
-    assert_int_equal(mkfifo(tmpdir_path(&f->dir, "from/pipe"), 0600), 0);
+    shell(tmpdir_path(&f->dir, "."), "mv from moved");
     struct work_copy *copy = work_copy_take(f->copies);
-    assert_int_equal(work_copy_make(copy, &err), ERR_UNSUPPORTED);
+    assert_int_equal(make(f, copy, &err), ERR_NOTFOUND);
+    shell(tmpdir_path(&f->dir, "."), "mv moved from");
     release(f, copy);
     copy = work_copy_take(f->copies);
     assert_false(work_copy_is_made(copy));
@@ -222,11 +265,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_untouched_copy_serves_the_next_attempt,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(test_touched_copy_is_never_handed_on, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(test_changes_are_undone, setup, teardown),
         cmocka_unit_test_setup_teardown(test_paths_that_leave_the_copy, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(test_large_project, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_only_changes_are_copied_again, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_large_data_is_linked, setup, teardown),
         cmocka_unit_test_setup_teardown(test_close_while_a_copy_is_in_use, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_copy_that_cannot_be_made, setup, teardown),

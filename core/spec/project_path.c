@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* project_path.c – converts paths between a project's top and its working directory. */
+#include "core/spec/project_path.h"
+
+char *project_path_from_top(const char *workdir, const char *path)
+{
+    struct str dir = str_from(path[0] == '/' ? "" : text_or(workdir, ""));
+    path += text_has_head(path, ".", '/') ? strlen("./") : 0;
+    for (; dir.len > 0 && text_has_head(path, "..", '/'); path += strlen("../")) {
+        do {
+            dir.len--;
+        } while (dir.len > 0 && dir.ptr[dir.len] != '/');
+    }
+    return mem_printf("%.*s%s%s", STR_ARG(dir), dir.len > 0 ? "/" : "", path);
+}
+
+const char *project_path_from_workdir(const char *workdir, const char *path)
+{
+    if (workdir == NULL) {
+        return path;
+    }
+    return text_has_head(path, workdir, '/') ? path + strlen(workdir) + 1 : NULL;
+}
+
+bool project_path_contains(const char *outer, const char *inner)
+{
+    return outer != NULL && inner != NULL
+           && (strcmp(inner, outer) == 0 || text_has_head(inner, outer, '/'));
+}

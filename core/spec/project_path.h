@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* project_path.h – paths in a sweep file start in `project.workdir`, and those in
+ * packages and working copies at the project's top. `workdir` may be NULL. */
+#ifndef CORE_SPEC_PROJECT_PATH_H
+#define CORE_SPEC_PROJECT_PATH_H
+
+#include "base/base.h"
+
+/* Owned. A path that leaves the project starts with "/" or "..". */
+char *project_path_from_top(const char *workdir, const char *path) MUST_USE;
+/* The end of `path`; NULL if it is not below the working directory. */
+const char *project_path_from_workdir(const char *workdir, const char *path);
+/* Whether `inner` is `outer` or below it. False if either is NULL. */
+bool project_path_contains(const char *outer, const char *inner);
+
+#endif
