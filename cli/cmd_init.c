@@ -5,12 +5,14 @@
 #include <stdio.h>
 
 #include "base/base.h"
+#include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "cli/init_review.h"
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
 #include "cli/offer.h"
 #include "cli/option_rules.h"
+#include "cli/try/try_run.h"
 #include "client/follow_up/follow_up.h"
 #include "client/init/init.h"
 
@@ -110,6 +112,7 @@ static void init_fini(struct init *init)
     infer_result_fini(&init->draft);
     json_decref(init->reports);
     json_decref(init->input.outputs);
+    json_decref(init->input.writes);
 }
 
 static enum err_code
@@ -207,20 +210,59 @@ static const json_t *last_report(const struct init *init)
     return json_array_get(init->reports, json_array_size(init->reports) - 1);
 }
 
+static size_t count_writes(const struct init *init, const char *kind)
+{
+    return json_object_size(json_object_get(init->input.writes, kind));
+}
+
+/* Runs the draft, and again without a link that made it fail. *report_out stays NULL if
+ * the trial was cut short. */
+static enum err_code run_draft(struct init *init, json_t **report_out, struct err *err)
+{
+    for (;;) {
+        AUTO_JSON json_t *report = NULL;
+        size_t linked = count_writes(init, "linked");
+        size_t refused = count_writes(init, "refused");
+        if (try_draft(init->draft.text, init->limit, init->input.writes, &report, err) != ERR_OK) {
+            return err->code;
+        }
+        const char *end = json_text(report, "end");
+        if (strcmp(end, "failed") != 0) {
+            *report_out = strcmp(end, "ended") == 0 ? mem_take(&report) : NULL;
+            return ERR_OK;
+        }
+        if (count_writes(init, "refused") == refused) {
+            try_draft_show(report);
+            return err_set(err, ERR_STATE,
+                           "the trial failed%s; if the command works here, omit --try",
+                           init->draft.is_in_place ? "" : " in a copy of this directory");
+        }
+        if (count_writes(init, "linked") == linked) {
+            init->input.isolation = ISOLATION_ALONE;
+        }
+        if (redraft(init, err) != ERR_OK) {
+            return err->code;
+        }
+        output_say("the program removes a directory that was a link in its copy; trying again%s",
+                   init->draft.is_in_place ? " in place" : "");
+    }
+}
+
 /* Runs the draft, and again if the trial pointed to another source of metrics. */
 static enum err_code verify(struct init *init, struct err *err)
 {
     init->input.reports = init->reports = json_array();
+    init->input.writes = outside_writes_create();
     do {
         json_t *report = NULL;
-        if (try_draft(init->draft.text, init->limit, &report, err) != ERR_OK) {
+        if (run_draft(init, &report, err) != ERR_OK) {
             return err->code;
         }
         if (report == NULL) {
             output_say("undecided: the trial was cut short, so the file is written as "
                        "without --try");
             json_array_clear(init->reports);
-            return init->draft.needs_trial ? redraft(init, err) : ERR_OK;
+            return ERR_OK;
         }
         json_push(init->reports, report);
         if (redraft(init, err) != ERR_OK) {
@@ -255,6 +297,22 @@ static enum err_code review(struct init *init, struct err *err)
     return ERR_OK;
 }
 
+/* The sweep will replace the same files as the trial did. */
+static void back_up(const struct init *init)
+{
+    json_t *paths = json_object_get(init->input.writes, "replaced");
+    AUTO_FREE char *dir = NULL;
+    struct err err = { 0 };
+    if (json_object_size(paths) == 0 || (init->draft.shared_file == NULL && !init->draft.is_in_place)) {
+        return;
+    }
+    if (backup_save(paths, &dir, &err) == ERR_OK) {
+        output_say("the files that the program replaces are backed up in '%s'", dir);
+    } else {
+        output_say("back up the files that the program replaces before the sweep: %s", err.msg);
+    }
+}
+
 static enum err_code write_draft(const struct init *init, struct err *err)
 {
     const struct infer_result *draft = &init->draft;
@@ -282,11 +340,17 @@ static enum err_code init_command(char **words, struct err *err)
     init.input.outputs = json_object();
     init.input.has_gpu = offer_count_gpus() > 0;
     init.input.is_reviewed = !init.yes && prompt_is_typed();
+    /* Only a trial in a copy shows what copies would share. */
+    init.input.isolation = init.input.is_tried ? ISOLATION_COPIES : ISOLATION_AUTO;
     if (infer_sweep_file(init.input, output_say, &init.draft, err) != ERR_OK
-        || (init.input.is_tried && verify(&init, err) != ERR_OK)
-        || review(&init, err) != ERR_OK) {
+        || (init.input.is_tried && verify(&init, err) != ERR_OK)) {
         return err->code;
     }
+    init.input.isolation = ISOLATION_AUTO;
+    if ((init.input.is_tried && redraft(&init, err) != ERR_OK) || review(&init, err) != ERR_OK) {
+        return err->code;
+    }
+    back_up(&init);
     return write_draft(&init, err);
 }
 

@@ -80,6 +80,21 @@ static void add_project_line(const json_t *project, struct strbuf *out)
     }
 }
 
+static void add_files_line(const struct spec_file *file, const struct sweep_spec *spec, struct strbuf *out)
+{
+    bool is_packaged = spec->project.package
+        && (file->project.scratch != NULL || spec->code_len > 0 || spec->pools_len > 0);
+    if (project_copies(&spec->project, is_packaged)) {
+        strbuf_adds(out, "# files: each trial runs in its own copy of the project\n");
+        return;
+    }
+    strbuf_addf(out, "# files: trials run %s, %s%s\n",
+                is_packaged ? "in the unpacked project" : "in place",
+                spec->once || spec->run.parallel == 1 ? "one at a time" : "and share their files",
+                project_copies(&spec->project, spec->project.package)
+                    ? "; with submit or a pool, in copies" : "");
+}
+
 /* Bounds that name a parameter are not meant as a part of something larger. */
 static void add_forbid_line(const struct sweep_spec *spec, struct strbuf *out)
 {
@@ -166,6 +181,7 @@ static void print_plan(const struct spec_file *file,
     add_guess_line(spec, out);
     add_import_lines(file, spec, out);
     add_project_line(project, out);
+    add_files_line(file, spec, out);
     for (size_t i = 0; i < spec->inputs.len; i++) {
         const char *name = spec->inputs.ptr[i].name;
         strbuf_addf(out, "# input %s: %s\n", name, json_text(hashes, name));

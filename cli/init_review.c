@@ -13,7 +13,7 @@
 enum {
     COLUMNS = 79,
     METRICS_SHOWN = 4,
-    ROWS_SHOWN = 15, /* metrics and settings */
+    ROWS_SHOWN = 14, /* metrics and settings */
     CELL_CHARS_MAX = 24
 };
 
@@ -176,15 +176,37 @@ static void show_setting(const struct review *review, size_t index)
                json_text(row, "note"));
 }
 
+/* Returns the number of lines after the first. */
+static size_t show_isolation(const struct review *review)
+{
+    const struct infer_result *draft = review->draft;
+    bool is_guess = draft->shared_file != NULL && review->input.isolation == ISOLATION_AUTO;
+    print_line(review, "Files%c %s", is_guess ? '?' : ':',
+               draft->is_in_place ? "trials run in place, one at a time"
+               : draft->is_alone ? "trials run one at a time, in copies for the config file"
+                                 : "each trial runs in its own copy of the project");
+    if (draft->shared_file == NULL) {
+        return 0;
+    }
+    print_line(&(struct review){ .shows_all = true }, "       all would write %s", draft->shared_file);
+    print_line(review, "       %s",
+               !draft->is_alone ? "Type `alone` to run one at a time."
+               : review->kept != NULL
+                   ? "Type `parallel` if its name varies, or it is written only once."
+                   : "For parallel trials, see the comment in the sweep file.");
+    return 2;
+}
+
 static void show(const struct review *review)
 {
+    size_t rows = ROWS_SHOWN - show_isolation(review);
     size_t shown = show_objective(review);
     size_t len = json_array_size(review->items);
     print_line(review, "Settings to search");
     for (size_t i = json_object_size(review->metrics); i < len; i++) {
         const json_t *row = setting_at(review, i);
         if (review->shows_all || is_ticked(row)
-            || (shown < ROWS_SHOWN && json_int(row, "rank") != SETTING_OTHER)) {
+            || (shown < rows && json_int(row, "rank") != SETTING_OTHER)) {
             show_setting(review, i);
             shown++;
         }
@@ -221,7 +243,7 @@ static struct str next_word(struct str *rest)
 /* Takes the rest of the line, unless that begins with another answer. */
 static const char *take_argument(struct review *review, struct str *rest)
 {
-    if (finds("^($|(\\d+|min|max|last|best|mean\\d+|all)( +[^ ,.]|$))", *rest)) {
+    if (finds("^($|(\\d+|min|max|last|best|mean\\d+|all|alone|parallel)( +[^ ,.]|$))", *rest)) {
         return NULL;
     }
     const char *argument = keep(review, *rest);
@@ -282,6 +304,10 @@ read_answer(struct review *review, struct str *rest, struct err *err)
         review->input.max = strcmp(word, "max") == 0;
     } else if (objective_read_parse(word, &read)) {
         review->input.read = word;
+    } else if (strcmp(word, "alone") == 0) {
+        review->input.isolation = ISOLATION_ALONE;
+    } else if (strcmp(word, "parallel") == 0) {
+        review->input.isolation = ISOLATION_COPIES;
     } else if (strcmp(word, "all") == 0) {
         review->shows_all = true;
     } else {

@@ -3,6 +3,7 @@
 #include "cli/io/io.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/base.h"
 #include "base/json_reader.h"
@@ -55,24 +56,22 @@ void try_draft_show(const json_t *report)
 }
 
 enum err_code
-try_draft(const char *text, const char *limit, json_t **report_out, struct err *err)
+try_draft(const char *text, const char *limit, json_t *writes, json_t **report_out, struct err *err)
 {
     CLEANUP(try_sweep_fini) struct try_sweep sweep = { .options = { .limit = limit } };
-    AUTO_JSON json_t *report = NULL;
-    if (open_draft(text, &sweep, err) != ERR_OK) {
+    AUTO_FREE char *backup = NULL;
+    if (open_draft(text, &sweep, err) != ERR_OK || backup_create(&backup, err) != ERR_OK) {
         return err->code;
     }
-    (void)try_run_point(&sweep, sweep.x, &report);
-    if (report == NULL || strcmp(json_text(report, "end"), "failed") == 0) {
-        if (report != NULL) {
-            try_draft_show(report);
-        }
-        return err_set(err, ERR_STATE,
-                       "the trial failed in a copy of this directory; if the command "
-                       "works here, omit --try");
+    sweep.writes = writes;
+    /* One thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    if (setenv("WINNOW_KEEP", backup, 1) == 0) {
+        (void)try_run_point(&sweep, sweep.x, report_out);
     }
-    if (strcmp(json_text(report, "end"), "ended") == 0) {
-        *report_out = mem_take(&report);
+    if (backup_restore(backup, json_object_get(writes, "replaced"), err) != ERR_OK) {
+        output_say("files that could not be restored after the trial are in '%s'", backup);
+        return err->code;
     }
-    return ERR_OK;
+    return *report_out != NULL ? ERR_OK
+        : err_set(err, ERR_STATE, "the trial did not start; if the command works here, omit --try");
 }

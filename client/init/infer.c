@@ -245,11 +245,8 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
         return err->code;
     }
     draft_set_name(&init->draft, strcmp(entry, "main") == 0 ? real : entry);
-    struct draft_row project = { .name = "project", .note = "" };
-    project.value = draft_keep(&init->draft, "{path: %s, entry: %s}",
-                               draft_text(&init->draft, directory),
-                               draft_text(&init->draft, entry));
-    vec_push(&init->draft.before_command, project);
+    init->top = draft_keep(&init->draft, "%s", directory);
+    project_draft(init, draft_keep(&init->draft, ", entry: %s", draft_text(&init->draft, entry)));
     return entry_draft(init, err);
 }
 
@@ -262,11 +259,11 @@ static void draft_run(struct inference *init)
     bool preloads = python_command_parse(draft->words.ptr, draft->words.len, &python);
     bool uses_gpu = source_uses_gpu(strbuf_str(&init->source));
     const char *value =
-        draft_keep(draft, "{parallel: %s%s%s}", init->shares_file ? "1" : "auto",
+        draft_keep(draft, "{parallel: %s%s%s}", init->result->is_alone ? "1" : "auto",
                    preloads ? ", preload: true" : "",
                    uses_gpu && init->input.has_gpu ? ", resources: {gpus: 1}" : "");
     draft_add_key(draft, "run", value,
-                  init->shares_file ? "see the comment above the command"
+                  init->result->is_alone ? "trials share their files"
                   : uses_gpu && !init->input.has_gpu ? NO_GPU_NOTE
                   : uses_gpu                         ? "one GPU for each trial"
                   : preloads
@@ -342,8 +339,10 @@ static void draft_rest(struct inference *init)
                                        file, file));
     objective_draft(init);
     observed_experiment(init);
+    if (!init->result->is_in_place) {
     draft_add_key(draft, "keep_files", "true",
                   "trials run in copies; the best five keep their files");
+}
     if (!has_no_curve) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
@@ -352,26 +351,14 @@ static void draft_rest(struct inference *init)
 }
 
 /* Trials run in the current directory, wherever the file is written. */
-static enum err_code draft_project(struct inference *init, struct err *err)
+static enum err_code draft_here(struct inference *init, struct err *err)
 {
-    struct draft *draft = &init->draft;
-    char *AUTO_FREE here = NULL;
-    char *AUTO_FREE mlproject = find_mlproject(".");
-    const char *path = "";
-    if (strchr(init->input.file, '/') != NULL) {
-        if (fsx_real_path(".", &here, err) != ERR_OK) {
-            return err->code;
-        }
-        path = draft_keep(draft, ", path: %s", draft_text(draft, here));
+    if (project_draft_locate(init, err) != ERR_OK || draft_program(init, err) != ERR_OK) {
+        return err->code;
     }
     /* The user typed a command for the present environment, not for an MLproject's. */
-    const char *keys =
-        draft_keep(draft, "%s%s", path, mlproject != NULL ? ", env: system" : "");
-    if (keys[0] != '\0') {
-        struct draft_row project = { .name = "project", .note = "" };
-        project.value = draft_keep(draft, "{%s}", keys + strlen(", "));
-        vec_push(&draft->before_command, project);
-    }
+    char *AUTO_FREE mlproject = find_mlproject(".");
+    project_draft(init, mlproject != NULL ? ", env: system" : "");
     return ERR_OK;
 }
 
@@ -391,10 +378,7 @@ draft_file(struct inference *init, struct strbuf *text, struct err *err)
     }
     char *AUTO_FREE mlproject = find_mlproject(words[0]);
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
-                                           : draft_program(init, err);
-    if (code == ERR_OK && mlproject == NULL) {
-        code = draft_project(init, err);
-    }
+                                           : draft_here(init, err);
     if (code != ERR_OK || check_searched(init, err) != ERR_OK) {
         return err->code;
     }
@@ -409,6 +393,7 @@ void infer_result_fini(struct infer_result *result)
 {
     mem_free(result->text);
     mem_free(result->searched);
+    mem_free(result->shared_file);
     json_decref(result->settings);
     json_decref(result->metrics);
     *result = (struct infer_result){ .text = NULL };

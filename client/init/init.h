@@ -269,6 +269,13 @@ struct usage help_usage(struct str text, struct settings *settings);
 
 /* ---- infer.c: drafts a sweep file from the command that runs a program. Blocking. */
 
+/* What keeps the files of trials apart. */
+enum isolation {
+    ISOLATION_AUTO,
+    ISOLATION_COPIES,
+    ISOLATION_ALONE
+};
+
 struct infer_input {
     char *const *command; /* NULL-terminated, not empty */
     const char *file;     /* that the caller will write; "-": standard output */
@@ -278,6 +285,7 @@ struct infer_input {
     const json_t
         *reports;    /* of up to two complete trials, see `needs_trial`; or NULL */
     json_t *outputs; /* see struct program */
+    json_t *writes; /* of all trials, see outside_writes_create; or NULL */
 
     /* What the user has stated or answered. */
     const char *metric; /* the objective; may be NULL */
@@ -285,6 +293,7 @@ struct infer_input {
     const char *read; /* may be NULL */
     json_t
         *settings; /* by flag: whether it is searched, or its range as typed; or NULL */
+    enum isolation isolation;
     bool is_confirmed; /* the remaining guesses are right */
 };
 
@@ -307,6 +316,8 @@ struct infer_result {
     json_t *metrics;
     /* By flag: {name, rank, range, default, note, guess, unreachable}. */
     json_t *settings;
+    char *shared_file; /* that trials would write even from copies; NULL: none */
+    bool is_alone, is_in_place; /* how trials run */
     bool max;
     bool is_metric_known, is_goal_known, is_read_known; /* or else guessed */
     bool is_metric_a_choice; /* among several validation or test metrics */

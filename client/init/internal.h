@@ -104,7 +104,8 @@ struct inference {
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
     const char *config;   /* the file that each trial gets a copy of; NULL: none */
     bool config_in_place; /* the copy replaces it in the trial's working copy */
-    bool shares_file; /* that trials write and read back, so they run one at a time */
+    const char *shared_file; /* that the source writes and reads back; NULL: none */
+    const char *top, *workdir; /* `project.path`; `project.workdir` or NULL */
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };
 
@@ -154,6 +155,11 @@ void frameworks_prepare(struct inference *init);
 
 /* outputs.c: gives each attempt its own output files. */
 void outputs_separate(struct inference *init);
+
+/* project_draft.c: sets `top` and `workdir` for the current directory. */
+enum err_code project_draft_locate(struct inference *init, struct err *err) MUST_USE;
+/* Decides how trials run, and adds `project`. Each of `more_keys` begins with ", ". */
+void project_draft(struct inference *init, const char *more_keys);
 
 /* objective_draft.c: writes the objective and the metric source that reports it. */
 void objective_draft(struct inference *init);

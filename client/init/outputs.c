@@ -5,6 +5,7 @@
 #include "client/init/internal.h"
 
 #include "base/sys/fsx.h"
+#include "core/spec/spec_path.h"
 #include "package/package.h"
 
 static const char writes[] =
@@ -12,18 +13,20 @@ static const char writes[] =
     "\"a\"|'a'|.write_";
 
 /* Whether each working copy has its own file or directory at this path. */
-static bool is_private(const char *path)
+static bool is_private(const struct inference *init, const char *given)
 {
+    AUTO_FREE char *path = spec_path_from_top(init->workdir, given);
+    if (path == NULL || given[0] == '~') {
+        return false;
+    }
     enum entry_placement placement = ENTRY_SPLIT;
     struct str rest = str_from(path);
     struct str part;
-    if (path[0] == '/' || path[0] == '~' || strstr(path, "..") != NULL) {
-        return false;
-    }
     while (placement == ENTRY_SPLIT && str_split_next(&rest, '/', &part)) {
         AUTO_FREE char *head = mem_strndup(path, (size_t)(part.ptr - path) + part.len);
-        if (!str_eq_c(part, ".") && fsx_exists(head)) {
-            placement = ignored_data_place(".", head, &(uint64_t){ 0 });
+        AUTO_FREE char *full = fsx_path_join(init->top, head);
+        if (!str_eq_c(part, ".") && fsx_exists(full)) {
+            placement = ignored_data_place(init->top, head, &(uint64_t){ 0 });
         }
     }
     return placement != ENTRY_LINKED;
@@ -111,7 +114,7 @@ static bool needs_other_path(const struct inference *init,
                              const struct setting *setting)
 {
     const char *value = text_or(setting->default_value, "");
-    return value[0] == '\0' || !is_private(value)
+    return value[0] == '\0' || !is_private(init, value)
            || (fsx_is_dir(value) && is_created_with_parents(init, setting));
 }
 
@@ -176,7 +179,7 @@ static void separate_checkpoint(struct inference *init, struct setting *setting)
     }
     if (in_output
         || (resumes
-            && (fsx_exists(path) || (has_extension(path) && !is_private(path))))) {
+            && (fsx_exists(path) || (has_extension(path) && !is_private(init, path))))) {
         vec_push(&init->draft.command_notes,
                  draft_keep(&init->draft,
                             DRAFT_CHECK
@@ -221,25 +224,16 @@ static const char *find_shared_file(struct inference *init)
 static void protect_shared_file(struct inference *init, const char *path)
 {
     struct draft *draft = &init->draft;
-    if (is_private(path)) {
-        if (fsx_exists(path)) {
-            vec_push(&draft->command_notes,
-                     draft_keep(draft,
-                                DRAFT_CHECK
-                                "the program writes and reads back '%s'. Move the "
-                                "existing file away, or trials may resume from it.",
-                                path));
-        }
-        return;
+    if (!is_private(init, path)) {
+        init->shared_file = path;
+    } else if (fsx_exists(path)) {
+        vec_push(&draft->command_notes,
+                 draft_keep(draft,
+                            DRAFT_CHECK
+                            "the program writes and reads back '%s'. Move the "
+                            "existing file away, or trials may resume from it.",
+                            path));
     }
-    init->shares_file = true;
-    vec_push(&draft->command_notes,
-             draft_keep(draft,
-                        DRAFT_CHECK
-                        "the program writes and reads back '%s', so trials run one "
-                        "at a time. Make sure that a trial does not resume from the "
-                        "file of an earlier one.",
-                        path));
 }
 
 void outputs_separate(struct inference *init)

@@ -84,8 +84,7 @@ static void look_at_changes(const char *folder, struct git_state *state)
                "what there is of it is kept");
 }
 
-/* The nearest directory, from this one upwards, that has a `.git`; owned, or NULL. */
-static char *find_top(const char *folder)
+char *git_find_top(const char *folder)
 {
     AUTO_FREE char *top = NULL;
     if (fsx_real_path(folder, &top, NULL) != ERR_OK) {
@@ -125,7 +124,7 @@ static char *find_problem(const char *folder)
     static const char *const repository[] = { "rev-parse", "--git-dir", NULL };
     struct err err = { 0 };
     uid_t owner = 0;
-    AUTO_FREE char *top = find_top(folder);
+    AUTO_FREE char *top = git_find_top(folder);
     AUTO_FREE char *found = top != NULL ? ask(folder, repository, &err) : NULL;
     if (top == NULL || found != NULL) { /* one without a commit is fine */
         return NULL;

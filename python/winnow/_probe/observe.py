@@ -65,6 +65,11 @@ def record_save(path: Any) -> None:
 def audit(event: str, args: Tuple[Any, ...]) -> None:
     if event == "open" and args[2] & os.O_TRUNC:
         record_save(args[0])
+    # It refuses a link without a system call that would show the attempt.
+    elif event == "shutil.rmtree":
+        path = os.path.abspath(os.fsdecode(args[0]))
+        if os.path.islink(path):
+            record(f"refused {path}")
     # torch.save opens its file in C++.
     elif event == "exec":
         watch_torch(sys.modules.get("torch.serialization"))

@@ -17,6 +17,7 @@ FRAMEWORKS = (r"hydra\.main|\w*CLI|auto_cli|click\.(group|option)|\.command|type
               r"tyro\.(cli|extras\.\w+)|docopt|simple_parsing\.parse|(draccus|pyrallis)\.\w+|"
               r"automain|run_commandline")
 WORK = (r"(?<=\.)(backward|fit|step|learn|train_on_batch|save|write_text|write_bytes)|rmtree|"
+        r"unlink|os\.(remove|rename|replace)|shutil\.(move|copy\w*)|to_csv|"
         r"(\w*trainer|xgb|lgb)\.train")
 
 
@@ -49,7 +50,8 @@ class Walk:
         if (is_call(node, FRAMEWORKS) or string(node) == "--help"
                 or (self.has_absl and is_call(node, r"app\.run"))):
             return "help"
-        writes = (is_call(node, "open") and "w" in string(argument(node, "mode", 1))
+        writes = (is_call(node, "open|FileHandler|basicConfig")
+                  and "w" in string(argument(node, "mode filemode", 1))
                   and "devnull" not in ast.dump(node))
         loops = dotted(node) == "epoch" and isinstance(self.source.parent[node], ast.For)
         return "works_first" if writes or loops or is_call(node, WORK) else ""
