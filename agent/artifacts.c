@@ -425,9 +425,16 @@ static void notify_observer(const struct trial *trial, bool exited)
 {
     const struct trial_observer *observer = trial->agent->observer;
     if (observer != NULL && trial->scratch != NULL) {
-        const struct trial_directories directories = { trial->launch.work_dir,
-                                                       trial->scratch->dir,
-                                                       trial->checkpoint_dir };
+        const struct work_copy *copy = trial->project;
+        const struct trial_directories directories = {
+            .work = trial->launch.work_dir,
+            .scratch = trial->scratch->dir,
+            .checkpoint = trial->checkpoint_dir,
+            .top = copy != NULL ? work_copy_dir(copy) : trial->prepared->root,
+            .original = trial->prepared->root,
+            .above = copy != NULL ? work_copy_ancestors(copy)->top : NULL,
+            .run_id = trial->run_id.hex,
+        };
         (exited ? observer->exited : observer->starting)(observer->ctx, &directories);
     }
 }

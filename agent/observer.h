@@ -10,6 +10,10 @@ struct trial_directories {
     const char *work;
     const char *scratch;    /* $WINNOW_TMP, with the directory for artifacts */
     const char *checkpoint; /* NULL: none */
+    const char *top;        /* of the project, as the trial sees it */
+    const char *original;   /* the same, or the directory that it is a copy of */
+    const char *above;      /* the private tree around a copy; NULL: none */
+    const char *run_id;
 };
 
 /* The callbacks run on the agent's loop. */

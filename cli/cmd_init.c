@@ -223,7 +223,8 @@ static enum err_code run_draft(struct init *init, json_t **report_out, struct er
         AUTO_JSON json_t *report = NULL;
         size_t linked = count_writes(init, "linked");
         size_t refused = count_writes(init, "refused");
-        if (try_draft(init->draft.text, init->limit, init->input.writes, &report, err) != ERR_OK) {
+        if (try_draft(init->draft.text, init->limit, init->input.writes, &report, err)
+            != ERR_OK) {
             return err->code;
         }
         const char *end = json_text(report, "end");
@@ -235,7 +236,8 @@ static enum err_code run_draft(struct init *init, json_t **report_out, struct er
             try_draft_show(report);
             return err_set(err, ERR_STATE,
                            "the trial failed%s; if the command works here, omit --try",
-                           init->draft.is_in_place ? "" : " in a copy of this directory");
+                           init->draft.is_in_place ? ""
+                                                   : " in a copy of this directory");
         }
         if (count_writes(init, "linked") == linked) {
             init->input.isolation = ISOLATION_ALONE;
@@ -243,7 +245,8 @@ static enum err_code run_draft(struct init *init, json_t **report_out, struct er
         if (redraft(init, err) != ERR_OK) {
             return err->code;
         }
-        output_say("the program removes a directory that was a link in its copy; trying again%s",
+        output_say("the program removes a directory that was a link in its copy; "
+                   "trying again%s",
                    init->draft.is_in_place ? " in place" : "");
     }
 }
@@ -303,13 +306,15 @@ static void back_up(const struct init *init)
     json_t *paths = json_object_get(init->input.writes, "replaced");
     AUTO_FREE char *dir = NULL;
     struct err err = { 0 };
-    if (json_object_size(paths) == 0 || (init->draft.shared_file == NULL && !init->draft.is_in_place)) {
+    if (json_object_size(paths) == 0
+        || (init->draft.shared_file == NULL && !init->draft.is_in_place)) {
         return;
     }
     if (backup_save(paths, &dir, &err) == ERR_OK) {
         output_say("the files that the program replaces are backed up in '%s'", dir);
     } else {
-        output_say("back up the files that the program replaces before the sweep: %s", err.msg);
+        output_say("back up the files that the program replaces before the sweep: %s",
+                   err.msg);
     }
 }
 
@@ -347,7 +352,8 @@ static enum err_code init_command(char **words, struct err *err)
         return err->code;
     }
     init.input.isolation = ISOLATION_AUTO;
-    if ((init.input.is_tried && redraft(&init, err) != ERR_OK) || review(&init, err) != ERR_OK) {
+    if ((init.input.is_tried && redraft(&init, err) != ERR_OK)
+        || review(&init, err) != ERR_OK) {
         return err->code;
     }
     back_up(&init);

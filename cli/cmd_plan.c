@@ -80,9 +80,12 @@ static void add_project_line(const json_t *project, struct strbuf *out)
     }
 }
 
-static void add_files_line(const struct spec_file *file, const struct sweep_spec *spec, struct strbuf *out)
+static void add_files_line(const struct spec_file *file,
+                           const struct sweep_spec *spec,
+                           struct strbuf *out)
 {
-    bool is_packaged = spec->project.package
+    bool is_packaged =
+        spec->project.package
         && (file->project.scratch != NULL || spec->code_len > 0 || spec->pools_len > 0);
     if (project_copies(&spec->project, is_packaged)) {
         strbuf_adds(out, "# files: each trial runs in its own copy of the project\n");
@@ -90,9 +93,11 @@ static void add_files_line(const struct spec_file *file, const struct sweep_spec
     }
     strbuf_addf(out, "# files: trials run %s, %s%s\n",
                 is_packaged ? "in the unpacked project" : "in place",
-                spec->once || spec->run.parallel == 1 ? "one at a time" : "and share their files",
+                spec->once || spec->run.parallel == 1 ? "one at a time"
+                                                      : "and share their files",
                 project_copies(&spec->project, spec->project.package)
-                    ? "; with submit or a pool, in copies" : "");
+                    ? "; with submit or a pool, in copies"
+                    : "");
 }
 
 /* Bounds that name a parameter are not meant as a part of something larger. */

@@ -180,15 +180,18 @@ static void show_setting(const struct review *review, size_t index)
 static size_t show_isolation(const struct review *review)
 {
     const struct infer_result *draft = review->draft;
-    bool is_guess = draft->shared_file != NULL && review->input.isolation == ISOLATION_AUTO;
+    bool is_guess =
+        draft->shared_file != NULL && review->input.isolation == ISOLATION_AUTO;
     print_line(review, "Files%c %s", is_guess ? '?' : ':',
                draft->is_in_place ? "trials run in place, one at a time"
-               : draft->is_alone ? "trials run one at a time, in copies for the config file"
-                                 : "each trial runs in its own copy of the project");
+               : draft->is_alone
+                   ? "trials run one at a time, in copies for the config file"
+                   : "each trial runs in its own copy of the project");
     if (draft->shared_file == NULL) {
         return 0;
     }
-    print_line(&(struct review){ .shows_all = true }, "       all would write %s", draft->shared_file);
+    print_line(&(struct review){ .shows_all = true }, "       all would write %s",
+               draft->shared_file);
     print_line(review, "       %s",
                !draft->is_alone ? "Type `alone` to run one at a time."
                : review->kept != NULL
@@ -243,7 +246,8 @@ static struct str next_word(struct str *rest)
 /* Takes the rest of the line, unless that begins with another answer. */
 static const char *take_argument(struct review *review, struct str *rest)
 {
-    if (finds("^($|(\\d+|min|max|last|best|mean\\d+|all|alone|parallel)( +[^ ,.]|$))", *rest)) {
+    if (finds("^($|(\\d+|min|max|last|best|mean\\d+|all|alone|parallel)( +[^ ,.]|$))",
+              *rest)) {
         return NULL;
     }
     const char *argument = keep(review, *rest);

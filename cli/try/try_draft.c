@@ -55,12 +55,16 @@ void try_draft_show(const json_t *report)
     (void)fputs(strbuf_cstr(&out), stderr);
 }
 
-enum err_code
-try_draft(const char *text, const char *limit, json_t *writes, json_t **report_out, struct err *err)
+enum err_code try_draft(const char *text,
+                        const char *limit,
+                        json_t *writes,
+                        json_t **report_out,
+                        struct err *err)
 {
     CLEANUP(try_sweep_fini) struct try_sweep sweep = { .options = { .limit = limit } };
     AUTO_FREE char *backup = NULL;
-    if (open_draft(text, &sweep, err) != ERR_OK || backup_create(&backup, err) != ERR_OK) {
+    if (open_draft(text, &sweep, err) != ERR_OK
+        || backup_create(&backup, err) != ERR_OK) {
         return err->code;
     }
     sweep.writes = writes;
@@ -68,10 +72,18 @@ try_draft(const char *text, const char *limit, json_t *writes, json_t **report_o
     if (setenv("WINNOW_KEEP", backup, 1) == 0) {
         (void)try_run_point(&sweep, sweep.x, report_out);
     }
-    if (backup_restore(backup, json_object_get(writes, "replaced"), err) != ERR_OK) {
-        output_say("files that could not be restored after the trial are in '%s'", backup);
+    enum err_code code =
+        backup_restore(backup, json_object_get(writes, "replaced"), err);
+    if (fsx_exists(backup)) {
+        output_say("earlier versions of files that the trial changed are in '%s'",
+                   backup);
+    }
+    if (code != ERR_OK) {
         return err->code;
     }
-    return *report_out != NULL ? ERR_OK
-        : err_set(err, ERR_STATE, "the trial did not start; if the command works here, omit --try");
+    return *report_out != NULL
+               ? ERR_OK
+               : err_set(
+                   err, ERR_STATE,
+                   "the trial did not start; if the command works here, omit --try");
 }

@@ -68,6 +68,7 @@ static enum err_code make_home(struct try_run *run, struct err *err)
         return err_set_errno(err, errno, "cannot create the directory '%s'", home);
     }
     run->home = mem_take(&home);
+    saved_files_watch(run->files, run->sweep->writes, run->home);
     return option_reads_watch(run->home, err);
 }
 

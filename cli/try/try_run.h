@@ -15,7 +15,7 @@ struct try_sweep {
     struct try_options options;
     json_t *defaults;
     json_t *writes; /* borrowed, see outside_writes_create; NULL: not watched */
-    double *x; /* the point to try */
+    double *x;      /* the point to try */
 };
 
 void try_sweep_fini(struct try_sweep *sweep);
@@ -25,7 +25,11 @@ int try_run_point(const struct try_sweep *sweep, const double *x, json_t **repor
 
 /* try_draft.c: runs the first point of a sweep file, adds to `writes`, and restores the
  * files that it replaced. `limit` may be NULL. *report_out is owned. */
-enum err_code try_draft(const char *text, const char *limit, json_t *writes, json_t **report_out, struct err *err) MUST_USE;
+enum err_code try_draft(const char *text,
+                        const char *limit,
+                        json_t *writes,
+                        json_t **report_out,
+                        struct err *err) MUST_USE;
 /* Prints a report to standard error. */
 void try_draft_show(const json_t *report);
 

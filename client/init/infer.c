@@ -246,7 +246,8 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
     }
     draft_set_name(&init->draft, strcmp(entry, "main") == 0 ? real : entry);
     init->top = draft_keep(&init->draft, "%s", directory);
-    project_draft(init, draft_keep(&init->draft, ", entry: %s", draft_text(&init->draft, entry)));
+    project_draft(
+        init, draft_keep(&init->draft, ", entry: %s", draft_text(&init->draft, entry)));
     return entry_draft(init, err);
 }
 
@@ -263,7 +264,7 @@ static void draft_run(struct inference *init)
                    preloads ? ", preload: true" : "",
                    uses_gpu && init->input.has_gpu ? ", resources: {gpus: 1}" : "");
     draft_add_key(draft, "run", value,
-                  init->result->is_alone ? "trials share their files"
+                  init->result->is_alone             ? "trials share their files"
                   : uses_gpu && !init->input.has_gpu ? NO_GPU_NOTE
                   : uses_gpu                         ? "one GPU for each trial"
                   : preloads
@@ -340,9 +341,9 @@ static void draft_rest(struct inference *init)
     objective_draft(init);
     observed_experiment(init);
     if (!init->result->is_in_place) {
-    draft_add_key(draft, "keep_files", "true",
-                  "trials run in copies; the best five keep their files");
-}
+        draft_add_key(draft, "keep_files", "true",
+                      "trials run in copies; the best five keep their files");
+    }
     if (!has_no_curve) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
@@ -353,7 +354,8 @@ static void draft_rest(struct inference *init)
 /* Trials run in the current directory, wherever the file is written. */
 static enum err_code draft_here(struct inference *init, struct err *err)
 {
-    if (project_draft_locate(init, err) != ERR_OK || draft_program(init, err) != ERR_OK) {
+    if (project_draft_locate(init, err) != ERR_OK
+        || draft_program(init, err) != ERR_OK) {
         return err->code;
     }
     /* The user typed a command for the present environment, not for an MLproject's. */

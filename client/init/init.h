@@ -285,7 +285,7 @@ struct infer_input {
     const json_t
         *reports;    /* of up to two complete trials, see `needs_trial`; or NULL */
     json_t *outputs; /* see struct program */
-    json_t *writes; /* of all trials, see outside_writes_create; or NULL */
+    json_t *writes;  /* of all trials, see outside_writes_create; or NULL */
 
     /* What the user has stated or answered. */
     const char *metric; /* the objective; may be NULL */

@@ -102,9 +102,9 @@ struct inference {
     bool is_hydra;
     bool uses_script_runner;      /* the command starts with `winnow script` */
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
-    const char *config;   /* the file that each trial gets a copy of; NULL: none */
-    bool config_in_place; /* the copy replaces it in the trial's working copy */
-    const char *shared_file; /* that the source writes and reads back; NULL: none */
+    const char *config;        /* the file that each trial gets a copy of; NULL: none */
+    bool config_in_place;      /* the copy replaces it in the trial's working copy */
+    const char *shared_file;   /* that the source writes and reads back; NULL: none */
     const char *top, *workdir; /* `project.path`; `project.workdir` or NULL */
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };

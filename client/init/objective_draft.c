@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-#include "core/spec/spec_path.h"
 #include "core/metric_name.h"
+#include "core/spec/spec_path.h"
 
 void objective_rename(struct inferred_objective *objective, const char *metric)
 {
@@ -37,9 +37,9 @@ void objective_add_source(struct inference *init,
 static bool
 add_path(struct inference *init, const char *kind, const char *path, const char *below)
 {
-    AUTO_FREE char *inner = path != NULL ? spec_path_from_top(init->workdir, path) : NULL;
-    if (inner == NULL || path[0] == '*' || path[0] == '~'
-        || strchr(path, '$') != NULL
+    AUTO_FREE char *inner =
+        path != NULL ? spec_path_from_top(init->workdir, path) : NULL;
+    if (inner == NULL || path[0] == '*' || path[0] == '~' || strchr(path, '$') != NULL
         || (path[0] == '\0' && below[0] == '\0')) {
         return false;
     }

@@ -179,7 +179,8 @@ static void separate_checkpoint(struct inference *init, struct setting *setting)
     }
     if (in_output
         || (resumes
-            && (fsx_exists(path) || (has_extension(path) && !is_private(init, path))))) {
+            && (fsx_exists(path)
+                || (has_extension(path) && !is_private(init, path))))) {
         vec_push(&init->draft.command_notes,
                  draft_keep(&init->draft,
                             DRAFT_CHECK

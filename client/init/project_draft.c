@@ -106,7 +106,8 @@ void project_draft(struct inference *init, const char *more_keys)
     strbuf_adds(&keys, more_keys);
     add_writes(init, &keys);
     /* A pool's agents would otherwise run trials in an unpacked package. */
-    strbuf_adds(&keys, init->result->is_in_place ? ", copy: false, package: false" : "");
+    strbuf_adds(&keys,
+                init->result->is_in_place ? ", copy: false, package: false" : "");
     if (keys.len > 0) {
         struct draft_row project = { .name = "project", .note = "" };
         project.value = draft_keep(draft, "{%s}", strbuf_cstr(&keys) + strlen(", "));

@@ -10,6 +10,7 @@
 
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
+#include "client/init/init.h"
 
 /* Copies and packages leave it out, and unlike /tmp it survives a crash. */
 #define PARENT ".winnow"
@@ -30,16 +31,14 @@ static enum err_code make_parent(const char *path, struct err *err)
     return fsx_mkdirs(parent, 0777, err);
 }
 
-/* Replaces `to` with a copy of a file or link, and keeps its times. */
+/* Replaces `to`, and keeps the file's times. */
 static enum err_code copy_entry(const char *from, const char *to, struct err *err)
 {
     struct stat status;
-    char target[PATH_BYTES_MAX] = "";
-    if (lstat(from, &status) != 0 || (unlink(to) != 0 && errno != ENOENT)
-        || (readlink(from, target, sizeof target - 1) > 0 && symlink(target, to) != 0)) {
-        return err_set_errno(err, errno, "cannot write '%s'", to);
+    if (lstat(from, &status) != 0 || (unlink(to) != 0 && errno != ENOENT)) {
+        return err_set_errno(err, errno, "cannot copy '%s'", from);
     }
-    if (!S_ISLNK(status.st_mode) && fsx_copy_file(from, to, err) != ERR_OK) {
+    if (fsx_copy_file(from, to, err) != ERR_OK) {
         return err->code;
     }
     const struct timespec times[] = { status.st_atim, status.st_mtim };
@@ -47,30 +46,57 @@ static enum err_code copy_entry(const char *from, const char *to, struct err *er
     return ERR_OK;
 }
 
+/* Whether the file is unchanged or was only appended to, perhaps also by others. */
+static bool begins_with(const char *path, const char *kept)
+{
+    AUTO_FD int old_fd = open(kept, O_RDONLY | O_CLOEXEC);
+    AUTO_FD int new_fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    char old_bytes[BUFSIZ];
+    char new_bytes[BUFSIZ];
+    ssize_t len = -1;
+    while (old_fd >= 0 && new_fd >= 0
+           && (len = read(old_fd, old_bytes, sizeof old_bytes)) > 0) {
+        if (read(new_fd, new_bytes, (size_t)len) != len
+            || memcmp(old_bytes, new_bytes, (size_t)len) != 0) {
+            return false;
+        }
+    }
+    return len == 0;
+}
+
+static enum err_code move_back(const char *kept, const char *path, struct err *err)
+{
+    if (make_parent(path, err) != ERR_OK) {
+        return err->code;
+    }
+    return rename(kept, path) == 0 ? ERR_OK : copy_entry(kept, path, err);
+}
+
 enum err_code backup_restore(const char *dir, json_t *paths, struct err *err)
 {
     AUTO_WALK struct walk walk = walk_open(dir);
-    bool is_complete = true;
+    bool has_database = false;
+    enum err_code code = ERR_OK;
     while (walk_next(&walk)) {
         const char *path = walk.path + strlen(dir);
-        struct err why = { 0 };
-        if (S_ISDIR(walk.status.st_mode)) {
+        if (S_ISDIR(walk.status.st_mode) || begins_with(path, walk.path)) {
             continue;
         }
-        json_object_set_new_nocheck(paths, path, json_true());
-        if (make_parent(path, &why) != ERR_OK
-            || (rename(walk.path, path) != 0
-                && copy_entry(walk.path, path, &why) != ERR_OK)) {
-            is_complete = false;
-            *err = why;
+        /* Replacing one that another process has open would corrupt it. */
+        if (finds("\\.(m?db|sqlite3?)(-\\w+)?$", str_from(path))) {
+            has_database = true;
+        } else if (move_back(walk.path, path, err) == ERR_OK) {
+            json_object_set_new_nocheck(paths, path, json_true());
+        } else {
+            code = err->code;
         }
     }
-    if (!is_complete || walk_check(&walk, err) != ERR_OK) {
-        return err->code;
+    code = code == ERR_OK ? walk_check(&walk, err) : code;
+    if (code == ERR_OK && !has_database) {
+        IGNORE_ERR(fsx_remove_tree(dir, NULL), "only duplicates are left");
+        (void)rmdir(PARENT);
     }
-    IGNORE_ERR(fsx_remove_tree(dir, NULL), "only duplicates are left");
-    (void)rmdir(PARENT);
-    return ERR_OK;
+    return code;
 }
 
 enum err_code backup_save(json_t *paths, char **dir_out, struct err *err)
@@ -79,6 +105,10 @@ enum err_code backup_save(json_t *paths, char **dir_out, struct err *err)
     json_t *unused = NULL;
     if (backup_create(dir_out, err) != ERR_OK) {
         return err->code;
+    }
+    if (!fsx_exists(PARENT "/.gitignore")) {
+        IGNORE_ERR(fsx_write_atomic(PARENT "/.gitignore", "*\n", 2, 0600, NULL),
+                   "it only hides the backup from git");
     }
     json_object_foreach(paths, path, unused)
     {

@@ -3,6 +3,8 @@
 #ifndef CLIENT_PLAN_PLAN_H
 #define CLIENT_PLAN_PLAN_H
 
+#include <time.h>
+
 #include "agent/observer.h"
 #include "analysis/checks/checks.h"
 #include "base/base.h"
@@ -10,6 +12,16 @@
 #include "base/warn.h"
 #include "client/points/curves_file.h"
 #include "core/spec/sweep_spec.h"
+
+/* ---- backup.c: directories that hold users' files at DIRECTORY/REAL_PATH. `paths` is
+ * an object whose keys are real paths. *dir_out is absolute and owned. */
+
+enum err_code backup_create(char **dir_out, struct err *err) MUST_USE;
+/* Creates one with copies of these files. */
+enum err_code backup_save(json_t *paths, char **dir_out, struct err *err) MUST_USE;
+/* Moves the files back, and adds them to `paths`. Removes the directory, unless it
+ * still has the only copy of something. */
+enum err_code backup_restore(const char *dir, json_t *paths, struct err *err) MUST_USE;
 
 /* ---- contest.c: compares pruners by replaying recorded learning curves. */
 
@@ -106,6 +118,29 @@ void option_reads_mark(const char *home, json_t *delivery);
  * line with a number that it had printed before the last save. Owned. */
 json_t *option_reads_saves(const char *home) MUST_USE;
 
+/* ---- outside_writes.c: what a tried program changes outside its copy. */
+
+/* An object of sets, which are objects whose keys are paths:
+ *   linked    below the project's top; `project.writes` makes them private
+ *   shared    real paths that all trials would write
+ *   refused   directories that the program could not remove, because it saw a link
+ *   replaced  the user's files that a trial in place would replace or remove */
+json_t *outside_writes_create(void) MUST_USE;
+
+/* Borrowed. */
+struct outside_writes {
+    json_t *found;    /* of outside_writes_create */
+    const char *home; /* of option_reads_watch */
+    const char *project,
+        *copy; /* real paths of their tops; equal for a trial in place */
+    time_t since;
+};
+
+/* After the trial. */
+void outside_writes_read(const struct outside_writes *writes,
+                         const struct trial_directories *trial);
+void outside_writes_add_replaced(const struct outside_writes *writes, const char *path);
+
 /* ---- parallel_warning.c: warns when most trials would start before the first result.
  */
 
@@ -164,6 +199,9 @@ struct saved_files;
 struct saved_files *saved_files_create(const struct sweep_spec *spec) MUST_USE;
 /* Accepts NULL. */
 void saved_files_destroy(struct saved_files *files);
+
+/* Also fills in `found`, of outside_writes_create. Borrows the arguments. */
+void saved_files_watch(struct saved_files *files, json_t *found, const char *home);
 
 /* For the agent that runs the trial. Borrowed. */
 const struct trial_observer *saved_files_observer(const struct saved_files *files);

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/process/write_watch.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
@@ -39,6 +40,7 @@ struct saved_files {
     char *merged;         /* text of the trial's `config` file; NULL: none */
     VEC(struct saved_file) saved;
     json_t *results; /* see result_files_add */
+    struct outside_writes writes;
 };
 
 static bool is_settings_path(struct str path)
@@ -116,7 +118,7 @@ enum pass {
     PASS_INPUTS, /* before the start, where all files are winnow's */
     PASS_STAMPS, /* before the start */
     PASS_COLLECT,
-    PASS_RESULTS /* also collects; in the working directory */
+    PASS_RESULTS /* also collects; in the project */
 };
 
 struct search {
@@ -145,6 +147,22 @@ static void collect_file(struct search *search, const char *path)
     }
 }
 
+/* A path below the project's top, as trials name it. */
+static char *path_from_workdir(const char *workdir, const char *path)
+{
+    AUTO_STRBUF struct strbuf up = STRBUF_INIT(2 * (size_t)PATH_BYTES_MAX);
+    struct str rest = str_from(workdir);
+    struct str part;
+    while (workdir != NULL && str_split_next(&rest, '/', &part)) {
+        if (up.len == 0 && str_starts(str_from(path), part) && path[part.len] == '/') {
+            path += part.len + 1;
+        } else {
+            strbuf_adds(&up, "../");
+        }
+    }
+    return mem_printf("%s%s", strbuf_cstr(&up), path);
+}
+
 static void
 visit_file(struct search *search, const char *path, const struct stat *status)
 {
@@ -161,7 +179,10 @@ visit_file(struct search *search, const char *path, const struct stat *status)
             collect_file(search, path);
         }
         if (search->pass == PASS_RESULTS) {
-            result_files_add(search->files->results, search->root, path);
+            const struct project *project = &search->files->spec->project;
+            AUTO_FREE char *work = project_workdir(project, search->root);
+            AUTO_FREE char *given = path_from_workdir(project->workdir, path);
+            result_files_add(search->files->results, work, given);
         }
     }
 }
@@ -188,7 +209,9 @@ static void search_tree(struct saved_files *files, const char *root, enum pass p
         if (walk.index == DIRECTORY_ENTRIES_MAX) {
             walk_skip_siblings(&walk);
         }
-        if (S_ISREG(walk.status.st_mode) && str_is_utf8(str_from(walk.path))) {
+        bool is_file = S_ISREG(walk.status.st_mode)
+                       || (pass == PASS_STAMPS && S_ISLNK(walk.status.st_mode));
+        if (is_file && str_is_utf8(str_from(walk.path))) {
             visit_file(&search, walk.relative, &walk.status);
         } else if (S_ISDIR(walk.status.st_mode) && is_skipped(&walk)) {
             walk_prune(&walk);
@@ -207,14 +230,49 @@ static void on_starting(void *ctx, const struct trial_directories *directories)
                   json_string_value(json_array_get(paths, i)));
     }
     search_tree(files, directories->scratch, PASS_INPUTS);
-    search_tree(files, directories->work, PASS_STAMPS);
+    search_tree(files, directories->top, PASS_STAMPS);
     search_tree(files, directories->checkpoint, PASS_STAMPS);
+    if (files->writes.found != NULL) {
+        files->writes.since = time(NULL);
+        write_log_begin(directories->scratch);
+    }
+}
+
+static void read_writes(const struct saved_files *files,
+                        const struct trial_directories *directories)
+{
+    AUTO_FREE char *project = NULL;
+    AUTO_FREE char *copy = NULL;
+    if (fsx_real_path(directories->original, &project, NULL) != ERR_OK
+        || fsx_real_path(directories->top, &copy, NULL) != ERR_OK) {
+        return;
+    }
+    struct outside_writes writes = files->writes;
+    writes.project = project;
+    writes.copy = copy;
+    outside_writes_read(&writes, directories);
+    const char *path = NULL;
+    json_t *before = NULL;
+    json_object_foreach(files->stamps, path, before)
+    {
+        struct stat status;
+        AUTO_FREE char *now = lstat(path, &status) == 0 ? stamp_of(&status) : NULL;
+        if (text_has_head(path, directories->top, '/')
+            && strcmp(text_or(now, ""), json_string_value(before)) != 0) {
+            AUTO_FREE char *original =
+                mem_printf("%s%s", project, path + strlen(directories->top));
+            outside_writes_add_replaced(&writes, original);
+        }
+    }
 }
 
 static void on_exited(void *ctx, const struct trial_directories *directories)
 {
     struct saved_files *files = ctx;
-    search_tree(ctx, directories->work, PASS_RESULTS);
+    if (files->writes.found != NULL) {
+        read_writes(files, directories);
+    }
+    search_tree(ctx, directories->top, PASS_RESULTS);
     files->wrote = files->changed > 0;
     search_tree(ctx, directories->scratch, PASS_COLLECT);
     search_tree(ctx, directories->checkpoint, PASS_COLLECT);
@@ -245,6 +303,11 @@ void saved_files_destroy(struct saved_files *files)
     json_decref(files->stamps);
     json_decref(files->results);
     mem_free(files);
+}
+
+void saved_files_watch(struct saved_files *files, json_t *found, const char *home)
+{
+    files->writes = (struct outside_writes){ .found = found, .home = home };
 }
 
 const struct trial_observer *saved_files_observer(const struct saved_files *files)

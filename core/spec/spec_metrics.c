@@ -6,12 +6,14 @@
 #include "base/base.h"
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"
+#include "core/spec/spec_path.h"
 
 /* ---- metrics ---- */
 
 /* The values of the key that names a source's kind, and of its `scale`. */
 struct source_item {
     struct spec_item value, scale;
+    const char *workdir; /* of the project; may be NULL */
 };
 
 static void check_pattern(struct spec_item item)
@@ -59,7 +61,8 @@ static void read_path(struct source_item item, struct metric_source *source)
         spec_fail(item.value, "expected a path of 1 to %d bytes", PATH_BYTES_MAX - 1);
         return;
     }
-    if (path.ptr[0] == '/' || spec_path_climbs(source->text)) {
+    AUTO_FREE char *inner = spec_path_from_top(item.workdir, source->text);
+    if (inner == NULL) {
         spec_fail(item.value, "the path must be inside the trial's working directory, "
                               "or begin with $WINNOW_TMP");
         return;
@@ -117,7 +120,8 @@ static const struct source_kind *find_kind(struct spec_map *map,
     return kind->scaled || spec_known_keys(map->item, &kind->key, 1) ? kind : NULL;
 }
 
-static void read_source(struct spec_item item, struct metric_source *source)
+static void
+read_source(struct spec_item item, const char *workdir, struct metric_source *source)
 {
     static const char *const words[] = { "output", "wandb" };
     const char *text = NULL;
@@ -134,6 +138,7 @@ static void read_source(struct spec_item item, struct metric_source *source)
     if (kind != NULL && spec_text(found.value, &text)) {
         source->kind = kind->kind;
         source->text = mem_strdup(text);
+        found.workdir = workdir;
         kind->read(found, source);
     }
 }
@@ -161,7 +166,8 @@ void spec_read_metrics(struct spec_item item, struct sweep_spec *spec)
     spec->metrics_len = item.node->len;
     spec->metrics = mem_alloc_array(item.node->len, sizeof *spec->metrics);
     for (size_t i = 0; i < item.node->len; i++) {
-        read_source(spec_at(item, item.node->items[i]), &spec->metrics[i]);
+        read_source(spec_at(item, item.node->items[i]), spec->project.workdir,
+                    &spec->metrics[i]);
     }
 }
 

@@ -208,7 +208,7 @@ print(f"val_loss={open(PATH).read()}")
         run_and_compare(lab)
     script(lab, text.replace("PATH", "'../best.pt'"))
     Draft(lab).has("run: {parallel: 1, preload: true}",
-                   "CHECK: the program writes and reads back '../best.pt'")
+                   "copy: false", "CHECK: the program writes '../best.pt'")
 
 
 def options(*declarations):

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* outside_writes.c – sorts what a tried program changed outside its copy by the cure.
+ */
+#include "client/plan/plan.h"
+
+#include "agent/process/write_watch.h"
+#include "base/sys/fsx.h"
+#include "base/sys/walk.h"
+
+/* A program that writes to more directories unpacks data, which copies would repeat. */
+#define LINKED_MAX 16u
+
+json_t *outside_writes_create(void)
+{
+    return json_pack("{s{}s{}s{}s{}}", "linked", "shared", "refused", "replaced");
+}
+
+static void add(const struct outside_writes *writes, const char *kind, const char *path)
+{
+    json_object_set_new_nocheck(json_object_get(writes->found, kind), path,
+                                json_true());
+}
+
+void outside_writes_add_replaced(const struct outside_writes *writes, const char *path)
+{
+    struct stat status;
+    if (lstat(path, &status) == 0 && S_ISREG(status.st_mode)) {
+        add(writes, "replaced", path);
+    }
+}
+
+/* Lists the path for `project.writes`, if the program reached it through a link that
+ * the copy has in its place. */
+static bool
+add_linked(const struct outside_writes *writes, const char *given, const char *real)
+{
+    if (!text_has_head(given, writes->copy, '/')
+        || !text_has_head(real, writes->project, '/')
+        || strcmp(writes->copy, writes->project) == 0 || !str_is_utf8(str_from(real))
+        || json_object_size(json_object_get(writes->found, "linked")) == LINKED_MAX) {
+        return false;
+    }
+    const char *inner = real + strlen(writes->project) + 1;
+    AUTO_FREE char *own = fsx_path_join(writes->copy, inner);
+    AUTO_FREE char *target = NULL;
+    if (fsx_real_path(own, &target, NULL) == ERR_OK ? strcmp(target, real) != 0
+                                                    : fsx_exists(real)) {
+        return false;
+    }
+    add(writes, "linked", inner);
+    return true;
+}
+
+static void add_write(const struct outside_writes *writes,
+                      const struct shared_write *file)
+{
+    struct stat status;
+    if (file->kind == WRITE_UPDATED) {
+        /* Trials can share a log, and data that is opened for update but only read. */
+        if (stat(file->real, &status) == 0 && status.st_mtime >= writes->since) {
+            add_linked(writes, file->given, file->real);
+        }
+        return;
+    }
+    if (file->existed) { /* also if the trial wrote the same bytes */
+        outside_writes_add_replaced(writes, file->real);
+    }
+    AUTO_FREE char *parent =
+        mem_strndup(file->real, (size_t)(text_base_name(file->real) - file->real) - 1);
+    if (!add_linked(writes, file->given, parent)
+        && !add_linked(writes, file->given, file->real)) {
+        add(writes, "shared", file->real);
+    }
+}
+
+static void add_refused(const struct outside_writes *writes, struct str link)
+{
+    AUTO_FREE char *given = mem_strndup(link.ptr, link.len);
+    AUTO_FREE char *real = NULL;
+    if (fsx_real_path(given, &real, NULL) != ERR_OK) {
+        return;
+    }
+    add(writes, "refused", real);
+    if (!add_linked(writes, given, real)) {
+        add(writes, "shared", real);
+    }
+    AUTO_WALK struct walk walk = walk_open(real);
+    while (walk_next(&walk)) {
+        outside_writes_add_replaced(writes, walk.path);
+    }
+}
+
+void outside_writes_read(const struct outside_writes *writes,
+                         const struct trial_directories *trial)
+{
+    AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);
+    struct str rest = input_file_read(writes->home, "events", &events)
+                          ? strbuf_str(&events)
+                          : STR_LIT("");
+    struct str line;
+    struct str word;
+    while (str_split_next(&rest, '\n', &line)) {
+        if (str_split_next(&line, ' ', &word) && str_eq_c(word, "refused")) {
+            add_refused(writes, line);
+        }
+    }
+    const struct write_scope scope = {
+        writes->project, { writes->home, trial->above, trial->checkpoint }
+    };
+    CLEANUP(write_log_fini) struct write_log log = { 0 };
+    write_log_read(trial->scratch, &scope, &log);
+    for (size_t i = 0; i < log.files.len; i++) {
+        if (strstr(log.files.ptr[i].real, trial->run_id) == NULL) {
+            add_write(writes, &log.files.ptr[i]);
+        }
+    }
+}
