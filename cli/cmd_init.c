@@ -12,9 +12,9 @@
 #include "cli/io/prompt.h"
 #include "cli/offer.h"
 #include "cli/option_rules.h"
-#include "cli/try/try_run.h"
 #include "client/follow_up/follow_up.h"
 #include "client/init/init.h"
+#include "client/plan/plan.h"
 
 static enum err_code print_file(const char *text, struct err *err)
 {

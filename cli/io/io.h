@@ -424,6 +424,15 @@ enum err_code subcommand_check(const struct verb *sub,
 
 /* Modes of `plan`, `import` and `models` that have a file of their own. */
 int cmd_try(const struct opts *opts);
+/* Runs the first point of a sweep file, adds to `writes`, and restores the
+ * files that it replaced. `limit` may be NULL. *report_out is owned. */
+enum err_code try_draft(const char *text,
+                        const char *limit,
+                        json_t *writes,
+                        json_t **report_out,
+                        struct err *err) MUST_USE;
+/* Prints a report to standard error. */
+void try_draft_show(const json_t *report);
 int cmd_import_mlflow(const struct opts *opts);
 int cmd_import_study(const struct opts *opts);
 int cmd_check(const struct opts *opts);

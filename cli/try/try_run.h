@@ -23,14 +23,4 @@ void try_sweep_fini(struct try_sweep *sweep);
 /* Returns the exit status. *report_out is set, and owned, if the trial ran. */
 int try_run_point(const struct try_sweep *sweep, const double *x, json_t **report_out);
 
-/* try_draft.c: runs the first point of a sweep file, adds to `writes`, and restores the
- * files that it replaced. `limit` may be NULL. *report_out is owned. */
-enum err_code try_draft(const char *text,
-                        const char *limit,
-                        json_t *writes,
-                        json_t **report_out,
-                        struct err *err) MUST_USE;
-/* Prints a report to standard error. */
-void try_draft_show(const json_t *report);
-
 #endif

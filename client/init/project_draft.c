@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/sys/fsx.h"
-#include "client/project/git.h"
+#include "base/sys/git_top.h"
 
 /* Such a repository holds dotfiles or a whole system, not a project. */
 static bool contains_home(const char *top)

@@ -9,6 +9,7 @@
 #include "base/base.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
+#include "base/sys/git_top.h"
 #include "base/sys/user.h"
 #include "base/url_secret.h"
 #include "client/project/git_internal.h"
@@ -82,25 +83,6 @@ static void look_at_changes(const char *folder, struct git_state *state)
                                .timeout_ms = LOOK_MS };
     IGNORE_ERR(command_run(&command, &state->diff, NULL),
                "what there is of it is kept");
-}
-
-char *git_find_top(const char *folder)
-{
-    AUTO_FREE char *top = NULL;
-    if (fsx_real_path(folder, &top, NULL) != ERR_OK) {
-        return NULL;
-    }
-    for (;;) {
-        AUTO_FREE char *inside = fsx_path_join(top, ".git");
-        char *slash = strrchr(top, '/');
-        if (fsx_exists(inside)) {
-            return mem_take(&top);
-        }
-        if (slash == NULL || slash[1] == '\0') {
-            return NULL;
-        }
-        slash[slash == top ? 1 : 0] = '\0';
-    }
 }
 
 /* git reads no repository of another user, because that may name programs to run. */

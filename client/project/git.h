@@ -21,9 +21,6 @@ struct git_state {
 };
 void git_state_fini(struct git_state *state);
 
-/* The nearest directory, from this one upwards, that has a `.git`; owned, or NULL. */
-char *git_find_top(const char *folder) MUST_USE;
-
 /* What is known of the folder; nothing of one that is in no repository. */
 void git_look(const char *folder, struct git_state *out);
 
