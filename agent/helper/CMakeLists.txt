@@ -18,7 +18,7 @@ if(WINNOW_FUZZ)
   target_compile_options(winnow-trial PRIVATE -fno-sanitize=fuzzer-no-link)
 endif()
 
-# The library that trials load (flush.c), as bytes within the agent: it must be there
+# The library that trials load (flush.c, writes.c), as bytes within the agent: it must be there
 # wherever the program is copied. Its flags are its own, since it is loaded into programs
 # of any kind. Each segment is a mapping and a page fault in every program, so it has two
 # and not five. Where the compiler makes no 32 bits, those programs get an empty file.
@@ -26,23 +26,26 @@ include(Embed)
 set(flush_flags -O2 -Wall -Wextra -fPIC -shared -nostdlib -ffreestanding -fno-stack-protector
   -fno-asynchronous-unwind-tables -Wl,-z,noexecstack -Wl,--build-id=none
   -Wl,-z,noseparate-code -Wl,-z,norelro -s)
-set(flush_source "${CMAKE_CURRENT_SOURCE_DIR}/flush.c")
 set(flush_files)
 foreach(bits 64 32)
   set(file "${CMAKE_CURRENT_BINARY_DIR}/flush${bits}.so")
-  set(flag)
+  set(sources "${CMAKE_CURRENT_SOURCE_DIR}/flush.c")
   if(bits EQUAL 32)
     set(flag -m32)
+  else()
+    # Programs may pass NULL where libc's headers forbid it, and expect EFAULT.
+    set(flag -D_GNU_SOURCE -fno-delete-null-pointer-checks)
+    list(APPEND sources "${CMAKE_CURRENT_SOURCE_DIR}/writes.c")
   endif()
   execute_process(
-    COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -o "${file}" "${flush_source}"
+    COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -o "${file}" ${sources}
     RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
   if(failed AND bits EQUAL 32)
     add_custom_command(OUTPUT "${file}" COMMAND "${CMAKE_COMMAND}" -E touch "${file}")
   else()
     add_custom_command(OUTPUT "${file}"
-      COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -o "${file}" "${flush_source}"
-      DEPENDS "${flush_source}" VERBATIM)
+      COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -o "${file}" ${sources}
+      DEPENDS ${sources} writes.h VERBATIM)
   endif()
   list(APPEND flush_files "${file}")
 endforeach()

@@ -7,6 +7,46 @@
 
 #include "base/base.h"
 
+/* ---- write_log.c: the files that a trial changed outside its copy and $WINNOW_TMP, as
+ * the preloaded library saw them. Blocking; any thread. */
+
+enum write_kind {
+    WRITE_CREATED,
+    WRITE_REPLACED,
+    WRITE_UPDATED, /* only opened to append or to update */
+    WRITE_REMOVED,
+};
+
+struct shared_write {
+    enum write_kind kind;
+    bool existed; /* before the trial first changed it */
+    char *given;  /* absolute, but with the program's ".." and links */
+    char *real;
+};
+
+/* Starts zeroed. */
+struct write_log {
+    VEC(struct shared_write) files; /* distinct, in the order of their first change */
+};
+
+struct write_scope {
+    const char *project; /* real path of the user's directory */
+    /* The tree above the copy, the checkpoint directory and the like; or NULL. */
+    const char *private_dirs[3];
+};
+
+/* Has the trial with this $WINNOW_TMP watched, until write_log_end. */
+void write_log_begin(const char *tmp_dir);
+/* After the trial. Leaves out private, harmless and temporary files. */
+void write_log_read(const char *tmp_dir,
+                    const struct write_scope *scope,
+                    struct write_log *log);
+void write_log_end(const char *tmp_dir);
+void write_log_fini(struct write_log *log);
+/* Whether it is a library's cache, a lock, a log, or a store that is made for sharing.
+ */
+bool write_is_harmless(const char *path, const char *project);
+
 /* ---- write_watch.c: detects that trials which share a directory write the same path.
  *
  * The directory is scanned after some of the first trials. A file is shared if it was

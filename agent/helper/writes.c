@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* writes.c - the part of the preloaded library (see flush.c) that sees a program change
+ * files. Before each such call, it
+ *
+ *   - replaces a working copy's link to a large file, if that is about to be truncated;
+ *   - lists a file outside the copy in the trial's log (writes.h), if there is one;
+ *   - and then saves its content below $WINNOW_KEEP, if that is set.
+ *
+ * It may run in a signal handler, after vfork or inside malloc, so it neither allocates
+ * nor locks. Variables are read at each call: a forked trial sets its own. For 64 bits
+ * only, where libc's functions have one version and its structures are the kernel's. */
+#undef _FORTIFY_SOURCE
+#include "writes.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/limits.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#pragma weak dlsym /* before glibc 2.34, only in programs that link libdl */
+extern FILE *libc_fopen(const char *, const char *) __asm__("_IO_fopen")
+    __attribute__((weak));
+
+/* Large data is often opened for update and only read. */
+#define UPDATE_KEPT_MAX (64L * 1024 * 1024)
+/* Path buffers take stack space only when they are needed. */
+#define NOINLINE __attribute__((noinline))
+
+/* ---- paths, in buffers of PATH_MAX ---- */
+
+static int sys_open(int dir, const char *path, int flags, mode_t mode)
+{
+    return (int)syscall(SYS_openat, dir, path, flags, mode);
+}
+
+static bool sys_stat(int dir, const char *path, struct stat *status, int flags)
+{
+    return syscall(SYS_newfstatat, dir, path, status, flags) == 0;
+}
+
+static bool append(char *path, const char *text)
+{
+    size_t len = strlen(path);
+    return memccpy(path + len, text, '\0', PATH_MAX - len) != NULL;
+}
+
+static bool join(char *path, const char *head, const char *tail)
+{
+    path[0] = '\0';
+    return head != NULL && append(path, head) && append(path, tail);
+}
+
+static bool read_link(int dir, const char *path, char *target)
+{
+    ssize_t len = readlinkat(dir, path, target, PATH_MAX - 1);
+    target[len > 0 ? len : 0] = '\0';
+    return len > 0;
+}
+
+/* `real` may be `path`. */
+static bool resolve(int dir, const char *path, int flags, char *real)
+{
+    int fd = sys_open(dir, path, O_PATH | O_CLOEXEC | flags, 0);
+    if (fd < 0) {
+        return false;
+    }
+    char link[32];
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    bool found = read_link(AT_FDCWD, link, real);
+    close(fd);
+    return found;
+}
+
+static bool resolve_missing(int dir, const char *path, char *real)
+{
+    const char *name = basename(path);
+    if (!join(real, path, "")) {
+        return false;
+    }
+    real[name - path] = '\0';
+    return append(real, ".") && resolve(dir, real, 0, real)
+           && (real[1] == '\0' || append(real, "/")) && append(real, name);
+}
+
+/* The rest of `real` after the directory that a variable names; NULL: it is outside. */
+static const char *below(const char *real, const char *variable, char *buffer)
+{
+    const char *dir = getenv(variable);
+    if (dir == NULL || !resolve(AT_FDCWD, dir, 0, buffer)) {
+        return NULL;
+    }
+    size_t len = strlen(buffer);
+    return strncmp(real, buffer, len) == 0 && real[len] == '/' ? real + len : NULL;
+}
+
+/* ---- before a change ---- */
+
+/* Leaves an empty file, because the program may open it without O_CREAT. */
+static NOINLINE void replace_own_link(int dir, const char *path, const char *original)
+{
+    char real[PATH_MAX];
+    char target[PATH_MAX];
+    struct stat status;
+    size_t len = strlen(original);
+    const char *rest = resolve(dir, path, O_NOFOLLOW, real)
+                           ? below(real, "WINNOW_COPY", target)
+                           : NULL;
+    if (rest != NULL && read_link(dir, path, target)
+        && strncmp(target, original, len) == 0 && strcmp(target + len, rest) == 0
+        && sys_stat(dir, path, &status, 0) && S_ISREG(status.st_mode)
+        && syscall(SYS_unlinkat, dir, path, 0) == 0) {
+        close(sys_open(dir, path, O_CREAT | O_CLOEXEC, status.st_mode & 0777));
+    }
+}
+
+static void copy_file(const char *from, const char *to, const struct stat *status)
+{
+    int out = sys_open(AT_FDCWD, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                       status->st_mode & 0777);
+    if (out < 0) {
+        return;
+    }
+    int in = sys_open(AT_FDCWD, from, O_RDONLY | O_CLOEXEC, 0);
+    long sent = 0;
+    do {
+        sent = syscall(SYS_sendfile, out, in, NULL, status->st_size);
+    } while (sent > 0 || (sent < 0 && errno == EINTR));
+    futimens(out, (struct timespec[]){ status->st_atim, status->st_mtim });
+    close(in);
+    if (close(out) != 0 || sent < 0) {
+        syscall(SYS_unlinkat, AT_FDCWD, to, 0); /* a part must not pass for the whole */
+    }
+}
+
+/* The first version that is saved stays. */
+static void
+keep(const char *real, const struct stat *status, enum writes_action action, char *kept)
+{
+    if (!join(kept, getenv("WINNOW_KEEP"), real)
+        || (action == WRITES_UPDATE && status->st_size > UPDATE_KEPT_MAX)) {
+        return;
+    }
+    for (char *at = strchr(kept + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
+        *at = '\0';
+        mkdir(kept, 0700);
+        *at = '/';
+    }
+    bool loses_name = action == WRITES_UNLINK || action == WRITES_RENAME_TO;
+    if (!loses_name || link(real, kept) != 0) {
+        copy_file(real, kept, status);
+    }
+}
+
+static bool log_has(int log, const char *text)
+{
+    size_t size = (size_t)lseek(log, 0, SEEK_END);
+    void *bytes = mmap(NULL, size, PROT_READ, MAP_PRIVATE, log, 0);
+    if (bytes == MAP_FAILED) {
+        return false;
+    }
+    bool found = memmem(bytes, size, text, strlen(text) + 1) != NULL;
+    munmap(bytes, size);
+    return found;
+}
+
+/* `flags` are those of open. */
+static NOINLINE void
+record(int log, int dir, const char *path, int flags, enum writes_action action)
+{
+    char head[2 + PATH_MAX];
+    char *real = head + 2;
+    char buffer[PATH_MAX];
+    struct stat status;
+    bool exists = resolve(dir, path, flags & O_NOFOLLOW, real);
+    bool changes = exists ? sys_stat(AT_FDCWD, real, &status, AT_SYMLINK_NOFOLLOW)
+                                && S_ISREG(status.st_mode) && !(flags & O_EXCL)
+                                && (!(flags & O_ACCMODE) || access(real, W_OK) == 0)
+                          : (flags & O_CREAT) && resolve_missing(dir, path, real);
+    if (!changes || below(real, "WINNOW_COPY", buffer) != NULL
+        || below(real, "WINNOW_TMP", buffer) != NULL) {
+        return;
+    }
+    head[0] = (char)(exists || (flags & O_APPEND) ? action : WRITES_TRUNCATE);
+    head[1] = WRITES_MISSING;
+    if (exists && !log_has(log, head + 1)) {
+        head[1] = WRITES_EXISTED;
+        keep(real, &status, action, buffer);
+    }
+    buffer[0] = '\0';
+    if (lseek(log, 0, SEEK_END) < WRITES_BYTES_MAX && !log_has(log, head)
+        && (path[0] == '/' || (resolve(dir, ".", 0, buffer) && append(buffer, "/")))
+        && append(buffer, path)) {
+        struct iovec parts[] = { { head, strlen(head) + 1 },
+                                 { buffer, strlen(buffer) + 1 } };
+        syscall(SYS_writev, log, parts, 2L);
+    }
+}
+
+static NOINLINE int open_log(void)
+{
+    char path[PATH_MAX];
+    return join(path, getenv("WINNOW_TMP"), WRITES_SUFFIX)
+               ? sys_open(AT_FDCWD, path, O_RDWR | O_APPEND | O_CLOEXEC, 0)
+               : -1;
+}
+
+static void before(int dir, const char *path, int flags, enum writes_action action)
+{
+    int error = errno;
+    const char *original = getenv("WINNOW_ORIGINAL");
+    char byte;
+    if (original != NULL && (flags & (O_TRUNC | O_EXCL)) == O_TRUNC
+        && syscall(SYS_readlinkat, dir, path, &byte, 1L) > 0) {
+        replace_own_link(dir, path, original);
+    }
+    int log = path != NULL ? open_log() : -1;
+    if (log >= 0) {
+        record(log, dir, path, flags, action);
+        close(log);
+    }
+    errno = error;
+}
+
+static void before_open(int dir, const char *path, int flags)
+{
+    if ((flags & O_ACCMODE) != O_RDONLY) {
+        before(dir, path, flags, (flags & O_TRUNC) ? WRITES_TRUNCATE : WRITES_UPDATE);
+    }
+}
+
+/* ---- the functions that programs call ---- */
+
+/* Another preloaded library may wrap them too. NULL: the system is called directly. */
+static struct {
+    __typeof__(open) *open;
+    __typeof__(openat) *openat;
+    __typeof__(fopen) *fopen;
+    __typeof__(rename) *rename;
+    __typeof__(renameat) *renameat;
+    __typeof__(unlink) *unlink;
+    __typeof__(unlinkat) *unlinkat;
+} next;
+
+__attribute__((constructor)) static void find_next(void)
+{
+    if (dlsym != NULL) {
+        next.open = dlsym(RTLD_NEXT, "open64");
+        next.openat = dlsym(RTLD_NEXT, "openat64");
+        next.fopen = dlsym(RTLD_NEXT, "fopen64");
+        next.rename = dlsym(RTLD_NEXT, "rename");
+        next.renameat = dlsym(RTLD_NEXT, "renameat");
+        next.unlink = dlsym(RTLD_NEXT, "unlink");
+        next.unlinkat = dlsym(RTLD_NEXT, "unlinkat");
+    }
+}
+
+int open(const char *path, int flags, ...)
+{
+    va_list rest;
+    va_start(rest, flags);
+    mode_t mode = (flags & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
+    va_end(rest);
+    before_open(AT_FDCWD, path, flags);
+    return next.open ? next.open(path, flags, mode)
+                     : sys_open(AT_FDCWD, path, flags, mode);
+}
+
+int openat(int dir, const char *path, int flags, ...)
+{
+    va_list rest;
+    va_start(rest, flags);
+    mode_t mode = (flags & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
+    va_end(rest);
+    before_open(dir, path, flags);
+    return next.openat ? next.openat(dir, path, flags, mode)
+                       : sys_open(dir, path, flags, mode);
+}
+
+int creat(const char *path, mode_t mode)
+{
+    return open(path, O_WRONLY | O_CREAT | O_TRUNC, mode);
+}
+
+FILE *fopen(const char *path, const char *mode)
+{
+    if (mode[0] != 'r') {
+        int flags = O_WRONLY | O_CREAT | (mode[0] == 'w' ? O_TRUNC : O_APPEND);
+        before_open(AT_FDCWD, path, flags | (strchr(mode, 'x') ? O_EXCL : 0));
+    } else if (strchr(mode, '+') != NULL) {
+        before_open(AT_FDCWD, path, O_RDWR);
+    }
+    return (next.fopen ? next.fopen : libc_fopen)(path, mode);
+}
+
+int open64(const char *, int, ...) __attribute__((alias("open")));
+int openat64(int, const char *, int, ...) __attribute__((alias("openat")));
+int creat64(const char *, mode_t) __attribute__((alias("creat")));
+FILE *fopen64(const char *, const char *) __attribute__((alias("fopen")));
+
+static void before_rename(int from_dir, const char *from, int to_dir, const char *to)
+{
+    before(from_dir, from, O_NOFOLLOW, WRITES_RENAME_FROM);
+    before(to_dir, to, O_NOFOLLOW | O_CREAT, WRITES_RENAME_TO);
+}
+
+int rename(const char *from, const char *to)
+{
+    before_rename(AT_FDCWD, from, AT_FDCWD, to);
+    return next.rename ? next.rename(from, to)
+                       : (int)syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int renameat(int from_dir, const char *from, int to_dir, const char *to)
+{
+    before_rename(from_dir, from, to_dir, to);
+    return next.renameat ? next.renameat(from_dir, from, to_dir, to)
+                         : (int)syscall(SYS_renameat, from_dir, from, to_dir, to);
+}
+
+int renameat2(
+    int from_dir, const char *from, int to_dir, const char *to, unsigned flags)
+{
+    if (flags == 0) {
+        return renameat(from_dir, from, to_dir, to);
+    }
+    before_rename(from_dir, from, to_dir, to);
+    return (int)syscall(SYS_renameat2, from_dir, from, to_dir, to, flags);
+}
+
+int unlink(const char *path)
+{
+    before(AT_FDCWD, path, O_NOFOLLOW, WRITES_UNLINK);
+    return next.unlink ? next.unlink(path)
+                       : (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
+}
+
+int unlinkat(int dir, const char *path, int flags)
+{
+    before(dir, path, O_NOFOLLOW, WRITES_UNLINK);
+    return next.unlinkat ? next.unlinkat(dir, path, flags)
+                         : (int)syscall(SYS_unlinkat, dir, path, flags);
+}
+
+int remove(const char *path)
+{
+    int result = unlink(path);
+    return result != 0 && errno == EISDIR ? rmdir(path) : result;
+}

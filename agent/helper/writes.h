@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* writes.h – the log in which writes.c lists the files that a trial changes.
+ *
+ * A record is: action, state, real path, NUL, path as given, NUL. */
+#ifndef AGENT_HELPER_WRITES_H
+#define AGENT_HELPER_WRITES_H
+
+/* Added to $WINNOW_TMP. Beside that directory, the trial does not see or clear it. */
+#define WRITES_SUFFIX    ".writes"
+#define WRITES_BYTES_MAX (1024L * 1024)
+
+enum writes_action {
+    WRITES_TRUNCATE = 't', /* or create */
+    WRITES_UPDATE = 'u',
+    WRITES_RENAME_TO = 'r',
+    WRITES_RENAME_FROM = 'f',
+    WRITES_UNLINK = 'x',
+};
+
+#define WRITES_EXISTED '\1'
+#define WRITES_MISSING '\2'
+
+#endif
