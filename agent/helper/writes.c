@@ -192,7 +192,7 @@ record(int log, int dir, const char *path, int flags, enum writes_action action)
     }
     head[0] = (char)(exists || (flags & O_APPEND) ? action : WRITES_TRUNCATE);
     head[1] = WRITES_MISSING;
-    if (exists && !log_has(log, head + 1)) {
+    if (exists && action != WRITES_TEMPORARY && !log_has(log, head + 1)) {
         head[1] = WRITES_EXISTED;
         keep(real, &status, action, buffer);
     }
@@ -302,6 +302,34 @@ FILE *fopen(const char *path, const char *mode)
     return (next.fopen ? next.fopen : libc_fopen)(path, mode);
 }
 
+/* Its later removal must not look like that of a user's file. */
+static int make_temporary(char *path, int suffix_len, int flags)
+{
+    int fd = mkostemps(path, suffix_len, flags);
+    if (fd >= 0) {
+        before(AT_FDCWD, path, 0, WRITES_TEMPORARY);
+    }
+    return fd;
+}
+
+int mkstemp(char *path)
+{
+    return make_temporary(path, 0, 0);
+}
+
+int mkstemps(char *path, int suffix_len)
+{
+    return make_temporary(path, suffix_len, 0);
+}
+
+int mkostemp(char *path, int flags)
+{
+    return make_temporary(path, 0, flags);
+}
+
+int mkstemp64(char *) __attribute__((alias("mkstemp")));
+int mkstemps64(char *, int) __attribute__((alias("mkstemps")));
+int mkostemp64(char *, int) __attribute__((alias("mkostemp")));
 int open64(const char *, int, ...) __attribute__((alias("open")));
 int openat64(int, const char *, int, ...) __attribute__((alias("openat")));
 int creat64(const char *, mode_t) __attribute__((alias("creat")));

@@ -10,7 +10,8 @@
 #define WRITES_BYTES_MAX (1024L * 1024)
 
 enum writes_action {
-    WRITES_TRUNCATE = 't', /* or create */
+    WRITES_TRUNCATE = 't',  /* or create */
+    WRITES_TEMPORARY = 'm', /* recorded after mkstemp has created it */
     WRITES_UPDATE = 'u',
     WRITES_RENAME_TO = 'r',
     WRITES_RENAME_FROM = 'f',

@@ -38,7 +38,7 @@ static const char *const harmless[] = {
     "*/fontlist-*.json",
     "*/catboost_info/",
     "*/ray/session_*",
-    "*/Rtmp??????/",
+    "*/Rtmp*/",
 };
 
 bool write_is_harmless(const char *path, const char *project)
