@@ -44,7 +44,7 @@ struct taking {
     struct err outputs_err;
     bool keeps_checkpoint;
     struct work_files work_files;
-    struct write_scan scan; /* of the directory that trials share; zeroed: none */
+    struct trial_writes writes;
 };
 
 /* ---- taking, on the pool ----------------------------------------------------------
@@ -127,9 +127,7 @@ static void taking_run(uv_work_t *work)
     } else if (taking->fd >= 0) {
         capture_open(&taking->capture, taking->fd, taking->as);
     } else {
-        if (taking->scan.trials > 0) {
-            work_files_scan(taking->trial, &taking->scan);
-        }
+        shared_files_read(taking->trial, &taking->writes);
         take_outputs(taking);
         take_what_is_left(taking->trial, &taking->capture);
         if (taking->keeps_checkpoint) {
@@ -302,7 +300,7 @@ static void taking_free(struct taking *taking)
         unlink(taking->body); /* it was not moved */
     }
     json_decref(taking->pins);
-    write_scan_fini(&taking->scan);
+    trial_writes_fini(&taking->writes);
     mem_free(taking->work_files.discarded);
     mem_free(taking->body);
     mem_free(taking->run);
@@ -321,8 +319,8 @@ static void taking_done(uv_work_t *work, int status)
     if (!trial->abandoned) {
         hand_over(taking);
         report_work_files(trial, &taking->work_files);
-        if (taking->scan.trials > 0) {
-            work_files_report_shared(trial, &taking->scan);
+        if (at_end) {
+            shared_files_report(trial, &taking->writes, &taking->capture);
         }
         if (taking->pins != NULL) {
             report_outputs(taking);
@@ -436,8 +434,7 @@ void artifacts_from_now(struct trial *trial)
 {
     notify_observer(trial, false);
     trial->since = file_clock();
-    write_watch_trial_started(
-        write_watch_of(&trial->agent->write_watches, trial->key.sweep), trial->since);
+    shared_files_begin(trial);
     if (trial->checkpoint_dir != NULL) {
         recovery_mark(trial);
     }
@@ -449,10 +446,10 @@ void artifacts_end(struct trial *trial)
         return; /* comes again when they are done */
     }
     notify_observer(trial, true);
-    struct write_scan scan = { .trials = 0 };
+    struct trial_writes writes = { 0 };
     bool keeps_checkpoint = work_files_need_checkpoint(trial);
     if (trial->scratch == NULL || trial->no_space /* its files may be truncated */
-        || (!work_files_need_scan(trial, &scan) && !keeps_checkpoint
+        || (!shared_files_end(trial, &writes) && !keeps_checkpoint
             && !scratch_has_artifacts(trial->scratch)
             && trial->sweep->spec->artifacts_len == 0
             && (!keeps_work_files(trial)
@@ -463,7 +460,7 @@ void artifacts_end(struct trial *trial)
     struct taking *taking = mem_alloc(sizeof *taking);
     taking->trial = trial;
     taking->fd = -1;
-    taking->scan = scan;
+    taking->writes = writes;
     taking->keeps_checkpoint = keeps_checkpoint;
     taking_start(taking);
 }

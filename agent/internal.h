@@ -9,7 +9,7 @@
 #include "base/json.h"
 #include "core/states.h"
 
-struct write_scan;
+struct trial_writes;
 
 /* ---- declared_outputs.c: takes the files and directories that a sweep lists in
  * `outputs` from an attempt's working copy (core/output_names.h). Blocking; any thread.
@@ -228,11 +228,16 @@ void work_files_take(const struct trial *trial,
                      struct capture *capture,
                      struct work_files *result);
 
-/* After an attempt: whether to scan the directory that trials share. */
-bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out);
-/* Blocking; any thread. */
-void work_files_scan(const struct trial *trial, struct write_scan *scan);
-/* Warns if the scan shows that trials overwrite each other's file. */
-void work_files_report_shared(struct trial *trial, struct write_scan *scan);
+/* ---- shared_files.c: warns of files that several trials write. */
+
+/* Before the program starts. Only a sweep's first trials are watched. */
+void shared_files_begin(struct trial *trial);
+/* After an attempt: whether there is anything to read. */
+bool shared_files_end(struct trial *trial, struct trial_writes *writes);
+/* Before files are moved out of the copy. Blocking; any thread. */
+void shared_files_read(const struct trial *trial, struct trial_writes *writes);
+void shared_files_report(struct trial *trial,
+                         struct trial_writes *writes,
+                         const struct capture *capture);
 
 #endif

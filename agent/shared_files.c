@@ -3,7 +3,12 @@
 #include "agent/internal.h"
 
 #include "agent/agent_internal.h"
+#include "agent/capture.h"
+#include "base/shell_word.h"
+#include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "core/work_files.h"
+#include "package/package.h"
 #include "package/show.h"
 
 static bool runs_optuna_script(const struct trial *trial)
@@ -16,54 +21,247 @@ static bool runs_optuna_script(const struct trial *trial)
     return found;
 }
 
-bool work_files_need_scan(const struct trial *trial, struct write_scan *scan_out)
+static bool runs_alone(const struct trial *trial)
 {
+    return trial->sweep->spec->run.parallel == 1
+           || (trial->agent->slots == 1 && trial->agent->job == NULL
+               && trial->sweep->package.hex[0] == '\0');
+}
+
+/* The user chose that trials replace each other's files, as runs by hand do. */
+static bool is_as_by_hand(const struct trial *trial)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    return runs_alone(trial)
+           && (spec->project.copying == PROJECT_COPYING_OFF
+               || spec->keep_files.best == 0 || runs_optuna_script(trial));
+}
+
+static struct write_watch *watch_of(const struct trial *trial)
+{
+    return write_watch_of(&trial->agent->write_watches, trial->key.sweep);
+}
+
+static char *real_or_same(const char *path)
+{
+    char *real = NULL;
+    return fsx_real_path(path, &real, NULL) == ERR_OK ? real : mem_strdup(path);
+}
+
+/* ---- watching ---- */
+
+void shared_files_begin(struct trial *trial)
+{
+    trial->watched = write_watch_trial_started(watch_of(trial), trial->since)
+                     && trial->scratch != NULL;
+    if (trial->watched) {
+        write_log_begin(trial->scratch->dir);
+    }
+}
+
+bool shared_files_end(struct trial *trial, struct trial_writes *writes)
+{
+    struct write_watch *watch = watch_of(trial);
+    watch->ended += trial->watched;
+    writes->shared.trial = run_of_number(trial->key.trial).trial;
+    writes->created.trial = writes->shared.trial;
     /* Other attempts may have written nothing, or to the paths of their first run. */
     bool counts = trial->end.outcome == HELPER_OUTCOME_ENDED
                   && trial->end.exit_code == 0 && !trial->stopping
                   && run_of_number(trial->key.trial).run == 1;
-    bool is_as_by_hand = trial->agent->slots == 1 && trial->agent->job == NULL
-                         && runs_optuna_script(trial);
-    return counts && !is_as_by_hand
-           && (trial->prepared->shared_dir != NULL || trial->project != NULL)
-           && trial->sweep->spec->keep_files.best > 0
-           && write_watch_trial_finished(
-               write_watch_of(&trial->agent->write_watches, trial->key.sweep),
-               scan_out);
+    return (counts && write_watch_trial_finished(watch, &writes->scan))
+           || trial->watched;
 }
 
-void work_files_scan(const struct trial *trial, struct write_scan *scan)
+static void read_shared(const struct trial *trial, struct trial_writes *writes)
 {
-    if (trial->prepared->shared_dir != NULL) {
-        scan->entries = 0; /* data beside the project must not use up its share */
-        write_scan_run(scan, trial->prepared->shared_dir, "");
+    AUTO_FREE char *project = real_or_same(trial->prepared->directory);
+    const struct write_scope scope = {
+        project,
+        { trial->agent->work_dir, trial->checkpoint_dir,
+          trial->project != NULL ? work_copy_ancestors(trial->project)->top : NULL }
+    };
+    write_log_read(trial->scratch->dir, &scope, &writes->log);
+    for (size_t i = 0; i < writes->log.files.len; i++) {
+        const struct shared_write *file = &writes->log.files.ptr[i];
+        if (file->kind == WRITE_CREATED || file->kind == WRITE_REPLACED) {
+            file_versions_add(&writes->shared, file->real, file->real);
+        }
     }
 }
 
-static const char *remedy(const struct trial *trial, const char *path)
+static void read_created(const struct trial *trial, struct file_versions *created)
 {
+    AUTO_WALK struct walk walk = walk_open(work_copy_ancestors(trial->project)->end);
+    while (walk_next(&walk) && !atomic_load(&trial->agent->hurry)) {
+        AUTO_FREE char *users = fsx_path_join(trial->sweep->root, walk.relative);
+        if (entry_is_incidental(walk.path, S_ISDIR(walk.status.st_mode))) {
+            walk_prune(&walk);
+        } else if (S_ISREG(walk.status.st_mode)
+                   && !work_copy_has_original(trial->project, walk.relative)
+                   && !fsx_exists(users)) {
+            file_versions_add(created, walk.path, walk.relative);
+        }
+    }
+}
+
+void shared_files_read(const struct trial *trial, struct trial_writes *writes)
+{
+    bool may_collide = !is_as_by_hand(trial);
+    if (may_collide && writes->scan.trials > 0 && trial->prepared->shared_dir != NULL) {
+        write_scan_run(&writes->scan, trial->prepared->shared_dir);
+    }
+    if (!trial->watched) {
+        return;
+    }
+    if (may_collide) {
+        read_shared(trial, writes);
+    }
+    write_log_end(trial->scratch->dir);
+    if (trial->project != NULL && !work_copy_is_unchanged(trial->project)) {
+        read_created(trial, &writes->created);
+    }
+}
+
+/* ---- warnings; they go to the sweep, because an agent's log is rarely read ---- */
+
+/* NULL: it is not below `dir`. */
+static const char *below(const char *path, const char *dir)
+{
+    return text_has_head(path, dir, '/') ? path + strlen(dir) + 1 : NULL;
+}
+
+/* From the project's top, if it is in or beside that. */
+static char *short_name(const char *real, const char *top)
+{
+    AUTO_FREE char *parent = mem_strndup(top, (size_t)(text_base_name(top) - top));
+    if (below(real, top) == NULL && strlen(parent) > 1
+        && str_starts(str_from(real), str_from(parent))) {
+        return mem_printf("../%s", real + strlen(parent));
+    }
+    return mem_strdup(text_or(below(real, top), real));
+}
+
+/* A copy helps only if the program reaches the file from its working directory. */
+static char *
+remedy(const struct trial *trial, const char *name, const char *given, const char *top)
+{
+    const struct project *project = &trial->sweep->spec->project;
+    bool is_copy = trial->project != NULL;
+    AUTO_FREE char *start =
+        real_or_same(is_copy ? work_copy_ancestors(trial->project)->end : top);
+    bool follows = below(given, start) != NULL && name[0] != '/';
+    bool is_beside = text_has_head(name, "..", '/');
     if (runs_optuna_script(trial)) {
-        return "put trial.number in its name, or pass --slots 1";
+        return mem_strdup("put trial.number in its name, or pass --slots 1");
     }
-    if (text_has_head(path, "..", '/')) {
-        return "write to {artifacts}, or to a path inside the project";
+    if (follows && is_beside && strstr(given, "/../") != NULL
+        && strcmp(project->path, ".") == 0 && project->workdir == NULL) {
+        return mem_printf(
+            "set `project: {path: .., workdir: %s}`%s to give each trial its own",
+            show_path(text_base_name(top)).text,
+            is_copy ? "" : " and `keep_files: true`");
     }
-    return trial->project == NULL
-               ? "write to {artifacts}, or add `keep_files: true` to run trials in "
-                 "copies of the project"
-               : "write to {artifacts}, or add `project: {copy: true}`";
+    if (follows && !is_beside && is_copy) {
+        return mem_strdup("add it to `project.writes` to give each trial its own");
+    }
+    if (follows && !is_beside) {
+        return mem_printf("write to {artifacts}, or set `keep_files: true`%s to run "
+                          "trials in copies of the project",
+                          project->copying == PROJECT_COPYING_OFF
+                              ? " and remove `project.copy`"
+                              : "");
+    }
+    return mem_printf("put {trial} or {artifacts} in its path%s",
+                      runs_alone(trial) ? "" : ", or set `run.parallel: 1`");
 }
 
-/* An agent's log is rarely read, so the warning goes to the sweep. */
-void work_files_report_shared(struct trial *trial, struct write_scan *scan)
+static void
+warn_of_collision(struct trial *trial, const char *path, const struct write_log *log)
 {
-    AUTO_FREE char *path = write_watch_compare(
-        write_watch_of(&trial->agent->write_watches, trial->key.sweep), scan);
-    if (path != NULL) {
-        AUTO_FREE char *text =
-            mem_printf("'%s' was overwritten by several trials, so it may not be the "
-                       "best trial's, and concurrent trials may read each other's; %s",
-                       show_path(path).text, remedy(trial, path));
-        trial_set_tag(trial, TAG_FILES_SHARED, text);
+    AUTO_FREE char *top = real_or_same(trial->project != NULL ? trial->sweep->root
+                                                              : trial->prepared->root);
+    AUTO_FREE char *real = path[0] == '/' ? mem_strdup(path) : fsx_path_join(top, path);
+    const char *given = real;
+    for (size_t i = 0; i < log->files.len; i++) {
+        given =
+            strcmp(log->files.ptr[i].real, real) == 0 ? log->files.ptr[i].given : given;
+    }
+    AUTO_FREE char *name = short_name(real, top);
+    AUTO_FREE char *advice = remedy(trial, name, given, top);
+    AUTO_FREE char *text = mem_printf(
+        "'%s' was overwritten by several trials, so it may not be the best trial's%s; "
+        "%s",
+        show_path(name).text,
+        runs_alone(trial) ? "" : ", and concurrent trials may read each other's",
+        advice);
+    trial_set_tag(trial, TAG_FILES_SHARED, text);
+}
+
+/* False if the command would not fetch all of the files. */
+static bool add_fetch_command(const struct trial *trial,
+                              const struct repeated_files *files,
+                              const struct capture *capture,
+                              struct strbuf *out)
+{
+    uint64_t stored = 0;
+    strbuf_addf(out, "winnow artifacts %.8s/best ", trial->sweep->sweep_id);
+    for (size_t i = 0; i < files->len; i++) {
+        AUTO_FREE char *name = fsx_path_join(WORK_FILES_DIR, files->names[i]);
+        for (size_t k = 0; k < capture->files.len; k++) {
+            const struct captured *file = &capture->files.ptr[k];
+            stored += strcmp(file->path, name) == 0 || below(file->path, name) != NULL
+                          ? file->size
+                          : 0;
+        }
+        shell_word_add(name, "\n", out);
+        strbuf_adds(out, " ");
+    }
+    strbuf_adds(out, "--into ");
+    shell_word_add(trial->sweep->root, "\n", out);
+    return stored >= files->size;
+}
+
+static void warn_of_repeat(struct trial *trial,
+                           const struct repeated_files *files,
+                           const struct capture *capture)
+{
+    AUTO_STRBUF struct strbuf command = STRBUF_INIT(SIZE_MAX / 2);
+    bool can_fetch = add_fetch_command(trial, files, capture, &command);
+    AUTO_FREE char *text = mem_printf(
+        "several trials created the same '%s'%s (%.0f MB). If the program reuses such "
+        "data, "
+        "and it is no checkpoint, put it into the project once%s: %s",
+        show_path(files->names[0]).text, files->len > 1 ? " and files beside it" : "",
+        (double)files->size / 1e6,
+        trial->sweep->package.hex[0] != '\0' ? " (agents get it after `winnow edit`)"
+                                             : "",
+        can_fetch ? strbuf_cstr(&command) : "prepare it there by hand");
+    trial_set_tag(trial, can_fetch ? TAG_FILES_REUSABLE : TAG_FILES_REPEATED, text);
+}
+
+void shared_files_report(struct trial *trial,
+                         struct trial_writes *writes,
+                         const struct capture *capture)
+{
+    struct write_watch *watch = watch_of(trial);
+    const char *logged = watch->has_reported
+                             ? NULL
+                             : file_versions_collision(&writes->shared, &watch->shared);
+    watch->has_reported |= logged != NULL;
+    AUTO_FREE char *scanned =
+        writes->scan.trials > 0 ? write_watch_compare(watch, &writes->scan) : NULL;
+    struct repeated_files repeated;
+    bool repeats =
+        !watch->has_reported_repeat
+        && file_versions_repeated(&writes->created, &watch->created, &repeated);
+    watch->has_reported_repeat |= repeats;
+    file_versions_merge(&watch->shared, &writes->shared);
+    file_versions_merge(&watch->created, &writes->created);
+    if (logged != NULL || scanned != NULL) {
+        warn_of_collision(trial, text_or(logged, scanned), &writes->log);
+    }
+    if (repeats) {
+        warn_of_repeat(trial, &repeated, capture);
     }
 }

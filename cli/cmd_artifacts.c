@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/glob.h"
@@ -17,6 +18,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "client/local_cluster/local_cluster.h"
+#include "core/work_files.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
@@ -81,7 +83,7 @@ static enum err_code
 write_file(struct look *look, const json_t *file, const char *path, struct err *err)
 {
     AUTO_FREE char *dir = mem_strndup(path, (size_t)(strrchr(path, '/') - path));
-    AUTO_FREE char *part = mem_printf("%s.part", path);
+    AUTO_FREE char *part = mem_printf("%s.%ld.part", path, (long)getpid());
     enum err_code code = fsx_mkdirs(dir, 0777, err);
     if (code != ERR_OK) {
         return code;
@@ -94,11 +96,31 @@ write_file(struct look *look, const json_t *file, const char *path, struct err *
     return code;
 }
 
-/* DIR/PATH, or DIR/TRIAL/PATH when there are several trials. */
+enum layout {
+    LAYOUT_PLAIN,    /* DIR/PATH */
+    LAYOUT_BY_TRIAL, /* DIR/TRIAL/PATH */
+    LAYOUT_PROJECT,  /* where the trial had it in its copy of DIR */
+};
+
+static enum err_code
+add_to_project(struct look *look, const json_t *file, const char *dir, struct err *err)
+{
+    const char *path = json_text(file, "path");
+    if (!text_has_head(path, WORK_FILES_DIR, '/')) {
+        return err_set(err, ERR_INVALID,
+                       "skipped, because it is not in " WORK_FILES_DIR "; use --to");
+    }
+    AUTO_FREE char *to = fsx_path_join(dir, path + sizeof WORK_FILES_DIR);
+    struct stat status;
+    return lstat(to, &status) == 0
+               ? err_set(err, ERR_EXISTS, "skipped, because '%s' exists", to)
+               : write_file(look, file, to, err);
+}
+
 static enum err_code fetch_one(struct look *look,
                                const json_t *file,
                                const char *dir,
-                               bool by_trial,
+                               enum layout layout,
                                struct err *err)
 {
     const char *path = json_text(file, "path");
@@ -109,20 +131,25 @@ static enum err_code fetch_one(struct look *look,
     if (strcmp(dir, STDOUT_NAME) == 0) {
         return look_receive(look, json_text(file, "hash"), STDOUT_FILENO, err);
     }
-    AUTO_FREE char *to = by_trial ? mem_printf("%s/%lld/%s", dir,
-                                               (long long)json_int(file, "trial"), path)
-                                  : mem_printf("%s/%s", dir, path);
+    if (layout == LAYOUT_PROJECT) {
+        return add_to_project(look, file, dir, err);
+    }
+    AUTO_FREE char *to =
+        layout == LAYOUT_BY_TRIAL
+            ? mem_printf("%s/%lld/%s", dir, (long long)json_int(file, "trial"), path)
+            : mem_printf("%s/%s", dir, path);
     return write_file(look, file, to, err);
 }
 
 /* All that can be had; tells of the others. */
-static int fetch(struct look *look, const json_t *files, const char *dir, bool by_trial)
+static int
+fetch(struct look *look, const json_t *files, const char *dir, enum layout layout)
 {
     int status = 0;
     for (size_t i = 0; i < json_array_size(files); i++) {
         const json_t *file = json_array_get(files, i);
         struct err err = { 0 };
-        if (fetch_one(look, file, dir, by_trial, &err) != ERR_OK) {
+        if (fetch_one(look, file, dir, layout, &err) != ERR_OK) {
             output_say("%s: %s", json_text(file, "path"), err.msg);
             status = 1;
         }
@@ -176,7 +203,8 @@ static int cmd_artifacts(const struct opts *opts)
     struct where where;
     struct err err = { 0 };
     AUTO_JSON json_t *run = NULL;
-    const char *dir = opts->values[OPT_TO];
+    const char *into = opts->values[OPT_INTO];
+    const char *dir = text_or(opts->values[OPT_TO], into);
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || look_open(&where, &look, &err) != ERR_OK
@@ -185,6 +213,12 @@ static int cmd_artifacts(const struct opts *opts)
     }
     if (!look_is_held(look)) {
         advise_on_waiting(&where, files, json_text(run, "sweep_id"));
+    }
+    bool is_sweep = strcmp(json_text(run, "kind"), "sweep") == 0;
+    if (into != NULL && (is_sweep || opt_given(opts, OPT_TO))) {
+        err_set(&err, ERR_USAGE,
+                "--into needs one trial, such as last/best, and no --to");
+        return output_fail(&err);
     }
     bool to_stdout = dir != NULL && strcmp(dir, STDOUT_NAME) == 0;
     if (to_stdout && json_array_size(files) != 1) {
@@ -197,7 +231,10 @@ static int cmd_artifacts(const struct opts *opts)
                    dir);
     }
     if (dir != NULL) {
-        return fetch(look, files, dir, strcmp(json_text(run, "kind"), "sweep") == 0);
+        return fetch(look, files, dir,
+                     into != NULL ? LAYOUT_PROJECT
+                     : is_sweep   ? LAYOUT_BY_TRIAL
+                                  : LAYOUT_PLAIN);
     }
     output_rows(files, columns, ARRAY_LEN(columns), format, output_width(), &out);
     return output_flush_as(&out, format);
@@ -206,7 +243,7 @@ static int cmd_artifacts(const struct opts *opts)
 /* clang-format off */
 const struct verb cli_artifacts = {
     .name = "artifacts", .fn = cmd_artifacts, .args = "RUN [PATH...]", .args_min = 1,
-    .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_TO),
+    .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_TO, OPT_INTO),
     .summary = "List or download the artifacts of a run",
     .text = "PATH is a file, a directory or a pattern such as 'models/e*.pt'; the default is\n"
             "all files. If RUN is a sweep, this covers all its trials, and --to creates one\n"

@@ -9,6 +9,7 @@
 #include "cli/tables/tables.h"
 #include "client/connection/where.h"
 #include "client/reports/live_warnings.h"
+#include "core/work_files.h"
 
 /* Prints the cause of the trials' failure on one line. */
 static void say_failure(const json_t *sweep, const char *name)
@@ -110,12 +111,19 @@ static void add_allocation(const struct final_report *report, struct strbuf *out
     }
 }
 
-static void remove_notes(const json_t *findings, const json_t *kinds)
+static void
+adapt_notes(const struct where *where, const json_t *findings, const json_t *printed)
 {
     json_t *notes = json_object_get(findings, "notes");
     for (size_t i = json_array_size(notes); i-- > 0;) {
-        if (json_flag(kinds, json_text(json_array_get(notes, i), "kind"))) {
+        json_t *note = json_array_get(notes, i);
+        if (json_flag(printed, json_text(note, "kind"))) {
             IGNORE_ERR(json_array_remove(notes, i), "it is there");
+        } else if (strcmp(json_text(note, "kind"), WARNING_REUSABLE) == 0) {
+            AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+            strbuf_adds(&text, json_text(note, "text"));
+            where_add_options(where, &text);
+            json_put_str(note, "text", strbuf_cstr(&text));
         }
     }
 }
@@ -144,7 +152,7 @@ int local_run_result_without(const struct where *where,
                "an older coordinator has none");
     AUTO_JSON json_t *importance = final_report_importance(look, sweep);
     result_notes_add(look, sweep, importance, findings);
-    remove_notes(findings, printed);
+    adapt_notes(where, findings, printed);
     struct final_report ending = { .look = look,
                                    .where = where,
                                    .sweep = sweep,

@@ -16,6 +16,7 @@
 #include "client/project/shell_environment.h"
 #include "client/reports/live_warnings.h"
 #include "coordinator/requests/requests.h"
+#include "core/work_files.h"
 #include "store/s3/s3.h"
 
 struct local {
@@ -121,9 +122,16 @@ static void tag_edit_during_run(const struct local *local)
 static void print_warnings(struct local *local, json_t *owned_texts)
 {
     AUTO_JSON json_t *texts = owned_texts;
-    for (size_t i = 0; i < json_array_size(texts); i++) {
+    const char *kind = NULL;
+    json_t *text = NULL;
+    json_object_foreach(texts, kind, text)
+    {
+        AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        if (strcmp(kind, WARNING_REUSABLE) == 0) {
+            where_add_options(&(struct where){ .home = local->config->home }, &options);
+        }
         progress_clear(&local->progress);
-        output_say("%s", json_string_value(json_array_get(texts, i)));
+        output_say("%s%s", json_string_value(text), strbuf_cstr(&options));
     }
 }
 

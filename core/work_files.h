@@ -18,6 +18,10 @@
 /* Warnings in tags of a trial. The first of each kind is copied to the sweep. */
 #define TAG_FILES_DISCARDED "winnow.files.discarded"
 #define TAG_FILES_SHARED    "winnow.files.shared"
+#define TAG_FILES_REPEATED  "winnow.files.repeated"
+/* The same, ending in a command to which a client adds its --home or --connect. */
+#define TAG_FILES_REUSABLE "winnow.files.reusable"
+#define WARNING_REUSABLE   "reusable_files"
 /* A warning in a tag of the sweep: an agent of an earlier release keeps no files. */
 #define TAG_FILES_OUTDATED_AGENT "winnow.files.outdated_agent"
 

@@ -6,7 +6,7 @@
  * That costs a system call per line. So files stay block-buffered, and so do data tools
  * (`sort a | uniq -c`) whose pipe leads to another program rather than to winnow.
  *
- * It is built separately for 64 and 32 bits and needs no header or library: it uses the
+ * This file is built for 64 and 32 bits and needs no header or library: it uses the
  * program's own libc, or does nothing. agent/process/line_flush.c installs it. */
 #define WEAK __attribute__((weak))
 

@@ -13,6 +13,7 @@
 /* These bound the cost for a whole sweep, whatever the directory holds. */
 #define FIRST_SCANS    8 /* then each time that the number of trials has doubled */
 #define TRIALS_WATCHED 512
+#define TRIALS_LOGGED  64 /* if most are pruned or fail before they save */
 #define SWEEPS_MAX     256
 #define ENTRIES_MAX    4096
 #define SIBLINGS_MAX   256
@@ -40,13 +41,11 @@ static const char *extension(const char *path)
     return dot != NULL && (dot[1] < '0' || dot[1] > '9') ? dot : "";
 }
 
-/* Users edit sources during a sweep, and databases and logs are made to be shared. */
+/* Users edit sources during a sweep. */
 static bool may_be_result(const char *name)
 {
-    return !str_list_has(
-        STR_LIT(".py .ipynb .R .sh .md .yaml .yml .log .lock .db .db-wal "
-                ".db-shm .db-journal .sqlite .sqlite3"),
-        ' ', extension(name));
+    return !str_list_has(STR_LIT(".py .ipynb .R .sh .md .yaml .yml"), ' ',
+                         extension(name));
 }
 
 static void add_if_written(struct write_scan *scan,
@@ -54,8 +53,8 @@ static void add_if_written(struct write_scan *scan,
                            const char *name,
                            const struct stat *status)
 {
-    if (!S_ISREG(status->st_mode) || is_before(status->st_mtim, scan->since)
-        || !may_be_result(name) || scan->files.len == FILES_MAX) {
+    if (!S_ISREG(status->st_mode) || !may_be_result(name)
+        || scan->files.len == FILES_MAX) {
         return;
     }
     struct written_file file = { .size = status->st_size, .modified = status->st_mtim };
@@ -79,24 +78,19 @@ static bool is_named_by_id(const struct walk *walk)
     return S_ISDIR(walk->status.st_mode) && run_id_is_valid(text_base_name(walk->path));
 }
 
-void write_scan_run(struct write_scan *scan, const char *path, const char *name)
+void write_scan_run(struct write_scan *scan, const char *path)
 {
-    struct stat status;
-    if (lstat(path, &status) == 0) {
-        add_if_written(scan, path, name, &status);
-    }
     AUTO_WALK struct walk walk = walk_open(path);
-    for (; scan->entries < ENTRIES_MAX && walk_next(&walk); scan->entries++) {
-        AUTO_FREE char *inner =
-            mem_printf("%s%s%s", name, name[0] != '\0' ? "/" : "", walk.relative);
+    for (size_t entries = 0; entries < ENTRIES_MAX && walk_next(&walk); entries++) {
         if (walk.depth > 0 && walk.index == SIBLINGS_MAX) {
             walk_skip_siblings(&walk);
         }
         if (entry_is_incidental(walk.path, S_ISDIR(walk.status.st_mode))
             || is_named_by_id(&walk)) {
             walk_prune(&walk);
-        } else {
-            add_if_written(scan, walk.path, inner, &walk.status);
+        } else if (!is_before(walk.status.st_mtim, scan->since)
+                   && !write_is_harmless(walk.path, path)) {
+            add_if_written(scan, walk.path, walk.relative, &walk.status);
         }
     }
 }
@@ -128,11 +122,12 @@ static size_t count_alike(const struct written_file *file,
     return count;
 }
 
-void write_watch_trial_started(struct write_watch *watch, struct timespec now)
+bool write_watch_trial_started(struct write_watch *watch, struct timespec now)
 {
     if (watch->since.tv_sec == 0) {
         watch->since = now;
     }
+    return watch->trials < FIRST_SCANS && watch->ended < TRIALS_LOGGED;
 }
 
 bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out)
@@ -173,6 +168,14 @@ void write_scan_fini(struct write_scan *scan)
     vec_free_members(&scan->files, path);
 }
 
+void trial_writes_fini(struct trial_writes *writes)
+{
+    write_scan_fini(&writes->scan);
+    write_log_fini(&writes->log);
+    file_versions_fini(&writes->shared);
+    file_versions_fini(&writes->created);
+}
+
 struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep)
 {
     struct write_watch *watch = map_u64_get(&watches->by_sweep, sweep);
@@ -192,6 +195,8 @@ void write_watches_fini(struct write_watches *watches)
     for (size_t at = 0; map_u64_next(&watches->by_sweep, &at, NULL, &item);) {
         struct write_watch *watch = item;
         write_scan_fini(&watch->last);
+        file_versions_fini(&watch->shared);
+        file_versions_fini(&watch->created);
         mem_free(watch);
     }
     map_u64_fini(&watches->by_sweep);

@@ -47,7 +47,45 @@ void write_log_fini(struct write_log *log);
  */
 bool write_is_harmless(const char *path, const char *project);
 
-/* ---- write_watch.c: detects that trials which share a directory write the same path.
+/* ---- write_compare.c: compares the files that different trials wrote. */
+
+/* A file, or a directory's new files, at the end of the trial that wrote them. */
+struct file_version {
+    uint32_t trial;
+    uint64_t size;
+    uint64_t hash;
+    struct timespec modified;
+    char name[];
+};
+
+/* Starts zeroed. */
+struct file_versions {
+    uint32_t trial; /* whose files are being added */
+    struct map_str by_name;
+};
+
+/* The largest entry that two trials made alike, then such entries beside it: a program
+ * that finds one of its files expects the others too. */
+struct repeated_files {
+    const char *names[12]; /* borrowed from the set */
+    size_t len;
+    uint64_t size; /* including those for which `names` has no room */
+};
+
+/* A relative `name` also counts towards its directories. Blocking; any thread. */
+void file_versions_add(struct file_versions *set, const char *path, const char *name);
+/* The largest file that replaced another trial's; NULL: none. */
+const char *file_versions_collision(const struct file_versions *set,
+                                    const struct file_versions *earlier);
+/* False if there are none, or they are small. */
+bool file_versions_repeated(const struct file_versions *set,
+                            const struct file_versions *earlier,
+                            struct repeated_files *out);
+void file_versions_merge(struct file_versions *into, const struct file_versions *set);
+void file_versions_fini(struct file_versions *set);
+
+/* ---- write_watch.c: what is known of a sweep's writes, and a scan for programs that
+ * do not load the library, such as static ones and those in containers.
  *
  * The directory is scanned after some of the first trials. A file is shared if it was
  * replaced between two scans, and there are too few files like it for each trial to
@@ -57,8 +95,7 @@ bool write_is_harmless(const char *path, const char *project);
 /* The files of a directory that were written since some time. */
 struct write_scan {
     VEC(struct written_file) files;
-    size_t trials;  /* at least so many had finished */
-    size_t entries; /* read so far */
+    size_t trials; /* at least so many had finished */
     struct timespec since;
 };
 
@@ -67,7 +104,11 @@ struct write_watch {
     struct timespec since;
     size_t trials;
     struct write_scan last;
+    size_t ended;                 /* watched trials, with any result */
+    struct file_versions shared;  /* by real path */
+    struct file_versions created; /* in copies, by path below the top */
     bool has_reported;
+    bool has_reported_repeat;
 };
 
 /* One for each sweep, whatever its revision. Starts zeroed. */
@@ -75,19 +116,28 @@ struct write_watches {
     struct map_u64 by_sweep;
 };
 
+/* What one attempt wrote. Starts zeroed. */
+struct trial_writes {
+    struct write_scan scan;
+    struct write_log log;
+    struct file_versions shared;
+    struct file_versions created;
+};
+
 /* Valid until the next call. */
 struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep);
-void write_watch_trial_started(struct write_watch *watch, struct timespec now);
+/* True if the trial's writes are to be logged and compared. */
+bool write_watch_trial_started(struct write_watch *watch, struct timespec now);
 /* True if the caller is to run the scan and pass it to write_watch_compare. */
 bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out);
-/* Adds a file, or those of a directory under `name`, which may be empty. A scan reads a
- * bounded number of entries, nearest to the top. Blocking; any thread. */
-void write_scan_run(struct write_scan *scan, const char *path, const char *name);
+/* Reads a bounded number of entries, nearest to the top. Blocking; any thread. */
+void write_scan_run(struct write_scan *scan, const char *path);
 /* Empties the scan. Returns the relative path of the largest shared file, at most once
  * (owned); NULL: none. */
 char *write_watch_compare(struct write_watch *watch, struct write_scan *scan) MUST_USE;
 
 void write_scan_fini(struct write_scan *scan);
+void trial_writes_fini(struct trial_writes *writes);
 void write_watches_fini(struct write_watches *watches);
 
 #endif

@@ -40,10 +40,11 @@ static const struct {
 
 /* These were added to runs, in whichever list or export they appear. */
 static const char *const added_tags[] = {
-    "tags." TAG_FILES_WRITTEN,       "tags." TAG_FILES_DISCARDED,
-    "tags." TAG_FILES_SHARED,        "tags." TAG_FILES_OUTDATED_AGENT,
-    "tags.winnow.project.changed",   "tags.winnow.step.uncached",
-    "tags.winnow.project.changed_at"
+    "tags." TAG_FILES_WRITTEN,        "tags." TAG_FILES_DISCARDED,
+    "tags." TAG_FILES_SHARED,         "tags." TAG_FILES_OUTDATED_AGENT,
+    "tags.winnow.project.changed",    "tags.winnow.step.uncached",
+    "tags.winnow.project.changed_at", "tags." TAG_FILES_REPEATED,
+    "tags." TAG_FILES_REUSABLE
 };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs

@@ -182,6 +182,7 @@
     X(CONTEXT, "context", 'C', "N", "with --grep: print N lines around each match")    \
     X(TAIL, "tail", 0, "N", "print only the last N lines of each log")                 \
     X(TO, "to", 0, "DIR", "download the files to this directory; - is stdout")         \
+    X(INTO, "into", 0, "DIR", "add a trial's files to this project; replaces nothing") \
     X(ARTIFACT_QUOTA, "artifact-quota", 0, "SIZE",                                     \
       "maximum total size of artifacts, such as 50GiB (default: free space)")          \
     X(NODES, "nodes", 0, "LIST",                                                       \

@@ -8,6 +8,7 @@
 #include "base/shell_word.h"
 #include "coordinator/engine/engine.h"
 #include "core/cause.h"
+#include "core/work_files.h"
 
 #define LINE_BYTES ((size_t)64 * 1024)
 /* Importance is skipped above this many parameter values. */
@@ -276,8 +277,10 @@ void final_report_notes(const json_t *findings, size_t width, struct strbuf *out
     const json_t *notes = json_object_get(findings, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(LINE_BYTES);
-        output_clean(json_text(json_array_get(notes, i), "text"), &text);
-        add_wrapped(strbuf_str(&text), width, out);
+        const json_t *note = json_array_get(notes, i);
+        bool has_command = strcmp(json_text(note, "kind"), WARNING_REUSABLE) == 0;
+        output_clean(json_text(note, "text"), &text);
+        add_wrapped(strbuf_str(&text), has_command ? 0 : width, out);
     }
 }
 

@@ -48,14 +48,14 @@ live_warnings_read(struct live_warnings *live, const char *home, const char *swe
     if (where_ask(&where, "warnings", "sweep", sweep_id, &warnings, &err) != ERR_OK) {
         return NULL; /* the final report has them too */
     }
-    json_t *texts = json_array();
+    json_t *texts = json_object();
     const char *kind = NULL;
     json_t *text = NULL;
     json_object_foreach(warnings, kind, text)
     {
         if (json_object_get(live->reported, kind) == NULL) {
             live_warnings_skip(live, kind);
-            json_push(texts, json_incref(text));
+            json_put(texts, kind, json_incref(text));
         }
     }
     return texts;

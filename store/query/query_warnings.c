@@ -266,10 +266,11 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     }
     AUTO_JSON json_t *run = json_object();
     put_tags(reader, run, sweep);
-    put_first(warnings, "values",
-              json_str(json_object_get(run, "tags"), "winnow.other_values"));
-    put_first(warnings, "files",
-              json_str(json_object_get(run, "tags"), TAG_FILES_SHARED));
+    const json_t *tags = json_object_get(run, "tags");
+    put_first(warnings, "values", json_str(tags, "winnow.other_values"));
+    put_first(warnings, "files", json_str(tags, TAG_FILES_SHARED));
+    put_first(warnings, "repeated_files", json_str(tags, TAG_FILES_REPEATED));
+    put_first(warnings, WARNING_REUSABLE, json_str(tags, TAG_FILES_REUSABLE));
     sample.since_ms = program_edit_time(reader, sweep);
     AUTO_JSON json_t *trials = read_trials(&sample, false);
     size_t len = json_array_size(trials);

@@ -369,9 +369,10 @@ void keep_forward_warnings(struct engine *engine,
                            const struct rec_notes *notes,
                            struct effects *effects)
 {
-    static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED };
+    static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED,
+                                         TAG_FILES_REPEATED, TAG_FILES_REUSABLE };
     struct sweep *sweep = trial->sweep;
-    for (size_t i = 0; i < notes->len && sweep->spec->keep_files.bytes > 0; i++) {
+    for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];
         for (size_t k = 0; note->kind == NOTE_TAG && k < ARRAY_LEN(names); k++) {
             if (strcmp(note->name, names[k]) != 0

@@ -259,7 +259,7 @@ for path in ("../new/m.pkl", "../../top.txt", {other!r}):
 """
     for site in (None, Site(lab.path("site")).build()):
         write_project(lab, "a/p", f"{PYTHON} train.py", code, "keep_files: true")
-        assert "overwritten" not in run(lab, "a/p", "--new", site=site)
+        assert "'../other/result' was overwritten" in run(lab, "a/p", "--new", site=site)
         equal(values(lab), {4: 28, 1: 7, 3: 21})
         kept = ["__parent__/__parent__/top.txt", "__parent__/new/m.pkl", "out/model.pt"]
         equal({x: sorted(paths) for x, paths in files(lab).items()}, {x: kept for x in (4, 1, 3)})

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "agent/process/directories.h"
+#include "agent/process/write_watch.h"
 #include "base/bits.h"
 #include "base/text.h"
 #include "tests/lib/test.h"
@@ -56,7 +56,7 @@ static void test_cases(void **state)
             write_watch_trial_started(watch, (struct timespec){ 100 + k, 0 });
             write_files(&dir, str_from(cases[i].writes[k]), 100 + k);
             if (write_watch_trial_finished(watch, &scan)) {
-                write_scan_run(&scan, dir.path, "");
+                write_scan_run(&scan, dir.path);
                 AUTO_FREE char *path = write_watch_compare(watch, &scan);
                 strbuf_adds(&reported, text_or(path, ""));
             }
