@@ -79,7 +79,8 @@ enum err_code backup_restore(const char *dir, json_t *paths, struct err *err)
     enum err_code code = ERR_OK;
     while (walk_next(&walk)) {
         const char *path = walk.path + strlen(dir);
-        if (S_ISDIR(walk.status.st_mode) || begins_with(path, walk.path)) {
+        if (S_ISDIR(walk.status.st_mode) || text_has_head(path, "/proc", '/')
+            || text_has_head(path, "/sys", '/') || begins_with(path, walk.path)) {
             continue;
         }
         /* Replacing one that another process has open would corrupt it. */
