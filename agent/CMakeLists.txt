@@ -2,9 +2,10 @@
 add_subdirectory(helper)
 
 include(Embed)
-embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/wandb_hook_bytes.c" PREFIX embedded
-  FILES "${CMAKE_CURRENT_SOURCE_DIR}/follow/wandb_hook.py")
-add_library(wandb_hook_bytes STATIC "${CMAKE_CURRENT_BINARY_DIR}/wandb_hook_bytes.c")
+embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/hook_bytes.c" PREFIX embedded
+  FILES "${CMAKE_CURRENT_SOURCE_DIR}/follow/wandb_hook.py"
+    "${CMAKE_CURRENT_SOURCE_DIR}/import_hook.py")
+add_library(hook_bytes STATIC "${CMAKE_CURRENT_BINARY_DIR}/hook_bytes.c")
 
 # Pure: neither base_sys nor any library that touches the world.
 add_module(agent_core engine mirror)
@@ -12,6 +13,6 @@ target_link_libraries(agent_core PUBLIC core base)
 
 add_module(agent . batch follow machine prepare process)
 target_link_libraries(agent PUBLIC agent_core metrics proto_wire packages http base_sys PkgConfig::uv
-  PRIVATE flush_bytes wandb_hook_bytes PkgConfig::zlib ${CMAKE_DL_LIBS})
+  PRIVATE flush_bytes hook_bytes PkgConfig::zlib ${CMAKE_DL_LIBS})
 # Started by the library at run time.
 add_dependencies(agent winnow-trial)

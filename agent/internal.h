@@ -198,6 +198,15 @@ void trial_inputs_destroy(struct trial_inputs *inputs);
 
 struct env_texts;
 
+/* Holds import_hook.py, below the directory that is first in trials' PATH. */
+#define IMPORT_HOOK_DIR "import-hook"
+
+/* Puts a directory with a sitecustomize.py at the front of the trial's PYTHONPATH. */
+void trial_add_python_hook(const struct trial_env *env,
+                           const struct trial_words *words,
+                           const char *dir,
+                           struct env_texts *changes);
+
 /* Appends NAME=VALUE for the variables that keep W&B offline and its metrics readable,
  * if the sweep uses W&B. The user's own values are kept. `changes` already holds those
  * of the trial's environment. */

@@ -352,6 +352,10 @@ static void add_inherited(struct trial_launch *launch,
     if (words->experiment != NULL) {
         change_experiment(env, words, &changes);
     }
+    if (words->original_root != NULL && !in_container) {
+        AUTO_FREE char *hook = mem_printf("%s/" IMPORT_HOOK_DIR, env->bin_dir);
+        trial_add_python_hook(env, words, hook, &changes);
+    }
     trial_wandb_variables(env, words, &changes);
     if (words->wandb_path != NULL) {
         AUTO_FREE char *entry =

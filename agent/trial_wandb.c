@@ -77,6 +77,17 @@ static void set_variable(struct env_texts *changes, const char *name, const char
     env_texts_set(changes, entry);
 }
 
+void trial_add_python_hook(const struct trial_env *env,
+                           const struct trial_words *words,
+                           const char *dir,
+                           struct env_texts *changes)
+{
+    const char *changed = value_in_texts(changes, "PYTHONPATH");
+    const char *path = changed != NULL ? changed : user_value(env, words, "PYTHONPATH");
+    AUTO_FREE char *both = is_set(path) ? mem_printf("%s:%s", dir, path) : NULL;
+    set_variable(changes, "PYTHONPATH", both != NULL ? both : dir);
+}
+
 void trial_wandb_variables(const struct trial_env *env,
                            const struct trial_words *words,
                            struct env_texts *changes)
@@ -93,9 +104,7 @@ void trial_wandb_variables(const struct trial_env *env,
     if (!is_set(user_value(env, words, "WANDB_DIR"))) {
         set_variable(changes, "WANDB_DIR", dir);
     }
-    const char *path = user_value(env, words, "PYTHONPATH");
-    AUTO_FREE char *both = is_set(path) ? mem_printf("%s:%s", dir, path) : NULL;
-    set_variable(changes, "PYTHONPATH", both != NULL ? both : dir);
+    trial_add_python_hook(env, words, dir, changes);
 }
 
 /* ---- reports ---- */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agent/identity.h"
+#include "agent/internal.h"
 #include "agent/prepare/environment.h"
 #include "agent/prepare/programs.h"
 #include "base/sys/anchor.h"
@@ -22,9 +23,23 @@
 /* Trials may start thousands of times a second. */
 #define CHECK_MS 100
 /* More than a home on the same disk releases from its reserve at once. */
-#define PROBE_BYTES ((off_t)2 * 1024 * 1024)
+#define PROBE_BYTES      ((off_t)2 * 1024 * 1024)
+#define IMPORT_HOOK_PATH "bin/" IMPORT_HOOK_DIR "/sitecustomize.py"
 
-static enum err_code helper_link(const struct agent *agent, struct err *err)
+extern const unsigned char embedded_import_hook[];
+extern const size_t embedded_import_hook_len;
+
+static enum err_code install_import_hook(const struct agent *agent, struct err *err)
+{
+    AUTO_FREE char *dir = fsx_path_join(agent->tools_dir, "bin/" IMPORT_HOOK_DIR);
+    AUTO_FREE char *path = fsx_path_join(agent->tools_dir, IMPORT_HOOK_PATH);
+    enum err_code code = fsx_mkdirs(dir, 0700, err);
+    return code == ERR_OK ? fsx_write_atomic(path, embedded_import_hook,
+                                             embedded_import_hook_len, 0600, err)
+                          : code;
+}
+
+static enum err_code fill_bin(const struct agent *agent, struct err *err)
 {
     AUTO_FREE char *bin = fsx_path_join(agent->tools_dir, "bin");
     AUTO_FREE char *link = fsx_path_join(bin, "winnow");
@@ -34,7 +49,7 @@ static enum err_code helper_link(const struct agent *agent, struct err *err)
         && (symlink(agent->helper_path, link) != 0 || access(link, X_OK) != 0)) {
         return err_set_errno(err, errno, "cannot make link '%s'", link);
     }
-    return code;
+    return code == ERR_OK ? install_import_hook(agent, err) : code;
 }
 
 /* Some mounts have no symbolic links, and sshfs by default follows none that is
@@ -43,13 +58,13 @@ enum err_code work_dir_link(struct agent *agent, char **bin_out, struct err *err
 {
     struct err why = { 0 };
     agent->tools_dir = agent->work_dir;
-    enum err_code code = helper_link(agent, &why);
+    enum err_code code = fill_bin(agent, &why);
     if (code != ERR_OK && agent->socket_dir == NULL) {
         return err_set(err, code, "%s", why.msg);
     }
     if (code != ERR_OK) {
         agent->tools_dir = agent->socket_dir;
-        code = helper_link(agent, err);
+        code = fill_bin(agent, err);
     }
     if (code == ERR_OK) {
         *bin_out = fsx_path_join(agent->tools_dir, "bin");
@@ -105,7 +120,7 @@ static enum err_code restore_tools(struct agent *agent, struct err *err)
     const char *const places[] = { agent->tools_dir, agent->preparer.cache_dir };
     AUTO_FREE char *flush = line_flush_open(places, ARRAY_LEN(places));
     bool aliased = false;
-    code = helper_link(agent, err);
+    code = fill_bin(agent, err);
     if (code == ERR_OK) {                   /* one thread */
         code = python_alias(getenv("PATH"), // NOLINT(concurrency-mt-unsafe)
                             python, &aliased, err);
@@ -125,7 +140,8 @@ static bool is_intact(const struct agent *agent)
         }
     }
     AUTO_FREE char *link = fsx_path_join(agent->tools_dir, "bin/winnow");
-    return !is_missing(link) && !is_missing(agent->socket_path);
+    AUTO_FREE char *hook = fsx_path_join(agent->tools_dir, IMPORT_HOOK_PATH);
+    return !is_missing(link) && !is_missing(hook) && !is_missing(agent->socket_path);
 }
 
 static void restore_trials(struct agent *agent)
