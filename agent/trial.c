@@ -26,6 +26,7 @@
 #include "base/limits.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "core/cause.h"
 #include "core/spec/results.h"
 #include "core/spec/sweep_spec.h"
 
@@ -178,6 +179,10 @@ static void tell_exited(struct trial *trial,
     bool saved =
         interrupted && trial->checkpoint_dir != NULL
         && checkpoint_digest(trial->checkpoint_dir) != trial->checkpoint_digest;
+    AUTO_FREE char *no_space =
+        trial->no_space ? mem_printf("%s, in '%s'", cause_text(CAUSE_NO_SPACE),
+                                     trial->agent->work_dir)
+                        : NULL;
     struct agent_event event = { .kind = AGENT_EV_EXITED, .serial = trial->serial };
     event.as.exited = (struct agent_ev_exited){
         .unknown = news->outcome == HELPER_OUTCOME_UNKNOWN,
@@ -190,9 +195,7 @@ static void tell_exited(struct trial *trial,
         .memory = memory,
         .spoiled = trial->spoiled
                        ? "the agent's work-dir or cache was removed while it ran"
-                   : trial->no_space
-                       ? "it failed while the agent's disk was full or over quota"
-                       : NULL,
+                       : no_space,
         .failure = trial->failure == NULL && mirror_has_failed(trial->mirror)
                        ? "the program ended its MLflow run as FAILED"
                        : trial->failure,

@@ -272,7 +272,7 @@ bool work_dir_was_full(const struct trial *trial)
         trial->agent->no_space_told = true;
         agent_tell(trial->agent, AGENT_NOTICE_TRIALS,
                    "a trial failed while the disk was full or over quota; such trials "
-                   "run again, up to run.retry.lost times");
+                   "run once more, and a second failure pauses the sweep");
     }
     return was_full;
 }

@@ -27,6 +27,8 @@
     X(CAUSE_FILES_MISSING, "files_missing", REC_ENDED, ANYWHERE, \
       "files that it wrote to $WINNOW_ARTIFACTS may be missing") \
     X(CAUSE_SELF_PRUNED, "self_pruned", REC_ENDED, START, "pruned by the program") \
+    X(CAUSE_NO_SPACE, "no_space", REC_ENDED, START, \
+      "it failed while the agent's disk was full or over quota") \
     X(CAUSE_DENIED, "denied", REC_MODEL, ANYWHERE, \
       "permission denied", "you have no access") \
     X(CAUSE_NO_VERSION, "no_version", REC_MODEL, ANYWHERE, "got no version") \

@@ -174,13 +174,14 @@ struct trial {
     enum trial_state state;
     uint16_t retries[RETRY_CAUSE_NR]; /* attempts that ended so and counted */
     bool has_value;
-    bool retried;     /* open because the user asked for it, again or by its point */
-    uint8_t last_end; /* enum attempt_end of the attempt that ended last */
-    bool resumed;     /* its newest attempt resumed from a checkpoint */
-    bool at_fault;    /* its last attempt failed because of the trial itself, not
-                         because of its agent or the lack of one */
-    bool replaced;    /* it was cancelled when its grid was edited, so a new trial gets
-                         its point */
+    bool retried;      /* open because the user asked for it, again or by its point */
+    uint8_t last_end;  /* enum attempt_end of the attempt that ended last */
+    bool resumed;      /* its newest attempt resumed from a checkpoint */
+    bool at_fault;     /* its last attempt failed because of the trial itself, not
+                          because of its agent or the lack of one */
+    bool replaced;     /* it was cancelled when its grid was edited, so a new trial gets
+                          its point */
+    bool lacked_space; /* one of its attempts failed on a full disk */
     bool stopped_alone; /* a user cancelled its newest attempt */
     bool cut_by_stop;   /* it was cancelled because its sweep was stopped */
     bool excluded;      /* a user said that its result is to be ignored … */

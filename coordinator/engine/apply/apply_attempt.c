@@ -11,6 +11,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
+#include "core/cause.h"
 #include "core/discarded.h"
 
 /* ---- live attempts ---- */
@@ -326,6 +327,7 @@ static enum err_code apply_ended(struct engine *engine,
                               engine->now.ns - attempt->since.ns);
     }
     engine_note_duration(engine, attempt, ended);
+    trial->lacked_space |= cause_is(record->cause, CAUSE_NO_SPACE);
     trial->at_fault = is_at_fault(ended);
     if (counts && trial->retries[cause] < UINT16_MAX) {
         trial->retries[cause]++;

@@ -23,6 +23,8 @@ static const struct {
     { REC_ENDED, "files that it wrote to $WINNOW_ARTIFACTS may be missing: the agent's",
       "files_missing" },
     { REC_ENDED, "pruned by the program: loss is NaN", "self_pruned" },
+    { REC_ENDED, "it failed while the agent's disk was full or over quota",
+      "no_space" },
     { REC_ENDED, "it printed: pruned by the program", "" },
     { REC_ENDED, "cannot open its files in 'a': permission denied", "" },
     { REC_MODEL, "'m' got no version: no trial has a result", "no_version" },

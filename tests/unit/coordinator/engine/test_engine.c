@@ -627,6 +627,44 @@ static void test_full_disk_stops_dispatch(void **state)
     rig_fini(&rig);
 }
 
+static void fill_disk(struct rig *rig, uint32_t attempt)
+{
+    struct event event = { .kind = EV_REPORT, .peer = 1 };
+    event.as.report = (struct report){
+        .key = key(1, 0, attempt),
+        .first_seq = 1,
+        .has_ended = true,
+        .ended = { .end = END_LOST, .exit_status = 1, .end_ms = rig->now_ms },
+        .cause = "it failed while the agent's disk was full or over quota, in '/work'",
+    };
+    rig_step(rig, event);
+}
+
+static void test_filling_the_disk_twice_pauses(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, 1, "a", 1, 1);
+    rig_submit(&rig, HEAD "name: one\nbudget: {trials: 1}\n"
+                          "run: {retry: {backoff: 0s}}\n");
+    rig_ended(&rig, 1, key(1, 0, 1), 1, END_LOST); /* for another reason */
+    fill_disk(&rig, 2);
+    assert_int_equal(count(&rig, "one", TRIAL_RUNNING), 1);
+    fill_disk(&rig, 3);
+    assert_int_equal(rig_summary(&rig, "one").state, SWEEP_PAUSED);
+    assert_non_null(strstr(rig_summary(&rig, "one").cause, "quota, in '/work'"));
+    assert_int_equal(count(&rig, "one", TRIAL_QUEUED), 1);
+
+    rig_restart(&rig);
+    rig_hello(&rig, 1, "a", 2, 1);
+    rig_steer(&rig, STEER_RESUME, "one");
+    assert_int_equal(count(&rig, "one", TRIAL_RUNNING), 1);
+    fill_disk(&rig, 4);
+    assert_int_equal(rig_summary(&rig, "one").state, SWEEP_PAUSED);
+    finish(&rig, "one");
+}
+
 static void test_drain(void **state)
 {
     UNUSED(state);
@@ -725,6 +763,7 @@ int main(void)
         TEST(test_bad_requests_change_nothing),
         TEST(test_key_must_match_the_agent),
         TEST(test_full_disk_stops_dispatch),
+        TEST(test_filling_the_disk_twice_pauses),
         TEST(test_drain),
         TEST(test_leaving_agent_gets_nothing_more),
         TEST(test_log_pieces),
