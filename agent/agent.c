@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/helper/stale_copies.h"
 #include "agent/identity.h"
 #include "agent/internal.h"
 #include "agent/prepare/fetch.h"
@@ -646,7 +647,7 @@ static enum err_code
 processes_make(struct agent *agent, const struct programs *programs, struct err *err)
 {
     enum err_code code = poller_create(agent->loop, &agent->poller, err);
-    AUTO_FREE char *note = fsx_path_join(agent->work_dir, "helper");
+    AUTO_FREE char *note = fsx_path_join(agent->work_dir, HELPER_NOTE_NAME);
     if (code == ERR_OK) {
         agent->predecessor.fn = on_predecessor_gone;
         if (predecessor_watch(agent->poller, &agent->predecessor, note)) {

@@ -15,6 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "agent/helper/stale_copies.h"
+#include "agent/process/predecessor.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/num.h"
@@ -297,6 +299,21 @@ void identity_unlock(const char *work_dir, int lock_fd)
     AUTO_FREE char *owner = fsx_path_join(work_dir, "owner");
     claim_release(owner);
     close(lock_fd);
+}
+
+bool identity_is_abandoned(const char *work_dir)
+{
+    AUTO_FREE char *note = fsx_path_join(work_dir, HELPER_NOTE_NAME);
+    AUTO_FREE char *owner = fsx_path_join(work_dir, "owner");
+    int fd = -1;
+    if (predecessor_is_running(note)
+        || identity_lock_one(work_dir, true, &fd, NULL) != ERR_OK) {
+        return false;
+    }
+    /* Also on a local disk, which this machine may export to the agent's. */
+    enum err_code code = claim_take(owner, NULL);
+    identity_unlock(work_dir, fd);
+    return code == ERR_OK || code == ERR_FULL;
 }
 
 /* ---- work-dirs that last for one job ---- */

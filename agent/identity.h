@@ -38,6 +38,9 @@ enum err_code identity_lock_one(const char *dir,
 /* Call every CLAIM_REFRESH_MS: see base/sys/claim.h. */
 void identity_refresh_lock(const char *work_dir);
 void identity_unlock(const char *work_dir, int lock_fd);
+/* Whether no agent uses the directory, and the last one's trials have ended. An agent
+ * that another host started `in_home` is seen only if locks work between hosts. */
+bool identity_is_abandoned(const char *work_dir);
 
 /* Removes the work-dir (absolute) of an agent that has exited, unless it holds
  * checkpoints or is in use again. With an access_dir the identity is saved there, and

@@ -8,13 +8,12 @@
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
+#include "agent/helper/stale_copies.h"
 #include "base/json_reader.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/remove_later.h"
-
-#define MARKER_SUFFIX ".running"
 
 struct recovery {
     struct agent *agent;
@@ -31,7 +30,7 @@ struct recovery {
 
 static char *marker_path(const struct trial *trial)
 {
-    return mem_printf("%s/attempts/%s" MARKER_SUFFIX, trial->agent->work_dir,
+    return mem_printf("%s/attempts/%s" RECOVERY_MARKER_SUFFIX, trial->agent->work_dir,
                       trial->name);
 }
 
@@ -190,7 +189,7 @@ struct recovery *recovery_open(struct agent *agent)
     struct recovery *recovery = mem_alloc(sizeof *recovery);
     recovery->agent = agent;
     while (dir_next(&dir)) {
-        if (str_ends(str_from(dir.name), STR_LIT(MARKER_SUFFIX))) {
+        if (str_ends(str_from(dir.name), STR_LIT(RECOVERY_MARKER_SUFFIX))) {
             vec_push(&recovery->markers, fsx_path_join(attempts, dir.name));
         } else if (dir.name[0] != '.') {
             vec_push(&recovery->leftovers, fsx_path_join(attempts, dir.name));

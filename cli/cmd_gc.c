@@ -192,6 +192,9 @@ static int cmd_gc(const struct opts *opts)
         || where_call(&where, PACKAGE_COLLECT_VERB, args, &answer, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    if (!dry_run && where.connect == NULL) {
+        agent_dirs_remove_stale_copies(where.home, false);
+    }
     if (format != OUTPUT_TABLE) {
         strbuf_reset(&out);
         output_object(answer, format, &out);

@@ -38,5 +38,6 @@ char *task_agent_name(void) MUST_USE;
 /* The usual work-dir. In a job, or a folder of which is known that many machines share
  * it, it has the host in its name: its locks may not be seen by all of them. Owned. */
 char *task_work_dir(bool shared) MUST_USE;
+#define TASK_WORK_DIR_PREFIX ".winnow-agent"
 
 #endif

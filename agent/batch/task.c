@@ -123,6 +123,6 @@ char *task_work_dir(bool shared)
 {
     AUTO_FREE char *host = host_name();
     AUTO_FREE char *task = task_find();
-    return shared || task != NULL ? mem_printf("./.winnow-agent-%s", host)
-                                  : mem_strdup("./.winnow-agent");
+    return shared || task != NULL ? mem_printf("./" TASK_WORK_DIR_PREFIX "-%s", host)
+                                  : mem_strdup("./" TASK_WORK_DIR_PREFIX);
 }

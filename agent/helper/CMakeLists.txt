@@ -5,7 +5,7 @@
 # helper is built plain there: same code, without instrumentation.
 add_executable(winnow-trial
   container.c idle_pool.c main.c memory.c payload.c preload.c server.c spawn.c srun.c
-  subreaper.c tree.c verbs.c wire.c)
+  stale_copies.c subreaper.c tree.c verbs.c wire.c)
 # For clone flags, pidfds, close_range, SCM_RIGHTS with CLOEXEC, affinity: all Linux.
 target_compile_definitions(winnow-trial PRIVATE _GNU_SOURCE)
 target_compile_options(winnow-trial PRIVATE -fno-pie)

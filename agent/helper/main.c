@@ -7,13 +7,17 @@
  * container. Knows these roles by name only. Does not know
  * anything of the rest of winnow: libc only, so that it starts and forks quickly.
  */
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "agent/helper/container.h"
 #include "agent/helper/protocol.h"
 #include "agent/helper/server.h"
+#include "agent/helper/stale_copies.h"
 #include "agent/helper/verbs.h"
 
 /* More digits than any descriptor has, and no overflow. */
@@ -23,7 +27,8 @@ static const char help[] =
     "winnow-trial starts trials for the winnow agent. The agent runs it "
     "automatically;\n"
     "you do not need to run it yourself.\n\n"
-    "usage: winnow-trial --serve FD   serve requests on a SOCK_SEQPACKET socket\n"
+    "usage: winnow-trial --serve FD [WORK_DIR/" HELPER_NOTE_NAME "]\n"
+    "                                 serve requests on a SOCK_SEQPACKET socket\n"
     "       winnow-trial --version    print the version of its protocol\n"
     "       winnow-trial --container GRACE_MS NAME PROGRAM ARGS…\n"
     "                                 run a container client and stop the container "
@@ -46,6 +51,22 @@ static int fd_parse(const char *text)
     return fd;
 }
 
+/* The next agent notes its own helper before it makes a working copy. */
+static bool has_no_successor(const char *work_dir)
+{
+    char path[PATH_MAX];
+    char line[64];
+    (void)snprintf(path, sizeof path, "%s/" HELPER_NOTE_NAME, work_dir);
+    FILE *note = fopen(path, "re");
+    if (note == NULL) {
+        return false;
+    }
+    bool is_ours =
+        fgets(line, sizeof line, note) != NULL && strtol(line, NULL, 10) == getpid();
+    (void)fclose(note);
+    return is_ours;
+}
+
 int main(int argc, char **argv)
 {
     const char *name = argc > 0 ? argv[0] : "";
@@ -54,8 +75,12 @@ int main(int argc, char **argv)
     if (strcmp(name, "winnow") == 0) {
         return verbs_main(argc, argv);
     }
-    if (argc == 3 && strcmp(argv[1], "--serve") == 0) {
-        return server_run(fd_parse(argv[2]));
+    if ((argc == 3 || argc == 4) && strcmp(argv[1], "--serve") == 0) {
+        int status = server_run(fd_parse(argv[2]));
+        if (status == 0 && argc == 4) { /* the agent and all its trials are gone */
+            stale_copies_remove(dirname(argv[3]), has_no_successor);
+        }
+        return status;
     }
     if (argc > 2 && strcmp(argv[1], HELPER_CONTAINER) == 0) {
         return container_main(argc - 2, argv + 2);

@@ -103,7 +103,7 @@ static int spawn_with(struct helper_link *link, int fd)
     posix_spawnattr_setsigdefault(&attr, &all);
     char serve[] = "--serve";
     char number[] = { '0' + HELPER_SERVE_FD, '\0' };
-    char *argv[] = { link->path, serve, number, NULL };
+    char *argv[] = { link->path, serve, number, link->note_path, NULL };
     int rc = posix_spawn(&link->pid, link->path, &actions, &attr, argv, environ);
     posix_spawnattr_destroy(&attr);
     posix_spawn_file_actions_destroy(&actions);

@@ -65,6 +65,15 @@ bool predecessor_watch(struct poller *poller,
     return true;
 }
 
+bool predecessor_is_running(const char *path)
+{
+    pid_t pid = 0;
+    uint64_t noted = 0;
+    uint64_t ticks = 0;
+    return read_note(path, &pid, &noted) && process_start_time(pid, &ticks)
+           && ticks == noted;
+}
+
 void predecessor_note(const char *path, pid_t helper)
 {
     uint64_t ticks = 0;

@@ -18,6 +18,9 @@ bool predecessor_watch(struct poller *poller,
                        struct poll_source *source,
                        const char *path);
 
+/* Whether that helper still runs on this machine. */
+bool predecessor_is_running(const char *path);
+
 /* Notes our own helper in the file, for the next process of this agent. */
 void predecessor_note(const char *path, pid_t helper);
 

@@ -3,10 +3,14 @@
  * names the sweep whose undelivered results, files or checkpoints it holds. */
 #include "client/local_cluster/local_cluster.h"
 
+#include "agent/batch/batch.h"
 #include "agent/checkpoint.h"
+#include "agent/helper/stale_copies.h"
 #include "agent/identity.h"
 #include "base/json_reader.h"
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 #include "client/connection/where.h"
 #include "core/states.h"
 
@@ -115,6 +119,29 @@ void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id)
                    ? fsx_write_output(path, sweep_id, strlen(sweep_id), NULL)
                    : fsx_remove_tree(path, NULL),
                "a repeated command then uses another directory");
+}
+
+static void remove_stale_copies_in(const char *parent, const char *prefix)
+{
+    AUTO_DIR struct dir dir = dir_open(parent);
+    while (dir_next(&dir)) {
+        AUTO_FREE char *path = fsx_path_join(parent, dir.name);
+        AUTO_FREE char *real = NULL;
+        if (str_starts(str_from(dir.name), str_from(prefix))
+            && fsx_real_path(path, &real, NULL) == ERR_OK) {
+            stale_copies_remove(real, identity_is_abandoned);
+        }
+    }
+}
+
+void agent_dirs_remove_stale_copies(const char *home, bool is_alone)
+{
+    AUTO_FREE char *project = fsx_path_join(home, "..");
+    if (is_alone || network_fs_of(home) == NULL) {
+        remove_stale_copies_in(home, "agent");
+    }
+    remove_stale_copies_in(project, TASK_WORK_DIR_PREFIX);
+    remove_stale_copies_in(".", TASK_WORK_DIR_PREFIX);
 }
 
 void agent_dirs_remove_checkpoints(const char *home, const char *sweep_id)

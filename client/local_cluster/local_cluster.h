@@ -39,6 +39,9 @@ enum err_code agent_dir_choose(const char *home,
                                struct err *err) MUST_USE;
 /* NULL frees it for other sweeps. */
 void agent_dir_keep_for(const struct agent_dir *dir, const char *sweep_id);
+/* Removes the working copies of killed agents: the home's, and those of jobs beside it
+ * or in the current directory. `is_alone`: no other command is using the home. */
+void agent_dirs_remove_stale_copies(const char *home, bool is_alone);
 /* For a sweep that has been removed. */
 void agent_dirs_remove_checkpoints(const char *home, const char *sweep_id);
 /* Whether one has results or checkpoints of that sweep, which others could not use. */

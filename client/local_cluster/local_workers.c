@@ -332,6 +332,9 @@ enum err_code local_workers_open(struct local_workers *self,
     self->is_primary = held_sweeps_is_alone(self->held) && state.has_started
                        && (!state.has_shared_pools || config->uses_shared_pools
                            || launch_read(config->attachment.home, NULL, &old));
+    if (code == ERR_OK) {
+        agent_dirs_remove_stale_copies(config->attachment.home, self->is_primary);
+    }
     return code;
 }
 
