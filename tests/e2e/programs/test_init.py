@@ -334,7 +334,10 @@ def output_directories(lab):
     """A path stays as it is wherever working copies keep it apart."""
     os.truncate(lab.write("large/events", ""), 17 << 20)
     lab.write("small/events", "")
-    for path, added in (("small", ""), ("missing", ""), ("large", " --save_dir={artifacts}"),
+    for number in range(1500):
+        lab.write(f"many/{number}", "")
+    for path, added in (("small", ""), ("missing", ""), ("large", ""),
+                        ("many", " --save_dir={artifacts}"),
                         ("../out", f" --save_dir=../out-{ATTEMPT}")):
         script(lab, options(LR, f"'--save_dir', default='{path}'") + "save(fit(a.lr), a.save_dir)")
         equal(Draft(lab).arguments, "--lr={lr}" + added)

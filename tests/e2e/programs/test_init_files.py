@@ -54,7 +54,8 @@ def cell(name: str, code: str, out: str, others: int, how: str) -> Callable[[Any
         model = prepare(lab, code, out)
         for number in range(others):
             model.with_name(str(number)).touch()
-        said = init(lab, *("sh train.sh --lr=0.01" if code == SHELL else "python3 train.py").split())
+        command = "sh train.sh --lr=0.01" if code == SHELL else "python3 train.py"
+        said = init(lab, *command.split())
         assert how in said and (how == COPIES or str(model.parent) in said), said
         equal(model.read_text(), "earlier")
         assert how in lab.winnow("plan", "repo/src/sweep.yaml").out
