@@ -182,6 +182,7 @@
     X(CONTEXT, "context", 'C', "N", "with --grep: print N lines around each match")    \
     X(TAIL, "tail", 0, "N", "print only the last N lines of each log")                 \
     X(TO, "to", 0, "DIR", "download the files to this directory; - is stdout")         \
+    X(INTO, "into", 0, "DIR", "add a trial's files to this project; replaces nothing") \
     X(ARTIFACT_QUOTA, "artifact-quota", 0, "SIZE",                                     \
       "maximum total size of artifacts, such as 50GiB (default: free space)")          \
     X(NODES, "nodes", 0, "LIST",                                                       \
@@ -424,10 +425,11 @@ enum err_code subcommand_check(const struct verb *sub,
 
 /* Modes of `plan`, `import` and `models` that have a file of their own. */
 int cmd_try(const struct opts *opts);
-/* Runs the first point of a sweep file in a copy of the current directory. `limit` may
- * be NULL. *report_out is owned, and stays NULL if the trial was cut short. */
+/* Runs the first point of a sweep file, adds to `writes`, and restores the
+ * files that it replaced. `limit` may be NULL. *report_out is owned. */
 enum err_code try_draft(const char *text,
                         const char *limit,
+                        json_t *writes,
                         json_t **report_out,
                         struct err *err) MUST_USE;
 /* Prints a report to standard error. */

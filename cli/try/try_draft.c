@@ -3,6 +3,7 @@
 #include "cli/io/io.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/base.h"
 #include "base/json_reader.h"
@@ -54,25 +55,35 @@ void try_draft_show(const json_t *report)
     (void)fputs(strbuf_cstr(&out), stderr);
 }
 
-enum err_code
-try_draft(const char *text, const char *limit, json_t **report_out, struct err *err)
+enum err_code try_draft(const char *text,
+                        const char *limit,
+                        json_t *writes,
+                        json_t **report_out,
+                        struct err *err)
 {
     CLEANUP(try_sweep_fini) struct try_sweep sweep = { .options = { .limit = limit } };
-    AUTO_JSON json_t *report = NULL;
-    if (open_draft(text, &sweep, err) != ERR_OK) {
+    AUTO_FREE char *backup = NULL;
+    if (open_draft(text, &sweep, err) != ERR_OK
+        || backup_create(&backup, err) != ERR_OK) {
         return err->code;
     }
-    (void)try_run_point(&sweep, sweep.x, &report);
-    if (report == NULL || strcmp(json_text(report, "end"), "failed") == 0) {
-        if (report != NULL) {
-            try_draft_show(report);
-        }
-        return err_set(err, ERR_STATE,
-                       "the trial failed in a copy of this directory; if the command "
-                       "works here, omit --try");
+    sweep.writes = writes;
+    /* One thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    if (setenv("WINNOW_KEEP", backup, 1) == 0) {
+        (void)try_run_point(&sweep, sweep.x, report_out);
     }
-    if (strcmp(json_text(report, "end"), "ended") == 0) {
-        *report_out = mem_take(&report);
+    enum err_code code =
+        backup_restore(backup, json_object_get(writes, "replaced"), err);
+    if (fsx_exists(backup)) {
+        output_say("earlier versions of files that the trial changed are in '%s'",
+                   backup);
     }
-    return ERR_OK;
+    if (code != ERR_OK) {
+        return err->code;
+    }
+    return *report_out != NULL
+               ? ERR_OK
+               : err_set(
+                   err, ERR_STATE,
+                   "the trial did not start; if the command works here, omit --try");
 }

@@ -14,7 +14,8 @@ struct try_sweep {
     struct sweep_spec *spec; /* of that */
     struct try_options options;
     json_t *defaults;
-    double *x; /* the point to try */
+    json_t *writes; /* borrowed, see outside_writes_create; NULL: not watched */
+    double *x;      /* the point to try */
 };
 
 void try_sweep_fini(struct try_sweep *sweep);

@@ -9,6 +9,7 @@
 #include "base/base.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
+#include "base/sys/git_top.h"
 #include "base/sys/user.h"
 #include "base/url_secret.h"
 #include "client/project/git_internal.h"
@@ -84,26 +85,6 @@ static void look_at_changes(const char *folder, struct git_state *state)
                "what there is of it is kept");
 }
 
-/* The nearest directory, from this one upwards, that has a `.git`; owned, or NULL. */
-static char *find_top(const char *folder)
-{
-    AUTO_FREE char *top = NULL;
-    if (fsx_real_path(folder, &top, NULL) != ERR_OK) {
-        return NULL;
-    }
-    for (;;) {
-        AUTO_FREE char *inside = fsx_path_join(top, ".git");
-        char *slash = strrchr(top, '/');
-        if (fsx_exists(inside)) {
-            return mem_take(&top);
-        }
-        if (slash == NULL || slash[1] == '\0') {
-            return NULL;
-        }
-        slash[slash == top ? 1 : 0] = '\0';
-    }
-}
-
 /* git reads no repository of another user, because that may name programs to run. */
 static bool is_of_another(const char *top, uid_t *owner_out)
 {
@@ -125,7 +106,7 @@ static char *find_problem(const char *folder)
     static const char *const repository[] = { "rev-parse", "--git-dir", NULL };
     struct err err = { 0 };
     uid_t owner = 0;
-    AUTO_FREE char *top = find_top(folder);
+    AUTO_FREE char *top = git_find_top(folder);
     AUTO_FREE char *found = top != NULL ? ask(folder, repository, &err) : NULL;
     if (top == NULL || found != NULL) { /* one without a commit is fine */
         return NULL;
