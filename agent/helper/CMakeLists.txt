@@ -34,7 +34,7 @@ foreach(bits 64 32)
     set(flag -m32)
   else()
     # Programs may pass NULL where libc's headers forbid it, and expect EFAULT.
-    set(flag -D_GNU_SOURCE -fno-delete-null-pointer-checks)
+    set(flag "-I${PROJECT_SOURCE_DIR}" -D_GNU_SOURCE -fno-delete-null-pointer-checks)
     list(APPEND sources "${CMAKE_CURRENT_SOURCE_DIR}/writes.c")
   endif()
   execute_process(

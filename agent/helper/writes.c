@@ -10,7 +10,7 @@
  * nor locks. Variables are read at each call: a forked trial sets its own. For 64 bits
  * only, where libc's functions have one version and its structures are the kernel's. */
 #undef _FORTIFY_SOURCE
-#include "writes.h"
+#include "agent/helper/writes.h"
 
 #include <dlfcn.h>
 #include <errno.h>

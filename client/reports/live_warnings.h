@@ -18,7 +18,7 @@ struct live_warnings {
     struct mono first, last; /* polls */
 };
 
-/* Returns the text of the warnings that are new, as an owned array, or NULL. Call it
+/* Returns the texts of new warnings by kind, as an owned object, or NULL. Call it
  * often: it reads the home at growing intervals. */
 json_t *live_warnings_poll(struct live_warnings *live,
                            const char *home,

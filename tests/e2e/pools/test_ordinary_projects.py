@@ -222,6 +222,10 @@ def test_large_ignored_data(lab):
     lab.write("p/data/result", "")
     write_project(lab, "p", f"{PYTHON} train.py",
                   "factor = 1\nopen('data/result', 'w').write(str(x))")
+    assert "overwritten" not in run(lab, "p", "--new", site=site)
+    equal(lab.read("p/data/result"), "")
+    write_project(lab, "p", f"{PYTHON} train.py",
+                  f"factor = 1\nopen({lab.path('p/data/result')!r}, 'w').write(str(x))")
     assert "data/result' was overwritten" in run(lab, "p", "--new", site=site)
     assert "data/result' was overwritten" in lab.winnow("best", "s").err
 

@@ -187,6 +187,7 @@ CONTROLLING = [
     Effect(f"confirm g {NO_WEB} [--top 1] [--repeats 2] [--quiet] -o csv", "!^4,", "^5,32,2,32",
            "!sweep g .*, home"),
     Effect(f"reproduce g/0 {NO_WEB} [--quiet]", "!sweep .*, home"),
+    TestedIn("artifacts [--into]", "e2e/programs/test_shared_files.py:test_prepared_data"),
     TestedIn("confirm [--current]", "e2e/programs/test_config.py:test_changed_code"),
     TestedIn("reproduce [--current]", "e2e/sweeps/t6600_reproduce.py:edited_file"),
 ]

@@ -9,6 +9,7 @@ import shlex
 from lab import Lab, equal, main
 
 SWEEP = """sweep: 1
+name: s
 command: sh train.sh {x}
 objective: {metric: loss}
 space: {x: {choice: [1, 2]}}
@@ -66,7 +67,7 @@ test -d 'my data' || { mkdir 'my data'; for i in 1 2 3; do truncate -s 3M "my da
     lab.winnow(*shlex.split(command))
     equal([os.path.getsize(path) for path in glob.glob(lab.path("a/src/m*/*"))], [3 << 20] * 3)
     lab.write("a/src/my data/1", "mine")
-    lab.fails(*shlex.split(command), says="exists")
+    lab.fails(*shlex.split(command), says="exists", status=1)
     equal(lab.read("a/src/my data/1"), "mine")
     assert "the same" not in run(lab, script, "keep_files: true")
 
