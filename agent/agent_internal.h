@@ -100,8 +100,8 @@ struct trial {
     bool abandoned;   /* goes when the copy, or the taking of its files, is over */
     unsigned takings; /* of its files, see artifacts.c */
     size_t files_taken;
-    bool watched;          /* see shared_files_begin */
     struct timespec since; /* files of its working directory count from then on */
+    bool watched;          /* see shared_files_begin */
     bool saw_loss;         /* parts of the work-dir were removed while it ran … */
     bool lost_files;       /* … and its own among them */
     bool files_cut;        /* the agent had to exit while it captured them */

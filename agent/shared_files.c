@@ -125,21 +125,16 @@ void shared_files_read(const struct trial *trial, struct trial_writes *writes)
 
 /* ---- warnings; they go to the sweep, because an agent's log is rarely read ---- */
 
-/* NULL: it is not below `dir`. */
-static const char *below(const char *path, const char *dir)
-{
-    return text_has_head(path, dir, '/') ? path + strlen(dir) + 1 : NULL;
-}
-
 /* From the project's top, if it is in or beside that. */
 static char *short_name(const char *real, const char *top)
 {
+    bool is_inside = text_has_head(real, top, '/');
     AUTO_FREE char *parent = mem_strndup(top, (size_t)(text_base_name(top) - top));
-    if (below(real, top) == NULL && strlen(parent) > 1
+    if (!is_inside && strlen(parent) > 1
         && str_starts(str_from(real), str_from(parent))) {
         return mem_printf("../%s", real + strlen(parent));
     }
-    return mem_strdup(text_or(below(real, top), real));
+    return mem_strdup(is_inside ? real + strlen(top) + 1 : real);
 }
 
 /* A copy helps only if the program reaches the file from its working directory. */
@@ -150,7 +145,7 @@ remedy(const struct trial *trial, const char *name, const char *given, const cha
     bool is_copy = trial->project != NULL;
     AUTO_FREE char *start =
         real_or_same(is_copy ? work_copy_ancestors(trial->project)->end : top);
-    bool follows = below(given, start) != NULL && name[0] != '/';
+    bool follows = text_has_head(given, start, '/') && name[0] != '/';
     bool is_beside = text_has_head(name, "..", '/');
     if (runs_optuna_script(trial)) {
         return mem_strdup("put trial.number in its name, or pass --slots 1");
@@ -210,9 +205,10 @@ static bool add_fetch_command(const struct trial *trial,
         AUTO_FREE char *name = fsx_path_join(WORK_FILES_DIR, files->names[i]);
         for (size_t k = 0; k < capture->files.len; k++) {
             const struct captured *file = &capture->files.ptr[k];
-            stored += strcmp(file->path, name) == 0 || below(file->path, name) != NULL
-                          ? file->size
-                          : 0;
+            stored +=
+                strcmp(file->path, name) == 0 || text_has_head(file->path, name, '/')
+                    ? file->size
+                    : 0;
         }
         shell_word_add(name, "\n", out);
         strbuf_adds(out, " ");

@@ -238,7 +238,7 @@ static void before_open(int dir, const char *path, int flags)
     }
 }
 
-/* ---- the functions that programs call ---- */
+/* ---- the functions that programs call, with libc's parameter names ---- */
 
 /* Another preloaded library may wrap them too. NULL: the system is called directly. */
 static struct {
@@ -264,42 +264,42 @@ __attribute__((constructor)) static void find_next(void)
     }
 }
 
-int open(const char *path, int flags, ...)
+int open(const char *file, int oflag, ...)
 {
     va_list rest;
-    va_start(rest, flags);
-    mode_t mode = (flags & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
+    va_start(rest, oflag);
+    mode_t mode = (oflag & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
-    before_open(AT_FDCWD, path, flags);
-    return next.open ? next.open(path, flags, mode)
-                     : sys_open(AT_FDCWD, path, flags, mode);
+    before_open(AT_FDCWD, file, oflag);
+    return next.open ? next.open(file, oflag, mode)
+                     : sys_open(AT_FDCWD, file, oflag, mode);
 }
 
-int openat(int dir, const char *path, int flags, ...)
+int openat(int fd, const char *file, int oflag, ...)
 {
     va_list rest;
-    va_start(rest, flags);
-    mode_t mode = (flags & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
+    va_start(rest, oflag);
+    mode_t mode = (oflag & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
-    before_open(dir, path, flags);
-    return next.openat ? next.openat(dir, path, flags, mode)
-                       : sys_open(dir, path, flags, mode);
+    before_open(fd, file, oflag);
+    return next.openat ? next.openat(fd, file, oflag, mode)
+                       : sys_open(fd, file, oflag, mode);
 }
 
-int creat(const char *path, mode_t mode)
+int creat(const char *file, mode_t mode)
 {
-    return open(path, O_WRONLY | O_CREAT | O_TRUNC, mode);
+    return open(file, O_WRONLY | O_CREAT | O_TRUNC, mode);
 }
 
-FILE *fopen(const char *path, const char *mode)
+FILE *fopen(const char *filename, const char *modes)
 {
-    if (mode[0] != 'r') {
-        int flags = O_WRONLY | O_CREAT | (mode[0] == 'w' ? O_TRUNC : O_APPEND);
-        before_open(AT_FDCWD, path, flags | (strchr(mode, 'x') ? O_EXCL : 0));
-    } else if (strchr(mode, '+') != NULL) {
-        before_open(AT_FDCWD, path, O_RDWR);
+    if (modes[0] != 'r') {
+        int flags = O_WRONLY | O_CREAT | (modes[0] == 'w' ? O_TRUNC : O_APPEND);
+        before_open(AT_FDCWD, filename, flags | (strchr(modes, 'x') ? O_EXCL : 0));
+    } else if (strchr(modes, '+') != NULL) {
+        before_open(AT_FDCWD, filename, O_RDWR);
     }
-    return (next.fopen ? next.fopen : libc_fopen)(path, mode);
+    return (next.fopen ? next.fopen : libc_fopen)(filename, modes);
 }
 
 /* Its later removal must not look like that of a user's file. */
@@ -312,19 +312,19 @@ static int make_temporary(char *path, int suffix_len, int flags)
     return fd;
 }
 
-int mkstemp(char *path)
+int mkstemp(char *template)
 {
-    return make_temporary(path, 0, 0);
+    return make_temporary(template, 0, 0);
 }
 
-int mkstemps(char *path, int suffix_len)
+int mkstemps(char *template, int suffixlen)
 {
-    return make_temporary(path, suffix_len, 0);
+    return make_temporary(template, suffixlen, 0);
 }
 
-int mkostemp(char *path, int flags)
+int mkostemp(char *template, int flags)
 {
-    return make_temporary(path, 0, flags);
+    return make_temporary(template, 0, flags);
 }
 
 int mkstemp64(char *) __attribute__((alias("mkstemp")));
@@ -341,46 +341,45 @@ static void before_rename(int from_dir, const char *from, int to_dir, const char
     before(to_dir, to, O_NOFOLLOW | O_CREAT, WRITES_RENAME_TO);
 }
 
-int rename(const char *from, const char *to)
+int rename(const char *old, const char *new)
 {
-    before_rename(AT_FDCWD, from, AT_FDCWD, to);
-    return next.rename ? next.rename(from, to)
-                       : (int)syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
+    before_rename(AT_FDCWD, old, AT_FDCWD, new);
+    return next.rename ? next.rename(old, new)
+                       : (int)syscall(SYS_renameat, AT_FDCWD, old, AT_FDCWD, new);
 }
 
-int renameat(int from_dir, const char *from, int to_dir, const char *to)
+int renameat(int oldfd, const char *old, int newfd, const char *new)
 {
-    before_rename(from_dir, from, to_dir, to);
-    return next.renameat ? next.renameat(from_dir, from, to_dir, to)
-                         : (int)syscall(SYS_renameat, from_dir, from, to_dir, to);
+    before_rename(oldfd, old, newfd, new);
+    return next.renameat ? next.renameat(oldfd, old, newfd, new)
+                         : (int)syscall(SYS_renameat, oldfd, old, newfd, new);
 }
 
-int renameat2(
-    int from_dir, const char *from, int to_dir, const char *to, unsigned flags)
+int renameat2(int oldfd, const char *old, int newfd, const char *new, unsigned flags)
 {
     if (flags == 0) {
-        return renameat(from_dir, from, to_dir, to);
+        return renameat(oldfd, old, newfd, new);
     }
-    before_rename(from_dir, from, to_dir, to);
-    return (int)syscall(SYS_renameat2, from_dir, from, to_dir, to, flags);
+    before_rename(oldfd, old, newfd, new);
+    return (int)syscall(SYS_renameat2, oldfd, old, newfd, new, flags);
 }
 
-int unlink(const char *path)
+int unlink(const char *name)
 {
-    before(AT_FDCWD, path, O_NOFOLLOW, WRITES_UNLINK);
-    return next.unlink ? next.unlink(path)
-                       : (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
+    before(AT_FDCWD, name, O_NOFOLLOW, WRITES_UNLINK);
+    return next.unlink ? next.unlink(name)
+                       : (int)syscall(SYS_unlinkat, AT_FDCWD, name, 0);
 }
 
-int unlinkat(int dir, const char *path, int flags)
+int unlinkat(int fd, const char *name, int flag)
 {
-    before(dir, path, O_NOFOLLOW, WRITES_UNLINK);
-    return next.unlinkat ? next.unlinkat(dir, path, flags)
-                         : (int)syscall(SYS_unlinkat, dir, path, flags);
+    before(fd, name, O_NOFOLLOW, WRITES_UNLINK);
+    return next.unlinkat ? next.unlinkat(fd, name, flag)
+                         : (int)syscall(SYS_unlinkat, fd, name, flag);
 }
 
-int remove(const char *path)
+int remove(const char *filename)
 {
-    int result = unlink(path);
-    return result != 0 && errno == EISDIR ? rmdir(path) : result;
+    int result = unlink(filename);
+    return result != 0 && errno == EISDIR ? rmdir(filename) : result;
 }

@@ -70,6 +70,7 @@ void write_log_begin(const char *tmp_dir)
 
 static bool is_private(const char *path, const struct write_scope *scope)
 {
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): an agent sets no variables */
     const char *cache = getenv("XDG_CACHE_HOME");
     bool found = false;
     for (size_t i = 0; i <= ARRAY_LEN(scope->private_dirs) && !found; i++) {

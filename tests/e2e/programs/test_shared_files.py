@@ -20,7 +20,8 @@ search: {sampler: grid}
 def run(lab: Lab, script: str, keys: str, *options: str) -> str:
     lab.write("a/src/train.sh", script + "\necho loss=$1\n")
     sweep = lab.write("a/src/sweep.yaml", SWEEP + keys + "\n")
-    done = lab.winnow("run", sweep, "--new", "--http", "none", "--cpus", "2", "--slots", "2", *options)
+    done = lab.winnow("run", sweep, "--new", "--http", "none", "--cpus", "2", "--slots", "2",
+                      *options)
     return done.out + done.err
 
 
@@ -67,7 +68,7 @@ test -d 'my data' || { mkdir 'my data'; for i in 1 2 3; do truncate -s 3M "my da
     lab.winnow(*shlex.split(command))
     equal([os.path.getsize(path) for path in glob.glob(lab.path("a/src/m*/*"))], [3 << 20] * 3)
     lab.write("a/src/my data/1", "mine")
-    lab.fails(*shlex.split(command), says="exists", status=1)
+    equal(lab.winnow(*shlex.split(command), status=1).err.count("exists"), 3)
     equal(lab.read("a/src/my data/1"), "mine")
     assert "the same" not in run(lab, script, "keep_files: true")
 
