@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ORIGINAL = os.environ.get("WINNOW_ORIGINAL", "")
+LIBRARY_PARTS = ("/site-packages/", "/dist-packages/", "/winnow/_preload/")
 STANDARD_LIBRARY = os.path.dirname(getattr(os, "__file__", __file__))
 
 
@@ -23,9 +24,8 @@ def is_within(path, directory):  # type: (str, str) -> bool
 
 
 def is_library(path):  # type: (str) -> bool
-    """An environment may be inside the project."""
-    parts = path.split("/")
-    return "site-packages" in parts or "dist-packages" in parts or is_within(path, STANDARD_LIBRARY)
+    """An environment or winnow's cache may be inside the project."""
+    return is_within(path, STANDARD_LIBRARY) or any(part in path + "/" for part in LIBRARY_PARTS)
 
 
 def into_copy(path):  # type: (str) -> str

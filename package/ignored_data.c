@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/sys/fsx.h"
+#include "base/sys/git_top.h"
 #include "base/sys/walk.h"
 #include "package/ignore.h"
 
@@ -35,13 +36,8 @@ static void read_file(struct ignored_data *data, struct str dir)
 /* The length of the path of the repository's top; that of the project without one. */
 static size_t top_len(const char *root)
 {
-    for (size_t len = strlen(root); len > 0; len--) {
-        AUTO_FREE char *git = mem_printf("%.*s/.git", (int)len, root);
-        if ((root[len] == '/' || root[len] == '\0') && fsx_exists(git)) {
-            return len;
-        }
-    }
-    return strlen(root);
+    AUTO_FREE char *top = git_find_top(root);
+    return strlen(top != NULL && text_has_head(root, top, '/') ? top : root);
 }
 
 void ignored_data_read_rules(struct ignored_data *data, const char *dir)

@@ -123,11 +123,21 @@ static NOINLINE void replace_own_link(int dir, const char *path, const char *ori
     }
 }
 
+/* The program must not replace a file that could not be saved. */
+static void exit_if_full(const char *path)
+{
+    if (errno == ENOSPC || errno == EDQUOT) {
+        (void)dprintf(STDERR_FILENO, "winnow: no space to back up '%s'\n", path);
+        _exit(1);
+    }
+}
+
 static void copy_file(const char *from, const char *to, const struct stat *status)
 {
     int out = sys_open(AT_FDCWD, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
                        status->st_mode & 0777);
     if (out < 0) {
+        exit_if_full(from);
         return;
     }
     int in = sys_open(AT_FDCWD, from, O_RDONLY | O_CLOEXEC, 0);
@@ -139,6 +149,7 @@ static void copy_file(const char *from, const char *to, const struct stat *statu
     close(in);
     if (close(out) != 0 || sent < 0) {
         syscall(SYS_unlinkat, AT_FDCWD, to, 0); /* a part must not pass for the whole */
+        exit_if_full(from);
     }
 }
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/helper/stale_copies.h"
 #include "agent/process/copy_plan.h"
 #include "agent/process/scratch.h"
 #include "base/sys/clock.h"
@@ -338,7 +339,7 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
                                        const char *parent,
                                        struct err *err)
 {
-    AUTO_FREE char *dir = fsx_path_join(parent, "project.XXXXXX");
+    AUTO_FREE char *dir = fsx_path_join(parent, WORK_COPIES_PREFIX "XXXXXX");
     if (mkdtemp(dir) == NULL) {
         err_set_errno(err, errno, "cannot make a folder in '%s'", parent);
         return NULL;

@@ -5,6 +5,7 @@
 #include "client/init/internal.h"
 
 #include "base/sys/fsx.h"
+#include "core/spec/project_path.h"
 
 enum {
     CANDIDATES_MAX = 16
@@ -39,7 +40,8 @@ static const char *inner_path(struct inference *init, const char *path)
 {
     char *AUTO_FREE here = NULL;
     char *AUTO_FREE real = NULL;
-    if (str_is_inner_path(str_from(path))) {
+    char *AUTO_FREE from_top = project_path_from_top(init->workdir, path);
+    if (str_is_inner_path(str_from(from_top)) && !text_has_head(path, ".", '/')) {
         return draft_keep(&init->draft, "%s", path);
     }
     if (fsx_real_path(".", &here, NULL) != ERR_OK

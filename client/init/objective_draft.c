@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "core/metric_name.h"
-#include "core/spec/spec_path.h"
+#include "core/spec/project_path.h"
 
 void objective_rename(struct inferred_objective *objective, const char *metric)
 {
@@ -38,7 +38,7 @@ static bool
 add_path(struct inference *init, const char *kind, const char *path, const char *below)
 {
     AUTO_FREE char *inner =
-        path != NULL ? spec_path_from_top(init->workdir, path) : NULL;
+        path != NULL ? project_path_inside(init->workdir, path) : NULL;
     if (inner == NULL || path[0] == '*' || path[0] == '~' || strchr(path, '$') != NULL
         || (path[0] == '\0' && below[0] == '\0')) {
         return false;

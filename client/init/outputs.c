@@ -5,7 +5,7 @@
 #include "client/init/internal.h"
 
 #include "base/sys/fsx.h"
-#include "core/spec/spec_path.h"
+#include "core/spec/project_path.h"
 #include "package/package.h"
 
 static const char writes[] =
@@ -15,7 +15,7 @@ static const char writes[] =
 /* Whether each working copy has its own file or directory at this path. */
 static bool is_private(const struct inference *init, const char *given)
 {
-    AUTO_FREE char *path = spec_path_from_top(init->workdir, given);
+    AUTO_FREE char *path = project_path_inside(init->workdir, given);
     if (path == NULL || given[0] == '~') {
         return false;
     }

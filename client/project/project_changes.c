@@ -13,7 +13,6 @@
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
-#include "client/project/shell_environment.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
 #include "package/manifest.h"
@@ -26,7 +25,6 @@ struct stored {
     json_t *changed;   /* its keys are paths */
     int64_t change_ms; /* of the one that changed last */
     bool only_command; /* compare only the scripts that the command names */
-    bool is_imported;  /* Python imports from a compared directory by its path */
     bool lacks_files;  /* a compared revision's package omits files, or it has none */
 };
 
@@ -217,7 +215,6 @@ static void compare(struct stored *stored, const struct version *version)
     bool has_manifest =
         !stored->only_command && version->package != NULL
         && manifest_read_package(version->package, &manifest, &err) == ERR_OK;
-    stored->is_imported |= shell_environment_imports(version->root);
     stored->lacks_files |=
         !has_manifest
         || (fsx_exists(ignore_file) && manifest.left_out.entries.len == 0);
@@ -308,8 +305,7 @@ bool project_package_is_complete(const char *home, const char *sweep, int64_t si
     bool changed_earlier =
         json_object_size(ever.changed) > json_object_size(later.changed)
         || json_str(tags, TAG_PROJECT_CHANGED) != NULL;
-    return later.sweep != NULL && !later.lacks_files && !later.is_imported
-           && !changed_earlier;
+    return later.sweep != NULL && !later.lacks_files && !changed_earlier;
 }
 
 bool project_runs_snapshot(const char *home, const char *sweep, bool in_pool)
@@ -326,7 +322,7 @@ bool project_runs_snapshot(const char *home, const char *sweep, bool in_pool)
                && yaml_get(file, "code") != NULL);
 }
 
-static const char *consequence(enum project_use use, bool is_imported)
+static const char *consequence(enum project_use use)
 {
     if (use == PROJECT_UNUSED) {
         return "but the sweep has ended, so nothing ran";
@@ -334,10 +330,7 @@ static const char *consequence(enum project_use use, bool is_imported)
     if (use == PROJECT_IN_PLACE) {
         return "and later runs use the changed files";
     }
-    return is_imported
-               ? "and trials mix the sweep's snapshot with changed modules that "
-                 "they import through PYTHONPATH or an editable installation"
-               : "and the sweep keeps using its snapshot";
+    return "and the sweep keeps using its snapshot";
 }
 
 /* The sweep went on after its files last changed. If that mixed results, its summary
@@ -365,7 +358,7 @@ char *project_change_warning(const char *home,
         use = PROJECT_IN_PLACE; /* package: false */
     }
     strbuf_addf(&text, "the project has changed since the sweep started (%s), %s; ",
-                files, consequence(use, stored.is_imported));
+                files, consequence(use));
     if (use == PROJECT_SNAPSHOT) {
         strbuf_adds(&text, "adopt the change with winnow edit ");
         shell_word_add(json_text(stored.sweep, "name"), " ", &text);
@@ -376,8 +369,7 @@ char *project_change_warning(const char *home,
     }
     strbuf_adds(&text, "start a new sweep with winnow run FILE --new");
     if (affects_trials_out != NULL) {
-        *affects_trials_out =
-            use == PROJECT_IN_PLACE || (use == PROJECT_SNAPSHOT && stored.is_imported);
+        *affects_trials_out = use == PROJECT_IN_PLACE;
     }
     return strbuf_take(&text);
 }

@@ -2,7 +2,6 @@
 /* shell_environment.c – records, compares and restores the user's environment. */
 #include "client/project/shell_environment.h"
 
-#include <glob.h>
 #include <unistd.h>
 
 #include "agent/prepare/programs.h"
@@ -183,52 +182,4 @@ char *shell_environment_warning(const char *home, const char *key)
                       "activate the earlier one to keep the results comparable",
                       kind, then, now != NULL ? "'" : "", text_or(now, "none"),
                       now != NULL ? "'" : "");
-}
-
-/* ---- imports by absolute path ---- */
-
-/* Whether the text has the directory's path, or a path below it. */
-static bool names_directory(const char *text, const char *directory)
-{
-    for (const char *at = strstr(text, directory); at != NULL;
-         at = strstr(at + 1, directory)) {
-        if (strchr("/:'\"\n", at[strlen(directory)]) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* pip describes an editable installation in a .pth file, or in a finder module. */
-static bool has_editable(const char *prefix, const char *directory)
-{
-    static const char *const names[] = { "*.pth", "__editable__*.py" };
-    bool found = false;
-    for (size_t i = 0; i < ARRAY_LEN(names) && !found; i++) {
-        AUTO_FREE char *pattern =
-            mem_printf("%s/lib/python*/site-packages/%s", prefix, names[i]);
-        glob_t files = { .gl_pathc = 0 };
-        /* Safe without GLOB_TILDE. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-        bool matches = glob(pattern, 0, NULL, &files) == 0;
-        for (size_t k = 0; matches && k < files.gl_pathc && !found; k++) {
-            AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-            found = fsx_read_file(files.gl_pathv[k], &text, NULL) == ERR_OK
-                    && names_directory(strbuf_cstr(&text), directory);
-        }
-        globfree(&files);
-    }
-    return found;
-}
-
-bool shell_environment_imports(const char *directory)
-{
-    AUTO_FREE char *real = NULL;
-    if (fsx_real_path(directory, &real, NULL) != ERR_OK) {
-        return false;
-    }
-    AUTO_FREE char *user_prefix = fsx_path_join(environ_or("HOME", "/"), ".local");
-    AUTO_FREE char *own_prefix = fsx_path_join(real, ".venv");
-    return names_directory(environ_or("PYTHONPATH", ""), real)
-           || (active_prefix() != NULL && has_editable(active_prefix(), real))
-           || has_editable(own_prefix, real) || has_editable(user_prefix, real);
 }

@@ -26,8 +26,4 @@ void shell_environment_restore(const char *home, const char *key, warn_fn *warn)
  */
 char *shell_environment_warning(const char *home, const char *key) MUST_USE;
 
-/* Whether Python imports modules from this directory by its absolute path, because of
- * PYTHONPATH or an editable installation. */
-bool shell_environment_imports(const char *directory);
-
 #endif

@@ -2,6 +2,8 @@
 /* project_path.c – converts paths between a project's top and its working directory. */
 #include "core/spec/project_path.h"
 
+#include "core/spec/spec_sections.h"
+
 char *project_path_from_top(const char *workdir, const char *path)
 {
     struct str dir = str_from(path[0] == '/' ? "" : text_or(workdir, ""));
@@ -12,6 +14,12 @@ char *project_path_from_top(const char *workdir, const char *path)
         } while (dir.len > 0 && dir.ptr[dir.len] != '/');
     }
     return mem_printf("%.*s%s%s", STR_ARG(dir), dir.len > 0 ? "/" : "", path);
+}
+
+char *project_path_inside(const char *workdir, const char *path)
+{
+    AUTO_FREE char *from_top = project_path_from_top(workdir, path);
+    return path[0] == '/' || spec_path_climbs(from_top) ? NULL : mem_take(&from_top);
 }
 
 const char *project_path_from_workdir(const char *workdir, const char *path)

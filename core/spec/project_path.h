@@ -8,6 +8,8 @@
 
 /* Owned. A path that leaves the project starts with "/" or "..". */
 char *project_path_from_top(const char *workdir, const char *path) MUST_USE;
+/* The same, but NULL if it may leave the project. */
+char *project_path_inside(const char *workdir, const char *path) MUST_USE;
 /* The end of `path`; NULL if it is not below the working directory. */
 const char *project_path_from_workdir(const char *workdir, const char *path);
 /* Whether `inner` is `outer` or below it. False if either is NULL. */

@@ -6,7 +6,7 @@
 #include "base/base.h"
 #include "base/pattern.h"
 #include "core/spec/metric_presets.h"
-#include "core/spec/spec_path.h"
+#include "core/spec/project_path.h"
 
 /* ---- metrics ---- */
 
@@ -61,7 +61,7 @@ static void read_path(struct source_item item, struct metric_source *source)
         spec_fail(item.value, "expected a path of 1 to %d bytes", PATH_BYTES_MAX - 1);
         return;
     }
-    AUTO_FREE char *inner = spec_path_from_top(item.workdir, source->text);
+    AUTO_FREE char *inner = project_path_inside(item.workdir, source->text);
     if (inner == NULL) {
         spec_fail(item.value, "the path must be inside the trial's working directory, "
                               "or begin with $WINNOW_TMP");

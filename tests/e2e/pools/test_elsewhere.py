@@ -187,8 +187,8 @@ def edits_of_a_snapshot_are_named(lab):
     site = glob.glob(lab.path("venv/lib/python*/site-packages"))[0]
     lab.write(os.path.join(site, "__editable__.p.pth"), lab.path("p/src") + "\n")
     for trials, (env, says) in enumerate([(None, "keeps using its snapshot"),
-                                          ({"PYTHONPATH": lab.path("p")}, "changed modules"),
-                                          (editable, "changed modules")], 2):
+                                          ({"PYTHONPATH": lab.path("p")}, "its snapshot"),
+                                          (editable, "its snapshot")], 2):
         lab.winnow("edit", "s", "--set", f"budget.trials={trials}")
         err = lab.winnow("resume", "s", env=env).err
         assert says in err and "('train.sh')" in err and "winnow edit s FILE" in err, err

@@ -274,6 +274,28 @@ for path in ("../new/m.pkl", "../../top.txt", {other!r}):
         assert lab.read("a/shared/result") in ("4", "1", "3")
 
 
+def test_shell_script_below_the_top(lab):
+    lab.write("r/out/model", "earlier")
+    lab.write("r/lib/factor", "7")
+    lab.write("r/src/.winnowignore", "/private\n")
+    lab.write("r/src/private", "")
+    os.truncate(lab.write("r/data/rows", ""), LARGE)
+    lab.write("r/src/train.sh", """test -s ../data/rows; test "$(cat ../out/model)" = earlier
+rm -r ../out; mkdir ../out
+echo $(($1 * $(cat ../lib/factor))) >../out/model; echo "loss=$(cat ../out/model)"
+""")
+    lab.write("r/src/sweep.yaml", SWEEP.format(
+        command="sh -e train.sh", more="keep_files: true\nproject: {path: .., workdir: src}"))
+    for site in (None, Site(lab.path("site")).build()):
+        assert "overwritten" not in run(lab, "r/src", "--new", site=site)
+        equal(values(lab), {4: 28, 1: 7, 3: 21})
+        equal(files(lab), {x: ["out/model"] for x in (4, 1, 3)})
+        equal([row["path"] for row in lab.json("project", "s") if not row["path"].endswith("/")],
+              ["lib/factor", "src/.winnowignore", "src/sweep.yaml", "src/train.sh"])
+    lab.winnow("reproduce", "s/0", "--slots", "1", "--http", "none")
+    equal(lab.read("r/out/model"), "earlier")
+
+
 def test_checkpoints_are_not_copied(lab):
     lab.write("p/.winnowignore", "/saved\n")
     os.mkdir(lab.path("p/saved"))
@@ -367,7 +389,8 @@ def test_copies_keep_the_group(lab):
 
 TESTS = (*map(the_same_everywhere, PROJECTS), test_which_files_are_kept, test_large_ignored_data,
          test_ignored_models_of_an_earlier_run, test_local_trials_keep_files_on_request,
-         test_files_beside_the_project, test_checkpoints_are_not_copied,
+         test_files_beside_the_project, test_shell_script_below_the_top,
+         test_checkpoints_are_not_copied,
          test_which_checkpoints_are_kept,
          test_checkpoints_that_are_too_large, test_git_ignores_the_home,
          test_workflow_with_a_link, test_copies_keep_the_group)

@@ -13,12 +13,13 @@ def copies(lab: Lab) -> "list[str]":
     return glob.glob(f"{lab.home}/agent*/attempts/project.*")
 
 
-def start(lab: Lab, more: str = "") -> "tuple[Process, int]":
+def start(lab: Lab, checkpoint: str = "none") -> "tuple[Process, int]":
     """Returns the command and its helper's pid, once the trial runs."""
     lab.write("neighbour/data", "kept")
     script = (f"[ -e {lab.path('started')} ] || (echo 1 >model; echo >{lab.path('started')}; "
               "sleep 60); echo value=1")
-    lab.write("p/s.yaml", grid("s", 1, 1, script, "project: {copy: true}\n" + more))
+    sweep = grid("s", 1, 1, script, "project: {copy: true}\nartifacts: [model]\n")
+    lab.write("p/s.yaml", sweep.replace("run: {", f"run: {{checkpoint: {checkpoint}, "))
     run = lab.start("run", "p/s.yaml", *OPTIONS)
     wait_for("the trial", lambda: os.path.exists(lab.path("started")) and lab.executing())
     return run, int(lab.read(f"{lab.home}/agent/helper").split()[0])
@@ -34,7 +35,7 @@ def the_helper_removes_them(lab: Lab) -> None:
 
 
 def recovery_keeps_its_files(lab: Lab) -> None:
-    run, helper = start(lab, "run: {checkpoint: local}\nartifacts: [model]\n")
+    run, helper = start(lab, "local")
     run.kill()
     wait_for("the helper's exit", lambda: not process_alive(helper))
     equal([name for top, directories, files in os.walk(copies(lab)[0])
