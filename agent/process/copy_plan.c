@@ -11,6 +11,7 @@
 
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
 #include "package/ignore.h"
@@ -18,6 +19,8 @@
 /* Sources must be copies: through a link, `__file__` resolves to the user's directory.
  */
 #define SOURCE_BYTES_MAX ((off_t)64 * 1024)
+/* Enough for the outputs of earlier runs; more entries are a dataset. */
+#define WRITTEN_ENTRIES_MAX 20000
 
 /* What becomes of a directory's entries. */
 enum policy {
@@ -122,6 +125,17 @@ policy_by_weight(const struct planner *p, const char *path, bool is_dir)
     return policies[ignored_data_place(p->root, path, &(uint64_t){ 0 })];
 }
 
+/* Other trials may write to other subdirectories than the listed one. */
+static enum policy policy_of_written(const char *dir)
+{
+    AUTO_WALK struct walk walk = walk_open(dir);
+    size_t entries = 0;
+    while (entries <= WRITTEN_ENTRIES_MAX && walk_next(&walk)) {
+        entries++;
+    }
+    return entries <= WRITTEN_ENTRIES_MAX ? POLICY_MIRROR : POLICY_PARTIAL;
+}
+
 static enum policy directory_policy(const struct planner *p,
                                     const struct copy_entry *entry,
                                     enum policy parent)
@@ -144,7 +158,8 @@ static enum policy directory_policy(const struct planner *p,
     } else if (parent == POLICY_WEIGH || parent == POLICY_PARTIAL) {
         policy = policy_by_weight(p, entry->path, true);
     }
-    return policy == POLICY_LINK && is_written ? POLICY_PARTIAL : policy;
+    return policy == POLICY_LINK && is_written ? policy_of_written(entry->source)
+                                               : policy;
 }
 
 static bool

@@ -62,7 +62,8 @@ static void explain_alone(struct inference *init)
         draft_keep(
             &init->draft,
             "%sthe program writes '%s', which trials would share, so they run one at a "
-            "time. None should resume from an earlier one's file. For parallel trials, "
+            "time. The last one's file stays, and none should resume from an earlier "
+            "one's. For parallel trials, "
             "write it inside the project by a relative path; `project: {path: .., "
             "workdir: DIRECTORY}` makes the parent directory the project. After that, "
             "or if its name differs for each trial or it is written only once, %sset "

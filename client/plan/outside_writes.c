@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* outside_writes.c – sorts what a tried program changed outside its copy by the cure.
- */
+ * _GNU_SOURCE for statx. */
+#define _GNU_SOURCE
 #include "client/plan/plan.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "agent/process/write_watch.h"
 #include "base/sys/fsx.h"
@@ -51,13 +56,40 @@ add_linked(const struct outside_writes *writes, const char *given, const char *r
     return true;
 }
 
+/* False if that is unknown. A file that was only renamed is not new. */
+static bool is_new(const char *path, struct timespec since)
+{
+#ifdef STATX_BTIME
+    struct statx status;
+    return statx(AT_FDCWD, path, 0, STATX_BTIME, &status) == 0
+           && (status.stx_mask & STATX_BTIME) != 0
+           && (status.stx_btime.tv_sec != since.tv_sec
+                   ? status.stx_btime.tv_sec > since.tv_sec
+                   : status.stx_btime.tv_nsec >= since.tv_nsec);
+#else
+    UNUSED(path);
+    UNUSED(since);
+    return false;
+#endif
+}
+
+/* Trials would find it in their copies, and might resume from it. */
+static void remove_new_file(const struct outside_writes *writes, const char *real)
+{
+    AUTO_FREE char *path = mem_strdup(real);
+    for (bool is_gone = unlink(path) == 0; is_gone;) {
+        path[text_base_name(path) - path - 1] = '\0';
+        is_gone = is_new(path, writes->since) && rmdir(path) == 0;
+    }
+}
+
 static void add_write(const struct outside_writes *writes,
                       const struct shared_write *file)
 {
     struct stat status;
     if (file->kind == WRITE_UPDATED) {
         /* Trials can share a log, and data that is opened for update but only read. */
-        if (stat(file->real, &status) == 0 && status.st_mtime >= writes->since) {
+        if (stat(file->real, &status) == 0 && status.st_mtime >= writes->since.tv_sec) {
             add_linked(writes, file->given, file->real);
         }
         return;
@@ -67,9 +99,14 @@ static void add_write(const struct outside_writes *writes,
     }
     AUTO_FREE char *parent =
         mem_strndup(file->real, (size_t)(text_base_name(file->real) - file->real) - 1);
+    while (strlen(parent) > strlen(writes->project) && is_new(parent, writes->since)) {
+        parent[text_base_name(parent) - parent - 1] = '\0';
+    }
     if (!add_linked(writes, file->given, parent)
         && !add_linked(writes, file->given, file->real)) {
         add(writes, "shared", file->real);
+    } else if (file->kind == WRITE_CREATED && is_new(file->real, writes->since)) {
+        remove_new_file(writes, file->real);
     }
 }
 

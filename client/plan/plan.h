@@ -133,7 +133,7 @@ struct outside_writes {
     const char *home; /* of option_reads_watch */
     const char *project,
         *copy; /* real paths of their tops; equal for a trial in place */
-    time_t since;
+    struct timespec since;
 };
 
 /* After the trial. */

@@ -233,7 +233,8 @@ static void on_starting(void *ctx, const struct trial_directories *directories)
     search_tree(files, directories->top, PASS_STAMPS);
     search_tree(files, directories->checkpoint, PASS_STAMPS);
     if (files->writes.found != NULL) {
-        files->writes.since = time(NULL);
+        IGNORE_ERR(clock_gettime(CLOCK_REALTIME_COARSE, &files->writes.since),
+                   "the clock of files is there");
         write_log_begin(directories->scratch);
     }
 }

@@ -45,6 +45,17 @@ uint32_t spec_number_for_program(const struct sweep_spec *spec, uint32_t number)
     return number;
 }
 
+/* The rerun has none of the sweep's limits on files, but is just as isolated. */
+static bool keeps_files(const char *text)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    const struct yaml_node *key =
+        yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
+            ? yaml_get(root, "keep_files")
+            : NULL;
+    return key != NULL && !str_eq_nocase_c(str_from(key->text), "false");
+}
+
 enum err_code
 spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err *err)
 {
@@ -79,6 +90,11 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
         }
         IGNORE_ERR(spec_text_replace(&text, "tags." TAG_STEP_KEY, NULL, NULL),
                    "likewise");
+        code = keeps_files(of->text)
+                   ? spec_text_replace(&text, "keep_files", "true", err)
+                   : ERR_OK;
+    }
+    if (code == ERR_OK) {
         *text_out = mem_take(&text);
     }
     return code;

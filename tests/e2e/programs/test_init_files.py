@@ -61,6 +61,8 @@ def cell(name: str, code: str, out: str, others: int, how: str) -> Callable[[Any
         assert how in lab.winnow("plan", "repo/src/sweep.yaml").out
         lab.winnow("run", "repo/src/sweep.yaml", "--set", "budget.trials=2", "--http", "none")
         equal([t["value"] == t["params"]["lr"] for t in lab.json("trials", "last")], [True] * 2)
+        if code == SAVE:
+            lab.winnow("reproduce", "last/0", "--current", "--http", "none")
         src = pathlib.Path(lab.path("repo/src"))
         equal(model.read_text() == "earlier", how == COPIES)
         for file in model, src / "last.pt":

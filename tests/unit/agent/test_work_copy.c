@@ -224,7 +224,7 @@ static void test_large_data_is_linked(void **state)
           "for dir in src/images runs/old; do (cd $dir; seq 1100 | xargs touch); done");
     for (int i = 0; i < 2; i++) {
         attempt(f, "test \"$(find * -type l | sort | xargs)\" = "
-                   "'link out/a/large pipe runs/old src/absolute src/images src/outer';"
+                   "'link out/a/large pipe src/absolute src/images src/outer';"
                    "test ! -e src/.winnow; test -f src/outer/data; test -s out/a/large;"
                    "rm src/absolute/small runs/last/log; rm -r out runs");
     }
