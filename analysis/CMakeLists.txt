@@ -2,7 +2,7 @@
 add_compile_options(${WINNOW_HOT_CODE_OPTIONS})
 
 # What the trials of a sweep tell together, pure.
-add_module(analysis .)
+add_module(analysis . results)
 target_link_libraries(analysis PUBLIC core)
 
 # Conclusions about the best trial; they use the samplers' Gaussian process.

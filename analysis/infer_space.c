@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "analysis/param_role.h"
 #include "base/sort.h"
 
 /* More distinct numbers are a range, not a list. */
@@ -54,47 +55,6 @@ static void numbers_fini(struct numbers *numbers)
     mem_free(numbers->values);
 }
 
-/* ---- names ---- */
-
-static bool names_index(const char *name)
-{
-    static const char *const names[] = { "trial", "number",    "run",
-                                         "i",     "trial_num", "run_num" };
-    static const char *const endings[] = { "index",        "idx",        "id",
-                                           "trial_number", "run_number", "timestamp" };
-    return text_is_one_of(name, names, ARRAY_LEN(names))
-           || logged_name_ends_in(name, endings, ARRAY_LEN(endings));
-}
-
-static bool names_identifier(const char *name)
-{
-    static const char *const endings[] = { "id",        "uuid",    "path", "dir",
-                                           "logdir",    "date",    "time", "uri",
-                                           "timestamp", "run_name" };
-    return logged_name_ends_in(name, endings, ARRAY_LEN(endings));
-}
-
-bool param_names_fold(const char *name)
-{
-    static const char *const endings[] = { "fold",        "kfold",     "fold_idx",
-                                           "fold_index",  "fold_id",   "fold_num",
-                                           "fold_number", "foldidx",   "foldindex",
-                                           "foldid",      "foldnum",   "cv_split",
-                                           "split_num",   "split_idx", "split_index" };
-    return logged_name_ends_in(name, endings, ARRAY_LEN(endings));
-}
-
-bool param_names_repetition(const char *name)
-{
-    static const char *const names[] = { "split", "rep", "cv" };
-    static const char *const endings[] = { "seed", "random_state", "repeat",
-                                           "repetition", "replicate" };
-    return text_is_one_of(name, names, ARRAY_LEN(names)) || param_names_fold(name)
-           || logged_name_ends_in(name, endings, ARRAY_LEN(endings))
-           || str_starts(str_from(name), STR_LIT("fold_")) || names_index(name)
-           || names_identifier(name);
-}
-
 /* ---- verdicts ---- */
 
 static bool grows_with_each_run(const struct logged_column *column)
@@ -117,12 +77,12 @@ static enum inferred judge_column(const struct logged_column *column)
         return INFERRED_CONSTANT;
     }
     if (labels == 0) {
-        return all_distinct && names_index(column->name) ? INFERRED_INDEX
-                                                         : INFERRED_PARAM;
+        return all_distinct && param_names_index(column->name) ? INFERRED_INDEX
+                                                               : INFERRED_PARAM;
     }
     if (labels > LISTED_LABELS_MAX
         || (all_distinct && labels > numbers.len
-            && (runs >= IDENTIFIER_RUNS_MIN || names_identifier(column->name)))) {
+            && (runs >= IDENTIFIER_RUNS_MIN || param_names_identifier(column->name)))) {
         return INFERRED_IDENTIFIER;
     }
     return numbers.len > LISTED_NUMBERS_MAX ? INFERRED_NUMBERS_ONLY : INFERRED_PARAM;

@@ -67,10 +67,4 @@ struct inferred_space
 infer_space(const struct logged_column *columns, size_t len, size_t rows);
 void inferred_space_fini(struct inferred_space *inferred);
 
-/* Whether a parameter of this name distinguishes repetitions of one configuration, as
- * `fold` and `seed` do. */
-bool param_names_repetition(const char *name);
-/* Whether it is the index of a fold. */
-bool param_names_fold(const char *name);
-
 #endif

@@ -445,6 +445,22 @@ say_findings(struct look *look, const struct opts *opts, enum output_format form
     output_chatter(strbuf_cstr(&notes));
 }
 
+/* Prints on standard error what is ranked, and first of all the best mean of seeds. */
+static json_t *announce_ranking(const struct opts *opts, struct look *look)
+{
+    json_t *subject =
+        objective_announce(opts, look, arg_or_last(opts), OBJECTIVE_RANKING);
+    AUTO_JSON json_t *own = NULL;
+    IGNORE_ERR(subject == NULL
+                   && look_ask(look, "subject", "sweep", arg_or_last(opts), &own, NULL),
+               "the query for the best trial reports it");
+    const char *mean = json_str(subject != NULL ? subject : own, "best_mean");
+    if (mean != NULL && !opt_given(opts, OPT_READ)) {
+        output_say("%s; below, single runs are ranked", mean);
+    }
+    return subject;
+}
+
 static void warn_unless_modelled(const struct opts *opts, const json_t *trial)
 {
     if (json_object_get(trial, "expected") == NULL) {
@@ -470,8 +486,7 @@ static int best_list(const struct opts *opts, json_t *args)
     if (r.code != ERR_OK || list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    AUTO_JSON json_t *subject =
-        objective_announce(opts, look, arg_or_last(opts), OBJECTIVE_RANKING);
+    AUTO_JSON json_t *subject = announce_ranking(opts, look);
     if (look_query(look, "best", args, &trials, &err) != ERR_OK) {
         return output_fail(&err);
     }
@@ -525,8 +540,7 @@ static int best_found(const struct opts *opts, const json_t *args)
     if (list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    AUTO_JSON json_t *subject =
-        objective_announce(opts, look, arg_or_last(opts), OBJECTIVE_RANKING);
+    AUTO_JSON json_t *subject = announce_ranking(opts, look);
     if (look_query(look, "best", args, &best, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -97,6 +97,18 @@ static void say_state(const struct where *where, const json_t *sweep, const char
     }
 }
 
+static void add_best_mean(const struct final_report *report, struct strbuf *out)
+{
+    AUTO_JSON json_t *subject = NULL;
+    if (look_ask(report->look, "subject", "sweep", json_text(report->sweep, "id"),
+                 &subject, NULL)
+            == ERR_OK
+        && json_str(subject, "best_mean") != NULL) {
+        output_clean(json_text(subject, "best_mean"), out);
+        strbuf_addc(out, '\n');
+    }
+}
+
 static void add_allocation(const struct final_report *report, struct strbuf *out)
 {
     AUTO_JSON json_t *allocation = NULL;
@@ -161,6 +173,7 @@ int local_run_result_without(const struct where *where,
                                    .width = output_width(),
                                    .has_plot = commands_find("plot") != NULL,
                                    .names_model = !quiet };
+    add_best_mean(&ending, &out);
     if (final_report_best(&ending, &found, &out, &err) != ERR_OK) {
         return output_fail(&err);
     }

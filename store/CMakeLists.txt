@@ -23,7 +23,7 @@ embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/migrations.c" PREFIX migration
 add_module(store_verify verify)
 target_link_libraries(store_verify PUBLIC store packages)
 
-add_module(store . access access/endpoints journal query query/browse query/lineage query/logged track track/audit)
+add_module(store . access access/endpoints journal query query/browse query/lineage query/logged query/results track track/audit)
 target_sources(store PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
 target_link_libraries(store PUBLIC checks findings analysis pruners samplers core base base_sys PRIVATE figure PkgConfig::sqlite PkgConfig::zlib PkgConfig::sodium)
 

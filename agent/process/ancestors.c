@@ -57,7 +57,7 @@ link_level(const struct ancestors *ancestors, size_t index, const char *inner)
     }
     AUTO_FD int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     AUTO_DIR struct dir entries = dir_open(original);
-    while (dir_next(&entries)) {
+    while (fd >= 0 && dir_next(&entries)) {
         AUTO_FREE char *target = mem_printf("%s%s", original, entries.name);
         /* Programs find their root by `.git`, and would otherwise climb into the user's
          * own directory. git ignores an empty one, but would change a linked one. */

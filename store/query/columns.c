@@ -38,8 +38,7 @@ struct mapping {
     int32_t *to;         /* parameter there → parameter of the newest, or -1; owned */
 };
 
-/* The sections `space` and `forbid` of a stored file, which was valid once. */
-static struct space *space_of(const char *text, int64_t rules)
+struct space *columns_space_of(const char *text, int64_t rules)
 {
     AUTO_YAML struct yaml_node *root = NULL;
     size_t len = text != NULL ? strlen(text) : 0;
@@ -102,7 +101,7 @@ static void read_revisions(struct store_reader *reader,
 {
     struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_REVISIONS, sweep_run);
     while (stmt_next(row)) {
-        struct space *space = space_of(col_text(row, 3), col_i64(row, 5));
+        struct space *space = columns_space_of(col_text(row, 3), col_i64(row, 5));
         vec_push(revisions, ((struct mapping){ .space = space }));
     }
     if (revisions->len > 0) {

@@ -123,6 +123,9 @@ size_t reports_read(const struct subject *subject,
 
 /* The trial's result by the subject's `read`, averaged over its runs; NaN: no curve. */
 double reports_result(const struct subject *subject, uint64_t run, int64_t key);
+/* The steps and values that reports_read reads. */
+struct stmt *
+reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t limit);
 
 /* Adds `read` to findings if another `read` than `last` clearly prefers another of
  * these trials than the first. `rows` index the columns, the most promising first;

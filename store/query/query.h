@@ -267,6 +267,8 @@ struct columns {
     double *x;
 };
 
+/* The sections `space` and `forbid` of a stored file; NULL: unreadable. */
+struct space *columns_space_of(const char *text, int64_t rules) MUST_USE;
 /* The columns of a sweep's run; errors are the connection's. */
 struct columns columns_read(struct store_reader *reader, uint64_t sweep_run);
 /* Which trials need a point, by what else is known of them. */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "core/states.h"
 #include "store/query/budget.h"
+#include "store/query/results/results.h"
 
 #define METRICS_LISTED 200
 
@@ -29,6 +30,7 @@ static void put_subject(struct subject *subject, bool params, json_t *result)
     json_put_str(result, "experiment_id", experiment);
     json_put(result, "metrics", subject_metrics(subject, METRICS_LISTED));
     json_put(result, "notes", subject_notes(subject, params));
+    subject_put_best_mean(subject, result);
 }
 
 static void put_best(const struct subject *subject, json_t *result)
@@ -155,7 +157,7 @@ json_t *query_subject(struct store_reader *reader, struct json_reader *args)
     put_subject(&subject, params, result);
     json_put_bool(result, "search",
                   subject.kind != SUBJECT_RUN
-                      || runs_are_search(&reader->db, subject.members->columns.runs,
-                                         subject.members->columns.rows));
+                      || siblings_are_rivals(&reader->db, subject.members->columns.runs,
+                                             subject.members->columns.rows));
     return result;
 }

@@ -9,6 +9,21 @@
 /* The finding reads no more points, however large the sweep is. */
 #define FINDING_POINTS_MAX 100000u
 
+struct stmt *
+reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t limit)
+{
+    struct joined_range range = joined_range(db, run);
+    bool joined = range.from < range.newest;
+    /* Logged points of one millisecond have no order other than their steps. */
+    enum sql_id own = is_logged ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS;
+    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
+    bind_i64(row, key);
+    bind_i64(row, joined ? range.from : range.newest);
+    bind_u64(row, limit);
+    bind_i64(row, 0);
+    return row;
+}
+
 size_t reports_read(const struct subject *subject,
                     uint64_t run,
                     int64_t key,
@@ -17,16 +32,7 @@ size_t reports_read(const struct subject *subject,
 {
     size_t before = reports->len;
     struct db *db = &subject->reader->db;
-    struct joined_range range = joined_range(db, run);
-    bool joined = range.from < range.newest;
-    /* Logged points of one millisecond have no order other than their steps. */
-    enum sql_id own =
-        subject_is_logged(subject) ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS;
-    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
-    bind_i64(row, key);
-    bind_i64(row, joined ? range.from : range.newest);
-    bind_u64(row, limit);
-    bind_i64(row, 0);
+    struct stmt *row = reports_stmt(db, run, key, subject_is_logged(subject), limit);
     while (stmt_next(row)) {
         vec_push(reports, col_f64(row, 1));
     }

@@ -9,94 +9,9 @@
 
 #include "base/base.h"
 #include "core/internal_sweep.h"
+#include "store/query/results/results.h"
 
-/* Children whose parameters are compared. */
-#define SIBLINGS_COMPARED 16
-#define NO_NODE           SIZE_MAX
-
-/* ---- searches ---- */
-
-static bool is_repetition_key(struct db *db, uint64_t key)
-{
-    bool repetition = false;
-    struct stmt *row = stmt_of(db, SQL_NAME_OF_KEY, key);
-    if (stmt_next(row)) {
-        repetition = param_names_repetition(col_text(row, 0));
-        stmt_end(row);
-    }
-    return repetition;
-}
-
-/* `seen` has the first value of each parameter. */
-static bool has_other_value(struct db *db, uint64_t run, struct map_u64 *seen)
-{
-    struct stmt *row = stmt_of(db, SQL_POINT_OF, run);
-    while (stmt_next(row)) {
-        uint64_t key = col_u64(row, 0);
-        const char *first = map_u64_get(seen, key);
-        if (first == NULL) {
-            map_u64_set(seen, key, mem_strdup(col_text(row, 2)));
-        } else if (strcmp(first, col_text(row, 2)) != 0
-                   && !is_repetition_key(db, key)) {
-            stmt_end(row);
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Records the run's fold index; false: it has none, or one that was seen before. */
-static bool has_new_fold(struct db *db, uint64_t run, struct map_str *seen)
-{
-    struct stmt *row = stmt_of(db, SQL_PARAMS_OF, run);
-    while (stmt_next(row)) {
-        if (param_names_fold(col_text(row, 0))) {
-            bool is_new = map_str_set(seen, str_from(col_text(row, 2)), db) == NULL;
-            stmt_end(row);
-            return is_new;
-        }
-    }
-    return false;
-}
-
-/* Folds may differ in further parameters, such as their number of samples. */
-static bool runs_are_folds(struct db *db, const uint64_t *runs, size_t len)
-{
-    struct map_str CLEANUP(map_str_fini) seen = { 0 };
-    size_t i = 0;
-    while (i < len && has_new_fold(db, runs[i], &seen)) {
-        i++;
-    }
-    return i == len;
-}
-
-static bool runs_are_splits(struct db *db, const uint64_t *runs, size_t len)
-{
-    uint64_t first = stmt_u64(stmt_of(db, SQL_SPLIT_OF, runs[0]));
-    bool differ = false;
-    for (size_t i = 0; i < len; i++) {
-        uint64_t split = stmt_u64(stmt_of(db, SQL_SPLIT_OF, runs[i]));
-        if (split == DATA_PHASE_NONE) {
-            return false;
-        }
-        differ = differ || split != first;
-    }
-    return differ;
-}
-
-bool runs_are_search(struct db *db, const uint64_t *runs, size_t len)
-{
-    struct map_u64 seen = { 0 };
-    size_t count = len < SIBLINGS_COMPARED ? len : SIBLINGS_COMPARED;
-    bool differ = false;
-    for (size_t i = 0; i < count && count > 1 && !differ; i++) {
-        differ = has_other_value(db, runs[i * (len - 1) / (count - 1)], &seen);
-    }
-    map_u64_destroy_all(&seen, mem_free);
-    return differ && !runs_are_folds(db, runs, len) && !runs_are_splits(db, runs, len);
-}
-
-/* ---- the tree ---- */
+#define NO_NODE SIZE_MAX
 
 /* Indexes into the list of runs, which form a forest (store/track/nesting.c). */
 struct node {
@@ -156,7 +71,7 @@ static bool children_differ(struct db *db,
     for (size_t i = nodes[at].first_child; i != NO_NODE; i = nodes[i].next_sibling) {
         vec_push(&children, runs->ptr[i].run);
     }
-    return runs_are_search(db, children.ptr, children.len);
+    return siblings_are_rivals(db, children.ptr, children.len);
 }
 
 static bool has_params(struct db *db, uint64_t run)

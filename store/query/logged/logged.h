@@ -72,6 +72,10 @@ void members_destroy(struct members *members);
  * never end their runs, so the running ones are ranked then. */
 bool members_never_end(const struct members *members);
 
+/* The state of a logged run by its MLflow status, and then by its tags. */
+enum trial_state logged_state(int64_t status);
+void logged_apply_state_tags(struct db *db, struct columns *columns);
+
 /* The key of the member with that number; 0: none. */
 uint64_t members_run(const struct members *members, uint64_t number);
 
@@ -93,10 +97,6 @@ typedef VEC(struct member) member_list;
 void experiment_select_members(struct db *db,
                                member_list *runs,
                                struct members *members);
-
-/* Whether these sibling runs differ in a parameter other than a seed, and are not the
- * folds of one cross-validation or the splits of one dataset. */
-bool runs_are_search(struct db *db, const uint64_t *runs, size_t len);
 
 /* ---- parent_value.c ---- */
 

@@ -33,7 +33,7 @@ static const char pruned_values[] =
 static const char failed_values[] = "[\"FAIL\",\"TrialState.FAIL\"]";
 static const char true_values[] = "[\"true\",\"True\",\"1\",\"yes\"]";
 
-static enum trial_state state_of_status(int64_t status)
+enum trial_state logged_state(int64_t status)
 {
     return status == STATUS_FINISHED    ? TRIAL_FINISHED
            : status == STATUS_FAILED    ? TRIAL_FAILED
@@ -52,7 +52,7 @@ static struct member member_of(struct stmt *row)
                              .kind = (uint8_t)col_u32(row, COL_KIND),
                              .deleted = col_i64(row, COL_LIFECYCLE) != 0 };
     if (member.kind == RUN_CLIENT) {
-        member.state = (uint8_t)state_of_status(col_i64(row, COL_STATUS));
+        member.state = (uint8_t)logged_state(col_i64(row, COL_STATUS));
         member.attempts = member.state != TRIAL_QUEUED ? 1 : 0;
     } else {
         member.state = (uint8_t)col_u32(row, COL_STATE);
@@ -155,7 +155,7 @@ static void apply_tag(struct db *db,
     }
 }
 
-static void apply_state_tags(struct db *db, struct columns *columns)
+void logged_apply_state_tags(struct db *db, struct columns *columns)
 {
     for (size_t i = 0; i < ARRAY_LEN(state_tags); i++) {
         apply_tag(db, columns, state_tags[i], failed_values, TRIAL_FAILED);
@@ -192,7 +192,7 @@ struct members *members_read(struct db *db, enum subject_kind kind, uint64_t key
         index_by_run(&members->columns);
     }
     if (members->kind != SUBJECT_SWEEP) {
-        apply_state_tags(db, &members->columns);
+        logged_apply_state_tags(db, &members->columns);
     }
     return members;
 }

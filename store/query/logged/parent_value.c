@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "store/query/results/results.h"
 #include "store/track/search.h"
 
 enum data_phase children_split(struct db *db, uint64_t run, int64_t key)
@@ -32,7 +33,7 @@ struct parent_value parent_value(struct db *db, uint64_t run, int64_t key)
         vec_push(&children, col_u64(row, 0));
         vec_push(&values, col_f64(row, 1));
     }
-    bool is_search = runs_are_search(db, children.ptr, children.len);
+    bool is_search = siblings_are_rivals(db, children.ptr, children.len);
     const struct repeat_rules by_mean = { .median = false };
     return (struct parent_value){
         .is_search = is_search,

@@ -17,3 +17,4 @@ add_unit_test(analysis_shares test_shares.c LIBS analysis_golden)
 add_unit_test(analysis_spread test_spread.c LIBS analysis_golden)
 
 label_tests(no_sanitizers test_analysis_importance)
+add_unit_test(analysis_results test_results.c LIBS analysis m)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "analysis/infer_space.h"
+#include "analysis/param_role.h"
 #include "base/owned.h"
 #include "base/rng.h"
 #include "tests/lib/test.h"
@@ -204,11 +205,11 @@ static void the_rarest_of_many_parameters_are_left_out(void **state)
 static void repetitions_are_recognized(void **state)
 {
     UNUSED(state);
-    assert_true(param_names_repetition("fold"));
-    assert_true(param_names_repetition("model__random_state"));
-    assert_true(param_names_repetition("data.seed"));
-    assert_false(param_names_repetition("min_samples_split"));
-    assert_false(param_names_repetition("manifold"));
+    assert_true(param_role_of("fold") != PARAM_ROLE_SETTING);
+    assert_true(param_role_of("model__random_state") != PARAM_ROLE_SETTING);
+    assert_true(param_role_of("data.seed") != PARAM_ROLE_SETTING);
+    assert_false(param_role_of("min_samples_split") != PARAM_ROLE_SETTING);
+    assert_false(param_role_of("manifold") != PARAM_ROLE_SETTING);
 }
 
 int main(void)

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* result_set.c – chooses the objective, and decides which runs are results. */
+#include "store/query/results/results.h"
+
+#include <math.h>
+
+/* Runs whose metrics are candidates for the objective. */
+#define SAMPLE_RUNS 64
+
+/* ---- the objective ---- */
+
+static struct objective_choice guess_objective(const struct result_set *set,
+                                               const char *metric)
+{
+    const run_list *runs = &set->results.runs;
+    uint64_t sample[SAMPLE_RUNS];
+    struct choice_scope scope = set->scope;
+    scope.runs = sample;
+    for (size_t i = runs->len; i-- > 0 && scope.runs_len < SAMPLE_RUNS;) {
+        if (runs->ptr[i]->counts
+            && (runs->ptr[i]->outcome == OUTCOME_RESULT || i < SAMPLE_RUNS)) {
+            sample[scope.runs_len++] = runs->ptr[i]->key;
+        }
+    }
+    return objective_choose(&set->reader->db, &scope, metric, NULL);
+}
+
+/* That of the first sweep with this metric, or with any if it is NULL. */
+static const struct objective *objective_of_file(const struct result_set *set,
+                                                 const char *metric)
+{
+    for (size_t i = 0; i < set->sweeps.len; i++) {
+        const struct objective *objective = &set->sweeps.ptr[i].objective;
+        if (objective->metric != NULL
+            && strcmp(objective->metric, text_or(metric, objective->metric)) == 0) {
+            return objective;
+        }
+    }
+    return NULL;
+}
+
+static void choose_objective(struct result_set *set,
+                             const struct result_request *request)
+{
+    struct db *db = &set->reader->db;
+    struct objective_choice *choice = &set->choice;
+    *choice = guess_objective(set, request->metric);
+    set->has_objective =
+        request->metric != NULL || choice->metric_source == CHOICE_REMEMBERED;
+    const struct objective *of_file =
+        objective_of_file(set, set->has_objective ? choice->metric : NULL);
+    if (of_file != NULL) {
+        objective_choice_fini(choice);
+        *choice = (struct objective_choice){ mem_strdup(of_file->metric), of_file->goal,
+                                             CHOICE_FILE, CHOICE_FILE };
+        set->has_objective = true;
+    } else if (!set->has_objective && request->shown != NULL) {
+        objective_choice_fini(choice);
+        *choice = guess_objective(set, request->shown);
+    }
+    if (request->goal != NULL) {
+        choice->goal = strcmp(request->goal, "max") == 0 ? GOAL_MAX : GOAL_MIN;
+        choice->goal_source = CHOICE_GIVEN;
+    }
+    struct objective wanted = { .goal = choice->goal,
+                                .read = of_file != NULL ? objective_reads(of_file)
+                                                        : READ_LAST };
+    if (request->read != NULL && !objective_read_parse(request->read, &wanted.read)) {
+        db_fail(db, ERR_USAGE, "read is '%.50s', expected " READ_CHOICES,
+                request->read);
+    }
+    set->read = objective_reads(&wanted);
+    set->key = search_name(db, text_or(choice->metric, ""));
+    set->results.maximize = choice->goal == GOAL_MAX;
+}
+
+/* ---- trials ---- */
+
+static bool is_as_in_file(const struct result_set *set,
+                          const struct result_sweep *sweep)
+{
+    const struct objective *objective = &sweep->objective;
+    return objective->metric != NULL
+           && strcmp(objective->metric, text_or(set->choice.metric, "")) == 0
+           && objective->goal == set->choice.goal
+           && objective_reads(objective) == set->read;
+}
+
+static void judge_trials(const struct result_set *set, const struct result_sweep *sweep)
+{
+    struct db *db = &set->reader->db;
+    AUTO_VEC confirmed_list confirmed = confirmed_read(db, sweep->run->key);
+    AUTO_TRIAL_RANKING struct trial_ranking ranking = { .spec = NULL };
+    CLEANUP(map_u64_fini) struct map_u64 infeasible = { 0 };
+    (void)trial_ranking_read(db, sweep->run->key, &ranking);
+    for (size_t i = 0; i < ranking.trials.len; i++) {
+        if (ranking.trials.ptr[i].missed != 0) {
+            map_u64_set(&infeasible, ranking.trials.ptr[i].run, NULL);
+        }
+    }
+    for (size_t i = sweep->first; i < sweep->end; i++) {
+        struct result_run *trial = set->results.runs.ptr[i];
+        const struct confirmed *repeats = confirmed_find(&confirmed, trial->number);
+        trial->is_confirmed = repeats != NULL;
+        trial->rank =
+            repeats != NULL && is_as_in_file(set, sweep) ? repeats->rank : trial->rank;
+        if (trial->outcome == OUTCOME_RESULT && map_u64_has(&infeasible, trial->key)) {
+            trial->outcome = OUTCOME_INFEASIBLE;
+        }
+    }
+}
+
+static bool covers_children(enum run_outcome outcome)
+{
+    return outcome == OUTCOME_EXCLUDED || outcome == OUTCOME_INFEASIBLE
+           || outcome == OUTCOME_PRUNED;
+}
+
+/* A trial is repeated only after its first run has finished, whatever becomes of it. */
+static void judge_repeat(struct result_run *run, const struct result_sweep *sweep)
+{
+    struct result_run *trial = run->parent;
+    trial->outcome = covers_children(trial->outcome) ? trial->outcome : OUTCOME_RESULT;
+    run->is_confirmed = trial->is_confirmed;
+    run->is_extra = run->repeat > sweep->usual_runs;
+    run->rank = trial->rank;
+}
+
+static void read_trials(const struct result_set *set)
+{
+    CLEANUP(map_u64_fini) struct map_u64 sweeps = { 0 };
+    for (size_t i = 0; i < set->sweeps.len; i++) {
+        judge_trials(set, &set->sweeps.ptr[i]);
+        map_u64_set(&sweeps, set->sweeps.ptr[i].run->key, &set->sweeps.ptr[i]);
+    }
+    for (size_t i = 0; i < set->results.runs.len; i++) {
+        struct result_run *run = set->results.runs.ptr[i];
+        const struct result_run *trial = run->repeat > 1 ? run->parent : run;
+        const struct result_sweep *sweep =
+            trial != NULL && trial->parent != NULL
+                ? map_u64_get(&sweeps, trial->parent->key)
+                : NULL;
+        if (sweep != NULL && run != trial) {
+            judge_repeat(run, sweep);
+        }
+        if (run->repeat > 0
+            && (sweep == NULL || !is_as_in_file(set, sweep) || isnan(run->value))) {
+            (void)run_metric_read(&set->reader->db, run, set->key, set->read,
+                                  &run->value);
+        }
+    }
+}
+
+/* ---- logged runs ---- */
+
+/* The results are the deepest runs that have the metric. A parent's own value only
+ * summarizes them. */
+static void read_logged(const struct result_set *set)
+{
+    struct db *db = &set->reader->db;
+    const run_list *runs = &set->results.runs;
+    CLEANUP(map_u64_fini) struct map_u64 above_results = { 0 };
+    for (size_t i = runs->len; i-- > 0;) {
+        struct result_run *run = runs->ptr[i];
+        bool has_results = run->name == NULL || map_u64_has(&above_results, run->key);
+        bool has_metric =
+            !has_results && run_metric_read(db, run, set->key, set->read, &run->value);
+        if (run->name != NULL) {
+            run->has_children &= !has_metric;
+            run->counts = !run->has_children;
+        }
+        if (run->parent != NULL && (has_results || has_metric)) {
+            map_u64_set(&above_results, run->parent->key, NULL);
+        }
+    }
+    enum data_phase split = DATA_PHASE_NONE;
+    for (size_t i = 0; i < runs->len; i++) {
+        struct result_run *run = runs->ptr[i];
+        if (run->name == NULL || run->parent == NULL) {
+            continue;
+        }
+        if (runs->ptr[i - 1]->parent != run->parent) {
+            split = children_split(db, run->parent->key, set->key);
+        }
+        const struct result_param *named =
+            map_str_get(&set->results.params, STR_LIT("split"));
+        bool is_other_split = split != DATA_PHASE_NONE
+                              && (named == NULL || !named->is_compared)
+                              && stmt_u64(stmt_of(db, SQL_SPLIT_OF, run->key)) != split;
+        run->has_children &= run->parent->has_children;
+        run->counts &= run->parent->has_children && !is_other_split;
+    }
+}
+
+/* ---- all runs ---- */
+
+/* As members_never_end. */
+static bool none_has_ended(const run_list *runs)
+{
+    bool none = true;
+    for (size_t i = 0; i < runs->len && none; i++) {
+        const struct result_run *run = runs->ptr[i];
+        none =
+            run->name != NULL
+            && (!run->counts
+                || (run->outcome != OUTCOME_RESULT && run->outcome != OUTCOME_PRUNED));
+    }
+    return none;
+}
+
+static void judge_values(struct result_set *set)
+{
+    double too_good = set->results.maximize ? HUGE_VAL : -HUGE_VAL;
+    set->counts_running = none_has_ended(&set->results.runs);
+    for (size_t i = 0; i < set->results.runs.len; i++) {
+        struct result_run *run = set->results.runs.ptr[i];
+        if (run->repeat != 1 && run->parent != NULL
+            && covers_children(run->parent->outcome)) {
+            run->outcome = run->parent->outcome;
+        }
+        if (set->counts_running && run->outcome == OUTCOME_UNFINISHED
+            && !isnan(run->value)) {
+            run->outcome = OUTCOME_RESULT;
+        }
+        if (set->has_objective && run->outcome == OUTCOME_RESULT
+            && (isnan(run->value) || run->value == too_good)) {
+            run->outcome = OUTCOME_NO_VALUE;
+        }
+    }
+}
+
+/* A repeat is tested as its trial is, and a parameter in the run that logged it. */
+static const struct result_run *tested_run(const struct result_run *run,
+                                           const struct result_param *param)
+{
+    for (const struct result_run *at = run; param != NULL && at != NULL;
+         at = at->parent) {
+        if (value_list_find(&at->values, param) != NULL) {
+            return at;
+        }
+    }
+    return run->repeat > 1 && run->parent != NULL ? run->parent : run;
+}
+
+static void apply_clause(struct result_set *set, const struct filter_clause *clause)
+{
+    const struct result_param *param =
+        clause->key.entity == FILTER_PARAM
+            ? run_table_param(&set->results, clause->key.name)
+            : NULL;
+    AUTO_SQL struct sql sql;
+    sql_init(&sql);
+    sql_add(&sql, "SELECT 1 FROM runs r WHERE (");
+    search_add_clause(&set->reader->db, &sql, clause);
+    sql_add(&sql, ") AND r.id = ?");
+    AUTO_STMT struct stmt test = sql_open(&sql, &set->reader->db);
+    for (size_t i = 0; i < set->results.runs.len && db_ok(&set->reader->db); i++) {
+        struct result_run *run = set->results.runs.ptr[i];
+        if (run->counts) {
+            stmt_again(&test);
+            sql_bind(&sql, &test);
+            bind_u64(&test, tested_run(run, param)->key);
+            run->counts = stmt_i64(&test, 0) != 0;
+        }
+    }
+}
+
+struct result_set result_set_read(struct store_reader *reader,
+                                  const struct result_request *request)
+{
+    struct result_set set = { .reader = reader,
+                              .results.has_over = request->over != NULL };
+    for (size_t i = 0; i < json_array_size(request->by); i++) {
+        run_table_param(&set.results, json_string_value(json_array_get(request->by, i)))
+            ->is_compared = true;
+    }
+    for (size_t i = 0; i < json_array_size(request->over); i++) {
+        run_table_param(&set.results,
+                        json_string_value(json_array_get(request->over, i)))
+            ->is_averaged = true;
+    }
+    result_runs_read(&set, request);
+    choose_objective(&set, request);
+    read_trials(&set);
+    read_logged(&set);
+    judge_values(&set);
+    for (size_t i = 0; request->filter != NULL && i < request->filter->clauses.len;
+         i++) {
+        apply_clause(&set, &request->filter->clauses.ptr[i]);
+    }
+    run_table_group(&set.results);
+    return set;
+}
+
+void result_set_fini(struct result_set *set)
+{
+    for (size_t i = 0; i < set->sweeps.len; i++) {
+        mem_free(set->sweeps.ptr[i].objective.metric);
+    }
+    vec_free_members(&set->sweeps, name);
+    objective_choice_fini(&set->choice);
+    run_table_fini(&set->results);
+}
