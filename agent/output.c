@@ -314,6 +314,9 @@ void trial_record_points(struct trial *trial,
 /* Tells the core the points that were found. */
 static void tell_points(struct trial *trial)
 {
+    if (trial->follow != NULL) {
+        files_first_hold(trial->names, &trial->points);
+    }
     trial_record_points(trial, POINT_PRINTED, trial->points.items.ptr,
                         trial->points.items.len);
     vec_reset(&trial->points.items);

@@ -13,6 +13,26 @@
 /* A century: longer estimates are cut off, so that they fit an integer. */
 #define LEFT_MS_MAX 3e12
 
+/* The length of the union of the intervals. Like `budget.time`, it excludes pauses. */
+static int64_t busy_ms(const int64_t *starts_ms,
+                       const int64_t *ends_ms,
+                       const int64_t *sorted_ends,
+                       size_t len)
+{
+    AUTO_FREE int64_t *starts = mem_alloc_array(len + 1, sizeof *starts);
+    for (size_t i = 0; i < len; i++) {
+        starts[i] =
+            starts_ms[i] > 0 && starts_ms[i] < ends_ms[i] ? starts_ms[i] : ends_ms[i];
+    }
+    sort_i64(starts, len);
+    int64_t sum_ms = 0;
+    for (size_t i = 0; i < len; i++) {
+        bool overlaps = i > 0 && sorted_ends[i - 1] > starts[i];
+        sum_ms += sorted_ends[i] - (overlaps ? sorted_ends[i - 1] : starts[i]);
+    }
+    return sum_ms;
+}
+
 struct pace pace_make(const int64_t *starts_ms, const int64_t *ends_ms, size_t len)
 {
     struct pace pace = { .recent_len = 0 };
@@ -22,6 +42,7 @@ struct pace pace_make(const int64_t *starts_ms, const int64_t *ends_ms, size_t l
         ends[i] = ends_ms[i];
     }
     sort_i64(ends, len);
+    pace.busy_ms = busy_ms(starts_ms, ends_ms, ends, len);
     for (size_t i = len > PACE_RECENT ? len - PACE_RECENT : 0; i < len; i++) {
         if (ends[i] > 0) {
             pace.recent[pace.recent_len++] = ends[i];
@@ -59,4 +80,21 @@ int64_t pace_left_ms(double rate, int64_t done, int64_t failed, uint64_t total)
     double done_rate = rate * (double)done / (double)(done + failed);
     double left_ms = (double)(total - (uint64_t)done) / done_rate * MINUTE_MS;
     return (int64_t)fmin(left_ms, LEFT_MS_MAX);
+}
+
+int64_t pace_within_budget(const struct pace *pace,
+                           int64_t now_ms,
+                           int64_t left_ms,
+                           int64_t budget_ms)
+{
+    if (budget_ms == 0 || pace->recent_len < 2) {
+        return left_ms;
+    }
+    int64_t since_ms = now_ms - pace->recent[pace->recent_len - 1];
+    int64_t rest_ms = budget_ms - pace->busy_ms
+                      - (since_ms < pace->median_ms ? since_ms : pace->median_ms);
+    if (left_ms < rest_ms) {
+        return left_ms;
+    }
+    return rest_ms > 0 ? rest_ms : 0;
 }

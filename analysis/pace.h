@@ -13,6 +13,7 @@ struct pace {
     int64_t recent[PACE_RECENT]; /* end times in ms, ascending */
     size_t recent_len;
     int64_t median_ms; /* median duration of the recent trials */
+    int64_t busy_ms;   /* how long at least one of the ended trials was running */
 };
 
 /* The start and end of each trial, in any order; 0: it has none. */
@@ -24,5 +25,12 @@ double pace_rate(const struct pace *pace, int64_t now_ms);
 /* The time until `total` trials are done; 0: unknown. Failed trials take time, but do
  * not count towards the total. */
 int64_t pace_left_ms(double rate, int64_t done, int64_t failed, uint64_t total);
+
+/* Limits that estimate to what remains of `budget.time` (0: none). Trials that are
+ * running by then may take longer, so the result is 0 once it is spent. */
+int64_t pace_within_budget(const struct pace *pace,
+                           int64_t now_ms,
+                           int64_t left_ms,
+                           int64_t budget_ms);
 
 #endif

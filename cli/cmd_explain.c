@@ -72,10 +72,7 @@ static void put_wait_reason(struct look *look,
         json_push(reasons, json_object_with("text", reason));
         json_put(now, "reasons", reasons);
     }
-    if (reason != NULL
-        && (json_flag(found, "interrupted") || json_str(found, "sweep_id") == NULL)) {
-        json_put_str(found, "waiting", reason);
-    }
+    json_put_optional(found, "waiting", reason);
 }
 
 static enum err_code
@@ -93,7 +90,9 @@ explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *
         || ask_engine(&where, found, &now, err) != ERR_OK) {
         return err->code;
     }
-    if (is_table) {
+    /* This counts all trials, and matters to a trial only if it was interrupted. */
+    if (is_table
+        && (json_flag(found, "interrupted") || json_str(found, "sweep_id") == NULL)) {
         put_wait_reason(look, &where, found, now);
     }
     json_put(found, "now", now);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* follow.c – polls the query `progress` and reconnects if the coordinator goes away. */
+#include "cli/follow.h"
 #include "cli/cli.h"
 
 #include <time.h>
@@ -73,6 +74,9 @@ static enum err_code follow_once(struct follow *follow, bool *done_out, struct e
     }
     progress_from_json(response, &view);
     view.total = follow->total;
+    view.left_ms = follow_left_ms;
+    view.where = follow->where;
+    view.id = follow->id;
     view.has_best = view.has_best && !follow->limits->hides_best;
     progress_show(follow->progress, &view, clock_mono());
     follow->lost = false;
@@ -150,4 +154,13 @@ enum err_code follow_sweep_within(const struct where *where,
     wait_reasons_fini(&follow.reasons);
     progress_clear(&progress);
     return code;
+}
+
+int64_t follow_left_ms(const struct where *where, const char *id)
+{
+    AUTO_JSON json_t *summary = NULL;
+    struct err err = { 0 };
+    return where_ask(where, "summary", "sweep", id, &summary, &err) == ERR_OK
+               ? json_int(summary, "left_ms")
+               : 0;
 }

@@ -8,6 +8,7 @@
 #include "base/json_reader.h"
 #include "base/sys/anchor.h"
 #include "base/sys/clock.h"
+#include "cli/follow.h"
 #include "cli/io/output.h"
 #include "client/connection/where.h"
 #include "client/plan/preload_advice.h"
@@ -153,6 +154,9 @@ static void show(struct local *local)
     struct progress_view view;
     report_to_driver(local);
     progress_from_status(own_sweep(local), &view);
+    view.left_ms = follow_left_ms;
+    view.where = &(struct where){ .home = local->config->home };
+    view.id = local->sweep_id;
     progress_show(&local->progress, &view, clock_mono());
 }
 

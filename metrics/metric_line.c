@@ -279,6 +279,17 @@ void metric_names_want_groups(struct metric_names *names,
     }
 }
 
+static bool reads_files(const struct sweep_spec *spec)
+{
+    for (size_t i = 0; i < spec->metrics_len; i++) {
+        enum metric_source_kind kind = spec->metrics[i].kind;
+        if (kind == METRIC_FILE || kind == METRIC_CSV || kind == METRIC_TENSORBOARD) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
                                             const struct metric_rules *rules)
 {
@@ -286,6 +297,7 @@ struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
     unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
     names->legacy = spec->rules < 4;
     names->ignores_global_step = spec->rules < 5;
+    names->files_first = spec->rules >= 8 && reads_files(spec);
     names->splits_epochs = sweep_spec_splits_epochs(spec);
     for (size_t i = 0; i < (names->legacy ? 1 : results_len(spec)); i++) {
         const struct objective *result = results_at(spec, i);

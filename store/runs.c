@@ -11,6 +11,7 @@
 #include <math.h>
 
 #include "base/assert.h"
+#include "store/repeat_metrics.h"
 
 /* MLflow's status for a trial's state. */
 static enum run_status runs_trial_status(enum trial_state state)
@@ -451,6 +452,7 @@ void runs_write_judged(struct store *store)
         const struct run_change *run = &store->batch.runs.ptr[i];
         if (run->over != NULL) {
             stmt_do(stmt_of(&store->db, SQL_LATEST_JUDGED, run->run));
+            repeat_metrics_write(&store->db, run->run);
         }
     }
 }

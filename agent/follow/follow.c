@@ -502,6 +502,7 @@ static bool follow_look(struct follow *follow)
     for (size_t i = 0; i < follow->files.len; i++) {
         more |= file_look(follow, &follow->files.ptr[i]);
     }
+    files_first_release(sink.names, sink.time_ms, sink.points);
     return more;
 }
 
@@ -530,6 +531,7 @@ static void follow_end(struct follow *follow)
     }
     struct line_scan scan = scan_begin(sink.names, sink.points, sink.time_ms);
     scan_finish(&scan);
+    files_first_finish(&scan);
     tell(follow);
     follow->over = true;
     claims_end(follow);

@@ -10,6 +10,7 @@
 
 #include "base/json_reader.h"
 #include "base/num.h"
+#include "base/sys/clock.h"
 #include "cli/term/term.h"
 
 /* A terminal is redrawn at most so often. */
@@ -24,6 +25,9 @@
 #define REASON_AGAIN_MS 30000
 /* A rate from less than this says nothing. */
 #define RATE_MS_MIN 500
+/* An estimate reads all trials, so the next waits this many times as long as it took.
+ */
+#define ESTIMATE_PAUSE 100
 
 void progress_init(struct progress *progress, bool quiet)
 {
@@ -59,8 +63,9 @@ static void add_rate(const struct progress *progress,
     }
     double rate = (double)(done - progress->done_start) * 1000.0 / (double)ms;
     strbuf_addf(out, rate >= 0.1 ? ", %.1f/s" : ", %.2g/s", rate);
-    if (view->total > done) {
-        add_left((double)(view->total - done) / rate, out);
+    if (view->total > done && view->waiting == NULL
+        && mono_before(now, progress->ends_at)) {
+        add_left((double)mono_diff_ms(progress->ends_at, now) / MS_PER_S, out);
     }
 }
 
@@ -187,6 +192,20 @@ say_reason(struct progress *progress, const struct progress_view *view, struct m
     }
 }
 
+/* Fetches the estimate that the page shows. */
+static void estimate_end(struct progress *progress,
+                         const struct progress_view *view,
+                         struct mono now)
+{
+    if (view->left_ms == NULL || view->total <= done_of(view)
+        || mono_before(now, progress->estimate_at)) {
+        return;
+    }
+    progress->ends_at = mono_add_ms(now, view->left_ms(view->where, view->id));
+    int64_t took_ms = mono_diff_ms(clock_mono(), now);
+    progress->estimate_at = mono_add_ms(now, MS_PER_S + took_ms * ESTIMATE_PAUSE);
+}
+
 void progress_show(struct progress *progress,
                    const struct progress_view *view,
                    struct mono now)
@@ -195,6 +214,7 @@ void progress_show(struct progress *progress,
     if (!progress->begun) {
         progress->begun = true;
         progress->start = now;
+        progress->estimate_at = mono_add_ms(now, RATE_MS_MIN);
         progress->has_said_failure = view->counts[TRIAL_FAILED] > 0;
         progress->done_start = done_of(view);
         progress->done_said = done_of(view);
@@ -206,6 +226,7 @@ void progress_show(struct progress *progress,
     if (progress->quiet || !due) {
         return;
     }
+    estimate_end(progress, view, now);
     progress_line(progress, view, now, &line);
     if (progress->tty) {
         draw(progress, &line, now);

@@ -13,6 +13,8 @@
 #include "base/times.h"
 #include "core/states.h"
 
+struct where;
+
 /* What is shown; name is borrowed. */
 struct progress_view {
     const char *name;
@@ -24,6 +26,10 @@ struct progress_view {
     uint32_t best_trial;
     bool paused;
     const char *waiting; /* why nothing is running; NULL: something is */
+    /* Asks for the time left, with the arguments below; NULL: it is not shown. */
+    int64_t (*left_ms)(const struct where *where, const char *id);
+    const struct where *where;
+    const char *id;
 };
 
 struct progress {
@@ -40,7 +46,9 @@ struct progress {
     struct mono drawn_at;
     struct mono
         reason_at; /* when a reason to wait may be printed; 0: it does not wait */
-    uint64_t reason_said; /* hash of the last one */
+    uint64_t reason_said;    /* hash of the last one */
+    struct mono ends_at;     /* as estimated last */
+    struct mono estimate_at; /* when to ask again */
 };
 
 void progress_init(struct progress *progress, bool quiet);

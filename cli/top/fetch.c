@@ -140,7 +140,10 @@ static void read_file(struct top_fetch *fetch, struct top_update *out)
     }
     const json_t *newest = json_array_get(revisions, json_array_size(revisions) - 1);
     uint32_t rules = (uint32_t)json_int(newest, "rules");
-    out->total = stored_budget_of(json_text(newest, "text"), rules).trials;
+    const struct stored_budget budget =
+        stored_budget_of(json_text(newest, "text"), rules);
+    out->total = budget.trials;
+    out->budget_ms = budget.time_ms;
     out->has_total = true;
     fetch->has_total = true;
 }

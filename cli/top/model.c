@@ -646,6 +646,7 @@ void top_model_take(struct top_model *model, struct top_update *update)
         update->trend = (struct trend){ .best = { 0 } };
     }
     model->total = update->has_total ? update->total : model->total;
+    model->budget_ms = update->has_total ? update->budget_ms : model->budget_ms;
     if (update->rejected) {
         take_rejection(model, update->error.msg);
     } else if (update->page != NULL && !model->force) {

@@ -61,6 +61,7 @@ struct sweep_facts sweep_facts_of(const char *text)
         .seed = seed_of(root),
         .is_grid = strcmp(text_of(spec_find(root, "search.sampler")), "grid") == 0,
         .usual_runs = runs_of(yaml_get(root, "repeats")),
+        .uses_median = strcmp(text_of(spec_find(root, "repeats.read")), "median") == 0,
         .has_keep_rule = has_keep_rule(root),
     };
 }

@@ -20,6 +20,7 @@ struct sweep_facts {
     uint64_t seed;
     bool is_grid;
     uint32_t usual_runs; /* the most runs that `repeats` gives a trial */
+    bool uses_median;    /* of those runs, instead of their mean */
     bool has_keep_rule;  /* `keep_files`, or `keep` in `artifacts` */
 };
 /* Validates nothing and needs no registry. NULL gives the defaults. */

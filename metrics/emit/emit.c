@@ -12,7 +12,7 @@
 /* Points of names with other capitals that are kept; of more the last one is. */
 #define CAPITAL_POINTS_MAX 10000u
 
-static struct name_entry *entry_of(const struct agent_point *point)
+struct name_entry *name_entry_of(const struct agent_point *point)
 {
     /* Points are given out read-only, but the entry is ours. */
     const char *base = point->name - offsetof(struct name_entry, text);
@@ -87,8 +87,8 @@ static bool is_new(const struct line_scan *scan,
                    const struct agent_point *point,
                    bool stepped)
 {
-    if (scan->muted || entry->count == 0) {
-        return !scan->muted;
+    if (entry->count == 0) {
+        return true;
     }
     if (scan->drawn && !stepped && entry->last_value == point->value) {
         return false; /* only something beside it has changed */
@@ -100,7 +100,7 @@ static bool is_new(const struct line_scan *scan,
 /* The point counts, as one of its name. */
 static void take_point(struct metric_names *names, const struct agent_point *point)
 {
-    struct name_entry *entry = entry_of(point);
+    struct name_entry *entry = name_entry_of(point);
     name_entry_count(entry, point);
     if (entry->capital_of > 0) {
         struct wanted_name *wanted = &names->wanted.ptr[entry->capital_of - 1];
@@ -140,8 +140,8 @@ static void flush_held(struct line_scan *scan, size_t len)
     struct metric_names *names = scan->names;
     for (size_t i = 0; i < len; i++) {
         struct agent_point point = names->held.ptr[i];
-        struct name_entry *entry = entry_of(&point);
-        if (entry->count == 0 || !is_repeated(entry, &point)) {
+        struct name_entry *entry = name_entry_of(&point);
+        if (!entry->in_file && (entry->count == 0 || !is_repeated(entry, &point))) {
             point.time_ms = scan->time_ms;
             take_point(names, &point);
             vec_push(&scan->points->items, point);
@@ -207,13 +207,15 @@ static void number_points(struct line_scan *scan, size_t from)
     size_t len = from;
     for (size_t i = from; i < scan->points->items.len; i++) {
         struct agent_point point = scan->points->items.ptr[i];
-        struct name_entry *entry = entry_of(&point);
+        struct name_entry *entry = name_entry_of(&point);
+        bool admitted =
+            !scan->muted && files_first_admits(scan->names, entry, !scan->printed);
         point.step = stepped ? scan->step : name_entry_next_step(entry);
         if (!stepped && scan->names->clock.begun && entry->last_step > point.step) {
             point.step = entry->last_step; /* a count is far below thousandths */
         }
         scan->settled++;
-        if (is_new(scan, entry, &point, stepped)) {
+        if (admitted && is_new(scan, entry, &point, stepped)) {
             entry->counted |= !stepped || scan->numbered;
             entry->positioned |= stepped && !scan->numbered;
             take_point(scan->names, &point);

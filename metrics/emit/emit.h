@@ -66,4 +66,22 @@ void series_interrupt(struct metric_names *names);
 /* The scan's origin has ended: appends all its queued points. */
 void series_finish(struct line_scan *scan);
 
+/* The entry of a point's interned name. */
+struct name_entry *name_entry_of(const struct agent_point *point);
+
+/* ---- files_first.c ---- */
+
+/* Whether a point from that source counts. Call before giving it a step. */
+bool files_first_admits(const struct metric_names *names,
+                        struct name_entry *entry,
+                        bool from_file);
+/* Takes the points that must wait out of `points`. */
+void files_first_hold(struct metric_names *names, struct metric_points *points);
+/* Appends those that have waited long enough. */
+void files_first_release(struct metric_names *names,
+                         int64_t time_ms,
+                         struct metric_points *points);
+/* All files have been read: appends the rest. */
+void files_first_finish(struct line_scan *scan);
+
 #endif

@@ -363,12 +363,13 @@ void series_route(struct line_scan *scan)
 
 /* ---- the queue ---- */
 
-static void release_point(struct line_scan *scan, const struct queued_point *queued)
+static void
+release_point(struct line_scan *scan, const struct queued_point *queued, bool from_file)
 {
     struct series *series = queued->series;
     bool used = series_is_used(series);
     struct name_entry *entry = used ? series->target : own_entry(scan->names, series);
-    if (entry == NULL) {
+    if (entry == NULL || !files_first_admits(scan->names, entry, from_file)) {
         return;
     }
     struct agent_point point = { .name = entry->text,
@@ -403,7 +404,7 @@ release_queue(struct line_scan *scan, struct series_choice *choice, bool all)
     struct queued_point last = choice->queue.ptr[len - 1];
     bool keeps_last = last.batch >= 0 && !all;
     for (size_t i = 0; i < len - (keeps_last ? 1 : 0); i++) {
-        release_point(scan, &choice->queue.ptr[i]);
+        release_point(scan, &choice->queue.ptr[i], choice->origin == ORIGIN_FILES);
     }
     choice->queue.ptr[0] = last;
     choice->queue.len = keeps_last ? 1 : 0;

@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "base/num.h"
 #include "core/entry.h"
+#include "metrics/emit/emit.h"
 #include "metrics/formats/tensorboard.pb-c.h"
 
 #define HEADER_BYTES 12u
@@ -205,8 +206,10 @@ static void read_value(const struct event_reader *reader,
         }
         meant = NULL;
     }
-    if (metric_names_point(sink->names, str_from(meant != NULL ? meant : name), &step,
-                           &point)) {
+    struct str key = str_from(meant != NULL ? meant : name);
+    if (metric_names_has_room(sink->names, key)
+        && files_first_admits(sink->names, metric_names_intern(sink->names, key), true)
+        && metric_names_point(sink->names, key, &step, &point)) {
         vec_push(&sink->points->items, point);
     }
 }

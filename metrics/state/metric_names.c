@@ -135,6 +135,7 @@ void metric_names_destroy(struct metric_names *names)
     strbuf_fini(&names->phrase);
     strbuf_fini(&names->header);
     vec_fini(&names->held);
+    vec_fini(&names->waiting);
     vec_destroy_all(&names->remarks, mem_free);
     mem_free(names);
 }

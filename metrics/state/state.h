@@ -317,6 +317,8 @@ struct name_entry {
     double last_value;
     bool counted;      /* a step was not the program's, or below the one before */
     bool positioned;   /* a step was parsed from the output or a file */
+    bool in_file;      /* a file has it, so printed values are ignored */
+    bool released;     /* printed values no longer wait for a file */
     bool wanted;       /* it is a name in the sweep file */
     size_t capital_of; /* 1 + the place of a wanted name; 0: of none */
     char text[];
@@ -466,8 +468,10 @@ struct metric_names {
     struct mean_check mean_check;
     bool
         legacy; /* the sweep began before SWEEP_RULES 4, so series are not told apart */
-    bool splits_epochs;       /* fractional epochs are steps, see epoch_steps.c */
-    bool ignores_global_step; /* in lines, as before SWEEP_RULES 5 */
+    bool splits_epochs; /* fractional epochs are steps, see epoch_steps.c */
+    bool files_first;   /* see emit/files_first.c */
+    VEC(struct agent_point) waiting; /* printed, but a file may have them too */
+    bool ignores_global_step;        /* in lines, as before SWEEP_RULES 5 */
     bool split_noted;
     bool had_whole_epochs; /* as steps, before the first fraction */
     struct epoch_clock clock;

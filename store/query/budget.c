@@ -62,9 +62,8 @@ void summary_put_budget(struct subject *subject, json_t *summary)
         pace_left_ms(pace_rate(&pace, now_ms),
                      json_int(counts, "finished") + json_int(counts, "pruned"),
                      json_int(counts, "failed"), budget.trials);
-    /* The estimate would be too long if `budget.time` ends the sweep first. */
-    int64_t whole_ms = now_ms - json_int(summary, "start_time") + left_ms;
-    if (left_ms > 0 && (budget.time_ms == 0 || whole_ms <= budget.time_ms)) {
+    left_ms = pace_within_budget(&pace, now_ms, left_ms, budget.time_ms);
+    if (left_ms > 0) {
         json_put_i64(summary, "left_ms", left_ms);
     }
 }

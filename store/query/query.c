@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "core/value.h"
+#include "store/repeat_metrics.h"
 
 struct page arg_page(struct json_reader *args)
 {
@@ -113,7 +114,7 @@ json_t *value_json(struct value value)
 }
 
 /* As json_put, for names that come from programs: one that is not UTF-8 is left out. */
-static void put_named(json_t *object, const char *name, json_t *value)
+void put_named(json_t *object, const char *name, json_t *value)
 {
     /* The only failure besides memory, which would come up again at once. */
     IGNORE_ERR(json_object_set_new(object, name, value), "the name is not UTF-8");
@@ -208,6 +209,8 @@ void put_metrics(struct store_reader *reader, json_t *object, uint64_t run)
             json_push(names, json_utf8(col_text(row, 0)));
         }
     }
+    /* Only a writer repairs the home of an earlier release. */
+    repeat_metrics_put(&reader->db, run, metrics);
 }
 
 /* The check takes system calls, so a query makes it once for each sweep. */

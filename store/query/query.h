@@ -143,6 +143,8 @@ void put_chosen_params(struct store_reader *reader, json_t *trial, uint64_t run)
 void put_tags(struct store_reader *reader, json_t *object, uint64_t run);
 /* Also `repeated_params`, the names of those that views leave out, if there are any. */
 void put_metrics(struct store_reader *reader, json_t *object, uint64_t run);
+/* Takes the value. A name that is not UTF-8 is left out. */
+void put_named(json_t *object, const char *name, json_t *value);
 
 /* Whether the metric's last point is the value that a study was told. It has the step
  * of the last report, and is no part of the learning curve. */

@@ -101,6 +101,14 @@ push_current(struct store_reader *reader, const struct walk *walk, json_t *runs)
         return;
     }
     json_t *run = json_array_get(runs, json_array_size(runs) - 1);
+    /* Above its repeats, a trial's row stands for its first run. */
+    if (walk->depth < walk->depth_max) {
+        struct stmt *own = stmt_of(walk->db, SQL_FIRST_RUN_METRICS, walk->run);
+        while (stmt_next(own)) {
+            put_named(json_object_get(run, "metrics"), col_text(own, 0),
+                      json_f64(col_f64(own, 1)));
+        }
+    }
     struct stmt *parent = stmt_of(walk->db, SQL_PARENT_NAME, walk->run);
     if (stmt_next(parent)) {
         put_col_text(run, "parent_name", parent, 0);

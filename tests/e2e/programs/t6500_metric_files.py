@@ -3,7 +3,7 @@
 
 import os
 
-from lab import equal, main, wait_for
+from lab import Lab, equal, main, wait_for
 
 HEAD = """sweep: 1
 name: {name}
@@ -41,6 +41,18 @@ with open("log.csv", "w") as f:
     lab.winnow("run", sweep(lab, "t", "{csv: log.csv}", program, more="run: {parallel: 1}"))
     equal(curve(lab, "last/0"), [(0, 10), (1, 9), (2, 8), (3, 0.5)])
     equal(curve(lab, "last/1"), [(0, 20), (1, 19), (2, 18), (3, 0.5)])
+
+
+def also_printed(lab: Lab) -> None:
+    """The file's curve replaces the printed one; other printed metrics stay."""
+    program = """
+with open("log.csv", "w") as f:
+    f.write("loss\\n2.61\\n1.54\\n")
+print("loss=2.6 acc=0.1\\nloss=1.5 acc=0.2")
+"""
+    lab.winnow("run", sweep(lab, "p", "output\n  - {csv: log.csv}", program))
+    equal(curve(lab, "last/0"), [(0, 2.61), (1, 1.54)])
+    equal(curve(lab, "last/0", "acc"), [(0, 0.1), (1, 0.2)])
 
 
 def written_as_it_was(lab):
@@ -295,4 +307,4 @@ def refused(lab):
 
 main(table, written_as_it_was, appended, many_lines_at_the_end, events, folders_of_runs,
      folder_of_a_choice, written_by_a_child, after_many_runs, in_turns, two_agents, folds,
-     a_file_an_epoch, unreadable, stopped_early, refused)
+     a_file_an_epoch, unreadable, stopped_early, refused, also_printed)

@@ -10,7 +10,9 @@ static void
 assert_line(const struct progress_view *view, int64_t after_ms, const char *expected)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(512);
-    struct progress progress = { .start = mono_from_ms(1000), .done_start = 2 };
+    struct progress progress = { .start = mono_from_ms(1000),
+                                 .done_start = 2,
+                                 .ends_at = mono_from_ms(25000) };
     progress_line(&progress, view, mono_add_ms(progress.start, after_ms), &out);
     assert_string_equal(strbuf_cstr(&out), expected);
 }
@@ -26,7 +28,7 @@ static void test_line(void **state)
     view.counts[TRIAL_FAILED] = 1;
     view.has_best = true;
     view.best = 0.25;
-    /* Ten since the start, in five seconds; 38 are left. */
+    /* Ten since the start, in five seconds. */
     assert_line(
         &view, 5000,
         "g: 12/50 done, 2 of them pruned, 2 running, 1 failed, best 0.25, 2.0/s, "

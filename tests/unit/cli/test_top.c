@@ -98,6 +98,14 @@ static void test_trend(void **state)
     assert_true(pace_rate(&trend.pace, 9000) == 22.5);
     assert_int_equal(pace_left_ms(4, 3, 1, 9), 120000);
     assert_int_equal(pace_left_ms(4, 9, 1, 9), 0);
+    /* Two overlapping trials take 30 ms, a third 20 ms after a pause; one is running.
+     */
+    const struct pace paused =
+        pace_make((int64_t[]){ 10, 20, 900, 920 }, (int64_t[]){ 40, 30, 920, 0 }, 4);
+    assert_int_equal(pace_within_budget(&paused, 925, 500, 100), 45);
+    assert_int_equal(pace_within_budget(&paused, 925, 7, 100), 7);
+    assert_int_equal(pace_within_budget(&paused, 925, 500, 40), 0);
+    assert_int_equal(pace_within_budget(&paused, 925, 500, 0), 500);
     trend.pace.recent[0] = -1000000; /* a pause is none of its pace */
     assert_true(pace_rate(&trend.pace, 9000) > 10);
     trend_fini(&trend);

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* repeat_metrics.c – combines the metrics of a trial's runs. */
+#include "store/repeat_metrics.h"
+
+#include "core/repeat.h"
+
+void repeat_metrics_put(struct db *db, uint64_t run, json_t *metrics)
+{
+    struct stmt *row = stmt_of(db, SQL_REPEATED_SWEEP_TEXT, run);
+    if (!stmt_next(row)) {
+        return;
+    }
+    const struct repeat_rules rules = {
+        .median = db_sweep_facts(db, col_text(row, 0)).uses_median
+    };
+    stmt_end(row);
+    row = stmt_of(db, SQL_REPEATED_METRICS, run);
+    while (stmt_next(row)) {
+        double values[RUNS_MAX] = { col_f64(row, 1) };
+        size_t len = 1;
+        struct stmt *repeat = stmt_of(db, SQL_METRIC_OF_REPEATS, run);
+        bind_i64(repeat, col_i64(row, 2));
+        while (len < RUNS_MAX && stmt_next(repeat)) {
+            values[len++] = col_f64(repeat, 0);
+        }
+        stmt_end(repeat);
+        json_t *value = json_f64(runs_summarize(&rules, values, len).value);
+        IGNORE_ERR(json_object_set_new(metrics, col_text(row, 0), value),
+                   "the name is not UTF-8");
+    }
+}
+
+void repeat_metrics_write(struct db *db, uint64_t run)
+{
+    AUTO_JSON json_t *metrics = json_object();
+    const char *name = NULL;
+    json_t *metric = NULL;
+    repeat_metrics_put(db, run, metrics);
+    json_object_foreach(metrics, name, metric)
+    {
+        double value = 0;
+        IGNORE_ERR(json_f64_value(metric, &value), "it was made from a number");
+        struct stmt *stmt = stmt_of(db, SQL_LATEST_SET, run);
+        bind_text(stmt, name);
+        bind_f64(stmt, value);
+        stmt_do(stmt);
+    }
+}
+
+void repeat_metrics_repair(struct db *db)
+{
+    if (stmt_u64(stmt_use(db, SQL_REPEATS_UNREPAIRED)) == 0) {
+        return;
+    }
+    stmt_do(stmt_use(db, SQL_BEGIN));
+    struct stmt *row = stmt_use(db, SQL_REPEATS_UNREPAIRED);
+    while (stmt_next(row)) {
+        repeat_metrics_write(db, col_u64(row, 0));
+    }
+    stmt_do(stmt_use(db, SQL_REPEATS_REPAIRED));
+    stmt_do(stmt_use(db, SQL_COMMIT));
+}
