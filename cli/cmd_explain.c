@@ -19,7 +19,7 @@
 
 /* The engine's answer about what the history is of. */
 static enum err_code ask_engine(const struct where *where,
-                                const json_t *history,
+                                const json_t *history, bool is_table,
                                 json_t **now_out,
                                 struct err *err)
 {
@@ -27,6 +27,13 @@ static enum err_code ask_engine(const struct where *where,
     bool is_trial = strcmp(json_read_str(&r, "kind"), "trial") == 0;
     const char *sweep = json_read_str(&r, is_trial ? "sweep_id" : "id");
     uint32_t trial = is_trial ? (uint32_t)json_read_i64(&r, "number") : 0;
+    if (is_table && is_trial && json_int(history, "end_time") > 0) {
+        /* The other trials need not be read. A coordinator has them, and no such option. */
+        AUTO_JSON json_t *args = json_pack("{sssIsb}", "sweep", sweep, "trial", (json_int_t)trial, "alone", true);
+        if (where_call(where, "explain", args, now_out, &(struct err){ 0 }) == ERR_OK) {
+            return ERR_OK;
+        }
+    }
     return r.code == ERR_OK
                ? where_explain(where, sweep, is_trial ? &trial : NULL, now_out, err)
                : r.code;
@@ -87,7 +94,7 @@ explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *
     json_put_str(args, "ref", opts->args_len > 0 ? opts->args[0] : "last");
     if (look_open(&where, &look, err) != ERR_OK
         || look_query(look, "history", args, &found, err) != ERR_OK
-        || ask_engine(&where, found, &now, err) != ERR_OK) {
+        || ask_engine(&where, found, is_table, &now, err) != ERR_OK) {
         return err->code;
     }
     /* This counts all trials, and matters to a trial only if it was interrupted. */

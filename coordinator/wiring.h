@@ -30,6 +30,7 @@ struct wiring_options {
     const struct sampler_registry *samplers; /* NULL: wiring_samplers() */
     wiring_warn_fn warn;
     void *warn_ctx;
+    bool trial_alone; /* wiring_engine_of_few does not count the other trials */
 };
 
 /* Makes an engine with everything that the store holds replayed into it; not started.

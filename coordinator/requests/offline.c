@@ -374,6 +374,7 @@ static enum err_code offline_explain(const struct offline_request *request,
         return code;
     }
     uint32_t at = number;
+    options.trial_alone = json_flag(request->args, "alone");
     if (trial == NULL && explain_sweep(reader, &options, sweep, out, NULL) == ERR_OK) {
         store_reader_close(reader);
         return ERR_OK;

@@ -85,7 +85,7 @@ static void find_best(struct store_reader *reader, struct siblings *out)
 
 static void look(struct store_reader *reader,
                  const char *sweep_text,
-                 const uint32_t *number,
+                 const uint32_t *number, bool alone,
                  struct siblings *out)
 {
     AUTO_REF struct ref sweep = ref_find_sweep(reader, sweep_text);
@@ -98,7 +98,7 @@ static void look(struct store_reader *reader,
     bind_i64(last, stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST), 0));
     out->last_ms = stmt_i64(last, 0);
     struct stmt *row =
-        trials_of(&reader->db, SQL_SIBLINGS, SQL_SIBLINGS_PASSED, sweep.run);
+alone ? stmt_of(&reader->db, SQL_SIBLING, out->trial) : trials_of(&reader->db, SQL_SIBLINGS, SQL_SIBLINGS_PASSED, sweep.run);
     while (stmt_next(row)) {
         note(reader, out, row);
         if (number != NULL && col_u32(row, COL_STATE) == TRIAL_QUEUED) {
@@ -107,7 +107,9 @@ static void look(struct store_reader *reader,
                 col_u32(row, COL_ATTEMPTS) > 0 && attempt_waits(reader, row);
         }
     }
-    find_best(reader, out);
+if (!alone) {
+find_best(reader, out);
+}
     if (number != NULL && out->state != TRIAL_QUEUED) {
         out->depends = false;
         vec_reset(&out->runs);
@@ -119,7 +121,7 @@ static void look(struct store_reader *reader,
 
 enum err_code store_siblings(struct store_reader *reader,
                              const char *sweep,
-                             const uint32_t *number,
+                             const uint32_t *number, bool alone,
                              struct siblings *out,
                              struct err *err)
 {
@@ -128,7 +130,7 @@ enum err_code store_siblings(struct store_reader *reader,
     if (code != ERR_OK) {
         return code;
     }
-    look(reader, sweep, number, out);
+    look(reader, sweep, number, alone, out);
     return reader_end(reader, err);
 }
 
