@@ -110,6 +110,80 @@ drop_counters(const struct logged_column *columns, size_t len, enum inferred *ve
     }
 }
 
+/* Up to the next comma or closing bracket of the same level. */
+static struct str first_argument(const char *text)
+{
+    size_t len = 0;
+    for (int depth = 0; text[len] != '\0'; len++) {
+        depth +=
+            (strchr("([{", text[len]) != NULL) - (strchr(")]}", text[len]) != NULL);
+        if (depth < 0 || (depth == 0 && text[len] == ',')) {
+            break;
+        }
+    }
+    return (struct str){ .ptr = text, .len = len };
+}
+
+/* `C=1` is in the columns C, clf__C and clf.C, and `SVC()` in one with that value. */
+static bool has_argument(const struct logged_column *column, struct str argument)
+{
+    size_t equals = str_chr(argument, '=');
+    if (str_chr(argument, '(') < equals) {
+        return map_str_get(&column->by_label, argument) != NULL;
+    }
+    struct str name = str_from(column->name);
+    if (equals >= argument.len || !str_ends(name, str_sub(argument, 0, equals))) {
+        return false;
+    }
+    struct str owner = str_sub(name, 0, name.len - equals);
+    return owner.len == 0 || str_ends(owner, STR_LIT("__"))
+           || str_ends(owner, STR_LIT("."));
+}
+
+/* A printed object without the arguments that columns in use have; owned. Separators go
+ * too, since libraries omit default arguments and wrap lines. */
+static char *own_text(const char *text,
+                      const struct logged_column *columns,
+                      size_t len,
+                      const enum inferred *verdicts)
+{
+    static const char separators[] = "()[], \n";
+    AUTO_STRBUF struct strbuf own = STRBUF_INIT(SIZE_MAX / 2);
+    for (bool inside = false; *text != '\0'; inside = true) {
+        struct str argument = first_argument(text);
+        bool repeated = false;
+        for (size_t i = 0; inside && i < len && !repeated; i++) {
+            repeated = is_used(verdicts[i]) && has_argument(&columns[i], argument);
+        }
+        size_t word = strcspn(text, separators);
+        if (!repeated) {
+            strbuf_addf(&own, "%.*s ", (int)word, text);
+        }
+        text += repeated ? argument.len : word;
+        text += strspn(text, separators);
+    }
+    return mem_strdup(strbuf_cstr(&own));
+}
+
+/* Autologging stores `SVC(C=1)` beside C, which would share its importance. */
+static void
+drop_redundant(const struct logged_column *columns, size_t len, enum inferred *verdicts)
+{
+    for (size_t i = 0; i < len; i++) {
+        char *const *labels = columns[i].labels.ptr;
+        if (verdicts[i] != INFERRED_PARAM || columns[i].labels.len < 2
+            || strchr(labels[0], '(') == NULL) {
+            continue;
+        }
+        verdicts[i] = INFERRED_REDUNDANT; /* so that it does not match itself */
+        AUTO_FREE char *first = own_text(labels[0], columns, len, verdicts);
+        for (size_t k = 1; k < columns[i].labels.len && !is_used(verdicts[i]); k++) {
+            AUTO_FREE char *own = own_text(labels[k], columns, len, verdicts);
+            verdicts[i] = strcmp(own, first) == 0 ? INFERRED_REDUNDANT : INFERRED_PARAM;
+        }
+    }
+}
+
 /* Returns the number of columns that remain in use. */
 static size_t
 drop_excess(const struct logged_column *columns, size_t len, enum inferred *verdicts)
@@ -252,6 +326,7 @@ infer_space(const struct logged_column *columns, size_t len, size_t rows)
         out.verdicts[i] = judge_column(&columns[i]);
     }
     drop_counters(columns, len, out.verdicts);
+    drop_redundant(columns, len, out.verdicts);
     size_t width = drop_excess(columns, len, out.verdicts);
     out.space->params = mem_alloc_array(width + 1, sizeof *out.space->params);
     out.space->topo = mem_alloc_array(width + 1, sizeof *out.space->topo);

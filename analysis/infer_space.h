@@ -50,6 +50,7 @@ enum inferred {
     INFERRED_CONSTANT,
     INFERRED_IDENTIFIER, /* a path, an id, or too many choices */
     INFERRED_INDEX,      /* it counts the runs */
+    INFERRED_REDUNDANT,  /* a printed object that only repeats other parameters */
     INFERRED_EXCESS,     /* beyond INFERRED_PARAMS_MAX */
     INFERRED_NR
 };

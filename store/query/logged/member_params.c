@@ -107,6 +107,7 @@ static void note_verdicts(const struct param_table *table, json_t *notes)
         [INFERRED_CONSTANT] = "left out because they do not vary",
         [INFERRED_IDENTIFIER] = "left out because they have too many distinct strings",
         [INFERRED_INDEX] = "left out because they count the runs",
+        [INFERRED_REDUNDANT] = "left out because they only repeat others",
         [INFERRED_EXCESS] = "left out because at most 100 are analysed",
     };
     static_assert(INFERRED_PARAMS_MAX == 100, "as in the text");

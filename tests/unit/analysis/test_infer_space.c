@@ -212,6 +212,32 @@ static void repetitions_are_recognized(void **state)
     assert_false(param_role_of("manifold") != PARAM_ROLE_SETTING);
 }
 
+static void printed_objects_need_information_of_their_own(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *texts;
+        enum inferred verdict;
+    } cases[] = {
+        { "SVC(C=2, tol=1)|SVC(tol=1)|SVC(C=3,\n    tol=1)", INFERRED_REDUNDANT },
+        { "SVC(A=1, C=2)|SVC(A=1)|SVC(A=1, C=3)", INFERRED_REDUNDANT },
+        { "[('s', Min())]|[('s', Max())]|[('s', Min())]", INFERRED_REDUNDANT },
+        { "SVC(C=2)|Ridge()|SVC(C=3)", INFERRED_PARAM },
+        { "SVC(C=2, tol=1)|SVC(tol=2)|SVC(C=3, tol=1)", INFERRED_PARAM },
+        { "Max()|Max()|Min()", INFERRED_PARAM },
+        { "(1, 11)|(11, 1)|(1, 11)", INFERRED_PARAM },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AUTO_TABLE struct table table = { .rows = 0 };
+        add_texts(&table, "clf", cases[i].texts);
+        add_texts(&table, "clf__C", "2|1|3");
+        add_texts(&table, "scaler", "Min()|Max()|Min()");
+        assert_int_equal(infer(&table)->len,
+                         cases[i].verdict == INFERRED_PARAM ? 3 : 2);
+        assert_int_equal(table.inferred.verdicts[0], cases[i].verdict);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +245,7 @@ int main(void)
         TEST(types_follow_the_values),
         TEST(other_values_are_left_out),
         TEST(a_counter_is_left_out_unless_it_is_the_loop),
+        TEST(printed_objects_need_information_of_their_own),
         TEST(scales_follow_the_distribution),
         TEST(the_rarest_of_many_parameters_are_left_out),
         TEST(repetitions_are_recognized),
