@@ -142,6 +142,8 @@ void outline_fini(struct outline *outline);
 
 /* In place of a band: far from all samples. */
 #define SURFACE_BLANK SIZE_MAX
+/* Likewise: no sample is near, so the bands below are faded. */
+#define SURFACE_FADED (SIZE_MAX - 1)
 
 /* Calls `visit` for the regions to fill, each over the previous ones, which leaves no
  * seams between them. Their points are fractions of the frame, from its lower left

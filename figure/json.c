@@ -133,7 +133,10 @@ static void push_polygons(void *ctx, size_t band, const struct outline *region)
     for (size_t polygon = 0, i = 0; polygon < region->ends.len; polygon++) {
         json_t *object = json_object();
         json_push(regions->polygons, object);
-        json_put_i64(object, "band", band == SURFACE_BLANK ? -1 : (int64_t)band);
+        json_put_i64(object, "band",
+                     band == SURFACE_BLANK   ? -1
+                     : band == SURFACE_FADED ? -2
+                                             : (int64_t)band);
         json_t *x = put_list(object, "x");
         json_t *y = put_list(object, "y");
         for (; i < region->ends.ptr[polygon]; i++) {

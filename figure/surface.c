@@ -16,6 +16,9 @@
 /* The estimate is shown up to this distance from a sample, as a fraction of the axes.
  */
 #define REACH 0.25
+/* It is faded beyond this distance for each numeric axis: samples lie closer on a line.
+ */
+#define NEAR_PER_AXIS 0.05
 
 struct tile {
     size_t column, row;
@@ -162,13 +165,20 @@ static size_t band_of(const struct levels *levels, double position)
     return (size_t)clamp_f64(position, 0, (double)levels->bands - 1);
 }
 
+static double near_distance(const struct frame *frame)
+{
+    return NEAR_PER_AXIS * (frame->x.items == NULL && frame->y.items == NULL ? 2 : 1);
+}
+
+/* Characters cannot fade, since a lighter shade means a worse value. */
 double surface_badness(const struct surface *surface, struct figure_point at)
 {
     struct tiled_sample in = locate(&surface->frame, at);
     for (size_t i = 0; i < surface->tiles.len; i++) {
         const struct tile *tile = &surface->tiles.ptr[i];
         if (tile->column == in.column && tile->row == in.row
-            && kriging_distance(&tile->model, in.sample.at) < REACH) {
+            && kriging_distance(&tile->model, in.sample.at)
+                   < near_distance(&surface->frame)) {
             double position = kriging_estimate(&tile->model, in.sample.at);
             return badness_of(&surface->frame.panel->surface, &surface->levels,
                               band_of(&surface->levels, position));
@@ -225,6 +235,8 @@ static void trace_tile(const struct tracing *t)
         trace_region(t, (struct node_grid){ columns, rows, values },
                      band == first ? least : (double)band, band);
     }
+    trace_region(t, (struct node_grid){ columns, rows, distances },
+                 near_distance(frame), SURFACE_FADED);
     trace_region(t, (struct node_grid){ columns, rows, distances }, REACH,
                  SURFACE_BLANK);
 }

@@ -12,6 +12,9 @@
 static char *
 band_fill(const struct frame *frame, const struct levels *levels, size_t band)
 {
+    if (band == SURFACE_FADED) {
+        return mem_strdup("class=\"faded\" fill=\"#ffffff\" fill-opacity=\"0.6\"");
+    }
     if (band == SURFACE_BLANK) {
         return mem_strdup(
             "class=\"blank\" fill=\"#ffffff\" stroke=\"#ffffff\" stroke-width=\"0.4\"");

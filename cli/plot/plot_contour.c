@@ -49,6 +49,7 @@ static void print_legend(const struct plot *plot, const struct contour_plot *c)
                      strbuf_cstr(&shades), number_at(trials->value, c->best),
                      trials_name(plot->figure, trials, c->best));
     }
+    plot_caption(plot, INK_FAINT, "blank: no result nearby");
     if (c->missed) {
         plot_caption(plot, INK_FAINT, "! violates a constraint");
     }

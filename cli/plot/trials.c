@@ -91,13 +91,15 @@ void plot_legend(const struct plot *plot,
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(1024);
     size_t failed = 0;
     size_t open = 0;
-    bool beyond = false;
+    bool above = false;
+    bool below = false;
     bool missed = false;
     bool forecasts = false;
     for (size_t i = 0; i < trials->len; i++) {
         bool ended = trials_is(trials, i, "finished");
         double value = trials_value(trials, i);
-        beyond = beyond || (trials->maximize ? value < y->low : value > y->high);
+        above = above || value > y->high;
+        below = below || value < y->low;
         missed = missed || (ended && trials_misses(trials, i));
         forecasts = forecasts || trials_has_forecast(trials, i);
         failed += trials_is(trials, i, "failed") ? 1 : 0;
@@ -108,6 +110,7 @@ void plot_legend(const struct plot *plot,
     strbuf_adds(&text, forecasts ? " (forecast)" : "");
     strbuf_adds(&text, missed ? "  ! violates a constraint" : "");
     strbuf_adds(&text, failed > 0 ? "  x failed" : "");
-    strbuf_adds(&text, beyond ? trials->maximize ? "  v worse" : "  ^ worse" : "");
+    strbuf_adds(&text, above ? trials->maximize ? "  ^ higher" : "  ^ worse" : "");
+    strbuf_adds(&text, below ? trials->maximize ? "  v worse" : "  v lower" : "");
     plot_caption(plot, INK_FAINT, "%s%s", strbuf_cstr(&text), more);
 }

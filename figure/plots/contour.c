@@ -55,9 +55,10 @@ static void describe(struct figure *figure, const struct contour_plot *c)
         figure_text(figure,
                     "Filled contours of %s over %s and %s, estimated from the marked "
                     "%ss. Levels are "
-                    "near quantiles, and areas far from all %ss are blank.",
+                    "near quantiles, and areas far from all %ss are faded or blank.",
                     metric, c->x.name, c->y.name, noun, noun);
     describe_trials(figure, c->trials, c->best);
+    figure_note(figure, "Colours are faded where no result is near.");
     if (c->inactive > 0) {
         figure_note(figure, "Not shown: %zu %s%s without both parameters.", c->inactive,
                     noun, c->inactive == 1 ? "" : "s");

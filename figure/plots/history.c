@@ -26,17 +26,39 @@ void history_plot_read(struct history_plot *h)
 /* With several sweeps, each contributes this many values to the range of the axis. */
 #define SAMPLES_PER_SWEEP 50
 
+/* The early values of pruned trials would flatten the results. They count only until
+ * the finished trials span a range. */
+static struct scale scale_of_one(const struct plot_trials *trials)
+{
+    AUTO_FREE double *values = mem_alloc_array(trials->len + 1, sizeof *values);
+    struct value_range range = { .values = values, .maximize = trials->maximize };
+    bool varies = false;
+    for (size_t i = 0; i < trials->len; i++) {
+        if ((trials_is(trials, i, "finished") || i == trials->best)
+            && isfinite(trials_value(trials, i))) {
+            values[range.len++] = trials_value(trials, i);
+            varies = varies || trials_value(trials, i) != values[0];
+        }
+    }
+    for (size_t i = 0; !varies && i < trials->len; i++) {
+        values[i] = trials_value(trials, i);
+    }
+    range.len = varies ? range.len : trials->len;
+    return value_scale(&range);
+}
+
 static struct scale scale_of(const struct history_plot *all, size_t len)
 {
+    if (len == 1) {
+        return scale_of_one(&all->trials);
+    }
     struct value_range range = { .maximize = all[0].trials.maximize };
-    size_t capacity = len > 1 ? len * SAMPLES_PER_SWEEP : all[0].trials.len;
-    range.values = mem_alloc_array(capacity + 1, sizeof *range.values);
+    range.values = mem_alloc_array(len * SAMPLES_PER_SWEEP, sizeof *range.values);
     for (size_t s = 0; s < len; s++) {
         const struct plot_trials *t = &all[s].trials;
-        size_t samples = len > 1 ? SAMPLES_PER_SWEEP : t->len;
-        for (size_t i = 0; i < samples && t->len > 0; i++) {
-            size_t at = t->len - 1 - i * t->len / samples;
-            range.values[range.len++] = len > 1 ? all[s].best[at] : trials_value(t, i);
+        for (size_t i = 0; i < SAMPLES_PER_SWEEP && t->len > 0; i++) {
+            size_t at = t->len - 1 - i * t->len / SAMPLES_PER_SWEEP;
+            range.values[range.len++] = all[s].best[at];
         }
     }
     struct scale scale = value_scale(&range);

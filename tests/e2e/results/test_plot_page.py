@@ -175,6 +175,19 @@ def pruned_sweep(lab, url):
     equal(axes["panels"][1 + axes["params"].index("lr")]["x"], panel["x"])
 
 
+def fitted_to_results(lab: Lab, url: str) -> None:
+    rows = lab.json("plot", "history", "pruned")
+    worst = max(row["value"] for row in rows if row["state"] == "finished")
+    above, = (group["trial"] for group in compare(lab, url, "pruned", "history")["marks"]
+              if group["marker"] == "above")
+    assert set(above) >= {row["trial"] for row in rows
+                          if row["state"] == "pruned" and row["value"] > worst}, above
+    drawn, = Figure(lab.winnow("plot", "contour", "pruned", "lr", "layers", "-o", "svg").out).panels
+    best = lab.json("best", "pruned")["params"]
+    assert drawn.colour_at(*drawn.position(best["lr"], best["layers"])) != "#ffffff"
+    equal(drawn.colour_at(*drawn.position(best["lr"], 2.5)), "#ffffff", "faded between integers")
+
+
 def main():
     lab = Lab()
     study(lab, "pruned", PRUNED, 60, train)
@@ -190,6 +203,7 @@ def main():
     compare(lab, url, "pruned", "contour", "lr", "momentum")
     compare(lab, url, "pruned", "contour", "lr", "opt")
     pruned_sweep(lab, url)
+    fitted_to_results(lab, url)
     rows = [row for row in lab.json("plot", "history", "two") if row["state"] == "finished"]
     equal([row["best"] for row in rows],
           list(itertools.accumulate((row["value"] for row in rows), min)))

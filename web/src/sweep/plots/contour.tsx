@@ -23,7 +23,10 @@ function figureOf(data: PlotData, plot: Computed): Figure {
     ({ shape: "area", color, marks: surface.polygons.filter((polygon) => polygon.band === band) });
   const dots = figure.layers.map((layer) => (layer.shape !== "dot" ? layer
     : { ...layer, opacity: layer.label === "not selected" ? 0.35 : 1, outline: "#ffffff" }));
-  return { ...figure, layers: [...surface.colors.map(area), area(colors().back, -1), ...dots],
+  // White in both themes, since darker is better.
+  const faded = { ...area("#ffffff", -2), opacity: 0.6 };
+  return { ...figure,
+    layers: [...surface.colors.map(area), faded, area(colors().back, -1), ...dots],
     colorBar: { title: surface.title, colors: surface.colors,
       labels: surface.bounds.map((bound) => tick(bound)) } };
 }
