@@ -13,6 +13,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "analysis/infer_space.h"
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "base/mem.h"
@@ -333,6 +334,23 @@ static size_t best_of(const struct compare *compare, const char *metric)
     return best;
 }
 
+/* Logged parameters are text, but those of a trial or a best child have types. */
+static bool is_same_param(const char *name, const json_t *a, const json_t *b)
+{
+    AUTO_STRBUF struct strbuf typed = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    const char *text = json_string_value(json_is_string(a) ? a : b);
+    const json_t *other = json_is_string(a) ? b : a;
+    if (text == NULL) {
+        return false;
+    }
+    json_emit(other, &typed, false);
+    struct value x = logged_value_of(name, text);
+    struct value y =
+        logged_value_of(name, text_or(json_string_value(other), strbuf_cstr(&typed)));
+    /* To scikit-learn, 1 is a count and 1.0 a fraction. */
+    return value_eq(x, y) && (x.kind == y.kind || !json_is_string(other));
+}
+
 /* The row of one name, unless it is a param that is the same everywhere. `mark` is a
  * run whose value is marked. */
 static void add_row(struct compare *compare,
@@ -353,7 +371,9 @@ static void add_row(struct compare *compare,
         json_t *value = json_object_get(object, name);
         first = i == 0 ? value : first;
         differs = differs || (value == NULL) != (first == NULL)
-                  || (value != NULL && json_equal(value, first) == 0);
+                  || (value != NULL && json_equal(value, first) == 0
+                      && !(strcmp(group, "params") == 0
+                           && is_same_param(name, value, first)));
         const json_t *folds = json_object_get(compare->runs[i], "folds");
         bool is_mean = compare->for_people && strcmp(group, "metrics") == 0
                        && strcmp(json_text(folds, "mean_of"), name) == 0;

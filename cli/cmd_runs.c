@@ -44,9 +44,9 @@ static const struct table_column tree_columns[] = {
     { "best", "best", OUTPUT_TEXT, TABLE_KEY },
     { "best_child.metric", "of", OUTPUT_TEXT, TABLE_KEY },
     { "status", "status", OUTPUT_TEXT, TABLE_PLAIN },
-    { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
-    { "metrics.*", "", OUTPUT_TEXT, TABLE_PLAIN },
-    { "start_time", "started", OUTPUT_TIME, TABLE_PLAIN },
+    { "params.*", "", OUTPUT_TEXT, TABLE_RANKED },
+    { "metrics.*", "", OUTPUT_TEXT, TABLE_RANKED },
+    { "start_time", "started", OUTPUT_TIME, TABLE_RANKED },
 };
 
 struct node {

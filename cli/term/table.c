@@ -102,6 +102,17 @@ measure(const struct table *table, struct table_field *field, const json_t *row)
     field->differs = field->differs || json_equal(value, field->first) == 0;
 }
 
+static void mark_objective(struct table *table, const json_t *row)
+{
+    const char *metric = json_string_value(output_value_at(row, "best_child.metric"));
+    AUTO_FREE char *path = metric != NULL ? mem_printf("metrics.%s", metric) : NULL;
+    for (size_t i = 0; path != NULL && i < table->fields.len; i++) {
+        if (strcmp(table->fields.ptr[i]->path, path) == 0) {
+            table->fields.ptr[i]->is_objective = true;
+        }
+    }
+}
+
 void table_learn(struct table *table, const json_t *rows)
 {
     size_t len = json_array_size(rows);
@@ -114,6 +125,9 @@ void table_learn(struct table *table, const json_t *rows)
         for (size_t i = 0; i < table->fields.len; i++) {
             measure(table, table->fields.ptr[i], row);
         }
+    }
+    for (size_t r = 0; r < len; r++) {
+        mark_objective(table, json_array_get(rows, r));
     }
     table->rows += len;
 }

@@ -44,6 +44,19 @@ bool table_folds(const struct table *table, const struct table_field *field)
            && field->filled == table->rows && !field->differs;
 }
 
+/* Lower ranks come first. Wide text would leave no room for the other varying values.
+ */
+static int rank_of(const struct table_field *field)
+{
+    if (field->column->role != TABLE_RANKED || field->is_objective) {
+        return 0;
+    }
+    if (!field->differs || field->column->kind == OUTPUT_TIME) {
+        return 3;
+    }
+    return field->width > NARROW_CELL_MAX ? 2 : 1;
+}
+
 /* The fields that an unlimited terminal would show, at their full widths. */
 static struct table_field **candidates(const struct table *table, size_t *len_out)
 {
@@ -58,7 +71,11 @@ static struct table_field **candidates(const struct table *table, size_t *len_ou
         bool empty = field->filled == 0 && table->rows > 0;
         if (chosen || (!empty && !table_folds(table, field))) {
             field->shown = full_width(table, field);
-            list[len++] = field;
+            size_t at = len++;
+            for (; !chosen && at > 0 && rank_of(list[at - 1]) > rank_of(field); at--) {
+                list[at] = list[at - 1];
+            }
+            list[at] = field;
         }
     }
     *len_out = len;

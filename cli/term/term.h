@@ -144,8 +144,9 @@ struct table_column {
     enum output_kind kind;
     enum {
         TABLE_PLAIN,
-        TABLE_KEY, /* identifies the row; shown even if it is constant */
-        TABLE_LONG /* free text, whose width adapts to the terminal */
+        TABLE_RANKED, /* objectives come first, then what varies, then constants */
+        TABLE_KEY,    /* identifies the row; shown even if it is constant */
+        TABLE_LONG    /* free text, whose width adapts to the terminal */
     } role;
 };
 
@@ -160,6 +161,7 @@ struct table_field {
     bool differs;                      /* some row has another value */
     bool numeric;                      /* all values are numbers */
     size_t shown;                      /* width assigned by table_layout */
+    bool is_objective;                 /* of the children of some row */
 };
 
 /* How a table saves space. Columns without any value are always omitted. */

@@ -9,7 +9,7 @@ import re
 import statistics
 import urllib.parse
 
-from lab import equal, grid, main, wait_for
+from lab import Lab, equal, grid, main, wait_for
 from mlflow_http import Client
 
 
@@ -426,6 +426,19 @@ search: {{sampler: grid}}
         equal({key["name"] for key in keys["metrics"] if "/" not in key["name"]}, names)
 
 
+def results_before_constants(lab: Lab, server: Server) -> None:
+    server.use("autologged")
+    parent = server.log("tuning")
+    fixed = {"cache": 200, "shuffle": True, "weights": None}
+    for width in 1, 2, 3:
+        server.log(f"width-{width}", parent, {**fixed, "width": width}, {"auc": width / 4})
+    tree = lab.winnow("runs", "--tree", "tuning").out
+    assert re.search(r" auc +width +cache ", tree), tree
+    server.log("refit", None, {**fixed, "cache": 300, "width": 3}, {"auc": 0.8})
+    equal([row["name"] for row in lab.json("compare", "tuning", "refit")
+           if row["what"] == "params"], ["cache"])
+
+
 def shapes(lab):
     server = Server(lab)
     server.use("shapes")
@@ -439,6 +452,7 @@ def shapes(lab):
     out_of_order(server)
     small_grid(lab, server)
     misleading_folds(lab, server)
+    results_before_constants(lab, server)
 
 
 main(study, shapes, own_trials, two_sweeps)
