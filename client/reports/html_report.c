@@ -142,7 +142,10 @@ static void add_details(struct page_data *report, const json_t *trial)
     AUTO_FREE char *below = mem_printf("runs?parent=%s&limit=%d", run, CHILDREN_MAX);
     json_t *children = json_object_with("parent", run);
     json_put_i64(children, "limit", CHILDREN_MAX);
-    add_response(report, below, "runs", children);
+    if (json_array_size(add_response(report, below, "runs", children)) > 1) {
+        AUTO_FREE char *summary = mem_printf("sweeps/%s/summary", run);
+        add_response(report, summary, "summary", json_object_with("sweep", run));
+    }
     const char *metric = NULL;
     const json_t *value = NULL;
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */

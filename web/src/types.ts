@@ -34,6 +34,8 @@ export type ChoiceSource = "file" | "given" | "remembered" | "guessed" | "unknow
 
 /** The `summary` of a sweep, a run with children or an experiment. */
 export interface Summary extends Omit<Sweep, "metric" | "goal">, FoldMean {
+  /** Names the configuration with the best mean, if the best trial is one seed or fold. */
+  best_mean?: string;
   kind?: "sweep" | "run" | "experiment";
   experiment_id?: string;
   /** Absent if no run has a metric. */

@@ -276,8 +276,8 @@ test("selected runs are tagged, deleted and restored, and failures are reported"
     await logRun({ experiment, parent: trial, name: "fold", metrics: { loss: loss === 2 ? 2 : 1, auc: loss } });
   }
   await go(`runs/${trial}`);
-  await page.getByText("1.5 ± 0.71 (n = 2)").waitFor();
-  await page.getByText("(mean of 3)").waitFor();
+  await page.getByRole("row", { name: /^auc NaN .*\(mean of 3\)/ }).waitFor();
+  assert.equal(await page.getByText("(mean of 3)").count(), 2, "also in the header");
   await page.getByRole("link", { name: "fold" }).first().click();
   await page.getByText("Child runs of inner").waitFor();
   await page.getByRole("row", { name: "depth 7" }).waitFor();

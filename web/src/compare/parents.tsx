@@ -81,6 +81,7 @@ function Results({ parents }: { parents: Parent[] }): JSX.Element {
           {subject.metric_source === "guessed" || subject.goal_source === "guessed"
             ? <span class="quiet"> (guessed)</span> : null}</>
       ))}
+      {row("Best mean", ({ subject, best }) => best && subject.best_mean)}
       {row("Best value", ({ best }, i) =>
         best && <><strong><Value value={best.value} text={texts[i]} /></strong>
           {isBest(i) ? <> <span class="badge highlight">best</span></> : null}</>)}

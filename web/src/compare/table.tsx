@@ -29,9 +29,14 @@ function rowsOf(columns: Columns, format: (values: unknown[]) => string[]): Row[
   });
 }
 
+/** Logged parameters have Python's spelling, and those of trials have JSON's. */
+const JSON_SPELLING = new Map([["True", "true"], ["False", "false"], ["None", "null"]]);
+const normalized = (text = ""): string => JSON_SPELLING.get(text) ?? text;
+
 /** An empty string differs from a missing value. */
 function differsAt({ values, texts }: Row, i: number): boolean {
-  return texts[i] !== texts[0] || (values[i] === undefined) !== (values[0] === undefined);
+  return normalized(texts[i]) !== normalized(texts[0]) ||
+    (values[i] === undefined) !== (values[0] === undefined);
 }
 
 const differs = (row: Row): boolean => row.values.some((_, i) => differsAt(row, i));

@@ -4,8 +4,9 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
-import { apart, count, exact, spread } from "../format";
+import { apart, count, exact, meanText } from "../format";
 import { Scroll } from "../scroll";
+import type { FoldMean, Summary } from "../types";
 import { Card, StateBadge, stateOf, useListing, Value } from "../ui";
 import { SYSTEM } from "./metrics";
 
@@ -31,25 +32,19 @@ interface Family {
   runs: Child[];
   /** There may be more. */
   partial: boolean;
+  parent: FoldMean;
 }
 
 export function useChildren(run: string, live: boolean): Family | undefined {
   const { data, error } = useAnswer<Child[]>("runs", { parent: run, limit: CHILDREN_MAX },
     live ? 5000 : 0);
+  const { data: summary } = useAnswer<Summary>(
+    (data?.length ?? 0) < 2 ? undefined : `sweeps/${run}/summary`, {}, live ? 5000 : 0);
   return useMemo(() => (data === undefined && error === undefined ? undefined : {
     runs: (data ?? []).filter((child) => child.lifecycle_stage !== "deleted"),
     partial: data?.length === CHILDREN_MAX,
-  }), [data, error]);
-}
-
-/** The mean and the sample standard deviation. NaN is skipped, as in groups of runs. */
-function summaryOf(logged: unknown[]): string {
-  const values = logged.map(Number).filter((value) => !Number.isNaN(value));
-  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
-  const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
-  const text = spread(mean, values.length < 2 || !Number.isFinite(mean) ? undefined
-    : Math.sqrt(squares / (values.length - 1)));
-  return values.length < logged.length ? `${text} (n = ${values.length})` : text;
+    parent: summary?.id === run ? summary : {},
+  }), [data, error, summary, run]);
 }
 
 interface Column {
@@ -71,11 +66,8 @@ function columnsOf(runs: Child[]): { columns: Column[]; omitted: number } {
 
 const nameOf = (child: Child): string => child.name ?? child.run_id.slice(0, 8);
 
-/** Failed and killed runs are left out of a mean, as they are for `winnow best`. */
-const counts = ({ status }: Child): boolean => status !== "FAILED" && status !== "KILLED";
-
-export function Children({ runs, partial, title = "Child runs" }: Family & { title?: string }):
-JSX.Element | null {
+export function Children({ runs, partial, parent, title = "Child runs" }:
+Family & { title?: string }): JSX.Element | null {
   const { shown, search, footer } = useListing(runs, nameOf, "child runs", ROWS);
   const { columns, omitted } = useMemo(() => columnsOf(runs), [runs]);
   if (runs.length === 0) {
@@ -99,12 +91,9 @@ JSX.Element | null {
               <Value value={child[of][name]} text={texts[i]?.[row]} /></td>)}
           </tr>
         ))}</tbody>
-        {runs.length < 2 || columns[0]?.of !== "metrics" ? null : (
-          <tfoot><tr><th scope="row" colSpan={2}>Mean ± deviation</th>
-            {columns.map(({ of, name }) => <td key={of + name} class="number">
-              {of !== "metrics" ? ""
-                : summaryOf(runs.filter(counts).map((child) => child.metrics[name]))}</td>)}
-          </tr></tfoot>
+        {parent.mean === undefined ? null : (
+          <tfoot><tr><th scope="row" colSpan={2}>{parent.mean_of}</th>
+            <td colSpan={columns.length}>{meanText(parent)}</td></tr></tfoot>
         )}
       </table></Scroll>
       {footer}

@@ -128,6 +128,8 @@ JSX.Element {
     <Card title={title} label={several ? title : title.toLowerCase()} actions={compare}
       note={selection === undefined ? undefined : "of the selection"}
       class={first === undefined ? "best-card" : "best-card found"}>
+      {subject.best_mean === undefined || selection !== undefined ? null
+        : <p><strong>{subject.best_mean}</strong></p>}
       {best === undefined ? <Loading /> : first === undefined
         ? <NoBest {...{ subject, selection }} />
         : several ? <FrontList subject={subject} trials={best} />
