@@ -8,7 +8,7 @@
 #include "core/states.h"
 
 /* A parameter with more values is no axis of a small grid. */
-#define LEVELS_MAX 32
+#define LEVELS_MAX 128
 
 struct levels {
     double x[LEVELS_MAX];
@@ -83,6 +83,20 @@ static bool has_distinct_cells(const struct grid *grid)
     return true;
 }
 
+bool grid_is_complete(const struct trials *trials, const struct counted *counted)
+{
+    AUTO_FREE size_t *cells = mem_alloc_array(counted->len + 1, sizeof *cells);
+    struct grid grid = { trials, counted, .cells = cells, .size = 1 };
+    bool valid = counted->len == counted->all;
+    for (size_t i = 0; i < counted->len && valid; i++) {
+        valid = trials->states[counted->rows[i]] == TRIAL_FINISHED;
+    }
+    for (size_t param = 0; param < trials->space->len && valid; param++) {
+        valid = !isnan(add_axis(&grid, param));
+    }
+    return valid && has_distinct_cells(&grid);
+}
+
 bool grid_shares(const struct trials *trials,
                  const struct counted *counted,
                  double *shares_out)
@@ -92,9 +106,6 @@ bool grid_shares(const struct trials *trials,
     double first = counted->len > 0 ? result_at(&grid, 0) : 0;
     double total = 0;
     for (size_t i = 0; i < counted->len; i++) {
-        if (trials->states[counted->rows[i]] != TRIAL_FINISHED) {
-            return false;
-        }
         grid.mean += (result_at(&grid, i) - first) / (double)counted->len;
     }
     grid.mean += first; /* exact if all results are equal */
@@ -107,5 +118,5 @@ bool grid_shares(const struct trials *trials,
         shares_out[param] = add_axis(&grid, param) / total;
         valid = !isnan(shares_out[param]);
     }
-    return valid && grid.axes > 1 && has_distinct_cells(&grid);
+    return valid && grid.axes > 1 && grid_is_complete(trials, counted);
 }

@@ -20,8 +20,6 @@
  * at least this many trials. */
 #define IMPORTANT_SHARE  0.01
 #define IMPORTANT_TRIALS 12
-/* An uncertain share is notable from here on. */
-#define NOTABLE_SHARE 0.1
 /* Parameters in a headline, and the share that their intervals lie above. */
 #define HEADLINE_SHARE 0.03
 #define HEADLINE_MAX   3
@@ -43,18 +41,6 @@ enum effect_verdict verdict_of_anova(const struct anova *anova)
            : anova->may_be_large ? VERDICT_FEW
            : anova->is_small     ? VERDICT_UNSEEN
                                  : VERDICT_UNCLEAR;
-}
-
-bool weight_is_notable(const struct weight *weight)
-{
-    return weight->important
-           || (weight->verdict == VERDICT_SEEN && weight->share.mean >= NOTABLE_SHARE);
-}
-
-bool weight_is_negligible(const struct weight *weight)
-{
-    return (weight->verdict == VERDICT_SEEN || weight->verdict == VERDICT_UNSEEN)
-           && !weight_is_notable(weight);
 }
 
 /* Whether a counted trial has the parameter. */

@@ -12,6 +12,10 @@
  * cannot distinguish interactions from noise, so analysis/importance.c may claim no
  * effect even where the results differ widely. */
 
+/* Whether the counted trials are finished, and have each combination of their values
+ * exactly once. */
+bool grid_is_complete(const struct trials *trials, const struct counted *counted);
+
 /* Writes the share of each parameter's main effect. Returns false unless the counted
  * trials are finished, have different results, and have each combination of at least
  * two parameters' values exactly once. */
@@ -55,7 +59,7 @@ void shares_of_pairs(const struct forest *forest,
 enum effect_verdict {
     VERDICT_SEEN,    /* it has a share */
     VERDICT_UNCLEAR, /* an effect is neither seen nor ruled out */
-    VERDICT_UNSEEN,  /* no effect seen: at most a small one is possible */
+    VERDICT_UNSEEN,  /* at most a small share of the variance is possible */
     VERDICT_FIXED,   /* all trials have the same value */
     VERDICT_FEW, /* too few trials have it, or too few to tell an effect from chance */
     VERDICT_EQUAL, /* all trials have the same result */
@@ -73,13 +77,9 @@ struct weight {
     size_t trials;        /* number of trials analysed */
     bool some;            /* only some trials have it */
     bool important;       /* its interval rules out that it has next to no effect */
+    bool negligible;      /* set by importance_find_negligible */
     size_t headline;      /* rank in the headline, from 1; 0: not in it */
 };
-
-/* The effect is certain, or its share is large enough to mention although it is not. */
-bool weight_is_notable(const struct weight *weight);
-/* The trials sufficed for an estimate, and it is not notable. */
-bool weight_is_negligible(const struct weight *weight);
 
 struct weight_of_pair {
     size_t params[2];
@@ -105,6 +105,12 @@ void importance_find(struct importance *importance,
                      const struct trials *trials,
                      bool fast);
 void importance_fini(struct importance *importance);
+
+/* Marks the parameters that have a small share and do not change the good results
+ * either. A share alone cannot show that: next to divergence all others are small.
+ * It is in findings/ranges.c. */
+void importance_find_negligible(struct importance *importance,
+                                const struct trials *trials);
 
 /* Whether only some of the counted trials have the parameter, by a condition or because
  * it came late. */
@@ -140,6 +146,7 @@ struct influence {
     size_t axes_len;
     size_t cells;     /* product over the axes; the last axis varies fastest */
     double *means;    /* of the objective; owned */
+    bool observed;    /* they are those of a grid's trials, and not of a model */
     uint32_t *trials; /* count per cell; the mean of an empty one is a guess; owned */
     uint32_t *rows;   /* the analysed trials, as rows of struct trials; owned */
     size_t rows_len;

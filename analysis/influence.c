@@ -192,8 +192,10 @@ static size_t cell_of(const struct influence_axis *axis, double place, bool choi
 }
 
 static void count_cells(struct influence *effect,
+                        const struct trials *trials,
                         const struct trials_table *table,
-                        const size_t *factors)
+                        const size_t *factors,
+                        double *sums)
 {
     ASSERT(effect->axes_len <= 2);
     for (size_t i = 0; i < table->rows.len; i++) {
@@ -208,8 +210,23 @@ static void count_cells(struct influence *effect,
         }
         if (shown) {
             effect->trials[at]++;
+            sums[at] += trials->values[table->trials[i]];
         }
     }
+}
+
+/* Replaces the model's means, if every cell has one of its own. */
+static void observe_means(struct influence *effect, const double *sums)
+{
+    for (size_t i = 0; i < effect->cells; i++) {
+        if (effect->trials[i] == 0 || !isfinite(sums[i])) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < effect->cells; i++) {
+        effect->means[i] = sums[i] / effect->trials[i];
+    }
+    effect->observed = true;
 }
 
 static enum effect_verdict find_factors(const struct trials_table *table,
@@ -292,10 +309,15 @@ void influence_find(struct influence *effect,
         }
         effect->means = mem_alloc_array(effect->cells, sizeof *effect->means);
         effect->trials = mem_alloc_array(effect->cells, sizeof *effect->trials);
-        count_cells(effect, &table, factors);
+        AUTO_FREE double *sums = mem_alloc_array(effect->cells, sizeof *sums);
+        count_cells(effect, trials, &table, factors, sums);
         struct influence_model *own = NULL;
         find_means(effect, trials, &table, factors, model != NULL ? model : &own);
         influence_model_destroy(own);
+        /* Elsewhere the cells differ in the other parameters too. */
+        if (grid_is_complete(trials, &counted)) {
+            observe_means(effect, sums);
+        }
     }
     trials_table_fini(&table);
     counted_fini(&counted);

@@ -55,7 +55,7 @@ static void put_findings(struct look *look, json_t *sweep)
     }
     AUTO_JSON json_t *shown = NULL;
     if (look_ask(look, "show", "ref", json_text(sweep, "id"), &shown, NULL) == ERR_OK) {
-        result_notes_add(look, shown, NULL, findings);
+        result_notes_add(look, shown, findings);
     }
     json_put(sweep, "findings", findings);
 }

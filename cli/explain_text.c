@@ -4,6 +4,8 @@
  * the members of the answer. Does not know where they come from. */
 #include "cli/explain_text.h"
 
+#include <math.h>
+
 #include <string.h>
 #include <time.h>
 
@@ -491,18 +493,36 @@ static void add_rate(const json_t *sweep, struct strbuf *out)
 
 void explain_forecast(const json_t *forecast, const json_t *best, struct strbuf *out)
 {
-    strbuf_addf(out, "%lld more trials: %.0f %% chance of a better result",
-                json_int(forecast, "trials"), 100 * json_num(forecast, "chance"));
-    if (json_object_get(forecast, "noise") != NULL) {
-        strbuf_adds(out, ", by more than the noise");
+    double gain = fabs(json_num(forecast, "reach") - json_number_value(best));
+    strbuf_addf(out, "%lld more trials: ", json_int(forecast, "trials"));
+    if (gain > 0) {
+        strbuf_addf(out, "a gain of at most %.2g is likely (%lld %%)", gain,
+                    json_int(forecast, "percent"));
+    } else {
+        strbuf_adds(out, "a gain is unlikely");
     }
-    if (json_flag(forecast, "on_bounds")) {
-        strbuf_adds(out, ", as the best is on the bounds of the space\n");
-        return;
+    strbuf_addf(out, "; %.0f %% chance of %s%s\n", 100 * json_num(forecast, "chance"),
+                json_object_get(forecast, "noise") != NULL ? "a gain beyond the noise"
+                                                           : "any gain",
+                json_flag(forecast, "on_bounds")
+                    ? ", as the best is on the bounds of the space"
+                    : "");
+}
+
+static void add_noise_method(const json_t *noise, struct strbuf *out)
+{
+    static const char *const methods[][2] = {
+        { "repeats", "measured by repeats" },
+        { "duplicates", "measured by trials with equal parameters" },
+        { "estimated",
+          "estimated from similar trials; a non-smooth objective would look the same" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
+        if (strcmp(json_text(noise, "source"), methods[i][0]) == 0) {
+            add_label("method", out);
+            strbuf_addf(out, "the noise is %s\n", methods[i][1]);
+        }
     }
-    strbuf_addf(out, "; %lld %% chance that the best stays between %.4g and %.4g\n",
-                json_int(forecast, "percent"), json_number_value(best),
-                json_num(forecast, "reach"));
 }
 
 static void add_findings(const json_t *found, struct strbuf *out)
@@ -522,6 +542,7 @@ static void add_findings(const json_t *found, struct strbuf *out)
         output_clean(lead, out);
         strbuf_addc(out, '\n');
     }
+    add_noise_method(json_object_get(findings, "noise"), out);
 }
 
 static void add_forecast(const json_t *found, const json_t *sweep, struct strbuf *out)

@@ -163,7 +163,7 @@ int local_run_result_without(const struct where *where,
     IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
                "an older coordinator has none");
     AUTO_JSON json_t *importance = final_report_importance(look, sweep);
-    result_notes_add(look, sweep, importance, findings);
+    result_notes_add(look, sweep, findings);
     adapt_notes(where, findings, printed);
     struct final_report ending = { .look = look,
                                    .where = where,

@@ -8,6 +8,7 @@
 
 #include <math.h>
 
+#include "analysis/importance.h"
 #include "base/base.h"
 #include "base/rng.h"
 #include "core/states.h"
@@ -36,6 +37,8 @@
 #define FLAT_TRIALS_EACH 4u
 /* With more failed trials none is. */
 #define FLAT_FAILURES_MAX 1u
+/* A parameter with a larger share of the variance is never negligible. */
+#define NEGLIGIBLE_SHARE 0.05
 
 /* Places on the scale of a parameter. */
 struct span {
@@ -262,10 +265,11 @@ is_flat(const struct survey *survey, const struct surrogate *good, size_t param)
            && is_ignored(survey, good, param, FLAT_SHARE_GOOD);
 }
 
-void ranges_find(const struct trials *trials,
-                 size_t best,
-                 const bool *lasting,
-                 struct range *ranges_out)
+static void find_ranges(const struct trials *trials,
+                        size_t best,
+                        const bool *lasting,
+                        bool narrows,
+                        struct range *ranges_out)
 {
     const struct space *space = trials->space;
     const double none[2] = { (double)NAN, (double)NAN };
@@ -291,11 +295,13 @@ void ranges_find(const struct trials *trials,
         scale_init(&scales[p], space, p, none);
         spans[p] = (struct span){ HUGE_VAL, -HUGE_VAL };
     }
-    cover(&survey, trials_point(trials, best));
-    cover_plausible(&survey);
+    if (narrows) {
+        cover(&survey, trials_point(trials, best));
+        cover_plausible(&survey);
+    }
     for (size_t p = 0; p < space->len; p++) {
         ranges_out[p].flat = is_flat(&survey, good, p);
-        if (limits_apply(space, p)) {
+        if (narrows && limits_apply(space, p)) {
             narrow(&survey, p, &ranges_out[p]);
             cut_collapsed(&survey, p, &ranges_out[p]);
         }
@@ -303,5 +309,62 @@ void ranges_find(const struct trials *trials,
     counted_fini(&survey.counted);
     for (size_t p = 0; p < space->len; p++) {
         scale_fini(&scales[p]);
+    }
+}
+
+void ranges_find(const struct trials *trials,
+                 size_t best,
+                 const bool *lasting,
+                 struct range *ranges_out)
+{
+    find_ranges(trials, best, lasting, true, ranges_out);
+}
+
+/* Returns a flag for each parameter. Only the counted trials have their points. */
+static bool *find_flat(const struct trials *trials, const struct counted *counted)
+{
+    size_t len = trials->space->len;
+    bool *flat = mem_alloc_array(len + 1, sizeof *flat);
+    struct range *AUTO_FREE ranges = mem_alloc_array(len + 1, sizeof *ranges);
+    double *AUTO_FREE values = mem_alloc_array(trials->len + 1, sizeof *values);
+    struct trials sample = *trials;
+    size_t best = SIZE_MAX;
+    sample.values = values;
+    for (size_t row = 0, next = 0; row < trials->len; row++) {
+        bool counts = next < counted->len && counted->rows[next] == row;
+        next += counts;
+        values[row] = counts ? trials->values[row] : (double)NAN;
+        if (isfinite(values[row]) && trials->states[row] == TRIAL_FINISHED
+            && (best == SIZE_MAX
+                || trials_loss(trials, row) < trials_loss(trials, best))) {
+            best = row;
+        }
+    }
+    if (best != SIZE_MAX) {
+        find_ranges(&sample, best, NULL, false, ranges);
+    }
+    for (size_t p = 0; p < len; p++) {
+        flat[p] = ranges[p].flat;
+    }
+    return flat;
+}
+
+static bool has_small_share(const struct weight *weight)
+{
+    return weight->verdict == VERDICT_UNSEEN
+           || (weight->verdict == VERDICT_SEEN
+               && weight->share.mean <= NEGLIGIBLE_SHARE);
+}
+
+void importance_find_negligible(struct importance *importance,
+                                const struct trials *trials)
+{
+    AUTO_FREE bool *flat = NULL;
+    for (size_t i = 0; i < importance->len; i++) {
+        struct weight *weight = &importance->weights[i];
+        if (has_small_share(weight)) {
+            flat = flat != NULL ? flat : find_flat(trials, &importance->counted);
+            weight->negligible = flat[weight->param];
+        }
     }
 }

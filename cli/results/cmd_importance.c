@@ -29,12 +29,6 @@ static const struct output_column row_columns[] = {
     { "by_objective.*", "", OUTPUT_TEXT },
 };
 
-static const struct output_column effect_columns[] = {
-    { "params.*", "", OUTPUT_TEXT },
-    { "mean", "mean result", OUTPUT_TEXT },
-    { "trials", "trials", OUTPUT_TEXT },
-};
-
 static int percent(double share)
 {
     return (int)lrint(fmax(share, 0) * 100);
@@ -65,6 +59,8 @@ static void put_note(json_t *row, const json_t *from)
         json_put_str(row, "note", reason);
     } else if (some != NULL) {
         json_put_str(row, "note", some);
+    } else if (json_flag(from, "negligible")) {
+        json_put_str(row, "note", "little or no effect");
     } else if (uncertain) {
         json_put_str(row, "note",
                      json_num(from, "low") >= UNCERTAIN_SHARE_MIN
@@ -245,6 +241,7 @@ static json_t *cells_of(const json_t *response)
         json_put(row, "params", params);
         json_put(row, "mean", json_incref(json_array_get(means, i)));
         json_put(row, "trials", json_incref(json_array_get(counts, i)));
+        json_put_bool(row, "observed", json_flag(response, "observed"));
         json_push(rows, row);
     }
     return rows;
@@ -254,6 +251,12 @@ static int print_effects(const json_t *response, enum output_format format)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(RESULT_BYTES_MAX);
     AUTO_JSON json_t *rows = cells_of(response);
+    const struct output_column columns[] = {
+        { "params.*", "", OUTPUT_TEXT },
+        { "mean", json_flag(response, "observed") ? "mean result" : "estimated mean",
+          OUTPUT_TEXT },
+        { "trials", "trials", OUTPUT_TEXT },
+    };
     const char *reason = json_text(response, "reason");
     if (reason[0] != '\0') {
         output_say("%s (%d trials)", reason, (int)json_num(response, "trials"));
@@ -267,8 +270,7 @@ static int print_effects(const json_t *response, enum output_format format)
                    (int)json_num(response, "stopped"),
                    (int)json_num(response, "trials"));
     }
-    output_rows(rows, effect_columns, ARRAY_LEN(effect_columns), format, output_width(),
-                &out);
+    output_rows(rows, columns, ARRAY_LEN(columns), format, output_width(), &out);
     return output_flush_as(&out, format);
 }
 
@@ -316,8 +318,8 @@ const struct verb cli_importance = {
             "interactions of two parameters are listed below. A conditional parameter is\n"
             "assessed among the trials that have it. Pruned trials count with a forecast of\n"
             "their final value. Each objective gets its own table; --metric selects one.\n\n"
-            "With one or two PARAMETERs, it lists the mean result for their values (partial\n"
-            "dependence). Rows where `trials` is 0 are estimates without nearby data.\n\n"
+            "With one or two PARAMETERs, it lists the mean result for their values. Unless the\n"
+            "trials form a complete grid, it is a model's estimate (partial dependence).\n\n"
             LOGGED_TEXT REF_TEXT,
     .example = "  winnow importance last\n"
                "  winnow importance last lr\n"

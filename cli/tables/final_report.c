@@ -368,8 +368,7 @@ static bool needs_wider_range(const struct final_report *report)
     bool needs = false;
     for (size_t i = 0; i < json_array_size(bounds); i++) {
         const json_t *bound = json_array_get(bounds, i);
-        needs =
-            needs || !(json_flag(bound, "natural") || json_flag(bound, "negligible"));
+        needs = needs || !json_flag(bound, "natural");
     }
     return needs;
 }

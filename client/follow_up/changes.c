@@ -5,14 +5,11 @@
 
 #include <math.h>
 
-#include "analysis/importance.h"
 #include "base/json_reader.h"
 #include "core/spec/expr.h"
 #include "core/spec/point.h"
 
-/* A parameter with a larger share of any objective's variance is never fixed. */
-#define FIXED_IMPORTANCE_MAX 0.05
-#define VALUE_BYTES_MAX      ((size_t)64 * 1024)
+#define VALUE_BYTES_MAX ((size_t)64 * 1024)
 
 /* ---- deciding ---- */
 
@@ -61,12 +58,8 @@ static bool is_unimportant_in(const json_t *result, const char *name)
     const json_t *rows = json_object_get(result, "parameters");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        const json_t *share = json_object_get(row, "importance");
         if (strcmp(json_text(row, "parameter"), name) == 0) {
-            return json_is_number(share)
-                       ? json_number_value(share) <= FIXED_IMPORTANCE_MAX
-                       : strcmp(json_text(row, "reason"), verdict_name(VERDICT_UNSEEN))
-                             == 0;
+            return json_flag(row, "negligible");
         }
     }
     return false;

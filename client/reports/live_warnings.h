@@ -40,24 +40,10 @@ void live_warnings_fini(struct live_warnings *live);
  * them. The caller frees the warning; NULL: there is none. */
 char *stop_warning(const struct sweep_spec *spec, const json_t *metrics) MUST_USE;
 
-/* ---- arrival_warning.c: names parameters that were neither seen to arrive nor to
- * matter. */
-
-/* `trial` is the best one, and `importance` the response to that query. The caller
- * frees the warning; NULL: there is none. */
-char *arrival_warning(struct look *look,
-                      const struct sweep_spec *spec,
-                      const json_t *trial,
-                      const json_t *importance) MUST_USE;
-
-/* ---- result_notes.c: adds those warnings to the notes of a sweep's findings. */
+/* ---- result_notes.c: adds that warning to the notes of a sweep's findings. */
 
 /* `sweep` is as `show` gives it. NULL if its text does not parse on its own. */
 struct sweep_spec *stored_sweep_spec(const json_t *sweep) MUST_USE;
-/* `importance` may be NULL. */
-void result_notes_add(struct look *look,
-                      const json_t *sweep,
-                      const json_t *importance,
-                      json_t *findings);
+void result_notes_add(struct look *look, const json_t *sweep, json_t *findings);
 
 #endif

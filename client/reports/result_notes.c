@@ -7,9 +7,6 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
-/* With fewer trials, even a strong effect is often not seen. */
-#define EFFECT_TRIALS_MIN 8
-
 struct sweep_spec *stored_sweep_spec(const json_t *sweep)
 {
     const char *text = json_text(sweep, "text");
@@ -53,26 +50,7 @@ static void add_note(json_t *notes, const char *kind, char *owned_text)
     }
 }
 
-/* Pruned trials are left out, because few of them say little about the final value. */
-static bool could_show_effects(const json_t *sweep)
-{
-    const json_t *counts = json_object_get(sweep, "trials");
-    return strcmp(json_text(sweep, "state"), "finished") == 0
-           && json_int(counts, "finished") >= EFFECT_TRIALS_MIN;
-}
-
-/* These already say that parameters may not arrive. */
-static bool doubts_arrival(const json_t *findings)
-{
-    const json_t *warnings = json_object_get(findings, "warnings");
-    return json_object_get(warnings, "identical") != NULL
-           || json_object_get(warnings, "logged") != NULL;
-}
-
-void result_notes_add(struct look *look,
-                      const json_t *sweep,
-                      const json_t *importance,
-                      json_t *findings)
+void result_notes_add(struct look *look, const json_t *sweep, json_t *findings)
 {
     json_t *notes = json_object_get(findings, "notes");
     AUTO_JSON json_t *best = NULL;
@@ -85,7 +63,4 @@ void result_notes_add(struct look *look,
     }
     const json_t *trial = json_is_array(best) ? json_array_get(best, 0) : best;
     add_note(notes, "stopping", warn_of_stopping(look, spec, sweep, trial));
-    if (importance != NULL && could_show_effects(sweep) && !doubts_arrival(findings)) {
-        add_note(notes, "arrival", arrival_warning(look, spec, trial, importance));
-    }
 }

@@ -69,7 +69,6 @@ bool python_command_parse(const char *const *words,
     bool is_script = is_command(words, len, at, "script");
     at = is_script ? skip_assignments(words, len, at + 2) : at;
     out->has_interpreter = true;
-    out->sets_constants = is_script;
     if (is_command(words, len, at, "with-python")) {
         /* Whatever follows starts Python, perhaps after looking for it. */
         while (at < len && strcmp(words[at], "-m") != 0 && !script_is_file(words[at])) {

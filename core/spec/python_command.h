@@ -18,7 +18,6 @@ bool script_is_file(const char *word);
 struct python_command {
     size_t target;        /* index of the script, or of `-m` */
     bool has_interpreter; /* `winnow script` may leave it out */
-    bool sets_constants;  /* it is started by `winnow script` */
 };
 
 /* True for `python SCRIPT`, `python -m MODULE`, `winnow script` and `winnow

@@ -22,11 +22,11 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
     const char *name = json_text(bound, "parameter");
     const char *side = json_text(bound, "side");
     UNUSED(findings);
-    if (json_flag(bound, "natural") || json_flag(bound, "negligible")) {
-        return; /* a wider range is impossible, or not worth it */
+    if (json_flag(bound, "natural")) {
+        return; /* a wider range is impossible */
     }
     if (json_flag(bound, "early")) {
-        strbuf_adds(out, "judging by the early curves of pruned trials, ");
+        strbuf_adds(out, "judging by pruned trials, ");
     }
     if (json_object_get(bound, "objective") != NULL) {
         strbuf_addf(out, "for %s, ", json_text(bound, "objective"));
@@ -68,12 +68,7 @@ static void print_noise(const json_t *findings, const json_t *gap, struct strbuf
         strbuf_adds(out,
                     estimated ? "is probably real: it exceeds" : "is real: it exceeds");
     }
-    strbuf_addf(out, " the noise (±%.2g per run, %s)", number_at(measure, "deviation"),
-                estimated ? "estimated from similar trials; a non-smooth objective "
-                            "would look the same"
-                : strcmp(source, "repeats") == 0
-                    ? "measured by repeats"
-                    : "measured by trials with equal parameters");
+    strbuf_addf(out, " the noise (±%.2g per run)", number_at(measure, "deviation"));
 }
 
 static void print_lead(const json_t *findings, const json_t *lead, struct strbuf *out)
@@ -170,20 +165,19 @@ static void print_read(const json_t *findings, const json_t *other, struct strbu
     const char *read = json_text(other, "read");
     strbuf_addf(
         out,
-        "trials are ranked by their last report; with `objective.read: %s`, trial %.0f "
-        "(%g) would beat trial %.0f (%g). See `winnow best --read %s`",
+        "with `objective.read: %s`, trial %.0f (%g) would beat trial %.0f (%g): see "
+        "`winnow best --read %s`",
         read, number_at(other, "trial"), number_at(other, "value"),
         number_at(findings, "trial"), number_at(other, "against"), read);
 }
 
 static void print_peak(const json_t *findings, const json_t *peak, struct strbuf *out)
 {
-    strbuf_addf(
-        out,
-        "trials are ranked by their last value; by the best value of its curve, "
-        "trial %.0f (%g) is better than trial %.0f",
-        number_at(peak, "trial"), number_at(peak, "value"),
-        number_at(findings, "trial"));
+    strbuf_addf(out,
+                "by its best value instead of its last, trial %.0f (%g) is better than "
+                "trial %.0f",
+                number_at(peak, "trial"), number_at(peak, "value"),
+                number_at(findings, "trial"));
 }
 
 static void print_gain(const json_t *findings, const json_t *guess, struct strbuf *out)

@@ -562,8 +562,7 @@ static struct weight *read_weights(const struct inquiry *inquiry, size_t objecti
 }
 
 /* Appends those of one objective; true when its best trial is cornered. The values of
- * the first objective are already selected. The importance is shown next to this
- * advice, so the two must agree. */
+ * the first objective are already selected. */
 static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
 {
     size_t best = sampled(inquiry, best_in(inquiry, inquiry->columns, objective));
@@ -573,13 +572,9 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
     struct bounds bounds = bounds_find(&inquiry->trials, best);
     size_t len = bounds.len + bounds.early_len;
     AUTO_FREE struct weight *weights =
-        len > 0 ? read_weights(inquiry, objective) : NULL;
+        bounds.early_len > 0 ? read_weights(inquiry, objective) : NULL;
     for (size_t i = 0; i < len; i++) {
         const struct bound *bound = &bounds.all[i];
-        const struct weight *weight = &weights[bound->param];
-        if (i >= bounds.len && !weight_is_notable(weight)) {
-            continue;
-        }
         const struct param *param = &inquiry->trials.space->params[bound->param];
         double x = trials_point(&inquiry->trials, best)[bound->param];
         json_t *item = json_object_with("parameter", param->name);
@@ -588,10 +583,7 @@ static bool push_bounds(struct inquiry *inquiry, size_t objective, json_t *list)
         json_put_f64(item, "value", limits_number(param, x));
         json_put_bool(item, "exact", bound->exact);
         json_put_bool(item, "natural", bound->natural);
-        if (weight_is_negligible(weight)) {
-            json_put_bool(item, "negligible", true);
-        }
-        if (i >= bounds.len && !weight->important) {
+        if (i >= bounds.len && !weights[bound->param].important) {
             json_put_bool(item, "early", true);
         }
         if (inquiry->trials.inferred) {

@@ -51,6 +51,13 @@ static void put_pairs(json_t *row,
     json_decref(with);
 }
 
+/* A small share of the variance does not rule out an effect on the good results. */
+static const char *reason_of(enum effect_verdict verdict, bool negligible)
+{
+    return verdict_name(verdict == VERDICT_UNSEEN && !negligible ? VERDICT_UNCLEAR
+                                                                 : verdict);
+}
+
 static json_t *
 weight_json(const struct weight *weight, const struct trials *trials, bool fast)
 {
@@ -74,12 +81,12 @@ weight_json(const struct weight *weight, const struct trials *trials, bool fast)
         json_put_str(row, "when", "it is asked for");
     }
     if (!seen) {
-        json_put_str(row, "reason", verdict_name(weight->verdict));
+        json_put_str(row, "reason", reason_of(weight->verdict, weight->negligible));
     }
     if (weight->important) {
         json_put_bool(row, "important", true);
     }
-    if (weight_is_negligible(weight) && !fast) {
+    if (weight->negligible) {
         json_put_bool(row, "negligible", true);
     }
     if (weight->headline > 0) {
@@ -148,8 +155,7 @@ put_grid(json_t *result, const struct trials *trials, const struct importance *f
             return;
         }
     }
-    if (found->counted.len < found->counted.all
-        || !grid_shares(trials, &found->counted, shares)) {
+    if (!grid_shares(trials, &found->counted, shares)) {
         return;
     }
     json_t *grid = json_object();
@@ -181,6 +187,9 @@ importance_json(const struct outcome_source *source, size_t objective, bool fast
     const struct trials *trials = &outcomes.trials;
     struct importance found;
     importance_find(&found, trials, fast);
+    if (!fast && source->subject->choice.goal_source != CHOICE_UNKNOWN) {
+        importance_find_negligible(&found, trials);
+    }
     json_put_str(result, "method", fast ? "fast" : "forest");
     json_put_str(result, "metric", outcomes.metric);
     json_put_i64(result, "trials", (int64_t)trials->len);
@@ -382,8 +391,9 @@ json_t *query_effects(struct store_reader *reader, struct json_reader *args)
     json_put_str(result, "metric", outcomes.metric);
     json_put_i64(result, "objective_count", (int64_t)outcomes_objectives(&source));
     if (effect.verdict != VERDICT_SEEN) {
-        json_put_str(result, "reason", verdict_name(effect.verdict));
+        json_put_str(result, "reason", reason_of(effect.verdict, false));
     }
+    json_put_bool(result, "observed", effect.observed);
     put_axes(result, &effect, trials.space);
     json_t *means = put_array(result, "mean");
     json_t *counts = put_array(result, "count");

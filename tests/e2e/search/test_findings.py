@@ -35,6 +35,7 @@ def bounds(lab):
     says(result.out, note, "the guess (trial 0) is the best trial")
     says(result.err, "winnow init --from edge")
     says(lab.winnow("best", "edge").err, note)
+    says(lab.winnow("explain", "edge").out, "50 more trials: a gain is unlikely; 2 % chance")
     found = lab.json("explain", "edge")
     equal((found["forecast"]["chance"], found["forecast"]["reach"]), (0.02, 1.99))
     assert "noise" not in found["findings"], found
@@ -62,17 +63,26 @@ def bounds_with_pruning(lab):
                      else {"tell": number, "state": "pruned"}]
     ask_tell(lab, file, requests)
     said = lab.winnow("best", "cut").err
-    says(said, "early curves of pruned trials, the best x is on its upper bound, 1: a wider")
+    says(said, "judging by pruned trials, the best x is on its upper bound, 1: a wider")
     assert "tiny" not in said, said
 
 
-def bounds_agree_with_importance(lab):
-    result = run(lab, "minor", 'print "y=" ({x} - 3)^2 + {tiny} / 1000',
-                 "{x: {int: [1, 5]}, tiny: {int: [2, 6]}}")
-    equal([row.get("negligible") for row in lab.json("importance", "minor")], [None, True])
-    bound, = lab.json("explain", "minor")["findings"]["bounds"]
-    equal((bound["parameter"], bound["negligible"]), ("tiny", True))
-    assert "wider" not in result.out + result.err, result
+def small_share_beside_divergence(lab):
+    """`gain` decides among the trials that do not diverge, and `idle` does nothing."""
+    result = run(lab, "cliff", 'print "y=" ({x} == 4 ? 50 : ({x} - 2)^2 / 9) + {gain} / 7',
+                 "{x: {int: [1, 4]}, gain: {int: [2, 5]}, idle: [a, b]}")
+    equal({row["parameter"]: row.get("negligible") for row in lab.json("importance", "cliff")},
+          {"x": None, "gain": None, "idle": True})
+    says(result.out, "the best gain is on its lower bound, 2: a wider range")
+
+
+def means_of_a_grid(lab):
+    run(lab, "minor", 'print "y=" {a} * {b}^3', "{a: [1, 2, 3], b: [1, 2, 9]}")
+    equal([(row["mean"], row["observed"]) for row in lab.json("importance", "minor", "a")],
+          [(246, True), (492, True), (738, True)])
+    says(lab.winnow("importance", "minor", "a").out, "mean result")
+    lab.winnow("exclude", "minor/4")
+    says(lab.winnow("importance", "minor", "a").out, "estimated mean")
     says(lab.winnow("explain", "minor").out, "may or may not be real: the noise is unknown")
 
 
@@ -81,7 +91,8 @@ def noise_and_guess(lab):
     result = run(lab, "noisy", program, "{x: {int: [1, 3], guess: 1}}",
                  "search: {sampler: grid}\nrepeats: 3")
     says(result.out, "gave 0.21; trial 1 is better by 0.01 (4.8 %), which is within the noise",
-         "is within the noise (±0.1 per run, measured by repeats)")
+         "is within the noise (±0.1 per run)")
+    says(lab.winnow("explain", "noisy").out, "the noise is measured by repeats")
     result = run(lab, "exact", 'print "y=" 0.1 + ({x} - 2)^2', "{x: {int: [1, 3], guess: 1}}",
                  "search: {sampler: grid}\nrepeats: 3")
     says(result.out, "trial 1 is better by 1 (91 %)\n")
@@ -266,18 +277,19 @@ def other_reads(lab):
 
 
 def parameters_that_may_not_arrive(lab):
-    """The program ignores `idle`, and the result has a little noise."""
-    def summary(name, echo):
-        program = echo + 'print "y=" {x} + (ENVIRON["WINNOW_TRIAL"] * 7 % 11) / 1000 + 0 * {idle}'
-        return run(lab, name, program, "{x: {float: [0, 1]}, idle: {int: [100, 900]}}",
-                   "budget: {trials: 12}\nsearch: {sampler: random, seed: 1}").out
+    """Only identical results are evidence."""
+    def summary(name: str, weight: float) -> str:
+        result = run(lab, name, f'print "y=" {{a}} / 7 + {weight} * {{b}}',
+                     "{a: [1, 2, 3], b: [1, 2, 3]}")
+        return result.out + result.err
 
-    says(summary("silent", ""), "no effect of idle was seen")
-    assert "no effect" not in summary("printed", 'print "idle: {idle}"; ')
+    says(summary("ignored", 0), "differ only in 'b' gave the identical y")
+    said = summary("linear", 0.11)
+    assert "no effect" not in said and "may not receive" not in said, said
 
 
 main(parameters_that_may_not_arrive, bounds, noise_and_guess, failed_runs, confirm_constraints,
      infinite_run, stored_infinite_value, imported_results, stopped_trials_and_unknown_noise,
      rough_objective_with_repeats, collapsed_run, near_zero_and_edited, best_after_confirm,
-     model_after_confirm, bounds_with_pruning, bounds_agree_with_importance,
-     other_reads)
+     model_after_confirm, bounds_with_pruning, small_share_beside_divergence,
+     means_of_a_grid, other_reads)

@@ -13,10 +13,12 @@ interface Lead {
   text?: string;
 }
 
+type Forecast = NonNullable<Sweep["forecast"]>;
+
 interface Response {
   lead?: Lead;
   notes: { kind: string; text: string }[];
-  forecast?: NonNullable<Sweep["forecast"]> & { noise?: number };
+  forecast?: Forecast;
 }
 
 function RunnerUp({ subject, lead: { over, text = "" } }: { subject: Subject; lead: Lead }):
@@ -32,6 +34,12 @@ JSX.Element | null {
   );
 }
 
+function outlook({ best, noun }: Subject, { trials, reach }: Forecast): string {
+  const gain = Number(Math.abs(reach - Number(best)).toPrecision(2));
+  return `${trials} more ${noun}s: a gain ${
+    gain > 0 ? `of at most ${digits(gain)} is likely` : "is unlikely"}`;
+}
+
 export function Findings({ subject, step }: { subject: Subject; step: number }):
 JSX.Element {
   const { data } = useQuery<Response>(subject, "findings", {}, `${step} ${subject.state}`);
@@ -43,12 +51,7 @@ JSX.Element {
       {notes.length === 0 && forecast === undefined ? null : (
         <ul class="findings" aria-label="findings">
           {notes.map(({ text }) => <li key={text}>{shortened(text)}</li>)}
-          {forecast === undefined ? null : <li>
-            {forecast.trials} more {subject.noun}s: {Math.round(100 * forecast.chance)} % chance of
-            a better result{forecast.noise === undefined ? "" : ", by more than the noise"}
-            {digits(subject.best) === digits(forecast.reach) ? null : <>; {forecast.percent} %
-              chance that the best stays
-              between {digits(subject.best)} and {digits(forecast.reach)}</>}</li>}
+          {forecast === undefined ? null : <li>{outlook(subject, forecast)}</li>}
         </ul>
       )}
     </>

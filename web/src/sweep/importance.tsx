@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The most important parameters for each objective. The server decides which are significant.
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { linkWith } from "../address";
 import type { Answer } from "../answer";
 import { count } from "../format";
@@ -18,8 +18,10 @@ interface Share {
   when?: string;
   /** Its rank among the significant ones, from 1. */
   headline?: number;
-  /** The findings give no advice on its range. */
+  /** It hardly changes the good results either. */
   negligible?: boolean;
+  /** The share of its interaction with each other parameter. */
+  with?: Record<string, number>;
 }
 
 export interface ImportanceResult {
@@ -37,6 +39,9 @@ export interface ImportanceResult {
 const LISTED = 5;
 /** As in the terminal: a smaller share that is not significant is not worth a mention. */
 const UNCERTAIN_SHARE_MIN = 0.1;
+const INTERACTION_SHARE_MIN = 0.1;
+/** The share of a wider interval is unclear. */
+const INTERVAL_WIDTH_MAX = 0.3;
 
 /** The significant parameters first, then the others by their share. */
 function ranking({ parameters, grid }: ImportanceResult): Share[] {
@@ -57,6 +62,28 @@ function percent(share: number | null | undefined): number {
   return Math.round((share ?? 0) * 100);
 }
 
+/** The response lists an interaction under both parameters. */
+function largeInteractions(shares: Share[]): { names: string[]; importance: number }[] {
+  return shares.flatMap(({ parameter, with: others = {} }) => Object.entries(others)
+    .filter(([other, share]) => parameter < other && share >= INTERACTION_SHARE_MIN)
+    .map(([other, importance]) => ({ names: [parameter, other], importance })))
+    .sort((a, b) => b.importance - a.importance);
+}
+
+function Bar({ share: { importance, low = 0, high = 0 }, children }: {
+  share: Pick<Share, "importance" | "low" | "high">; children: ComponentChildren; }): JSX.Element {
+  const interval = `${percent(low)} to ${percent(high)} %`;
+  return (
+    <div title={high > 0 ? interval : undefined}>
+      <span>{children}</span>
+      <span class="share"><span style={{ width: `${percent(importance)}%` }} /></span>
+      <span class="number">
+        {high - low > INTERVAL_WIDTH_MAX ? `unclear: ${interval}` : `${percent(importance)} %`}
+      </span>
+    </div>
+  );
+}
+
 function Others({ label, shares }: { label: string; shares: Share[] }): JSX.Element | null {
   return shares.length === 0 ? null : <p class="quiet footnote">
     {label}: {shares.length > LISTED ? count(shares.length, "other parameter")
@@ -68,7 +95,8 @@ function Shares({ result, noun }: { result: ImportanceResult; noun: string }): J
   const significant = all.some(({ headline }) => headline !== undefined);
   const shares = all.filter(({ headline, importance }) => (significant ? headline !== undefined
     : (importance ?? 0) >= UNCERTAIN_SHARE_MIN)).slice(0, LISTED);
-  if (shares.length === 0) {
+  const pairs = largeInteractions(all);
+  if (shares.length === 0 && pairs.length === 0) {
     const only = (reason: string): boolean => all.every((share) => share.reason === reason);
     return (
       <Empty title="No parameter stands out">
@@ -78,21 +106,24 @@ function Shares({ result, noun }: { result: ImportanceResult; noun: string }): J
       </Empty>
     );
   }
-  const others = all.slice(shares.length).filter(({ reason }) => reason !== "one value only");
+  const others = all.slice(shares.length).filter(({ parameter, reason }) =>
+    reason !== "one value only" && !pairs.some(({ names }) => names.includes(parameter)));
   return (
     <>
       {significant ? null : <p class="quiet"><strong>Uncertain.</strong> {result.grid === undefined
         ? `More finished ${noun}s may change this order, or show that there is no effect.`
         : "These shares are exact for this grid, but it is too small to rule out noise."}</p>}
       <div class="importances">
-        {shares.map(({ parameter, importance, low, high, when }) => (
-          <div key={parameter}
-            title={low === undefined ? undefined : `${percent(low)} to ${percent(high)} %`}>
-            <span><a href={linkWith({ plot: "parameters", x: parameter })}>{parameter}</a>
-              {when === undefined ? null : <span class="quiet"> when {when}</span>}</span>
-            <span class="share"><span style={{ width: `${percent(importance)}%` }} /></span>
-            <span class="number">{percent(importance)} %</span>
-          </div>
+        {shares.map(({ parameter, when, ...share }) => (
+          <Bar key={parameter} share={share}>
+            <a href={linkWith({ plot: "parameters", x: parameter })}>{parameter}</a>
+            {when === undefined ? null : <span class="quiet"> when {when}</span>}
+          </Bar>
+        ))}
+        {pairs.map(({ names, ...share }) => (
+          <Bar key={names.join()} share={share}>
+            {names.join(" with ")}<span class="quiet"> (interaction)</span>
+          </Bar>
         ))}
       </div>
       <Others label="Smaller or unclear effect"
