@@ -80,6 +80,7 @@ is_search(const struct compare *compare, const char *text, const json_t *run)
         || !json_flag(subject, "search")) {
         return false;
     }
+    objective_say_best_mean(compare->look, text);
     if (strcmp(json_text(subject, "kind"), "run") != 0 || is_objective_given(compare)) {
         return true;
     }

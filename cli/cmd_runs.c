@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/str.h"
 #include "cli/io/listing.h"
+#include "cli/io/option_readers.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/run_scope.h"
@@ -288,6 +289,9 @@ static int cmd_runs(const struct opts *opts)
         int status = list_print(&list, opts);
         internal_rows_hint(pages.hidden + tree.hidden);
         return status;
+    }
+    if (as_tree && tree.root != NULL && format == OUTPUT_TABLE) {
+        objective_say_best_mean(tree.look, tree.root);
     }
     code = !as_tree                       ? pages_all(&pages, &runs, &err)
            : opt_given(opts, OPT_COLUMNS) ? walk_tree(&tree, &runs, &err)

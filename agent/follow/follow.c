@@ -509,7 +509,7 @@ static bool follow_look(struct follow *follow)
 static void tell(struct follow *follow)
 {
     if (follow->config.points->items.len > 0 || follow->config.names->remarks.len > 0
-        || follow->wandb != NULL) {
+        || follow->config.names->notes.len > 0 || follow->wandb != NULL) {
         follow->config.found(follow->config.ctx);
     }
 }

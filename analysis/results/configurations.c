@@ -287,3 +287,13 @@ void run_table_group(struct run_table *results)
         apply_confirmation(results->configurations.ptr[i]);
     }
 }
+
+bool configurations_differ(const configuration_list *list,
+                           const struct result_value *value)
+{
+    bool differ = false;
+    for (size_t i = 0; i < list->len && !differ; i++) {
+        differ = value_list_find(&list->ptr[i]->values, value->param) != value;
+    }
+    return differ;
+}

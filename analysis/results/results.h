@@ -133,6 +133,10 @@ void run_table_fini(struct run_table *results);
  */
 void run_table_group(struct run_table *results);
 
+/* Whether one of them lacks this value. */
+bool configurations_differ(const configuration_list *list,
+                           const struct result_value *value);
+
 /* ---- selection.c ---- */
 
 /* Fills `cells`. Unless it `selects`, each configuration is one. */

@@ -168,3 +168,13 @@ json_t *objective_announce(const struct opts *opts,
     }
     return subject;
 }
+
+void objective_say_best_mean(struct look *look, const char *ref)
+{
+    AUTO_JSON json_t *subject = NULL;
+    if (look_ask(look, "subject", "sweep", ref, &subject, NULL) == ERR_OK
+        && json_str(subject, "best_mean") != NULL) {
+        output_say("%s: %s; its best below is a single run", ref,
+                   json_text(subject, "best_mean"));
+    }
+}

@@ -71,8 +71,15 @@ void files_first_finish(struct line_scan *scan)
     void *item = NULL;
     for (size_t at = 0; map_str_next(&scan->names->entries, &at, NULL, &item);) {
         const struct name_entry *entry = item;
-        if (entry->in_file && entry->released) {
-            metric_names_remark(scan->names, mem_printf("'%s' reached its file late, so its curve begins with printed values; flush the file, or remove 'output' from 'metrics'", entry->text));
+        if (entry->in_file && entry->released && entry->wanted) {
+            struct metric_note note = {
+                .text = mem_printf(
+                    "'%s' reached its file late, so its curve also has printed values; "
+                    "flush the file, or remove 'output' from 'metrics'",
+                    entry->text),
+                .key = 1
+            };
+            vec_push(&scan->names->notes, note);
         }
         if (entry->in_file && entry->released && entry->last_step < entry->top_step) {
             struct agent_point last = { entry->text, entry->top_step, scan->time_ms,

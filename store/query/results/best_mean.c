@@ -50,12 +50,15 @@ static bool has_seeds(const struct subject *subject)
     return names.len > 0;
 }
 
-static void print_values(const struct configuration *best, struct strbuf *out)
+static void print_values(const struct run_table *results,
+                         const struct configuration *best,
+                         struct strbuf *out)
 {
     size_t shown = 0;
     for (size_t i = 0; i < best->values.len; i++) {
         const struct result_value *value = best->values.ptr[i];
-        if (value->param->values.len > 1 && shown++ < PARAMS_SHOWN) {
+        if (configurations_differ(&results->configurations, value)
+            && shown++ < PARAMS_SHOWN) {
             strbuf_addf(out, "%s%s=%.*s", shown > 1 ? ", " : " with ",
                         value->param->name, VALUE_BYTES_MAX, value->text);
         }
@@ -78,8 +81,8 @@ static void print_mean(const struct result_set *set,
     strbuf_addf(out, "%smean %s over ",
                 set->results.configurations.len > 1 ? "best " : "", set->choice.metric);
     run_table_print_averaged(&set->results, out);
-    strbuf_addf(out, ": %g ± %.3g (%u runs)", runs.value, runs.spread, runs.len);
-    print_values(best, out);
+    strbuf_addf(out, ": %g ± %.3g (std of %u runs)", runs.value, runs.spread, runs.len);
+    print_values(&set->results, best, out);
 }
 
 void subject_put_best_mean(const struct subject *subject, json_t *object)
