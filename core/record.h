@@ -121,7 +121,8 @@ struct rec_note {
  *   7  `patience` stops a trial that has not improved by more than `min_delta`; no
  *      pruner stops a trial at its last step; `auto` still counts the hopeless trials
  *      that it stopped when it looks for slow starters
- *   8  files may have `project.workdir` and `project.writes`
+ *   8  files may have `project.workdir`, `project.writes` and `repeats.seeds`; a
+ *      metric that a file has is not read from the output
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
 #define SWEEP_RULES 8u

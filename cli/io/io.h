@@ -125,6 +125,8 @@
     X(PREFER, "prefer", 0, "CONDITIONS",                                               \
       "best trial that meets conditions, such as 'latency < 20, size < 3e6'")          \
     X(EXPECTED, "expected", 0, NULL, "rank noisy results by a model of all trials")    \
+    X(OVER, "over", 0, "NAMES", "average these parameters (default: seeds and folds)") \
+    X(SHOW, "show", 0, "NAMES", "metrics or selected parameters to show")              \
     X(READ, "read", 0, "HOW",                                                          \
       "rank by last, best, min, max, or a mean such as mean10")                        \
     X(GUESS, "guess", 0, NULL, "also repeat the guess, to test whether tuning helped") \
@@ -197,7 +199,7 @@
       "use the current project files instead of the original ones")                    \
     X(ARCHIVE, "archive", 0, NULL,                                                     \
       "archive the versions that are already in the target stage")                     \
-    X(BY, "by", 0, "WHO",                                                              \
+    X(BY, "by", 0, "NAMES",                                                            \
       "users and @groups that may assign and approve (repeatable)")                    \
     X(APPROVALS, "approvals", 0, "N", "approvals that a request needs (default 1)")    \
     X(ALLOW_UNPINNED, "allow-unpinned", 0, NULL,                                       \

@@ -289,6 +289,8 @@ struct sweep_spec {
     uint64_t seed;           /* drawn from the name's hash when not given */
     struct budget budget;
     struct repeat_rules repeats; /* how often each point runs */
+    uint32_t seeds[RUNS_MAX];    /* `repeats.seeds`: of the first runs of every point */
+    uint32_t seeds_len;
     struct run_options run;
     struct metric_source *metrics;
     size_t metrics_len;
