@@ -6,9 +6,11 @@
 #include "cli/cli.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
+#include "cli/results/table_text.h"
 #include "cli/tables/tables.h"
 #include "client/connection/where.h"
 #include "client/reports/live_warnings.h"
+#include "core/spec/spec_facts.h"
 #include "core/work_files.h"
 
 /* Prints the cause of the trials' failure on one line. */
@@ -109,6 +111,21 @@ static void add_best_mean(const struct final_report *report, struct strbuf *out)
     }
 }
 
+/* A grid with seeds or without an objective compares, and does not look for one trial.
+ */
+static void
+add_table(const struct final_report *report, bool has_seeds, struct strbuf *out)
+{
+    const struct sweep_facts facts = sweep_facts_of(json_str(report->sweep, "text"));
+    if (json_int(json_object_get(report->sweep, "trials"), "finished") > 1
+        && (!facts.has_objective
+            || (facts.is_grid && (has_seeds || facts.usual_runs > 1)))) {
+        AUTO_STRBUF struct strbuf name = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        final_report_name(report, &name);
+        final_table_add(report->look, report->where, strbuf_cstr(&name), out);
+    }
+}
+
 static void add_allocation(const struct final_report *report, struct strbuf *out)
 {
     AUTO_JSON json_t *allocation = NULL;
@@ -174,12 +191,14 @@ int local_run_result_without(const struct where *where,
                                    .has_plot = commands_find("plot") != NULL,
                                    .names_model = !quiet };
     add_best_mean(&ending, &out);
+    bool has_seeds = out.len > 0;
     if (final_report_best(&ending, &found, &out, &err) != ERR_OK) {
         return output_fail(&err);
     }
     final_report_notes(findings, ending.width, &out);
     final_report_files(&ending, &out);
     add_allocation(&ending, &out);
+    add_table(&ending, has_seeds, &out);
     say_state(where, sweep, state);
     AUTO_JSON json_t *result = NULL;
     if (!found && strcmp(state, "failed") == 0

@@ -244,6 +244,12 @@ add_run(struct run_table *results, struct map_str *known, struct result_run *run
         }
     }
     vec_push(&configuration->runs, run);
+    struct result_run *parent = run->parent;
+    if (parent != NULL) {
+        parent->has_rivals_below |=
+            parent->below != NULL && parent->below != configuration;
+        parent->below = configuration;
+    }
 }
 /* NOLINTEND(bugprone-sizeof-expression) */
 

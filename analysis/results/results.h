@@ -15,6 +15,9 @@
 /* The parameter that tells runs apart if nothing but their names does. */
 #define RESULT_RUN_NAME "run_name"
 
+/* Means that differ only by the order of their sums are tied. */
+#define RESULT_TIE_TOLERANCE 1e-13
+
 struct result_param {
     char *name;
     size_t index;
@@ -53,6 +56,8 @@ enum run_outcome {
     OUTCOME_NR
 };
 
+const char *run_outcome_name(enum run_outcome outcome);
+
 struct result_run {
     uint64_t key;
     struct run_id id;
@@ -68,6 +73,8 @@ struct result_run {
     bool is_confirmed, is_extra; /* its trial has runs beyond `repeats`; it is one */
     double rank; /* the loss by which a confirmed trial ranks; NaN: its mean */
     /* From run_table_group: */
+    const struct configuration *below; /* that of its last child */
+    bool has_rivals_below;             /* its children are several configurations */
     const struct result_value *fold;
     char *stem; /* its name without the number of its fold or seed; NULL: has none */
     uint64_t label; /* hash of its seeds, folds and repeat; 0: it has none */

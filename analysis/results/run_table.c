@@ -99,6 +99,15 @@ void value_list_add(value_list *list, const struct result_value *value)
 
 /* NOLINTEND(bugprone-sizeof-expression) */
 
+const char *run_outcome_name(enum run_outcome outcome)
+{
+    static const char *const names[OUTCOME_NR] = { "result",     "unfinished",
+                                                   "failed",     "cancelled",
+                                                   "pruned",     "excluded",
+                                                   "infeasible", "no_value" };
+    return names[outcome];
+}
+
 void result_run_set(struct result_run *run, const struct result_value *value)
 {
     value->param->runs += !run->has_children;

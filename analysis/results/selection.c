@@ -6,9 +6,6 @@
 
 #include "base/sort.h"
 
-/* Means that differ only by the order of their sums are tied. */
-#define TIE_TOLERANCE 1e-13
-
 static struct map_u64 labels_of(const struct configuration *configuration)
 {
     struct map_u64 labels = { 0 };
@@ -87,7 +84,7 @@ static bool is_better(const struct configuration *a, const struct configuration 
 {
     return a->is_complete != b->is_complete
                ? a->is_complete
-               : a->loss + TIE_TOLERANCE * fabs(a->loss) < b->loss;
+               : a->loss + RESULT_TIE_TOLERANCE * fabs(a->loss) < b->loss;
 }
 
 static void select_best(struct result_cell *cell)

@@ -427,8 +427,7 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
     out[3] = (struct proposal){ "ui", -1, "browse the results" };
 }
 
-/* Its name, or its id when a newer sweep has the name. */
-static void add_name(const struct final_report *report, struct strbuf *out)
+void final_report_name(const struct final_report *report, struct strbuf *out)
 {
     const char *name = json_text(report->sweep, "name");
     const char *id = json_text(report->sweep, "id");
@@ -445,7 +444,7 @@ static void add_name(const struct final_report *report, struct strbuf *out)
 void final_report_files(const struct final_report *report, struct strbuf *out)
 {
     AUTO_STRBUF struct strbuf name = STRBUF_INIT(LINE_BYTES);
-    add_name(report, &name);
+    final_report_name(report, &name);
     kept_files_locate(report->look, report->where, report->sweep, strbuf_cstr(&name),
                       out);
 }
@@ -458,7 +457,7 @@ void final_report_next(const struct final_report *report, struct strbuf *out)
     struct proposal proposals[PROPOSALS];
     size_t widest = 0;
     propose(report, proposals);
-    add_name(report, &name);
+    final_report_name(report, &name);
     where_add_options(report->where, &place);
     for (size_t i = 0; i < PROPOSALS; i++) {
         AUTO_FREE char *trial = proposals[i].trial >= 0

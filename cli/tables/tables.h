@@ -54,6 +54,9 @@ struct final_report {
  */
 json_t *final_report_importance(struct look *look, const json_t *sweep) MUST_USE;
 
+/* Appends the sweep's name, or its id when a newer sweep has the name. */
+void final_report_name(const struct final_report *report, struct strbuf *out);
+
 /* Appends the best trials and the most important parameters. If no trial has a value,
  * appends nothing and sets *found_out to false. */
 enum err_code final_report_best(const struct final_report *report,

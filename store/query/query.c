@@ -120,8 +120,7 @@ void put_named(json_t *object, const char *name, json_t *value)
     IGNORE_ERR(json_object_set_new(object, name, value), "the name is not UTF-8");
 }
 
-/* The declared type again; a text that does not parse stays text. */
-static json_t *typed_value(int64_t kind, const char *text)
+json_t *typed_value(int64_t kind, const char *text)
 {
     int64_t integer = 0;
     double real = 0;

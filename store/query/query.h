@@ -136,6 +136,8 @@ json_t *put_array(json_t *object, const char *name);
 /* A parameter's value as JSON, lists too; null if it has none. New reference. */
 json_t *value_json(struct value value) MUST_USE;
 
+/* A stored parameter with its declared type; a text that does not parse stays text. */
+json_t *typed_value(int64_t kind, const char *text) MUST_USE;
 /* Members `params`, `tags` and `metrics` (latest values) of a run. */
 void put_params(struct store_reader *reader, json_t *object, uint64_t run);
 /* `params` without what a trial's program has logged. */

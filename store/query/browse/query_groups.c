@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_groups.c – the `groups` query: the values of a parameter or tag, each with its
- * number of runs and statistics of their metrics.
+ * number of runs and statistics of their metrics. With `of`, the groups are the cells
+ * of a table of results.
  *
  * Parameters that are equal numbers form one group, named by its first run. Statistics
  * are computed only for the groups on the page, and for a metric that decides the
@@ -13,6 +14,8 @@
 #include "base/base.h"
 #include "store/query/browse/arguments.h"
 #include "store/query/browse/browse.h"
+#include "store/query/results/results.h"
+#include "store/query/results/statistics.h"
 
 struct group {
     const struct search_value *value; /* borrowed */
@@ -97,40 +100,12 @@ static void find_groups(struct grouping *grouping, const struct filter_key *key)
 
 /* ---- statistics ---- */
 
-/* Welford's algorithm, over the finite values. */
-struct statistics {
-    size_t count, finite;
-    double min, max, mean, squares;
-};
-
-static void statistics_add(struct statistics *stats, double value)
-{
-    stats->min = stats->count == 0 || value < stats->min ? value : stats->min;
-    stats->max = stats->count == 0 || value > stats->max ? value : stats->max;
-    stats->count++;
-    if (isfinite(value)) {
-        double delta = value - stats->mean;
-        stats->mean += delta / (double)++stats->finite;
-        stats->squares += delta * (value - stats->mean);
-    }
-}
-
-static double statistics_mean(const struct statistics *stats)
-{
-    /* The sum of the extremes is their infinity, or NaN if there are both. */
-    return stats->finite < stats->count ? stats->min + stats->max : stats->mean;
-}
-
 static json_t *statistics_json(const struct statistics *stats)
 {
-    double variance = stats->squares / (double)(stats->count - 1);
     json_t *json = json_object();
     json_put_i64(json, "count", (int64_t)stats->count);
     json_put_f64(json, "mean", statistics_mean(stats));
-    json_put(json, "deviation",
-             stats->count < 2               ? json_null()
-             : stats->finite < stats->count ? json_f64((double)NAN)
-                                            : json_f64(sqrt(variance)));
+    json_put(json, "deviation", statistics_deviation(stats));
     json_put_f64(json, "min", stats->min);
     json_put_f64(json, "max", stats->max);
     return json;
@@ -283,8 +258,74 @@ static json_t *describe_group(const struct group *group)
     return json;
 }
 
+/* ---- tables of results ---- */
+
+/* One reference, an array, or its JSON text. */
+static json_t *read_references(struct json_reader *args)
+{
+    json_t *given = json_object_get(args->object, "of");
+    json_t *refs = json_is_array(given)
+                       ? json_deep_copy(json_read_array(args, "of"))
+                       : json_loads(json_read_str(args, "of"), 0, NULL);
+    if (!json_is_string(json_array_get(refs, 0))) {
+        json_decref(refs);
+        refs = json_pack("[O]", given);
+    }
+    for (size_t i = 0; i < json_array_size(refs); i++) {
+        if (!json_is_string(json_array_get(refs, i))) {
+            json_reader_fail(args, ERR_INVALID, "of: expected names or ids");
+        }
+    }
+    return refs;
+}
+
+static json_t *describe_table(const struct result_table *table, size_t limit)
+{
+    const struct result_set *set = &table->set;
+    json_t *out =
+        json_pack("{sosOsOsOso}", "caption", json_utf8(table->caption), "notes",
+                  table->notes, "shown", table->shown, "averaged", table->averaged,
+                  "params", result_params_varying(&set->results.configurations));
+    json_t *by = put_array(out, "by");
+    for (size_t i = 0; table->selects && i < table->by.len; i++) {
+        json_push(by, json_utf8(table->by.ptr[i]->name));
+    }
+    json_put(out, "metrics", result_set_metrics(set));
+    if (set->has_objective) {
+        json_put_str(out, "metric", set->choice.metric);
+        json_put_str(out, "goal", goal_name(set->choice.goal));
+    }
+    result_table_put_layout(table, limit, out);
+    return out;
+}
+
+static json_t *group_results(struct store_reader *reader, struct json_reader *args)
+{
+    AUTO_JSON json_t *refs = read_references(args);
+    AUTO_JSON json_t *by = result_names_read(args, "by");
+    AUTO_JSON json_t *over = result_names_read(args, "over");
+    AUTO_JSON json_t *show = result_names_read(args, "show");
+    AUTO_SEARCH struct search search = { .of = FILTER_WINNOW };
+    struct result_request request = { refs, by, over, .filter = &search.filter };
+    int64_t limit = INT64_MAX;
+    json_read_opt_str(args, "metric", &request.metric);
+    json_read_opt_str(args, "goal", &request.goal);
+    json_read_opt_str(args, "read", &request.read);
+    json_read_opt_i64(args, "limit", &limit);
+    search_read_filter(args, &search);
+    if (!db_ok(&reader->db)) {
+        return json_object();
+    }
+    AUTO_RESULT_TABLE struct result_table table;
+    result_table_read(reader, &request, show, &table);
+    return describe_table(&table, (size_t)limit);
+}
+
 json_t *query_groups(struct store_reader *reader, struct json_reader *args)
 {
+    if (json_object_get(args->object, "of") != NULL) {
+        return group_results(reader, args);
+    }
     AUTO_SELECTION struct selection selection = selection_read(reader, args);
     const struct filter_key key = browse_read_group_key(args);
     AUTO_FREE char *name = key.name;

@@ -6,18 +6,6 @@
 #define PARAMS_SHOWN    8
 #define VALUE_BYTES_MAX 40
 
-void run_table_print_averaged(const struct run_table *results, struct strbuf *out)
-{
-    size_t before = out->len;
-    void *item = NULL;
-    for (size_t at = 0; map_str_next(&results->params, &at, NULL, &item);) {
-        const struct result_param *param = item;
-        if (param->is_averaged) {
-            strbuf_addf(out, "%s%s", out->len > before ? ", " : "", param->name);
-        }
-    }
-}
-
 static bool space_has_seeds(struct db *db, uint64_t sweep)
 {
     struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, sweep);
@@ -45,9 +33,8 @@ static bool has_seeds(const struct subject *subject)
     const struct columns *columns = &subject->members->columns;
     AUTO_RUN_TABLE struct run_table sample =
         siblings_sample(db, columns->runs, columns->rows);
-    AUTO_STRBUF struct strbuf names = STRBUF_INIT(SIZE_MAX / 2);
-    run_table_print_averaged(&sample, &names);
-    return names.len > 0;
+    AUTO_JSON json_t *names = result_params_averaged(&sample);
+    return json_array_size(names) > 0;
 }
 
 static void print_values(const struct run_table *results,
@@ -80,7 +67,8 @@ static void print_mean(const struct result_set *set,
                                              values.ptr, values.len);
     strbuf_addf(out, "%smean %s over ",
                 set->results.configurations.len > 1 ? "best " : "", set->choice.metric);
-    run_table_print_averaged(&set->results, out);
+    AUTO_JSON json_t *names = result_params_averaged(&set->results);
+    result_names_print(names, out);
     strbuf_addf(out, ": %g ± %.3g (std of %u runs)", runs.value, runs.spread, runs.len);
     print_values(&set->results, best, out);
 }

@@ -5,15 +5,15 @@
 #include <math.h>
 
 /* Runs whose metrics are candidates for the objective. */
-#define SAMPLE_RUNS 64
+#define SAMPLE_RUNS    64
+#define METRICS_LISTED 200
 
 /* ---- the objective ---- */
 
-static struct objective_choice guess_objective(const struct result_set *set,
-                                               const char *metric)
+/* `sample` has room for SAMPLE_RUNS. */
+static struct choice_scope sample_runs(const struct result_set *set, uint64_t *sample)
 {
     const run_list *runs = &set->results.runs;
-    uint64_t sample[SAMPLE_RUNS];
     struct choice_scope scope = set->scope;
     scope.runs = sample;
     for (size_t i = runs->len; i-- > 0 && scope.runs_len < SAMPLE_RUNS;) {
@@ -22,6 +22,21 @@ static struct objective_choice guess_objective(const struct result_set *set,
             sample[scope.runs_len++] = runs->ptr[i]->key;
         }
     }
+    return scope;
+}
+
+json_t *result_set_metrics(const struct result_set *set)
+{
+    uint64_t sample[SAMPLE_RUNS];
+    const struct choice_scope scope = sample_runs(set, sample);
+    return objective_candidates(&set->reader->db, &scope, METRICS_LISTED);
+}
+
+static struct objective_choice guess_objective(const struct result_set *set,
+                                               const char *metric)
+{
+    uint64_t sample[SAMPLE_RUNS];
+    const struct choice_scope scope = sample_runs(set, sample);
     return objective_choose(&set->reader->db, &scope, metric, NULL);
 }
 
@@ -54,11 +69,14 @@ static void choose_objective(struct result_set *set,
         *choice = (struct objective_choice){ mem_strdup(of_file->metric), of_file->goal,
                                              CHOICE_FILE, CHOICE_FILE };
         set->has_objective = true;
-    } else if (!set->has_objective && request->shown != NULL) {
+    } else if (!set->has_objective && request->shown != NULL && request->read == NULL) {
         objective_choice_fini(choice);
         *choice = guess_objective(set, request->shown);
     }
-    if (request->goal != NULL) {
+    if (request->goal != NULL
+        && !str_list_has(STR_LIT("min max"), ' ', request->goal)) {
+        db_fail(db, ERR_USAGE, "goal is '%.50s', expected min or max", request->goal);
+    } else if (request->goal != NULL) {
         choice->goal = strcmp(request->goal, "max") == 0 ? GOAL_MAX : GOAL_MIN;
         choice->goal_source = CHOICE_GIVEN;
     }

@@ -52,6 +52,8 @@ void result_params_read(struct db *db,
 /* Reads everything up to the configurations; run_table_select is left to the caller. */
 struct result_set result_set_read(struct store_reader *reader,
                                   const struct result_request *request);
+/* The names of its metrics, the most likely objective first. New reference. */
+json_t *result_set_metrics(const struct result_set *set) MUST_USE;
 void result_set_fini(struct result_set *set);
 #define AUTO_RESULT_SET CLEANUP(result_set_fini)
 
@@ -73,6 +75,60 @@ bool run_metric_read(struct db *db,
                      enum objective_read read,
                      double *value_out);
 
+/* `is_at_step` is false for the last value of a curve that lacks the selected step. */
+typedef void run_metric_fn(void *ctx, const char *name, double value, bool is_at_step);
+/* Visits each metric, read where the objective is. */
+void run_metrics_each(const struct result_set *set,
+                      const struct result_run *run,
+                      run_metric_fn *visit,
+                      void *ctx);
+
+/* ---- names.c: arrays of strings, as new references ---- */
+
+/* Of an argument such as "a,b"; NULL without it. */
+json_t *result_names_read(struct json_reader *args, const char *key) MUST_USE;
+json_t *result_params_averaged(const struct run_table *results) MUST_USE;
+json_t *result_params_varying(const configuration_list *list) MUST_USE;
+/* Appends "a, b and 3 more". */
+void result_names_print(const json_t *names, struct strbuf *out);
+
+/* ---- table.c ---- */
+
+struct result_table {
+    struct result_set set;
+    bool selects; /* `by` was given; else it has all parameters that vary */
+    VEC(const struct result_param *) by;
+    json_t *cells; /* as `winnow table -o json`, in the order of set.results.cells */
+    json_t *shown, *averaged, *selected; /* names */
+    json_t *metrics; /* for each, the runs that lack it at the selected step */
+    size_t outcomes[OUTCOME_NR];
+    size_t usual_runs; /* the most that a cell has */
+    char *caption;
+    json_t *notes;
+};
+
+/* Checks the names, selects and sorts. `show` may be NULL. */
+void result_table_read(struct store_reader *reader,
+                       const struct result_request *request,
+                       const json_t *show,
+                       struct result_table *out);
+/* Whether a shown name is a parameter's, and not a metric's. */
+bool result_table_shows_param(const struct result_table *table, const char *name);
+void result_table_fini(struct result_table *table);
+#define AUTO_RESULT_TABLE CLEANUP(result_table_fini)
+/* Of a parameter of `by`; NULL: the cell has none. */
+const struct result_value *result_cell_value(const struct result_cell *cell,
+                                             const struct result_param *param);
+
+/* ---- table_notes.c: sets `usual_runs`, `caption` and `notes`. */
+void result_table_explain(struct result_table *table);
+
+/* ---- table_layout.c: adds `header`, `labels`, `total`, and the first `rows` with
+ * their `cells`. */
+void result_table_put_layout(const struct result_table *table,
+                             size_t limit,
+                             json_t *out);
+
 /* ---- sibling_sample.c ---- */
 
 /* Some of these runs, grouped into configurations. */
@@ -82,8 +138,6 @@ bool siblings_are_rivals(struct db *db, const uint64_t *runs, size_t len);
 
 /* ---- best_mean.c ---- */
 
-/* Appends the names of the averaged parameters, as "fold, seed". */
-void run_table_print_averaged(const struct run_table *results, struct strbuf *out);
 /* Adds the sentence `best_mean` if the subject's trials are single seeds or folds. */
 void subject_put_best_mean(const struct subject *subject, json_t *object);
 

@@ -53,3 +53,89 @@ bool run_metric_read(struct db *db,
     *value_out = fabs(value) == DBL_MAX ? copysign(HUGE_VAL, value) : value;
     return found;
 }
+
+/* ---- all metrics, at the steps that the objective selects ---- */
+
+/* Steps may restart or all be 0, so a point also has its rank among those of its step.
+ */
+struct position {
+    int64_t step;
+    size_t rank;
+};
+typedef VEC(struct position) position_list;
+
+/* None if the last values count. A single report selects no step. */
+static position_list selected_positions(const struct result_set *set,
+                                        const struct result_run *run)
+{
+    position_list positions = { 0 };
+    if (set->read == READ_LAST) {
+        return positions;
+    }
+    AUTO_VEC run_curve curve = run_curve_read(&set->reader->db, run, set->key);
+    size_t window = objective_read_window(set->read);
+    double extreme = reduce(&curve, set->read);
+    for (size_t i = 0; i < curve.len && curve.len > 1; i++) {
+        if (window > 0 ? i + window >= curve.len
+                       : positions.len == 0 && curve.ptr[i].value == extreme) {
+            struct position at = { .step = curve.ptr[i].step };
+            for (size_t k = 0; k < i; k++) {
+                at.rank += curve.ptr[k].step == at.step;
+            }
+            vec_push(&positions, at);
+        }
+    }
+    return positions;
+}
+
+/* False if the curve has none of them. */
+static bool
+mean_at(const run_curve *curve, const position_list *positions, double *value_out)
+{
+    size_t found = 0;
+    double sum = 0;
+    for (size_t i = 0; i < positions->len; i++) {
+        for (size_t k = 0, rank = 0; k < curve->len; k++) {
+            if (curve->ptr[k].step == positions->ptr[i].step
+                && rank++ == positions->ptr[i].rank) {
+                sum += curve->ptr[k].value;
+                found++;
+                break;
+            }
+        }
+    }
+    *value_out = found > 0 ? sum / (double)found : reduce(curve, READ_LAST);
+    return found > 0;
+}
+
+void run_metrics_each(const struct result_set *set,
+                      const struct result_run *run,
+                      run_metric_fn *visit,
+                      void *ctx)
+{
+    enum {
+        COL_NAME,
+        COL_VALUE = 2,
+        COL_COUNT = 6,
+        COL_KEY = 8
+    };
+    struct db *db = &set->reader->db;
+    AUTO_VEC position_list positions = selected_positions(set, run);
+    if (!isnan(run->value) && set->choice.metric != NULL) {
+        visit(ctx, set->choice.metric, run->value, true);
+    }
+    struct stmt *row = stmt_of(db, SQL_LATEST_OF, run->key);
+    while (stmt_next(row)) {
+        double value = col_f64(row, COL_VALUE);
+        bool has_steps = positions.len > 0 && col_i64(row, COL_COUNT) > 1;
+        bool is_at_step = true;
+        if (col_i64(row, COL_KEY) == set->key) {
+            continue;
+        }
+        if (has_steps || !has_own_latest(run)) {
+            AUTO_VEC run_curve curve = run_curve_read(db, run, col_i64(row, COL_KEY));
+            is_at_step = mean_at(&curve, &positions, &value) || !has_steps;
+        }
+        visit(ctx, col_text(row, COL_NAME), value, is_at_step);
+    }
+}

@@ -41,7 +41,8 @@ def http_status(path):
 # ---- options that many commands share ----
 
 # A command line of each command that works on a home or through a coordinator.
-CLIENTS = ["plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 g/2", "importance",
+CLIENTS = ["table g",
+           "plan g.yaml --from g", "ls", "best", "trials", "runs", "compare g/0 g/2", "importance",
            "plot history", "report", "export", "explain", "failures", "logs g/0", "show",
            "metrics g/0", "artifacts g/0", "project g", "top", "pause one", "resume one",
            "stop one", "edit one --set budget.trials=9", "enqueue g x=1 y=1",
@@ -61,6 +62,7 @@ TARGETS += [Error(f"{line} --connect tcp://<taken> [--key no-key]", "no-key")
             for line in CLIENTS + ["agent"]]
 
 FORMATS = [Effect(f"{line} [--output json]", JSON) for line in [
+    "table g",
     "plan g.yaml", "ls", "best g", "trials g", "runs", "compare g/0 g/2", "importance study",
     "plot history g", "explain g", "failures g", "show g", "metrics g/0", "artifacts g/0",
     "lineage g", "project g", "replay g", "pause one", "stop one", "edit one --set budget.trials=9",
@@ -226,6 +228,13 @@ RESULTS = [
     Effect("runs [--experiment logged]", "!g/0"),
     Effect("trials g -n 1 -o csv [--page <trials_page>]", "^1,"),
     Effect("runs --order-by 'metrics.loss desc' -n 1 -o csv [--page <runs_page>]", "child11"),
+    Effect("table g [--by x]", "y selected"),
+    Effect("table g [--over x]", "over x"),
+    Effect("table g --by x [--show y]", "^y, "),
+    Effect("table g --by x --goal max [--metric other]", "selected by other"),
+    Effect("table g --read best [--goal max]", "highest"),
+    Effect("table g [--read mean2]", "last 2 steps"),
+    Effect("table g [--filter params.x=7]", "!one run each"),
     Effect("compare g/0 g/2 [--columns x]", "!other"),
     Effect("compare child1 child2 --goal max [--metric size]", r"102 ?\*"),
     Effect("compare child1 child2 --metric loss [--goal max]", r"1\.25 ?\*"),

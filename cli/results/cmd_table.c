@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_table.c – `winnow table`: prints means and spreads by methods and datasets. */
+#include "base/json_reader.h"
+#include "base/sys/environ.h"
+#include "cli/io/option_readers.h"
+#include "cli/results/query.h"
+#include "cli/results/table_text.h"
+#include "client/connection/where.h"
+
+static json_t *table_args(const struct opts *opts)
+{
+    json_t *refs = json_array();
+    json_t *args = json_pack("{so}", "of", refs);
+    for (size_t i = 0; i == 0 || i < opts->args_len; i++) {
+        json_push(refs, json_utf8(i == 0 ? results_sweep_arg(opts) : opts->args[i]));
+    }
+    results_put_table_options(opts, args);
+    json_put_optional(args, "metric", opts->values[OPT_METRIC]);
+    json_put_optional(args, "goal", opts->values[OPT_GOAL]);
+    json_put_optional(args, "read", opts->values[OPT_READ]);
+    json_put_optional(args, "filter", opts->values[OPT_FILTER]);
+    return args;
+}
+
+/* Replaces a cell's metrics by a column for each statistic of the shown ones. */
+static void flatten_metrics(json_t *cell, const json_t *shown)
+{
+    static const char *const keys[] = { "mean", "std", "runs" };
+    json_t *flat = json_object();
+    for (size_t i = 0; i < json_array_size(shown); i++) {
+        const char *name = json_string_value(json_array_get(shown, i));
+        const json_t *stats = json_object_get(json_object_get(cell, "metrics"), name);
+        for (size_t k = 0; stats != NULL && k < ARRAY_LEN(keys); k++) {
+            AUTO_FREE char *column = mem_printf("%s.%s", name, keys[k]);
+            json_put(flat, column, json_incref(json_object_get(stats, keys[k])));
+        }
+    }
+    json_put(cell, "metrics", flat);
+}
+
+static int print_cells(const json_t *table, enum output_format format)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
+    const json_t *cells = json_object_get(table, "cells");
+    const json_t *notes = json_object_get(table, "notes");
+    output_say("%s", json_text(table, "caption"));
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        output_say("%s", json_string_value(json_array_get(notes, i)));
+    }
+    for (size_t i = 0; format != OUTPUT_JSON && i < json_array_size(cells); i++) {
+        flatten_metrics(json_array_get(cells, i), json_object_get(table, "shown"));
+    }
+    output_rows(cells, NULL, 0, format, 0, &out);
+    return output_flush_as(&out, format);
+}
+
+static int cmd_table(const struct opts *opts)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_JSON json_t *args = table_args(opts);
+    AUTO_JSON json_t *table = NULL;
+    AUTO_LOOK struct look *look = NULL;
+    const char *name = text_or(opts->values[OPT_OUTPUT], "table");
+    bool is_latex = str_list_has(STR_LIT("latex tex"), ' ', name);
+    bool is_markdown = str_list_has(STR_LIT("markdown md"), ' ', name);
+    enum output_format format = OUTPUT_TABLE;
+    struct err err = { 0 };
+    struct where where;
+    where_resolve(opts, &where);
+    if (!is_latex && !is_markdown && output_format_get(opts, &format, NULL) != ERR_OK) {
+        err_set(&err, ERR_USAGE,
+                "--output is '%s', expected table, json, csv, tsv, markdown or latex",
+                name);
+    }
+    if (err.code != ERR_OK || look_open(&where, &look, &err) != ERR_OK
+        || look_query(look, "groups", args, &table, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (format != OUTPUT_TABLE) {
+        return print_cells(table, format);
+    }
+    if (is_latex || is_markdown) {
+        (is_latex ? table_text_latex : table_text_markdown)(table, &out);
+        return output_flush(&out);
+    }
+    table_text_plain(
+        table, output_stdout_is_tty() && environ_nonempty("NO_COLOR") == NULL, &out);
+    return output_flush_colours(&out);
+}
+
+/* clang-format off */
+const struct verb cli_table = {
+    .name = "table", .fn = cmd_table, .args = "[REF...]", .args_max = OPT_ARGS_MAX,
+    .options = OPTS(QUERY_OPTIONS, OPT_BY, OPT_OVER, OPT_SHOW, OPT_METRIC, OPT_GOAL, OPT_READ,
+                    OPT_FILTER),
+    .says = { { OPT_OUTPUT, "table (default), json, csv, tsv, markdown or latex" },
+              { OPT_BY, "parameters to compare; the last gives the columns" }, GOAL_HELP },
+    .summary = "Compare methods and datasets by their mean and spread",
+    .text = "REF is a sweep, a logged parent or an experiment; the default is the last sweep.\n"
+            "Seeds and folds are averaged. In each cell of --by, the other parameters are\n"
+            "selected by the objective's mean. Without --by, each configuration is a row.\n",
+    .example = "  winnow table last --by method,dataset\n"
+               "  winnow table last --by method --show test_acc,lr -o latex\n",
+};
+/* clang-format on */

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* table_text.h – prints a table of results, which is a response of the query `groups`.
+ */
+#ifndef CLI_RESULTS_TABLE_TEXT_H
+#define CLI_RESULTS_TABLE_TEXT_H
+
+#include "base/json.h"
+
+/* `has_bold`: with the terminal's escape sequences. */
+void table_text_plain(const json_t *table, bool has_bold, struct strbuf *out);
+void table_text_markdown(const json_t *table, struct strbuf *out);
+void table_text_latex(const json_t *table, struct strbuf *out);
+
+struct look;
+struct where;
+
+/* final_table.c: appends the table of `ref` if it is short, and the command for it. */
+void final_table_add(struct look *look,
+                     const struct where *where,
+                     const char *ref,
+                     struct strbuf *out);
+
+#endif

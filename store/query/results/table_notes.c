@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* table_notes.c – the caption of a table of results, and notes on what it lacks. */
+#include "store/query/results/results.h"
+
+#include "store/query/budget.h"
+
+#define TEXT_INIT STRBUF_INIT(SIZE_MAX / 2)
+
+static void add_note(struct result_table *table, char *owned_text)
+{
+    json_push(table->notes, json_utf8(owned_text));
+    mem_free(owned_text);
+}
+
+/* ---- the caption ---- */
+
+/* What the runs of the selected configurations are like. */
+struct survey {
+    bool has_repeats, has_confirmed, has_unconfirmed;
+    size_t duplicates; /* results with the seed or fold of another one */
+};
+
+static struct survey survey_cells(struct result_table *table)
+{
+    struct survey survey = { .duplicates = 0 };
+    for (size_t i = 0; i < table->set.results.cells.len; i++) {
+        const struct configuration *best = table->set.results.cells.ptr[i]->best;
+        if (best == NULL) {
+            continue;
+        }
+        table->usual_runs =
+            best->results > table->usual_runs ? best->results : table->usual_runs;
+        survey.has_confirmed |= best->is_confirmed;
+        survey.has_unconfirmed |= !best->is_confirmed;
+        survey.duplicates += best->results - best->distinct;
+        survey.has_repeats |= best->runs.ptr[best->runs.len - 1]->repeat > 1;
+    }
+    return survey;
+}
+
+static void print_runs(const struct result_table *table,
+                       const struct survey *survey,
+                       struct strbuf *out)
+{
+    const char *first = json_string_value(json_array_get(table->averaged, 0));
+    if (table->usual_runs < 2) {
+        strbuf_adds(out, table->usual_runs == 1 ? ", one run each" : "");
+        return;
+    }
+    strbuf_addf(out, ", mean ± std of %zu ", table->usual_runs);
+    if (first == NULL) {
+        strbuf_adds(out, survey->has_repeats ? "seeds" : "runs with equal parameters");
+    } else if (json_array_size(table->averaged) == 1 && !survey->has_repeats
+               && survey->duplicates == 0
+               && str_list_has(STR_LIT("seed fold"), ' ', first)) {
+        strbuf_addf(out, "%ss", first);
+    } else {
+        strbuf_adds(out, "runs over ");
+        result_names_print(table->averaged, out);
+        strbuf_adds(out, survey->has_repeats ? " and repeats" : "");
+    }
+}
+
+static char *make_caption(const struct result_table *table, const struct survey *survey)
+{
+    const struct result_set *set = &table->set;
+    const char *metric = text_or(set->choice.metric, "");
+    AUTO_STRBUF struct strbuf text = TEXT_INIT;
+    result_names_print(table->shown, &text);
+    strbuf_adds(&text, text.len == 0 ? "no metrics" : "");
+    print_runs(table, survey, &text);
+    if (set->read == READ_MIN || set->read == READ_MAX) {
+        strbuf_addf(&text, ", at the step of the %s %s",
+                    set->read == READ_MAX ? "highest" : "lowest", metric);
+    } else if (set->read != READ_LAST) {
+        strbuf_addf(&text, ", over the last %zu steps of %s",
+                    objective_read_window(set->read), metric);
+    }
+    if (json_array_size(table->selected) > 0) {
+        strbuf_adds(&text, "; ");
+        result_names_print(table->selected, &text);
+        strbuf_addf(&text, " selected by %s", metric);
+    }
+    return strbuf_take(&text);
+}
+
+/* ---- notes ---- */
+
+static void note_left_out(struct result_table *table)
+{
+    AUTO_STRBUF struct strbuf text = TEXT_INIT;
+    for (enum run_outcome i = OUTCOME_UNFINISHED; i < OUTCOME_NR; i++) {
+        if (table->outcomes[i] > 0) {
+            strbuf_addf(&text, "%s%zu %s",
+                        text.len > 0 ? ", " : "runs left out: ", table->outcomes[i],
+                        i == OUTCOME_NO_VALUE ? "whose objective is missing or NaN"
+                                              : run_outcome_name(i));
+        }
+    }
+    if (text.len > 0) {
+        add_note(table, strbuf_take(&text));
+    }
+}
+
+static void note_sweeps(struct result_table *table)
+{
+    struct db *db = &table->set.reader->db;
+    uint64_t missing = 0;
+    size_t edited = 0;
+    for (size_t i = 0; i < table->set.sweeps.len; i++) {
+        const struct result_sweep *sweep = &table->set.sweeps.ptr[i];
+        struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, sweep->run->key);
+        uint64_t planned = stmt_next(row)
+                               ? stored_budget_of(col_text(row, 1),
+                                                  sweep_rules_read(db, sweep->run->key))
+                                     .trials
+                               : 0;
+        stmt_end(row);
+        missing += planned > sweep->end - sweep->first
+                       ? planned - (sweep->end - sweep->first)
+                       : 0;
+        edited += program_edit_time(table->set.reader, sweep->run->key) > 0;
+    }
+    if (missing > 0) {
+        add_note(table, mem_printf("%llu planned trial%s not started",
+                                   (unsigned long long)missing,
+                                   missing == 1 ? " has" : "s have"));
+    }
+    if (edited > 0) {
+        add_note(table, mem_strdup("the command or project was edited between runs"));
+    }
+}
+
+static void note_steps(struct result_table *table)
+{
+    for (size_t i = 0; i < json_array_size(table->shown); i++) {
+        const char *name = json_string_value(json_array_get(table->shown, i));
+        long long runs = json_int(table->metrics, name);
+        if (runs > 0) {
+            add_note(table, mem_printf("in %lld run%s, %s has no value at that step, "
+                                       "so its last value is used",
+                                       runs, runs == 1 ? "" : "s", name));
+        }
+    }
+}
+
+void result_table_explain(struct result_table *table)
+{
+    const struct survey survey = survey_cells(table);
+    const char *averaged = json_string_value(json_array_get(table->averaged, 0));
+    table->caption = make_caption(table, &survey);
+    note_left_out(table);
+    note_sweeps(table);
+    note_steps(table);
+    if (table->set.counts_running && table->outcomes[OUTCOME_RESULT] > 0) {
+        add_note(
+            table,
+            mem_strdup(
+                "no run has finished, so running ones count with their latest values"));
+    }
+    if (survey.has_confirmed && survey.has_unconfirmed) {
+        add_note(
+            table,
+            mem_strdup(
+                "only some cells were confirmed; these leave out their first run"));
+    }
+    if (survey.duplicates > 0 && averaged != NULL) {
+        add_note(table,
+                 mem_printf("%zu averaged runs have the %s of another one; if they are "
+                            "different methods, add " RESULT_RUN_NAME " to --by",
+                            survey.duplicates, averaged));
+    }
+    if (table->usual_runs == 1 && averaged != NULL && table->selects
+        && table->set.sweeps.len == 0) {
+        add_note(table, mem_printf("no two results differ only in %s; to average other "
+                                   "differences too, name them all with --over",
+                                   averaged));
+    }
+}
