@@ -6,7 +6,7 @@
 #include "cli/cli.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
-#include "cli/results/table_text.h"
+#include "cli/tables/table_text.h"
 #include "cli/tables/tables.h"
 #include "client/connection/where.h"
 #include "client/reports/live_warnings.h"

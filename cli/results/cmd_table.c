@@ -4,7 +4,7 @@
 #include "base/sys/environ.h"
 #include "cli/io/option_readers.h"
 #include "cli/results/query.h"
-#include "cli/results/table_text.h"
+#include "cli/tables/table_text.h"
 #include "client/connection/where.h"
 
 static json_t *table_args(const struct opts *opts)

@@ -149,8 +149,8 @@ repeats: 3
     equal([(row["params.method"][0], row["metrics.test_acc.runs"])
            for row in csv.DictReader(io.StringIO(table("-o", "csv")))],
           [("a", "3"), ("a", "2"), ("'", "3"), ("'", "")])
-    lab.fails("table", "s", "--by", "metod", status=1, says="method, data")
-    lab.fails("table", "s", "--show", "tst_acc", status=1, says="val_acc, test_acc")
+    lab.fails("table", "s", "--by", "metod", says="method, data")
+    lab.fails("table", "s", "--show", "tst_acc", says="val_acc, test_acc")
     lab.winnow("confirm", "s", "-k", "2", "--repeats", "5")
     assert "0.7040 ± 0.0016" in table(), table()  # of the runs 2 to 6
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* final_table.c – the table with which a comparison ends. */
-#include "cli/results/table_text.h"
+#include "cli/tables/table_text.h"
 
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "base/shell_word.h"
+#include "cli/io/io.h"
 #include "client/connection/where.h"
 
 #define ROWS_MAX 20

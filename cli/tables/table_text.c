@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_text.c – a table of results for the terminal, Markdown and LaTeX. */
-#include "cli/results/table_text.h"
+#include "cli/tables/table_text.h"
 
 #include "base/base.h"
 #include "base/json_reader.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_text.h – prints a table of results, which is a response of the query `groups`.
  */
-#ifndef CLI_RESULTS_TABLE_TEXT_H
-#define CLI_RESULTS_TABLE_TEXT_H
+#ifndef CLI_TABLES_TABLE_TEXT_H
+#define CLI_TABLES_TABLE_TEXT_H
 
 #include "base/json.h"
 
