@@ -207,7 +207,7 @@ void table_text_latex(const json_t *table, struct strbuf *out)
         out, "% needs \\usepackage{booktabs}\n\\begin{table}\n\\centering\n\\caption{");
     add_text(&style, json_text(table, "caption"), out);
     add_notes(&p, "; ", "");
-    strbuf_adds(out, "}\n\\begin{tabular}{");
+    strbuf_adds(out, "}\n\\smallskip\n\\begin{tabular}{");
     for (size_t k = 0; k < p.columns || k == 0; k++) {
         strbuf_addc(out, k < (size_t)json_int(table, "labels") ? 'l' : 'r');
     }

@@ -24,7 +24,7 @@ objective: {{metric: val_acc, goal: max, read: {read}}}
 space:
   method: [sage, gcn]
   data: [pubmed, cora]
-  lr: [1, 2]
+  lr: {{choice: [1, 2]}}
   heads: {{choice: [1, 4], when: "method == 'sage'"}}
   seed: [0, 1, 2]
 search: {{sampler: grid}}
