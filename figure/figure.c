@@ -8,6 +8,7 @@
 static void line_destroy(struct figure_line *line)
 {
     vec_fini(&line->points);
+    vec_fini(&line->spreads);
     mem_free(line);
 }
 

@@ -76,13 +76,28 @@ enum line_style {
     LINE_SERIES /* one of several lines that the legend tells apart */
 };
 
+/* Extends from a point of a line up and down by `radius`. */
+struct figure_spread {
+    struct figure_point at;
+    double radius;
+};
+
+/* `side` is -1 for the lower end, and 1 for the upper. */
+static inline struct figure_point spread_end(const struct figure_spread *spread,
+                                             int side)
+{
+    return (struct figure_point){ spread->at.x, spread->at.y + side * spread->radius };
+}
+
 struct figure_line {
     enum line_style style;
     size_t series;     /* of LINE_SERIES, from 0 */
     bool steps;        /* each y holds until the next x */
     const char *label; /* for the legend; may be NULL or shared by several lines */
     int64_t trial;
-    VEC(struct figure_point) points; /* a y of NaN is a gap */
+    VEC(struct figure_point) points;   /* a y of NaN is a gap */
+    VEC(struct figure_spread) spreads; /* within the axes */
+    bool error_bars; /* and a marker at each point; else the spreads form a band */
 };
 
 enum fill {

@@ -253,6 +253,7 @@ void svg_marker(enum marker marker,
 void svg_line_marker(const struct figure_line *line,
                      struct figure_point at,
                      struct strbuf *out);
+void svg_spread(const struct figure_line *line, const char *path, struct strbuf *out);
 void svg_interval(double y, double left, double right, struct strbuf *out);
 
 /* ---- svg_axes.c ---- */

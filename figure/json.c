@@ -86,12 +86,29 @@ static void put_trial(json_t *object, int64_t trial)
     }
 }
 
+static json_t *spread_json(const struct figure_line *line)
+{
+    json_t *object = json_pack("{sb}", "bars", line->error_bars);
+    json_t *x = put_list(object, "x");
+    json_t *low = put_list(object, "low");
+    json_t *high = put_list(object, "high");
+    for (size_t i = 0; i < line->spreads.len; i++) {
+        push_number(x, line->spreads.ptr[i].at.x);
+        push_number(low, spread_end(&line->spreads.ptr[i], -1).y);
+        push_number(high, spread_end(&line->spreads.ptr[i], 1).y);
+    }
+    return object;
+}
+
 /* Of a staircase, only the corners. */
 static json_t *line_json(const struct figure_line *line)
 {
     json_t *object = json_object();
     put_text(object, "label", line->label);
     put_trial(object, line->trial);
+    if (line->error_bars || line->spreads.len > 0) {
+        json_put(object, "spread", spread_json(line));
+    }
     json_t *x = put_list(object, "x");
     json_t *y = put_list(object, "y");
     for (size_t i = 0; i < line->points.len; i++) {

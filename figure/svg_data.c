@@ -21,6 +21,7 @@
 #define LINE_RESOLUTION 0.2
 /* Keeps very short bars visible. */
 #define BAR_WIDTH_MIN 0.4
+#define ERROR_BAR_CAP 2.0
 
 /* Only y may lie outside the frame. */
 static struct figure_point to_page(const struct frame *frame, struct figure_point at)
@@ -142,7 +143,8 @@ static void draw_line_markers(const struct frame *frame,
         bool alone = (i == 0 || !has_value(line, i - 1)) && !has_value(line, i + 1);
         bool last = i + 1 == end && line->style == LINE_SERIES;
         struct figure_point at = to_page(frame, line->points.ptr[i]);
-        if (has_value(line, i) && (alone || last) && is_within(frame, at)) {
+        if (has_value(line, i) && (alone || last || line->error_bars)
+            && is_within(frame, at)) {
             svg_line_marker(line, at, out);
         }
     }
@@ -164,6 +166,39 @@ draw_lines(const struct frame *frame, enum line_style style, struct strbuf *out)
         }
         draw_line_markers(frame, line, out);
         strbuf_adds(out, "</g>\n");
+    }
+}
+
+static void trace_error_bar(const struct frame *frame,
+                            const struct figure_spread *spread,
+                            struct strbuf *path)
+{
+    svg_path_to('M', to_page(frame, spread_end(spread, -1)), path);
+    svg_path_to('L', to_page(frame, spread_end(spread, 1)), path);
+    for (int side = -1; side <= 1; side += 2) {
+        struct figure_point end = to_page(frame, spread_end(spread, side));
+        svg_path_to('M', (struct figure_point){ end.x - ERROR_BAR_CAP, end.y }, path);
+        svg_path_to('L', (struct figure_point){ end.x + ERROR_BAR_CAP, end.y }, path);
+    }
+}
+
+static void draw_spread(const struct frame *frame,
+                        const struct figure_line *line,
+                        struct strbuf *out)
+{
+    AUTO_STRBUF struct strbuf path = STRBUF_INIT(SIZE_MAX / 2);
+    const struct figure_spread *all = line->spreads.ptr;
+    size_t len = line->spreads.len;
+    for (size_t i = 0; line->error_bars && i < len; i++) {
+        trace_error_bar(frame, &all[i], &path);
+    }
+    for (size_t i = 0; !line->error_bars && i < 2 * len; i++) {
+        struct figure_point at =
+            i < len ? spread_end(&all[i], -1) : spread_end(&all[2 * len - 1 - i], 1);
+        svg_path_to(i == 0 ? 'M' : 'L', to_page(frame, at), &path);
+    }
+    if (len > 0) {
+        svg_spread(line, strbuf_cstr(&path), out);
     }
 }
 
@@ -237,6 +272,9 @@ void svg_data(const struct frame *frame, struct strbuf *out)
         const struct figure_interval *interval = &frame->panel->intervals.ptr[i];
         svg_interval(frame_y(frame, interval->y), frame_x(frame, interval->low),
                      frame_x(frame, interval->high), out);
+    }
+    for (size_t i = 0; i < frame->panel->lines.len; i++) {
+        draw_spread(frame, frame->panel->lines.ptr[i], out);
     }
     draw_lines(frame, LINE_FAINT, out);
     draw_lines(frame, LINE_PLAIN, out);

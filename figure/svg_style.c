@@ -184,6 +184,15 @@ void svg_line_marker(const struct figure_line *line,
     strbuf_adds(out, "</g>\n");
 }
 
+void svg_spread(const struct figure_line *line, const char *path, struct strbuf *out)
+{
+    strbuf_addf(out, "<path %s=\"%s\" d=\"%s\"/>\n",
+                line->error_bars
+                    ? "class=\"error-bars\" fill=\"none\" stroke-width=\"0.7\" stroke"
+                    : "class=\"band\" fill-opacity=\"0.18\" fill",
+                line_colour(line), path);
+}
+
 void svg_open_bars(enum fill fill, struct strbuf *out)
 {
     strbuf_addf(

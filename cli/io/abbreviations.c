@@ -40,6 +40,7 @@ static const struct abbreviation {
     { "plan", "--rules", "--r" },
     { "plan", "--seeds", "--se" },
     { "plan", "--trials", "--t" },
+    { "plot", "--output", "--o" },
     { "pool", "--max-jobs", "--m" },
     { "reproduce", "--connect", "--co" },
     { "reproduce", "--home", "--ho" },

@@ -20,15 +20,16 @@ static const struct kind {
     const char *name;
     plot_fn fn;
     enum plot_takes takes;
+    plot_fn grouped; /* with --by; may be NULL */
 } kinds[] = {
-    { "history", plot_history, PLOT_SWEEPS },
-    { "importance", plot_importance, PLOT_SWEEP },
-    { "slice", plot_slice, PLOT_PARAMS },
-    { "contour", plot_contour, PLOT_PARAMS },
-    { "front", plot_front, PLOT_SWEEP },
-    { "curves", plot_curves, PLOT_SWEEP },
-    { "rungs", plot_rungs, PLOT_SWEEP },
-    { "timeline", plot_timeline, PLOT_SWEEP },
+    { "history", plot_history, PLOT_SWEEPS, NULL },
+    { "importance", plot_importance, PLOT_SWEEP, NULL },
+    { "slice", plot_slice, PLOT_PARAMS, plot_mean_slice },
+    { "contour", plot_contour, PLOT_PARAMS, NULL },
+    { "front", plot_front, PLOT_SWEEP, NULL },
+    { "curves", plot_curves, PLOT_SWEEP, plot_mean_curves },
+    { "rungs", plot_rungs, PLOT_SWEEP, NULL },
+    { "timeline", plot_timeline, PLOT_SWEEP, NULL },
 };
 
 const char *plot_kind(size_t i)
@@ -188,6 +189,14 @@ check_usage(const struct opts *opts, const struct kind *kind, struct err *err)
     if (kind->takes == PLOT_SWEEP && opts->args_len > 2) {
         return err_set(err, ERR_USAGE, "plot %s takes one sweep", kind->name);
     }
+    if (opt_given(opts, OPT_BY) && kind->grouped == NULL) {
+        return err_set(err, ERR_USAGE, "only plot curves and plot slice take --by");
+    }
+    if (!opt_given(opts, OPT_BY)
+        && (opt_given(opts, OPT_OVER) || opt_given(opts, OPT_SHOW)
+            || opt_given(opts, OPT_FILTER))) {
+        return err_set(err, ERR_USAGE, "--over, --show and --filter need --by");
+    }
     return ERR_OK;
 }
 
@@ -222,14 +231,19 @@ static int cmd_plot(const struct opts *opts)
                          .svg = svg,
                          .out = &picture,
                          .figure = &figure };
-    return kind->fn(&plot, &err) == ERR_OK ? print(&plot, format) : output_fail(&err);
+    plot_fn fn = opt_given(opts, OPT_BY) ? kind->grouped : kind->fn;
+    return fn(&plot, &err) == ERR_OK ? print(&plot, format) : output_fail(&err);
 }
 
 /* clang-format off */
 const struct verb cli_plot = {
     .name = "plot", .fn = cmd_plot, .args = "KIND [SWEEP|PARAM…]", .args_min = 1,
-    .args_max = OPT_ARGS_MAX, .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
+    .args_max = OPT_ARGS_MAX,
+    .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, OPT_BY, OPT_OVER, OPT_SHOW,
+                    OPT_FILTER),
     .says = { { OPT_OUTPUT, "output format: table (default), svg, json, csv or tsv" },
+              { OPT_BY, "curves, slice: parameters to compare, by mean and spread" },
+              { OPT_SHOW, "with --by: the metric to draw" },
               { OPT_GOAL, "min or max: whether low or high values are better" } },
     .summary = "Plot the results of a sweep in the terminal or as SVG",
     .text = "KIND is one of:\n"
@@ -248,6 +262,7 @@ const struct verb cli_plot = {
     .example = "  winnow plot history\n"
                "  winnow plot slice last lr depth\n"
                "  winnow plot curves digits --metric val_loss\n"
+               "  winnow plot curves last --by method\n"
                "  winnow plot contour study --metric auc --goal max -o svg > auc.svg\n",
 };
 /* clang-format on */

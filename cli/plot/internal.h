@@ -44,6 +44,8 @@ enum err_code plot_slice(struct plot *plot, struct err *err) MUST_USE;
 enum err_code plot_contour(struct plot *plot, struct err *err) MUST_USE;
 enum err_code plot_front(struct plot *plot, struct err *err) MUST_USE;
 enum err_code plot_curves(struct plot *plot, struct err *err) MUST_USE;
+enum err_code plot_mean_curves(struct plot *plot, struct err *err) MUST_USE;
+enum err_code plot_mean_slice(struct plot *plot, struct err *err) MUST_USE;
 enum err_code plot_rungs(struct plot *plot, struct err *err) MUST_USE;
 enum err_code plot_timeline(struct plot *plot, struct err *err) MUST_USE;
 

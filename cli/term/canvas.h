@@ -200,5 +200,7 @@ void chart_print_panel(const struct figure_panel *panel,
 
 /* The ink of a series, and its mark if it is a line of steps. */
 struct chart_glyph chart_series_glyph(size_t series);
+/* The digit or letter that any other series is drawn with. */
+char chart_curve_mark(size_t series);
 
 #endif

@@ -18,6 +18,12 @@ struct chart_glyph chart_series_glyph(size_t series)
                                  (enum ink)(INK_FIRST + series % INK_SERIES) };
 }
 
+char chart_curve_mark(size_t series)
+{
+    static const char marks[] = "123456789abcdefghijklmnopqrstuvwxyz";
+    return marks[series % (sizeof marks - 1)];
+}
+
 static void draw_surface(struct chart *chart, const struct figure_panel *panel)
 {
     AUTO_SURFACE struct surface *surface = surface_fit(panel);
@@ -88,7 +94,7 @@ static void draw_curve(struct chart *chart, const struct figure_line *line, bool
     struct chart_glyph glyph = { '.', INK_FAINT };
     if (series) {
         glyph = chart_series_glyph(line->series);
-        glyph.mark = (char)('1' + line->series % 9);
+        glyph.mark = chart_curve_mark(line->series);
     }
     const struct figure_point *last = NULL;
     for (size_t i = 0; i < line->points.len; i++) {
@@ -107,6 +113,22 @@ static void draw_curve(struct chart *chart, const struct figure_line *line, bool
     }
 }
 
+/* A band is drawn as its dotted edges. */
+static void draw_spread(struct chart *chart, const struct figure_line *line)
+{
+    bool bars = line->error_bars;
+    for (size_t i = bars ? 0 : 1; i < line->spreads.len; i++) {
+        const struct figure_spread *spread = &line->spreads.ptr[i];
+        for (int side = -1; side <= 1; side += 2) {
+            struct figure_point from = bars ? spread->at : spread_end(spread - 1, side);
+            struct figure_point to = spread_end(spread, side);
+            chart_line(chart, &(struct chart_line){
+                                  from.x, from.y, to.x, to.y, bars ? '|' : '.',
+                                  chart_series_glyph(line->series).ink, !bars });
+        }
+    }
+}
+
 void chart_print_panel(const struct figure_panel *panel,
                        const struct chart_format *format,
                        struct strbuf *out)
@@ -115,6 +137,9 @@ void chart_print_panel(const struct figure_panel *panel,
         format->style, panel->x.scale, panel->y.scale, format->width, format->height);
     draw_surface(&chart, panel);
     draw_marks(&chart, panel, format->glyphs);
+    for (size_t i = 0; i < panel->lines.len; i++) {
+        draw_spread(&chart, panel->lines.ptr[i]);
+    }
     for (size_t i = 0; i < panel->lines.len; i++) {
         const struct figure_line *line = panel->lines.ptr[i];
         if (line->style == LINE_GUIDE) { /* it would hide the marks that it connects */

@@ -17,7 +17,7 @@ static const char *clean(struct figure *figure, const char *text)
     return figure_text(figure, "%s", strbuf_cstr(&out));
 }
 
-static void read_items(struct figure *figure, struct param_axis *axis)
+void param_axis_read_items(struct figure *figure, struct param_axis *axis)
 {
     size_t len = json_array_size(axis->items);
     const char **labels = figure_items(figure, len);
@@ -55,7 +55,7 @@ param_axis(struct figure *figure, const struct plot_trials *trials, size_t param
         .items = json_object_get(about, "items"),
     };
     if (axis.items != NULL) {
-        read_items(figure, &axis);
+        param_axis_read_items(figure, &axis);
     } else {
         read_numbers(&axis, about);
     }

@@ -100,6 +100,8 @@ struct param_axis {
 
 struct param_axis
 param_axis(struct figure *figure, const struct plot_trials *trials, size_t param);
+/* Sets the scale from `items`. */
+void param_axis_read_items(struct figure *figure, struct param_axis *axis);
 /* NaN if the parameter cannot have this value. */
 double param_axis_position(const struct param_axis *axis, const json_t *value);
 /* NaN where the parameter was not active. */
@@ -137,7 +139,7 @@ struct scale slice_figure(struct figure *figure,
                           const struct plot_trials *trials,
                           const size_t *params,
                           size_t len);
-/* Adds the estimated mean, a response of the query `effects`, to that parameter's
+/* Adds the mean, a response of the query `effects`, to that parameter's
  * panel, unless it has no effect. */
 void slice_add_mean(struct figure_panel *panel,
                     const struct param_axis *axis,
@@ -189,6 +191,15 @@ const char *curve_name(struct figure *figure,
 struct figure_panel *curves_figure(struct figure *figure,
                                    const struct plot_subject *subject,
                                    const json_t *response);
+
+/* ---- means.c: for a response of the query `plot` with the kind `series`. */
+
+/* Steps of a mean curve that are drawn. */
+#define MEANS_POINTS_MAX 500
+
+const struct figure_panel *means_figure(struct figure *figure,
+                                        const struct plot_subject *subject,
+                                        const json_t *response);
 
 /* ---- timeline.c: for a response of the query `timeline`. */
 

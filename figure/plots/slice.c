@@ -107,7 +107,9 @@ void slice_add_mean(struct figure_panel *panel,
             continue;
         }
         if (line == NULL || axis->items != NULL) {
-            line = panel_add_line(panel, LINE_PLAIN, "estimated mean");
+            line = panel_add_line(panel, LINE_PLAIN,
+                                  json_flag(effects, "observed") ? "mean result"
+                                                                 : "estimated mean");
         }
         if (axis->items != NULL) {
             line_add_point(line, x - JITTER_WIDTH / 2, mean);

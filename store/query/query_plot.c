@@ -4,12 +4,14 @@
 #include "store/query/subject.h"
 
 #include "figure/plots/plots.h"
+#include "store/query/results/series.h"
 
 /* Sweeps in one optimization history. */
 #define HISTORIES_MAX 50
 
 struct request {
     struct store_reader *reader;
+    struct json_reader *args;
     struct subject_args given;
     struct plot_subject subject;
     const char *parameter, *with, *key, *numbers, *others; /* NULL: not given */
@@ -150,6 +152,16 @@ static void plot_curves(const struct request *r)
     (void)curves_figure(r->figure, &r->subject, response);
 }
 
+static void plot_means(const struct request *r)
+{
+    AUTO_JSON json_t *series =
+        result_series_read(r->reader, r->args, r->parameter, MEANS_POINTS_MAX);
+    if (series != NULL) {
+        (void)means_figure(r->figure, &r->subject, series);
+        json_copy_member(series, "params", r->more, "params");
+    }
+}
+
 static void plot_timeline(const struct request *r)
 {
     json_t *args = subject_args(r, r->given.text);
@@ -170,10 +182,10 @@ static void plot_timeline(const struct request *r)
 static const struct kind {
     const char *name;
     void (*describe)(const struct request *r);
-} kinds[] = { { "history", plot_history },  { "parallel", plot_parallel },
-              { "slice", plot_slice },      { "contour", plot_contour },
-              { "front", plot_front },      { "curves", plot_curves },
-              { "timeline", plot_timeline } };
+} kinds[] = { { "history", plot_history },   { "parallel", plot_parallel },
+              { "slice", plot_slice },       { "contour", plot_contour },
+              { "front", plot_front },       { "curves", plot_curves },
+              { "timeline", plot_timeline }, { "means", plot_means } };
 
 static struct plot_subject describe_subject(const struct request *r)
 {
@@ -191,6 +203,7 @@ json_t *query_plot(struct store_reader *reader, struct json_reader *args)
     AUTO_FIGURE struct figure figure = { .title = NULL };
     AUTO_JSON json_t *more = json_object();
     struct request r = { .reader = reader,
+                         .args = args,
                          .given = subject_read_args(args),
                          .figure = &figure,
                          .more = more };
@@ -202,6 +215,9 @@ json_t *query_plot(struct store_reader *reader, struct json_reader *args)
     json_read_opt_str(args, "others", &r.others);
     json_read_opt_i64(args, "limit", &r.limit);
     json_read_opt_i64(args, "points", &r.points);
+    if (db_ok(&reader->db) && strcmp(name, "series") == 0) {
+        return result_series_read(reader, args, r.parameter, r.points);
+    }
     r.subject = describe_subject(&r);
     for (size_t i = 0; i < ARRAY_LEN(kinds) && db_ok(&reader->db); i++) {
         if (strcmp(name, kinds[i].name) == 0) {

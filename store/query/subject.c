@@ -348,6 +348,22 @@ size_t subject_open_objectives(struct store_reader *reader,
     return 0;
 }
 
+void subject_open_plotted(struct store_reader *reader,
+                          const struct subject_args *args,
+                          struct subject *out)
+{
+    subject_open(reader, args, out);
+    if (args->metric != NULL || subject_is_logged(out)
+        || sweep_has_objective(reader, out->run)) {
+        return;
+    }
+    AUTO_JSON json_t *reported = subject_metrics(out, 1);
+    if (json_array_size(reported) > 0) {
+        mem_free(mem_take(&out->columns.values));
+        rank_members(out, args, SIZE_MAX);
+    }
+}
+
 /* Frees what the last subject_runs or subject_columns has read. */
 static void drop_columns(struct subject *subject)
 {

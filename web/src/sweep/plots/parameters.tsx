@@ -11,12 +11,12 @@ import type { PlotData } from "./trials";
 
 interface PickerProps {
   label: string;
-  params: Column[];
-  chosen: Column;
+  params: { name: string }[];
+  chosen: { name: string };
   onChoose: (name: string) => void;
 }
 
-function Picker({ label, params, chosen, onChoose }: PickerProps): JSX.Element {
+export function Picker({ label, params, chosen, onChoose }: PickerProps): JSX.Element {
   return (
     <select aria-label={label} value={chosen.name} onChange={(event) => {
       onChoose(event.currentTarget.value);

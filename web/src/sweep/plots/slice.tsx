@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One parameter against the objective, with the estimated mean.
+// One parameter against the objective, with the mean.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { choose } from "../../address";
@@ -13,16 +13,16 @@ import type { Panel } from "./computed";
 import { FLOAT, paramField, TALL, TrialPlot, wantsLog } from "./trials";
 import type { PlotData } from "./trials";
 
-function estimatedMean({ lines }: Panel): Layer[] {
-  return [{ shape: "line", label: "estimated mean", size: 2, opacity: 0.8, color: colors().text,
-    marks: lines.map(markOf) }];
+function meanLayers({ lines }: Panel): Layer[] {
+  return [{ shape: "line", label: lines[0]?.label ?? "", size: 2, opacity: 0.8,
+    color: colors().text, marks: lines.map(markOf) }];
 }
 
 export function Slice({ data, param }: { data: PlotData; param: Column }): JSX.Element {
   const { subject, ranges } = data;
   const { plot, error } = useComputed(data, "slice", { parameter: param.name });
   const log = wantsLog(data);
-  const figure = useMemo(() => plot && scatterFigure(data, plot, log, estimatedMean),
+  const figure = useMemo(() => plot && scatterFigure(data, plot, log, meanLayers),
     [data, plot, log]);
   const brush = { x: endsOf(ranges.get(keyOf(param)), param.axis),
     y: endsOf(ranges.get(VALUE), FLOAT) };
