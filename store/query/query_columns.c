@@ -253,6 +253,7 @@ json_t *query_columns(struct store_reader *reader, struct json_reader *args)
     }
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &given, &subject);
+    subject_use_reported(&subject, &given);
     const struct trial_ranking *ranking = subject.ranking;
     struct wanted wanted = { .source = { .subject = &subject },
                              .limit = (size_t)limit,

@@ -239,6 +239,7 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
     }
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &given, &subject);
+    subject_use_reported(&subject, &given);
     struct curve_source source = {
         .subject = &subject,
         .columns = subject_runs(&subject),

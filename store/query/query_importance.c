@@ -113,6 +113,7 @@ static size_t open_source(struct store_reader *reader,
                           struct outcome_source *out)
 {
     size_t objective = subject_open_objectives(reader, given, subject);
+    subject_use_reported(subject, given);
     (void)subject_require_metric(subject);
     *out = (struct outcome_source){ .subject = subject };
     out->columns = subject_columns(subject, outcomes_want, out);

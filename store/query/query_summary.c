@@ -125,8 +125,13 @@ static void drop_objective(json_t *summary)
 json_t *query_summary(struct store_reader *reader, struct json_reader *args)
 {
     const struct subject_args given = subject_read_args(args);
+    int64_t plotted = 0;
+    json_read_opt_i64(args, "plotted", &plotted);
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &given, &subject);
+    if (plotted != 0) {
+        subject_use_reported(&subject, &given);
+    }
     json_t *result = subject_is_logged(&subject) ? json_object()
                                                  : sweep_summary(reader, subject.run);
     put_subject(&subject, true, result);

@@ -348,19 +348,17 @@ size_t subject_open_objectives(struct store_reader *reader,
     return 0;
 }
 
-void subject_open_plotted(struct store_reader *reader,
-                          const struct subject_args *args,
-                          struct subject *out)
+void subject_use_reported(struct subject *subject, const struct subject_args *args)
 {
-    subject_open(reader, args, out);
-    if (args->metric != NULL || subject_is_logged(out)
-        || sweep_has_objective(reader, out->run)) {
+    if (!db_ok(&subject->reader->db) || args->metric != NULL
+        || subject_is_logged(subject)
+        || sweep_has_objective(subject->reader, subject->run)) {
         return;
     }
-    AUTO_JSON json_t *reported = subject_metrics(out, 1);
+    AUTO_JSON json_t *reported = subject_metrics(subject, 1);
     if (json_array_size(reported) > 0) {
-        mem_free(mem_take(&out->columns.values));
-        rank_members(out, args, SIZE_MAX);
+        mem_free(mem_take(&subject->columns.values));
+        rank_members(subject, args, SIZE_MAX);
     }
 }
 

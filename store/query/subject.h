@@ -69,10 +69,8 @@ void subject_open(struct store_reader *reader,
 size_t subject_open_objectives(struct store_reader *reader,
                                const struct subject_args *args,
                                struct subject *out);
-/* As subject_open, but a sweep without an objective gets a metric that it reports. */
-void subject_open_plotted(struct store_reader *reader,
-                          const struct subject_args *args,
-                          struct subject *out);
+/* For plots: a sweep without an objective gets a metric that it reports. */
+void subject_use_reported(struct subject *subject, const struct subject_args *args);
 /* Ranks the trials by another `read` of their stored curves. */
 void subject_reread(struct subject *subject, enum objective_read read);
 void subject_fini(struct subject *subject);

@@ -35,8 +35,8 @@ function NoTrials({ subject: { logged, live, name } }: { subject: Subject }): JS
 export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Element {
   const requested = requestedObjective();
   const [every, setEvery] = useState(pollMs(undefined));
-  const { data, error } = useAnswer<Summary>(`sweeps/${encodeURIComponent(id)}/summary`, requested,
-    every);
+  const { data, error } = useAnswer<Summary>(`sweeps/${encodeURIComponent(id)}/summary`,
+    { ...requested, plotted: 1 }, every);
   const plain = data && subjectOf(data);
   const withReason = useWaiting(plain?.logged === false ? [plain] : []);
   const subject = plain && withReason(plain);
