@@ -41,6 +41,7 @@ static const struct abbreviation {
     { "plan", "--seeds", "--se" },
     { "plan", "--trials", "--t" },
     { "pool", "--max-jobs", "--m" },
+    { "report", "--output", "--o" },
     { "reproduce", "--connect", "--co" },
     { "reproduce", "--home", "--ho" },
     { "reproduce", "--memory", "--m" },

@@ -8,6 +8,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/option_readers.h"
 #include "cli/io/output.h"
+#include "cli/results/query.h"
 #include "client/reports/html_report.h"
 
 static int cmd_report(const struct opts *opts)
@@ -25,8 +26,10 @@ static int cmd_report(const struct opts *opts)
         return output_fail(&err);
     }
     AUTO_JSON json_t *args = objective_args(opts, ref);
+    AUTO_JSON json_t *table = json_object();
+    results_put_table_options(opts, table);
     json_decref(objective_announce(opts, look, ref, OBJECTIVE_RANKING));
-    if (html_report(look, args, &page, &err) != ERR_OK) {
+    if (html_report(look, args, table, &page, &err) != ERR_OK) {
         return output_fail(&err);
     }
     enum err_code code = to_stdout
@@ -51,13 +54,13 @@ static int cmd_report(const struct opts *opts)
 /* clang-format off */
 const struct verb cli_report = {
     .name = "report", .fn = cmd_report, .args = "[SWEEP]", .args_max = 1,
-    .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL),
+    .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, OPT_BY, OPT_OVER, OPT_SHOW),
     .says = { { OPT_OUTPUT, "output file (default report.html); - is stdout", "FILE" },
-              GOAL_HELP },
+              { OPT_BY, "parameters to compare in the table" }, GOAL_HELP },
     .summary = "Save a sweep as a self-contained HTML report",
     .text = "The report is the sweep's web page, and works offline. It contains up to 20,000\n"
             "trials, the best first, with curves and logs for the best 50 and for 10 failed\n"
-            "trials.\n\n"
+            "trials. --by, --over and --show choose its Table tab, as for `winnow table`.\n\n"
             LOGGED_TEXT REF_TEXT,
     .example = "  winnow report last -o digits.html\n",
 };

@@ -23,6 +23,7 @@
 #define ALL_CURVES_MAX      1000
 #define ALL_CURVES_POINTS   50
 #define ATTEMPTS_LISTED_MAX 5000
+#define TABLE_ROWS          1000
 #define PLOT_ROWS           4000
 /* The most important parameters whose plots are included, alone and in all pairs. */
 #define SLICES_MAX         12
@@ -252,6 +253,27 @@ static enum err_code read_report(struct page_data *report, struct err *err)
     return failed != NULL ? ERR_OK : err->code;
 }
 
+/* Only a table that the user asked for can fail the report. */
+static enum err_code
+add_table(struct page_data *report, const json_t *choices, struct err *err)
+{
+    AUTO_JSON json_t *args = json_deep_copy(choices);
+    json_t *table = NULL;
+    IGNORE_ERR(json_object_update(args, report->args), "both are objects");
+    json_object_del(args, "sweep");
+    json_put_str(args, "of", report->sweep);
+    json_put_i64(args, "limit", TABLE_ROWS);
+    if (json_object_size(choices) == 0) {
+        add_response(report, "groups", "groups", json_incref(args));
+        return ERR_OK;
+    }
+    enum err_code code = look_query(report->look, "groups", args, &table, err);
+    if (code == ERR_OK) {
+        json_put(report->responses, "groups", table);
+    }
+    return code;
+}
+
 /* ---- one file ---- */
 
 /* `</` and `<!--` would end a script element or change how it is parsed. They only
@@ -316,6 +338,7 @@ write_page(const struct page_data *report, struct strbuf *out, struct err *err)
 
 enum err_code html_report(struct look *look,
                           const json_t *subject,
+                          const json_t *table,
                           struct strbuf *out,
                           struct err *err)
 {
@@ -323,6 +346,9 @@ enum err_code html_report(struct look *look,
                                 .args = json_deep_copy(subject),
                                 .responses = json_object() };
     enum err_code code = read_report(&report, err);
+    if (code == ERR_OK) {
+        code = add_table(&report, table, err);
+    }
     if (code == ERR_OK) {
         code = write_page(&report, out, err);
     }

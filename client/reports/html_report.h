@@ -12,10 +12,12 @@ struct look;
 #define HTML_REPORT_BYTES_MAX ((size_t)512 * 1024 * 1024)
 
 /* Appends the page to `out`, whose limit should be HTML_REPORT_BYTES_MAX.
- * `subject` has the arguments `sweep`, `metric` and `goal` of its queries.
+ * `subject` has the arguments `sweep`, `metric` and `goal` of its queries, and `table`
+ * those of `by`, `over` and `show` that the user gave.
  * ERR_UNSUPPORTED in a build without the web page. */
 enum err_code html_report(struct look *look,
                           const json_t *subject,
+                          const json_t *table,
                           struct strbuf *out,
                           struct err *err) MUST_USE;
 

@@ -4,7 +4,7 @@ from winnow._inside import (params, report, should_stop, suggest, suggest_catego
                             suggest_float, suggest_int)
 from winnow._optimize import maximize, minimize
 from winnow._program import ProgramNotFound, WinnowError
-from winnow._results import best, curves, exclude, runs, sweeps, trials
+from winnow._results import best, curves, exclude, runs, sweeps, table, trials
 from winnow._space import integers, log, uniform
 from winnow._study import Study, StudyEnded, StudyWaiting
 from winnow._trial import Trial, TrialPruned
@@ -13,5 +13,5 @@ __all__ = [
     "ProgramNotFound", "Study", "StudyEnded", "StudyWaiting", "Trial", "TrialPruned",
     "WinnowError", "best", "curves", "exclude", "integers", "log", "maximize", "minimize",
     "params", "report", "runs", "should_stop", "suggest", "suggest_categorical", "suggest_float",
-    "suggest_int", "sweeps", "trials", "uniform",
+    "suggest_int", "sweeps", "table", "trials", "uniform",
 ]

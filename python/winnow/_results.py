@@ -9,8 +9,8 @@ from collections.abc import Iterable
 from typing import Any
 
 from winnow._program import WinnowError, ask, home_options, run
-from winnow._table import (Row, pandas_for, parse_logged_params, restore_floats, run_frame,
-                           trial_frame)
+from winnow._table import (Row, cell_frame, pandas_for, parse_logged_params, restore_floats,
+                           restore_statistics, run_frame, trial_frame)
 
 TRIAL_FIELDS = ("number", "state", "value", "step", "run_id", "start_time", "end_time")
 RUN_FIELDS = ("run_id", "parent_id", "name", "status", "kind", "number", "experiment_id",
@@ -23,6 +23,10 @@ def _listed(names: str | int | Iterable[str | int]) -> list[str]:
     if isinstance(names, str) or not isinstance(names, Iterable):  # such as NumPy's integers
         return [str(names)]
     return [str(name) for name in names]
+
+
+def _joined(names: str | Iterable[str] | None) -> str | None:
+    return None if names is None else ",".join(_listed(names))
 
 
 def _option(name: str, value: object) -> list[str]:
@@ -169,6 +173,37 @@ def best(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
     found: Row = _ask_trials(["best", sweep, *home_options(home), *_option("metric", metric),
                               *_option("goal", goal)])
     return found
+
+
+def table(source: str | Iterable[str] = "last", home: str | os.PathLike[str] | None = None, *,
+          by: str | Iterable[str] | None = None, over: str | Iterable[str] | None = None,
+          show: str | Iterable[str] | None = None, metric: str | None = None,
+          goal: str | None = None, read: str | None = None, filter: str | None = None,
+          frame: bool | None = None) -> Any:
+    """Returns a row for each cell of `winnow table`, with each metric's mean, std and runs.
+
+    `source` is a sweep, logged parent or experiment, or several. The parameters in `by` are
+    compared, seeds and folds (or those in `over`) are averaged, and the others are selected by
+    the objective. `show` limits the metrics. Notes, such as on failed runs, become warnings.
+    The result is a DataFrame or a list of dicts, as for trials().
+    """
+    pandas = pandas_for(frame)
+    sources = _listed(source)
+    if not sources:
+        raise ValueError("source is empty: pass a sweep, logged parent or experiment")
+    shown = _joined(show)
+    text, (caption, *notes) = run(
+        ["table", *sources, *home_options(home), *_option("by", _joined(by)),
+         *_option("over", _joined(over)), *_option("show", shown), *_option("metric", metric),
+         *_option("goal", goal), *_option("read", read), *_option("filter", filter), "-o", "json"])
+    for note in notes:
+        warnings.warn(note, stacklevel=2)
+    rows: list[Row] = json.loads(text)
+    for row in rows:
+        row["metrics"] = {name: restore_statistics(statistics)
+                          for name, statistics in row["metrics"].items()
+                          if not shown or name in map(str.strip, shown.split(","))}
+    return rows if pandas is None else cell_frame(pandas, rows, caption)
 
 
 def exclude(sweep: str, trials: int | str | Iterable[int | str] | None = None,

@@ -39,6 +39,12 @@ def restore_floats(row: Row) -> None:
                 row[group][name] = float(value)
 
 
+def restore_statistics(statistics: Row) -> Row:
+    """Like restore_floats, for the mean and deviation of a metric."""
+    return {key: float(value) if isinstance(value, str) else value
+            for key, value in statistics.items()}
+
+
 def _number(value: Any) -> int | float | None:
     """The number that a parameter's value represents, if there is one."""
     if not isinstance(value, str):
@@ -79,6 +85,19 @@ def run_frame(pandas: Any, rows: Sequence[Row], fields: Sequence[str]) -> Any:
     """The given fields, then parameters, metrics and tags."""
     groups = [_group_frame(pandas, rows, group) for group in ("params", "metrics", "tags")]
     return pandas.concat([pandas.DataFrame(list(rows), columns=list(fields)), *groups], axis=1)
+
+
+def cell_frame(pandas: Any, rows: Sequence[Row], caption: str) -> Any:
+    """Parameters, then metrics.NAME.STATISTIC, then what they were computed from."""
+    flat = [{"metrics": {f"{name}.{key}": math.nan if value is None else value
+                         for name, statistics in row["metrics"].items()
+                         for key, value in statistics.items()}} for row in rows]
+    frame = pandas.concat([_group_frame(pandas, rows, "params"),
+                           _group_frame(pandas, flat, "metrics"),
+                           pandas.DataFrame(list(rows), columns=["configurations", "run_ids"]),
+                           _group_frame(pandas, rows, "left_out").fillna(0).astype(int)], axis=1)
+    frame.attrs["caption"] = caption
+    return frame
 
 
 def _group_frame(pandas: Any, rows: Sequence[Row], group: str) -> Any:

@@ -244,6 +244,8 @@ RESULTS = [
       for line in ["failures", "report", "plot history"]],
     *[Effect(f"{line} study --metric loss [--goal max]", "^name +child12$", then="best study")
       for line in ["importance", "failures", "report", "plot history"]],
+    *[Error(f"report g [{option} nope]", "no run has the .* 'nope'")
+      for option in ["--by", "--over", "--show"]],
     Effect("report g [--output g.html]", "files:.* g.html", then=files),
     Effect("export study [--descendants]", "fold"),
     Effect("export study --descendants [--depth 1]", "!fold"),

@@ -171,6 +171,23 @@ class Results(unittest.TestCase):
             with self.assertRaisesRegex(winnow.WinnowError, message):
                 call()
 
+    def test_table(self):
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            row, = winnow.table("own", over=["x"], show="loss", frame=False)
+        self.assertEqual((list(row["metrics"]), row["metrics"]["loss"]["mean"]), (["loss"], 168))
+        self.assertAlmostEqual(row["metrics"]["loss"]["std"], 90 / math.sqrt(2))
+        row, = winnow.table(["own"], by="value", metric="loss", goal="max", read="min", frame=False)
+        self.assertEqual(row["metrics"]["loss"], {"mean": 210, "std": None, "runs": 1})
+        with self.assertRaisesRegex(winnow.WinnowError, "nope"):
+            winnow.table("own", by=["x", "nope"])
+
+    def test_table_warns_of_missing_runs(self):
+        winnow.exclude("own", 0)
+        self.addCleanup(winnow.exclude, "own", 0, undo=True)
+        with self.assertWarnsRegex(UserWarning, "excluded"):
+            winnow.table("own", over="x")
+
     @unittest.skipUnless(installed("pandas"), "needs pandas")
     def test_frames(self):
         import pandas
@@ -184,6 +201,10 @@ class Results(unittest.TestCase):
             self.assertEqual(runs[name].dtype, "float64")
         points = winnow.curves(runs["run_id"])
         self.assertEqual((len(points), points["value"].isna().sum()), (6, 2))
+        cells = winnow.table("own", by="x", filter="params.x = 2")
+        self.assertEqual(cells[["params.x", "metrics.loss.mean"]].values.tolist(), [[2, 213]])
+        self.assertEqual(cells["metrics.loss.std"].dtype, "float64")
+        self.assertIn("loss", cells.attrs["caption"])
         nothing = "params.x = 99"
         self.assertEqual(dict(winnow.curves("own", filter=nothing).dtypes), dict(points.dtypes))
         for empty in winnow.trials("own", filter=nothing), winnow.runs(filter=nothing):

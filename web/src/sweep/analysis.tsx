@@ -109,7 +109,8 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
       </div>
       {order.error === undefined ? null : <Failure error={order.error} />}
       {error !== undefined && data === undefined ? <Failure error={error} />
-        : <Plots {...{ subject, step, data, live }} important={weighed ? important : undefined} />}
+        : <Plots {...{ subject, step, data, live, filter }}
+            important={weighed ? important : undefined} />}
       <Trials {...{ subject, order, rows, sort }} params={params.map(({ name }) => name)}
         selection={filter + list} best={data?.best} />
     </>

@@ -2,6 +2,7 @@
 // The headline of the sweep page: the best trial with its parameters, or the Pareto front.
 import type { ComponentChildren, JSX } from "preact";
 import { useAct } from "../act";
+import { linkWith } from "../address";
 import { count, digits } from "../format";
 import type { Trial } from "../types";
 import { Card, Empty, Loading, Value } from "../ui";
@@ -129,7 +130,8 @@ JSX.Element {
       note={selection === undefined ? undefined : "of the selection"}
       class={first === undefined ? "best-card" : "best-card found"}>
       {subject.best_mean === undefined || selection !== undefined ? null
-        : <p><strong>{subject.best_mean}</strong></p>}
+        : <p><strong>{subject.best_mean}</strong>{" "}
+            <a href={linkWith({ plot: "table" })}>Table of means</a></p>}
       {best === undefined ? <Loading /> : first === undefined
         ? <NoBest {...{ subject, selection }} />
         : several ? <FrontList subject={subject} trials={best} />

@@ -32,7 +32,7 @@ async function remember(subject: Subject, metric: string, goal: string): Promise
 }
 
 /** Without a goal the server guesses one. Ranges and zooms of the old metric are dropped. */
-function chooseObjective(subject: Subject, metric: string, goal: string): void {
+export function chooseObjective(subject: Subject, metric: string, goal: string): void {
   const outdated = [...address.value.fields.keys()].filter((field) => metric !== subject.metric &&
     (field === RANGE_PREFIX + VALUE || field.startsWith(ZOOM_PREFIX)));
   choose({ ...Object.fromEntries(outdated.map((field) => [field, ""])), metric, goal });

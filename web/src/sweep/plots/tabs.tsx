@@ -5,6 +5,7 @@ import { address, choose } from "../../address";
 import { PLOT_HEIGHT } from "../../plots/plot";
 import { Card, Empty, Loading, useDarkMode } from "../../ui";
 import type { Column } from "../columns";
+import { Results } from "../results";
 import { useComputed } from "./computed";
 import type { Response } from "./computed";
 import { Curves } from "./curves";
@@ -18,7 +19,7 @@ import type { PlotData } from "./trials";
 
 /** The value of the field `plot`, and the label. */
 const TABS = [["", "Overview"], ["curves", "Learning curves"], ["parameters", "Parameters"],
-  ["timeline", "Timeline"]] as const;
+  ["timeline", "Timeline"], ["table", "Table"]] as const;
 
 function openTab(): number {
   return Math.max(0, TABS.findIndex(([name]) => name === address.value.fields.get("plot")));
@@ -51,15 +52,19 @@ interface Props extends Pick<PlotData, "subject" | "step"> {
   /** The parameters that vary, the most important first; undefined until that is known. */
   important: Column[] | undefined;
   live: boolean;
+  filter: string;
 }
 
 /** As high as a card with a plot, so that the table does not move when the plots arrive. */
 const PLACEHOLDER = <Card><Loading height={PLOT_HEIGHT + 60} /></Card>;
 
-function OpenPlots({ data, important, live, history, parallel }:
+function OpenPlots({ data, important, live, step, filter, history, parallel }:
 Props & { data: PlotData; history: Response; parallel: Response<Axes> }): JSX.Element {
   const { subject, columns, params } = data;
   const [tab] = TABS[openTab()] ?? [];
+  if (tab === "table") {
+    return <Results {...{ subject, step, filter }} params={params.map(({ name }) => name)} />;
+  }
   if (tab === "timeline") {
     return <Timeline data={data} live={live} />;
   }
