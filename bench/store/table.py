@@ -19,6 +19,7 @@ ROUNDS = 3
 SWEEP = """sweep: 1
 name: grid
 objective: {metric: val_acc, goal: max}
+constraints: [test_acc >= 0]  # so that ask-tell accepts this metric
 space: {method: {int: [1, 10]}, dataset: {int: [1, 10]}, lr: {int: [1, %d]}, seed: [0, 1, 2, 3, 4]}
 search: {sampler: grid}
 """

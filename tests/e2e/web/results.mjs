@@ -12,7 +12,7 @@ const SWEEP = `sweep: 1
 name: grid
 command: [sh, -c, 'echo val_loss=$((9 - {lr})).{seed} test_loss={method}{data}{lr}{seed}']
 objective: {metric: val_loss, goal: min}
-space: {method: [1, 2], data: [3, 4], lr: [1, 2], seed: [0, 2, 4]}
+space: {method: {int: [1, 2]}, data: {int: [3, 4]}, lr: {int: [1, 2]}, seed: [0, 2, 4]}
 search: {sampler: grid}
 run: {parallel: 2, resources: {cpus: 0}}
 `;
