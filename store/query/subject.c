@@ -348,6 +348,20 @@ size_t subject_open_objectives(struct store_reader *reader,
     return 0;
 }
 
+void subject_use_reported(struct subject *subject, const struct subject_args *args)
+{
+    if (!db_ok(&subject->reader->db) || args->metric != NULL
+        || subject_is_logged(subject)
+        || sweep_has_objective(subject->reader, subject->run)) {
+        return;
+    }
+    AUTO_JSON json_t *reported = subject_metrics(subject, 1);
+    if (json_array_size(reported) > 0) {
+        mem_free(mem_take(&subject->columns.values));
+        rank_members(subject, args, SIZE_MAX);
+    }
+}
+
 /* Frees what the last subject_runs or subject_columns has read. */
 static void drop_columns(struct subject *subject)
 {

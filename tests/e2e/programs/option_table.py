@@ -246,6 +246,8 @@ RESULTS = [
       for line in ["importance", "failures", "report", "plot history"]],
     *[Error(f"report g [{option} nope]", "no run has the .* 'nope'")
       for option in ["--by", "--over", "--show"]],
+    *[TestedIn(f"plot [{option}]", "e2e/results/test_plot_means.py:options")
+      for option in ["--by", "--over", "--show", "--filter"]],
     Effect("report g [--output g.html]", "files:.* g.html", then=files),
     Effect("export study [--descendants]", "fold"),
     Effect("export study --descendants [--depth 1]", "!fold"),
