@@ -42,6 +42,7 @@ test("a sweep leads to its table, and a cell to its runs", async () => {
   await assertGrid();
   await page.reload();
   await assertGrid();
+  await page.getByRole("img", { name: /^mean .* by lr$/ }).waitFor();
   await assertAccessible();
   await cell(2322).click();
   const expected = JSON.parse(winnow("trials", "grid", "-o", "json"))

@@ -8,6 +8,7 @@ import { Failure } from "../failure";
 import { Scroll } from "../scroll";
 import { Card, Loading } from "../ui";
 import { chooseObjective } from "./objective";
+import { GroupPlots } from "./plots/groups";
 import { compareLink, requestedObjective } from "./subject";
 import type { Subject } from "./subject";
 
@@ -16,7 +17,6 @@ const ROWS = 100;
 interface Table {
   caption: string;
   notes: string[];
-  shown: string[];
   params: string[];
   metrics: string[];
   cells: { run_ids: string[] }[];
@@ -103,7 +103,7 @@ export function Results({ subject, step, filter, params }: Props): JSX.Element {
   const table = error === undefined ? data : undefined;
   const varying = data?.params ?? params;
   const unconfirmed = served && subject.metric_source === "guessed" && field("by") !== "";
-  return (
+  const card = (
     <Card label="table of results" class="results">
       {!served ? null : <div class="choices">
         <Names name="by" label="Compare by" known={varying} />
@@ -127,6 +127,15 @@ export function Results({ subject, step, filter, params }: Props): JSX.Element {
       {table?.notes.map((note) => <p key={note} class="footnote">{note}</p>)}
       {field("trials") === "" && (served || filter === "") ? null
         : <p class="footnote">This table is not limited to the selected {subject.noun}s.</p>}
+      {served && filter !== "" ? <p class="footnote">The plots below are not filtered.</p> : null}
     </Card>
+  );
+  const show = table?.metrics.find((name) => name === itemsOf(field("show"))[0]);
+  return (
+    <>
+      {card}
+      {!served || table === undefined ? null : <GroupPlots subject={subject}
+        by={itemsOf(field("by"))} {...(show === undefined ? {} : { show })} />}
+    </>
   );
 }
