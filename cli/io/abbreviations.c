@@ -42,6 +42,7 @@ static const struct abbreviation {
     { "plan", "--trials", "--t" },
     { "plot", "--output", "--o" },
     { "pool", "--max-jobs", "--m" },
+    { "report", "--output", "--o" },
     { "reproduce", "--connect", "--co" },
     { "reproduce", "--home", "--ho" },
     { "reproduce", "--memory", "--m" },
