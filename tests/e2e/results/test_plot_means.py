@@ -6,7 +6,8 @@ import math
 import statistics
 import urllib.request
 
-from lab import Lab, equal, says
+from lab import Lab, equal
+from .py import says
 from svg_figure import Figure, find, vertices
 
 METHODS, RATES, SEEDS = ["gcn", "<b>&"], [0.1, 0.001, 0.01], [0, 1, 2]
