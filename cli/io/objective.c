@@ -178,3 +178,16 @@ void objective_say_best_mean(struct look *look, const char *ref)
                    json_text(subject, "best_mean"));
     }
 }
+
+void results_put_table_options(const struct opts *opts, json_t *args)
+{
+    AUTO_STRBUF struct strbuf by = STRBUF_INIT(SIZE_MAX / 2);
+    for (size_t i = 0; i < opts->repeats_len; i++) {
+        if (opts->repeats[i].id == OPT_BY) {
+            strbuf_addf(&by, "%s%s", by.len > 0 ? "," : "", opts->repeats[i].value);
+        }
+    }
+    json_put_optional(args, "by", opt_given(opts, OPT_BY) ? strbuf_cstr(&by) : NULL);
+    json_put_optional(args, "over", opts->values[OPT_OVER]);
+    json_put_optional(args, "show", opts->values[OPT_SHOW]);
+}

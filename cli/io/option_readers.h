@@ -62,4 +62,7 @@ enum err_code tls_options_read(const struct opts *opts,
 /* "https" or "http". */
 const char *tls_options_scheme(const struct opts *opts);
 
+/* Adds --by, --over and --show to the arguments of a query. */
+void results_put_table_options(const struct opts *opts, json_t *args);
+
 #endif

@@ -3,7 +3,6 @@
 #include "cli/plot/internal.h"
 
 #include "base/json_reader.h"
-#include "cli/results/query.h"
 
 static void add_rows(const struct plot *plot, const json_t *response)
 {

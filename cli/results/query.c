@@ -36,16 +36,3 @@ enum err_code results_query(const struct opts *opts,
     json_decref(objective_announce(opts, look, results_sweep_arg(opts), use));
     return look_query(look, query, owned, response_out, err);
 }
-
-void results_put_table_options(const struct opts *opts, json_t *args)
-{
-    AUTO_STRBUF struct strbuf by = STRBUF_INIT(SIZE_MAX / 2);
-    for (size_t i = 0; i < opts->repeats_len; i++) {
-        if (opts->repeats[i].id == OPT_BY) {
-            strbuf_addf(&by, "%s%s", by.len > 0 ? "," : "", opts->repeats[i].value);
-        }
-    }
-    json_put_optional(args, "by", opt_given(opts, OPT_BY) ? strbuf_cstr(&by) : NULL);
-    json_put_optional(args, "over", opts->values[OPT_OVER]);
-    json_put_optional(args, "show", opts->values[OPT_SHOW]);
-}

@@ -22,7 +22,4 @@ enum err_code results_query(const struct opts *opts,
                             json_t **response_out,
                             struct err *err) MUST_USE;
 
-/* Adds --by, --over and --show to the arguments of a query. */
-void results_put_table_options(const struct opts *opts, json_t *args);
-
 #endif

@@ -6,6 +6,7 @@
 #include "base/json_reader.h"
 #include "client/connection/where.h"
 #include "coordinator/http/http.h"
+#include "core/spec/sweep_spec.h"
 
 /* A larger sweep is cut to its best trials. */
 #define TRIALS_SHOWN_MAX 20000
@@ -218,6 +219,16 @@ static enum err_code read_subject(struct page_data *report, struct err *err)
         look_query(report->look, "summary", report->args, &summary, err);
     if (code != ERR_OK) {
         return code;
+    }
+    AUTO_JSON json_t *args = json_copy(report->args);
+    json_t *plotted = NULL;
+    json_put_i64(args, "plotted", 1);
+    /* Without an objective, all parts use the metric of the plots. */
+    if (strcmp(json_text(summary, "metric"), NO_OBJECTIVE_METRIC) == 0
+        && look_query(report->look, "summary", args, &plotted, NULL) == ERR_OK) {
+        json_decref(summary);
+        summary = plotted;
+        json_copy_member(summary, "metric", report->args, "metric");
     }
     report->sweep = mem_strdup(json_text(summary, "id"));
     json_put_str(report->args, "sweep", report->sweep);

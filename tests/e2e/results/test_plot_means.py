@@ -7,11 +7,14 @@ import statistics
 import urllib.request
 
 from lab import Lab, equal
-from .py import says
 from svg_figure import Figure, find, vertices
 
 METHODS, RATES, SEEDS = ["gcn", "<b>&"], [0.1, 0.001, 0.01], [0, 1, 2]
 BEST = {"gcn": 0.01, "<b>&": 0.1}
+
+
+def says(text: str, *parts: str) -> None:
+    assert all(part in text for part in parts), text
 
 
 def curve(method: str, lr: float, seed: int) -> list[float]:
@@ -22,7 +25,8 @@ def curve(method: str, lr: float, seed: int) -> list[float]:
 
 def run(lab: Lab, name: str, **more: object) -> None:
     lab.write("s.yaml", json.dumps({
-        "name": name, "command": ["cat", "{method}-{lr}-{seed}"], "search": {"sampler": "grid"},
+        "sweep": 1, "name": name, "command": ["cat", "{method}-{lr}-{seed}"],
+        "search": {"sampler": "grid"},
         "space": {"method": METHODS, "lr": RATES, "seed": SEEDS}, **more}))
     lab.winnow("run", "s.yaml", "--http", "none")
 
