@@ -36,6 +36,7 @@ struct page_data {
     json_t *args;      /* of each query about it */
     json_t *responses; /* by request path */
     json_t *trials;    /* best first */
+    bool is_guessed;   /* the metric in `args` */
 };
 
 /* Stores the result of a query under the path that the page requests; takes `args`.
@@ -228,6 +229,7 @@ static enum err_code read_subject(struct page_data *report, struct err *err)
         && look_query(report->look, "summary", args, &plotted, NULL) == ERR_OK) {
         json_decref(summary);
         summary = plotted;
+        report->is_guessed = json_str(args, "metric") == NULL;
         json_copy_member(summary, "metric", report->args, "metric");
     }
     report->sweep = mem_strdup(json_text(summary, "id"));
@@ -272,6 +274,9 @@ add_table(struct page_data *report, const json_t *choices, struct err *err)
     json_t *table = NULL;
     IGNORE_ERR(json_object_update(args, report->args), "both are objects");
     json_object_del(args, "sweep");
+    if (report->is_guessed) { /* it could select by test data */
+        json_object_del(args, "metric");
+    }
     json_put_str(args, "of", report->sweep);
     json_put_i64(args, "limit", TABLE_ROWS);
     if (json_object_size(choices) == 0) {
