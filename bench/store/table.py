@@ -15,7 +15,6 @@ import tempfile
 from pathlib import Path
 
 RUNS_PER_RATE = 500
-ROUNDS = 3
 SWEEP = """sweep: 1
 name: grid
 objective: {metric: val_acc, goal: max}
@@ -46,16 +45,12 @@ def fill(winnow: str, home: str, runs: int) -> None:
 
 
 def measure(words: list[str], stdin: str = "") -> tuple[str, str]:
-    """The output, and the cost of the fastest round. A direct child's peak memory would include
-    that of this process."""
-    rounds = []
-    for _ in range(ROUNDS):
-        done = subprocess.run(["/usr/bin/time", "-f", "%U %S %M", *words], input=stdin, text=True,
-                              capture_output=True, check=False)
-        assert done.returncode == 0, done.stderr
-        user, system, kib = map(float, done.stderr.split()[-3:])
-        rounds.append((user + system, kib / 1024))
-    return done.stdout, "%.2f s, %.0f MiB" % min(rounds)
+    """The output and its cost. A direct child's peak memory would include this process's."""
+    done = subprocess.run(["/usr/bin/time", "-f", "%U %S %M", *words], input=stdin, text=True,
+                          capture_output=True, check=False)
+    assert done.returncode == 0, done.stderr
+    user, system, kib = map(float, done.stderr.split()[-3:])
+    return done.stdout, f"{user + system:.2f} s, {kib / 1024:.0f} MiB"
 
 
 def check(table: str, expected: str) -> None:
