@@ -304,7 +304,13 @@ struct result_set result_set_read(struct store_reader *reader,
     judge_values(&set);
     for (size_t i = 0; request->filter != NULL && i < request->filter->clauses.len;
          i++) {
-        apply_clause(&set, &request->filter->clauses.ptr[i]);
+        struct filter_clause clause = request->filter->clauses.ptr[i];
+        if (clause.key.entity == FILTER_ATTRIBUTE && clause.key.field == FIELD_VALUE
+            && set.choice.metric != NULL && set.choice.metric_source != CHOICE_FILE) {
+            clause.key =
+                (struct filter_key){ FILTER_METRIC, .name = set.choice.metric };
+        }
+        apply_clause(&set, &clause);
     }
     run_table_group(&set.results);
     return set;

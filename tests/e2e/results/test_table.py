@@ -121,6 +121,8 @@ def random_nested_runs(seed):
         check(rows, runs, read)
         equal(lab.json("table", "experiment:Default", *options), rows)
         equal(lab.json("table", "study", *options, "--filter", "params.method = 'gcn'"), rows[2:])
+        equal(*(lab.json("table", "study", *options, "--filter", f"{key} > 0")
+                for key in ("value", "metrics.val_acc")))
     return nested_runs
 
 

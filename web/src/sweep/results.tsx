@@ -127,14 +127,13 @@ export function Results({ subject, step, filter, params }: Props): JSX.Element {
       {table?.notes.map((note) => <p key={note} class="footnote">{note}</p>)}
       {field("trials") === "" && (served || filter === "") ? null
         : <p class="footnote">This table is not limited to the selected {subject.noun}s.</p>}
-      {served && filter !== "" ? <p class="footnote">The plots below are not filtered.</p> : null}
     </Card>
   );
   const show = table?.metrics.find((name) => name === itemsOf(field("show"))[0]);
   return (
     <>
       {card}
-      {!served || table === undefined ? null : <GroupPlots subject={subject}
+      {!served || table === undefined ? null : <GroupPlots subject={subject} filter={filter}
         by={itemsOf(field("by"))} {...(show === undefined ? {} : { show })} />}
     </>
   );

@@ -45,13 +45,13 @@ function Means({ plot, error }: Response): JSX.Element {
   );
 }
 
-export function GroupPlots({ subject, by, show }:
-{ subject: Subject; by: string[]; show?: string }): JSX.Element {
+export function GroupPlots({ subject, by, show, filter }:
+{ subject: Subject; by: string[]; show?: string; filter: string }): JSX.Element {
   const { step } = useVersions(subject);
   // A guessed metric must not select configurations.
   const data = { subject: { ...subject, objective: requestedObjective() }, step };
   const fields = { ...(by.length === 0 ? {} : { by: by.join(",") }),
-    ...(show === undefined ? {} : { show }) };
+    ...(show === undefined ? {} : { show }), ...(filter === "" ? {} : { filter }) };
   const curves = useComputed<{ params: string[] }>(data, "means", fields);
   const names = curves.plot?.params ?? [];
   const parameter = names.find((name) => name === address.value.fields.get("against"))
