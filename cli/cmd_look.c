@@ -19,25 +19,30 @@
 #include "cli/io/pages.h"
 #include "cli/tables/tables.h"
 #include "client/launch/launch.h"
+#include "core/spec/spec_facts.h"
 #include "core/states.h"
 #include "core/step_tags.h"
 
 /* A page of JSON or csv for a million trials. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
 
-/* The columns of trials: `best` has one more. Rows have metrics if --columns may name
- * some. */
-#define TRIAL_COLUMNS                                                                  \
-    { "runs", "runs", OUTPUT_TEXT, TABLE_PLAIN },                                      \
-        { "spread", "spread", OUTPUT_TEXT, TABLE_PLAIN },                              \
-        { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },                                  \
-        { "attempts", "attempts", OUTPUT_TEXT, TABLE_PLAIN },                          \
+#define ATTEMPT_COLUMNS                                                                \
+    { "attempts", "attempts", OUTPUT_TEXT, TABLE_PLAIN },                              \
         { "agent", "agent", OUTPUT_TEXT, TABLE_PLAIN },                                \
         { "cpu_ms", "cpu time", OUTPUT_SPAN, TABLE_PLAIN },                            \
         { "memory_bytes", "memory", OUTPUT_SIZE, TABLE_PLAIN },                        \
         { "node", "node", OUTPUT_TEXT, TABLE_PLAIN },                                  \
         { "job", "job", OUTPUT_TEXT, TABLE_PLAIN },                                    \
-        { "unused_gpus", "unused gpus", OUTPUT_TEXT, TABLE_PLAIN },                    \
+    {                                                                                  \
+        "unused_gpus", "unused gpus", OUTPUT_TEXT, TABLE_PLAIN                         \
+    }
+
+/* The columns of trials: `best` has one more. Rows have metrics if --columns may name
+ * some. */
+#define TRIAL_COLUMNS                                                                  \
+    { "runs", "runs", OUTPUT_TEXT, TABLE_PLAIN },                                      \
+        { "spread", "spread", OUTPUT_TEXT, TABLE_PLAIN },                              \
+        { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN }, ATTEMPT_COLUMNS,                 \
     {                                                                                  \
         "metrics.*", "", OUTPUT_TEXT, TABLE_PLAIN                                      \
     }
@@ -50,6 +55,18 @@ static const struct table_column trial_columns[] = {
     { "value", "value", OUTPUT_TEXT, TABLE_PLAIN },
     { "values.*", "", OUTPUT_TEXT, TABLE_PLAIN },
     TRIAL_COLUMNS,
+};
+
+/* Without an objective, `value` and `spread` are placeholders. */
+static const struct table_column unranked_columns[] = {
+    { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
+    { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
+    { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
+    { "phase", "phase", OUTPUT_TEXT, TABLE_PLAIN },
+    { "runs", "runs", OUTPUT_TEXT, TABLE_PLAIN },
+    { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
+    { "metrics.*", "", OUTPUT_TEXT, TABLE_PLAIN },
+    ATTEMPT_COLUMNS,
 };
 
 static const struct table_column best_columns[] = {
@@ -383,6 +400,13 @@ find_trials(const struct opts *opts, struct pages *pages, struct err *err)
     return ERR_OK;
 }
 
+static bool lacks_objective(struct look *look, const char *sweep)
+{
+    AUTO_JSON json_t *files = NULL;
+    return look_ask(look, "revisions", "sweep", sweep, &files, NULL) == ERR_OK
+           && !sweep_facts_of(json_str(json_array_get(files, 0), "text")).has_objective;
+}
+
 static int cmd_trials(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
@@ -406,6 +430,12 @@ static int cmd_trials(const struct opts *opts)
     list.trials = !logged;
     list.of = experiment ? NULL : arg_or_last(opts);
     if (format == OUTPUT_TABLE) {
+        if (!logged && !opt_given(opts, OPT_COLUMNS) && !opt_given(opts, OPT_METRIC)
+            && lacks_objective(look, list.of)) {
+            list.columns = unranked_columns;
+            list.columns_len = ARRAY_LEN(unranked_columns);
+            json_put_bool(pages.args, "metrics", true);
+        }
         return list_print(&list, opts);
     }
     return pages_all(&pages, &trials, &err) != ERR_OK
