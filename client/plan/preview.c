@@ -11,6 +11,7 @@
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
+#include "core/spec/spec_seeds.h"
 #include "core/suggest/suggest.h"
 #include "samplers/cells.h"
 #include "samplers/fresh.h"
@@ -123,7 +124,7 @@ static enum err_code sample_json(const struct sweep_spec *spec,
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     AUTO_JSON json_t *params = NULL;
     struct argv argv = { 0 };
-    const struct command_setting setting = { .seed = seed_of_run(spec->seed, trial),
+    const struct command_setting setting = { .seed = spec_run_seed(spec, trial),
                                              .number = trial };
     space_print_json(spec->space, x, &text);
     if (json_parse(strbuf_cstr(&text), text.len, &params, err) != ERR_OK

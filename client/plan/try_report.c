@@ -14,6 +14,7 @@
 #include "core/spec/point.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_sections.h"
+#include "core/spec/spec_seeds.h"
 #include "core/spec/spec_set.h"
 
 /* Only the start and the end of a longer log are read. */
@@ -59,6 +60,7 @@ enum err_code try_sweep_text(struct str original,
                              struct err *err)
 {
     AUTO_FREE char *points = enqueue_text(spec, x);
+    AUTO_FREE char *first_seed = mem_printf("{seeds: [%u]}", spec_run_seed(spec, 0));
     const struct {
         const char *key, *value;
         bool needed;
@@ -68,7 +70,7 @@ enum err_code try_sweep_text(struct str original,
         { "stop", sweep_spec_splits_epochs(spec) ? "{pruner: auto}" : "{pruner: none}",
           true },
         { "enqueue", points, true },
-        { "repeats", "1", spec->repeats.most > 1 },
+        { "repeats", spec->seeds_len > 0 ? first_seed : "1", spec->repeats.most > 1 },
         { "import", "[]", spec->imports_len > 0 },
         { "run.retry", "{failed: 0}", true },
         { "run.time_limit", options->limit, options->limit != NULL },
@@ -134,7 +136,7 @@ static enum err_code put_argv(const struct try_source *run,
                               struct err *err)
 {
     struct argv argv = { 0 };
-    const struct command_setting setting = { .seed = seed_of_run(run->spec->seed, 0) };
+    const struct command_setting setting = { .seed = spec_run_seed(run->spec, 0) };
     const struct space *space = run->spec->space;
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
     const json_t *params = json_object_get(trial, "params");

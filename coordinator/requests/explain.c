@@ -8,6 +8,7 @@
 #include "base/json_reader.h"
 #include "coordinator/engine/explain/explain.h"
 #include "core/spec/command.h"
+#include "core/spec/spec_seeds.h"
 #include "core/spec/sweep_spec.h"
 
 static json_t *counts_json(const struct sweep_summary *summary)
@@ -117,7 +118,7 @@ static void put_argv(json_t *object, const struct explain_trial *trial)
     struct argv argv = { 0 };
     struct err err = { 0 };
     const struct command_setting setting = {
-        .seed = seed_of_run(trial->spec->seed, trial->number), .number = trial->number
+        .seed = spec_run_seed(trial->spec, trial->number), .number = trial->number
     };
     if (trial->x == NULL || trial->spec->command == NULL
         || command_expand(trial->spec->command, trial->spec->space, trial->x, &setting,

@@ -26,6 +26,10 @@ static uint64_t seed_of(const struct yaml_node *root)
 
 static uint32_t runs_of(const struct yaml_node *repeats)
 {
+    size_t seeds = list_len(yaml_get(repeats, "seeds"));
+    if (seeds > 0) {
+        return (uint32_t)seeds;
+    }
     const struct yaml_node *max = yaml_get(repeats, "max");
     struct str text = str_from(text_of(max != NULL ? max : repeats));
     uint64_t runs = 0;

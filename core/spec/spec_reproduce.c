@@ -7,8 +7,8 @@
 
 #include "base/yaml.h"
 #include "core/record.h"
-#include "core/spec/spec_facts.h"
 #include "core/spec/spec_keys.h"
+#include "core/spec/spec_seeds.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/sweep_spec.h"
 #include "core/step_tags.h"
@@ -63,9 +63,9 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     AUTO_FREE char *name = mem_printf("%.*s-%u-again", NAME_BYTES_MAX - 32, of->name,
                                       run_of_number(of->number).trial);
     AUTO_FREE char *points = mem_printf("[%s]", of->point);
-    AUTO_FREE char *search =
-        mem_printf("{sampler: random, seed: %" PRIu32 "}",
-                   seed_of_run(sweep_facts_of(of->text).seed, of->number));
+    bool listed = false;
+    uint32_t seed = spec_text_run_seed(of->text, of->number, &listed);
+    AUTO_FREE char *search = mem_printf("{sampler: random, seed: %" PRIu32 "}", seed);
     AUTO_FREE char *number = original_number(of);
     const struct {
         const char *key, *value;
@@ -81,6 +81,10 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < ARRAY_LEN(changes) && code == ERR_OK; i++) {
         code = spec_text_replace(&text, changes[i].key, changes[i].value, err);
+    }
+    if (code == ERR_OK && listed && run_of_number(of->number).run > 1) {
+        AUTO_FREE char *seeds = mem_printf("[%" PRIu32 "]", seed);
+        code = spec_text_replace(&text, "repeats.seeds", seeds, err);
     }
     if (code == ERR_OK) {
         const struct spec_key_names dropped = spec_keys_with(KEY_NOT_REPRODUCED);

@@ -117,6 +117,8 @@ bool sweep_gathers(const struct sweep *sweep, const struct sweep_spec *spec);
 const struct revision *sweep_newest(const struct sweep *sweep);
 /* The file with which the trial's next attempt runs. */
 const struct revision *trial_file(const struct trial *trial);
+/* Whether trials compute the same with both. Reads only `spec` and `project`. */
+bool revision_same_program(const struct revision *a, const struct revision *b);
 void sweep_free_revisions(struct sweep *sweep);
 /* Whether the command or code has changed since its newest attempt was assigned. */
 bool trial_ran_old_program(const struct trial *trial);

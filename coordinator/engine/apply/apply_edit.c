@@ -77,7 +77,7 @@ bool trial_ran_old_program(const struct trial *trial)
                || is_old_program(sweep, sweep->revisions.ptr[trial->ran_as - 1]));
 }
 
-static bool same_program(const struct revision *a, const struct revision *b)
+bool revision_same_program(const struct revision *a, const struct revision *b)
 {
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(YAML_BYTES_MAX);
     (void)sweep_spec_diff(a->spec, b->spec, &keys);
@@ -184,6 +184,7 @@ static char *text_for_agents(const char *text, const struct sweep_spec *spec)
         bool applies;
     } changes[] = {
         { "artifacts", strbuf_cstr(&kept), spec->model.path != NULL },
+        { "repeats", NULL, spec->seeds_len == 0 },
         { "keep_files", NULL, !spec->project.keeps_files },
         { "spelling", NULL, !spec->space->overrides_spelling },
         { "run.parallel", parallel, spec->run.parallel_auto },
@@ -259,7 +260,7 @@ void sweep_add_revision(struct sweep *sweep,
     revision->project = mem_strdup(project);
     revision->spec = spec;
     revision->program =
-        revision->number > 1 && same_program(sweep_newest(sweep), revision)
+        revision->number > 1 && revision_same_program(sweep_newest(sweep), revision)
             ? sweep_newest(sweep)->program
             : revision->number;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */

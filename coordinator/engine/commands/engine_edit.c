@@ -38,6 +38,7 @@ struct edit {
     const struct origin *origin;
     const char *project;                  /* hash of the package; NULL: none */
     bool space, sampler, enqueue, budget; /* what differs */
+    bool adds_runs;                       /* finished trials get more repeats */
     bool step_unit;      /* a pruner would compare steps of different units */
     bool drops_step_key; /* its results are no longer those of its workflow's step */
     bool submitted;      /* see struct rec_sweep_edited */
@@ -73,6 +74,7 @@ static void find_differences(struct edit *edit)
         edit->sweep->trials.len > 0 && sweep_spec_stops(edit->was)
         && sweep_spec_stops(edit->spec)
         && sweep_spec_splits_epochs(edit->was) != sweep_spec_splits_epochs(edit->spec);
+    edit->adds_runs = sweep_lacks_runs(edit->sweep, edit->was, edit->spec);
     edit->sampler = edit->was->sampler != edit->spec->sampler;
     edit->enqueue = !same_prints(edit, sweep_spec_print_enqueue);
     edit->budget = a->trials != b->trials || a->count_failed != b->count_failed
@@ -228,7 +230,10 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
             "created; add results with winnow import, or submit the file "
             "with --new");
     }
-    return check_grid(edit, err);
+    const struct revision next = { .spec = edit->spec,
+                                   .project = unconst(edit->project) };
+    code = sweep_check_seeds(edit->sweep, &next, err);
+    return code == ERR_OK ? check_grid(edit, err) : code;
 }
 
 static enum err_code
@@ -413,14 +418,16 @@ static bool runs_again(const struct engine *engine,
     const struct sweep *sweep = edit->sweep;
     enum sweep_end end = SWEEP_END_NONE;
     if (sweep->state == SWEEP_RUNNING
-        || sweep_has_used_up(engine, sweep, &edit->spec->budget, &end)) {
+        || (!edit->adds_runs
+            && sweep_has_used_up(engine, sweep, &edit->spec->budget, &end))) {
         return false;
     }
     if (sweep->state != SWEEP_FINISHED) {
         return ev->resume;
     }
     bool tried = sweep->end == SWEEP_END_TRIED;
-    return edit->space || edit->sampler || edit->enqueue || (edit->budget && !tried);
+    return edit->adds_runs || edit->space || edit->sampler || edit->enqueue
+           || (edit->budget && !tried);
 }
 
 /* Cells of a grid that were cancelled when the sweep ended would never come again, and
@@ -584,6 +591,7 @@ static void carry_out(struct engine *engine,
     if (runs_again(engine, edit, ev)) {
         run_again(engine, sweep, effects);
     }
+    engine_add_missing_runs(engine, sweep, edit->was, effects);
     if (new_guess) {
         engine_queue_guess(engine, sweep, effects);
     }
@@ -699,7 +707,10 @@ struct edit_preview engine_preview_submitted(const struct engine *engine,
                                     .is_empty = sweep_is_replaceable(sweep) };
     struct err *err = &preview.refusal;
     preview.raises_budget =
-        edit.budget && preview.has_work && changes_only(&edit, KEY_RESUMES);
+        edit.adds_runs
+            ? changes_only(&edit, KEY_RESUMES | KEY_REPEATS)
+                  && check_changes(&edit, NULL) == ERR_OK
+            : edit.budget && preview.has_work && changes_only(&edit, KEY_RESUMES);
     enum err_code code = check_state(sweep, &RESUMING, err);
     code = code == ERR_OK && !preview.raises_budget ? check_changes(&edit, err) : code;
     if (code == ERR_OK
@@ -727,6 +738,7 @@ void engine_edit_submitted(struct engine *engine,
     if (sweep_state_is_final(sweep->state) && runs_again(engine, &edit, &RESUMING)) {
         run_again(engine, sweep, effects);
     }
+    engine_add_missing_runs(engine, sweep, edit.was, effects);
     if (new_guess) {
         engine_queue_guess(engine, sweep, effects);
     }

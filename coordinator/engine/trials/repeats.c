@@ -12,8 +12,15 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "core/spec/space_map.h"
+#include "core/spec/spec_seeds.h"
 
 /* ---- the runs of a trial ---- */
+
+static uint32_t count_runs(const struct trial *trial)
+{
+    return 1 + (trial->runs != NULL ? (uint32_t)trial->runs->more.len : 0);
+}
 
 /* The state of a trial's runs so far. */
 struct tale {
@@ -141,7 +148,7 @@ void engine_run_again(struct engine *engine,
                       bool by_user,
                       struct effects *effects)
 {
-    uint32_t total = 1 + (trial->runs != NULL ? (uint32_t)trial->runs->more.len : 0);
+    uint32_t total = count_runs(trial);
     for (uint32_t i = 1; i <= count && total + i <= RUNS_MAX; i++) {
         struct new_trial made = { .x = trial->x,
                                   .enqueued = true,
@@ -224,6 +231,113 @@ void engine_run_over(struct engine *engine,
     } else {
         conclude(engine, trial, &tale, more > 0 || tale.cancelled > 0, effects);
     }
+}
+
+/* ---- edits of `repeats` ---- */
+
+/* An unfinished trial gets its runs from engine_run_over. */
+static uint32_t missing_runs(const struct trial *trial,
+                             const struct sweep_spec *was,
+                             const struct sweep_spec *spec)
+{
+    uint32_t most = spec->repeats.most;
+    if (most <= was->repeats.most || most <= count_runs(trial)
+        || trial->state != TRIAL_FINISHED || trial->excluded
+        || trial->number >= RUNS_TRIALS_MAX || !trial_is_allowed(trial, spec)) {
+        return 0;
+    }
+    const struct run_summary runs = { .len = trial->runs != NULL ? tell(trial).runs.len
+                                                                 : 1,
+                                      .value = trial->value };
+    bool is_worse = spec->repeats.clear && clearly_better(trial, &runs) != NULL;
+    return is_worse ? 0 : most - count_runs(trial);
+}
+
+bool sweep_lacks_runs(const struct sweep *sweep,
+                      const struct sweep_spec *was,
+                      const struct sweep_spec *spec)
+{
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        if (missing_runs(sweep->trials.ptr[i], was, spec) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void engine_add_missing_runs(struct engine *engine,
+                             const struct sweep *sweep,
+                             const struct sweep_spec *was,
+                             struct effects *effects)
+{
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        engine_run_again(engine, trial, missing_runs(trial, was, sweep->spec), true,
+                         effects);
+    }
+}
+
+/* Compares the seeds that two files give to the trial's first `runs` runs. */
+static enum err_code check_seeds(const struct trial *trial,
+                                 uint32_t runs,
+                                 const struct sweep_spec *was,
+                                 const struct sweep_spec *spec,
+                                 struct err *err)
+{
+    for (uint32_t run = 1; run <= runs; run++) {
+        uint32_t number = run_number(trial->number, run);
+        uint32_t has = spec_run_seed(was, number);
+        uint32_t wanted = spec_run_seed(spec, number);
+        if (has != wanted) {
+            return err_set(err, ERR_STATE,
+                           "'repeats' cannot give seed %u to run %u of trial %u, which "
+                           "%s seed %u; keep that seed, or submit the file with --new",
+                           wanted, run, trial->number,
+                           run <= count_runs(trial)
+                               ? "already has"
+                               : "needs an earlier program or space, and so gets",
+                           has);
+        }
+    }
+    return ERR_OK;
+}
+
+enum err_code sweep_check_seeds(const struct sweep *sweep,
+                                const struct revision *next,
+                                struct err *err)
+{
+    const struct revision *newest = sweep_newest(sweep);
+    const struct sweep_spec *spec = next->spec;
+    if (spec->seeds_len + newest->spec->seeds_len == 0) {
+        return ERR_OK;
+    }
+    uint32_t program =
+        revision_same_program(newest, next) ? newest->program : UINT32_MAX;
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < sweep->trials.len && i < RUNS_TRIALS_MAX && code == ERR_OK;
+         i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        const struct revision *first =
+            trial->ran_as != 0 ? sweep->revisions.ptr[trial->ran_as - 1] : NULL;
+        if (first != NULL) {
+            code = check_seeds(trial, count_runs(trial), newest->spec, spec, err);
+        }
+        /* Agents read seeds from the file that a run gets; see trial_file. */
+        const struct revision *file =
+            space_extends_layout(trial->revision->spec->space, spec->space)
+                ? next
+                : trial->revision->runs_as;
+        if (first != NULL
+            && first->program != (file == next ? program : file->program)) {
+            file = first;
+        }
+        bool gets_runs = !trial_state_is_final(trial->state)
+                         || missing_runs(trial, newest->spec, spec) > 0;
+        if (code == ERR_OK && gets_runs) {
+            code = check_seeds(trial, spec->repeats.most, file->spec, spec, err);
+        }
+    }
+    return code;
 }
 
 /* ---- the user's retry ---- */

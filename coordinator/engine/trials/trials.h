@@ -242,6 +242,20 @@ void engine_run_again(struct engine *engine,
                       uint32_t count,
                       bool by_user,
                       struct effects *effects);
+/* Whether an edit from `was` to `spec` leaves finished trials with too few runs. */
+bool sweep_lacks_runs(const struct sweep *sweep,
+                      const struct sweep_spec *was,
+                      const struct sweep_spec *spec);
+/* Queues those runs after the edit. */
+void engine_add_missing_runs(struct engine *engine,
+                             const struct sweep *sweep,
+                             const struct sweep_spec *was,
+                             struct effects *effects);
+/* Refuses a next revision whose listed seeds are not those that the runs have. */
+MUST_USE
+enum err_code sweep_check_seeds(const struct sweep *sweep,
+                                const struct revision *next,
+                                struct err *err);
 /* Requeues a failed or cancelled trial. If its first run finished, requeues only the
  * cancelled repeats and, with `by_user`, the failed ones. */
 void engine_queue_again(struct engine *engine,

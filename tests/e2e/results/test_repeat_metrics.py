@@ -3,6 +3,7 @@
 
 import sqlite3
 from contextlib import closing
+from pathlib import Path
 
 from lab import Lab, equal, main
 
@@ -38,4 +39,31 @@ def earlier_release(lab: Lab) -> None:
     equal(len(lab.json("trials", "mean", "--filter", "metrics.cube = 12")), 1)
 
 
-main(combined, earlier_release)
+SEEDED = """sweep: 1
+name: seeded
+command: sh -c 'echo {x}:{seed}:$WINNOW_SEED >>%s/ran; echo loss={seed}'
+space: {x: {choice: [1, 2]}}
+search: {sampler: grid}
+"""
+
+
+def listed_seeds(lab: Lab) -> None:
+    def write(seeds: list[int]) -> str:
+        keys = f"objective: {{metric: loss}}\nrepeats: {{seeds: {seeds}}}\n"
+        return lab.write("sweep.yaml", SEEDED % lab.folder + keys)
+
+    lab.winnow("run", write([7]))
+    lab.winnow("run", write([7, 5]))
+    lab.winnow("confirm", "seeded", "--repeats", "3")
+    ran = sorted(Path(lab.folder, "ran").read_text().split())
+    equal(ran, [f"{x}:{seed}:{seed}" for x in (1, 2) for seed in (5, 6, 7, 8)])
+    lab.fails("edit", "seeded", write([7, 5, 9]), status=None, says="already has seed 6")
+
+
+def without_objective(lab: Lab) -> None:
+    lab.winnow("run", lab.write("sweep.yaml", SEEDED % lab.folder + "repeats: {seeds: [611, 614]}"))
+    table = lab.winnow("trials").out
+    assert "612.5" in table and "exit_status" not in table, table
+
+
+main(combined, earlier_release, listed_seeds, without_objective)

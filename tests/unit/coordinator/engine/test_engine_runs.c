@@ -133,12 +133,48 @@ static void the_best_are_confirmed(void **state)
     rig_fini(&rig);
 }
 
+static void edit(struct rig *rig, const char *text, enum err_code expected)
+{
+    rig_step(rig, (struct event){
+                      .kind = EV_STEER,
+                      .token = 1,
+                      .as.steer = { .verb = STEER_EDIT,
+                                    .sweep = "last",
+                                    .edit = { .source = "e.yaml", .text = text } } });
+    assert_int_equal(rig->reply_code, expected);
+}
+
+#define SEEDS(list) HEAD "budget: {trials: 2}\nrepeats: {seeds: [" list "]}\n"
+
+static void more_seeds_add_runs(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SEEDS("7"));
+    rig_whole(&rig, 1, key(0, 1), "acc", 9);
+    edit(&rig, SEEDS("7, 3"), ERR_OK); /* while trial 1 runs */
+    rig_whole(&rig, 1, key(0, 2), "acc", 3);
+    rig_whole(&rig, 1, key(1, 1), "acc", 5);
+    rig_whole(&rig, 1, key(1, 2), "acc", 5);
+    assert_int_equal(rig_summary(&rig, "last").state, SWEEP_FINISHED);
+    expect_best(&rig, 0, 6);
+    edit(&rig, SEEDS("3, 7"), ERR_STATE);
+    edit(&rig, SEEDS("7, 3, 7"), ERR_INVALID);
+    edit(&rig, SEEDS("7, 3, 1"), ERR_OK);
+    rig_whole(&rig, 1, key(0, 3), "acc", 0);
+    rig_whole(&rig, 1, key(1, 3), "acc", 5);
+    rig_restart(&rig);
+    assert_int_equal(rig_summary(&rig, "last").state, SWEEP_FINISHED);
+    expect_best(&rig, 1, 5);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(luck_does_not_win),         TEST(poor_points_run_less),
         TEST(fails_when_most_runs_fail), TEST(cut_short_is_cancelled),
-        TEST(the_best_are_confirmed),
+        TEST(the_best_are_confirmed),    TEST(more_seeds_add_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
