@@ -277,26 +277,37 @@ void engine_add_missing_runs(struct engine *engine,
     }
 }
 
-/* Compares the seeds that two files give to the trial's first `runs` runs. */
+/* `file` is the one that the trial's runs get after an edit to `spec`. */
 static enum err_code check_seeds(const struct trial *trial,
-                                 uint32_t runs,
-                                 const struct sweep_spec *was,
+                                 const struct sweep_spec *file,
                                  const struct sweep_spec *spec,
                                  struct err *err)
 {
-    for (uint32_t run = 1; run <= runs; run++) {
+    const struct sweep_spec *was = trial->sweep->spec;
+    uint32_t existing = trial->ran_as != 0 ? count_runs(trial) : 0;
+    bool gets_runs =
+        !trial_state_is_final(trial->state) || missing_runs(trial, was, spec) > 0;
+    for (uint32_t run = 1; run <= existing || (gets_runs && run <= spec->repeats.most);
+         run++) {
         uint32_t number = run_number(trial->number, run);
-        uint32_t has = spec_run_seed(was, number);
-        uint32_t wanted = spec_run_seed(spec, number);
-        if (has != wanted) {
+        uint32_t seed = spec_run_seed(spec, number);
+        if (run <= existing && spec_run_seed(was, number) != seed) {
+            return err_set(
+                err, ERR_STATE,
+                "'repeats' cannot give seed %u to run %u of trial %u, which already "
+                "has seed %u; keep that seed, or submit the file with --new",
+                seed, run, trial->number, spec_run_seed(was, number));
+        }
+        bool is_pending =
+            run > existing
+            || (run > 1
+                && !trial_state_is_final(trial->runs->more.ptr[run - 2]->state));
+        if (is_pending && spec_run_seed(file, number) != seed) {
             return err_set(err, ERR_STATE,
-                           "'repeats' cannot give seed %u to run %u of trial %u, which "
-                           "%s seed %u; keep that seed, or submit the file with --new",
-                           wanted, run, trial->number,
-                           run <= count_runs(trial)
-                               ? "already has"
-                               : "needs an earlier program or space, and so gets",
-                           has);
+                           "'repeats' cannot give seed %u to trial %u, which keeps its "
+                           "earlier sweep file because the command, project or space "
+                           "differs; submit the file with --new",
+                           seed, trial->number);
         }
     }
     return ERR_OK;
@@ -319,9 +330,6 @@ enum err_code sweep_check_seeds(const struct sweep *sweep,
         const struct trial *trial = sweep->trials.ptr[i];
         const struct revision *first =
             trial->ran_as != 0 ? sweep->revisions.ptr[trial->ran_as - 1] : NULL;
-        if (first != NULL) {
-            code = check_seeds(trial, count_runs(trial), newest->spec, spec, err);
-        }
         /* Agents read seeds from the file that a run gets; see trial_file. */
         const struct revision *file =
             space_extends_layout(trial->revision->spec->space, spec->space)
@@ -331,11 +339,7 @@ enum err_code sweep_check_seeds(const struct sweep *sweep,
             && first->program != (file == next ? program : file->program)) {
             file = first;
         }
-        bool gets_runs = !trial_state_is_final(trial->state)
-                         || missing_runs(trial, newest->spec, spec) > 0;
-        if (code == ERR_OK && gets_runs) {
-            code = check_seeds(trial, spec->repeats.most, file->spec, spec, err);
-        }
+        code = check_seeds(trial, file->spec, spec, err);
     }
     return code;
 }
