@@ -125,7 +125,8 @@ static bool is_configuration(const char *path)
            && !(fsx_read_text(path, &text, NULL) == ERR_OK
                 && yaml_parse(strbuf_cstr(&text), text.len, "", &root, NULL) == ERR_OK
                 && yaml_get(root, "sweep") != NULL
-                && yaml_get(root, "objective") != NULL);
+                && (yaml_get(root, "objective") != NULL
+                    || yaml_get(root, "command") != NULL));
 }
 
 /* A YAML file that the base file of `config` names is an input, whenever it changed. */

@@ -64,6 +64,8 @@ def without_objective(lab: Lab) -> None:
     lab.winnow("run", lab.write("sweep.yaml", SEEDED % lab.folder + "repeats: {seeds: [611, 614]}"))
     table = lab.winnow("trials").out
     assert "612.5" in table and "exit_status" not in table, table
+    more = lab.write("sweep.yaml", SEEDED % lab.folder + "repeats: {seeds: [611, 614, 2]}")
+    assert "has changed" not in lab.winnow("run", more).err
 
 
 main(combined, earlier_release, listed_seeds, without_objective)
