@@ -42,6 +42,8 @@ struct compare {
     json_t *parents; /* responses of `subject`, by the id of a run's parent */
     char *metric;    /* the objective that all share, owned; NULL: none */
     bool maximize;
+    bool
+        has_lucky_run; /* the best of several seeds stands for a search, so none wins */
 };
 
 static void compare_fini(struct compare *compare)
@@ -67,8 +69,7 @@ static bool is_objective_given(const struct compare *compare)
 /* A trial has a result of its own, whatever it logs below itself. So has a logged
  * parent with the metric of its children, unless an option asks for these. `run` is the
  * response of `show`, if there is one. */
-static bool
-is_search(const struct compare *compare, const char *text, const json_t *run)
+static bool is_search(struct compare *compare, const char *text, const json_t *run)
 {
     AUTO_JSON json_t *found = NULL;
     AUTO_JSON json_t *subject = NULL;
@@ -80,7 +81,7 @@ is_search(const struct compare *compare, const char *text, const json_t *run)
         || !json_flag(subject, "search")) {
         return false;
     }
-    objective_say_best_mean(compare->look, text);
+    compare->has_lucky_run |= objective_say_best_mean(compare->look, text);
     if (strcmp(json_text(subject, "kind"), "run") != 0 || is_objective_given(compare)) {
         return true;
     }
@@ -140,7 +141,7 @@ static enum err_code read_best(const struct compare *compare,
 
 /* Without options, a logged parent keeps its own parameters and metrics. */
 static enum err_code
-read_run(const struct compare *compare, const char *text, json_t **out, struct err *err)
+read_run(struct compare *compare, const char *text, json_t **out, struct err *err)
 {
     AUTO_JSON json_t *own = NULL;
     enum err_code code = look_ask(compare->look, "show", "ref", text, &own, err);
@@ -530,7 +531,9 @@ static void add_objectives(struct compare *compare, json_t *seen)
             && json_object_get(seen, metric) == NULL) {
             json_put_bool(seen, metric, true);
             add_row(compare, "metrics", metric, count_with(compare, "objective") > 0,
-                    compare->metric != NULL ? best_of(compare, metric) : compare->len);
+                    compare->metric != NULL && !compare->has_lucky_run
+                        ? best_of(compare, metric)
+                        : compare->len);
         }
     }
 }

@@ -169,7 +169,7 @@ json_t *objective_announce(const struct opts *opts,
     return subject;
 }
 
-void objective_say_best_mean(struct look *look, const char *ref)
+bool objective_say_best_mean(struct look *look, const char *ref)
 {
     AUTO_JSON json_t *subject = NULL;
     if (look_ask(look, "subject", "sweep", ref, &subject, NULL) == ERR_OK
@@ -177,6 +177,7 @@ void objective_say_best_mean(struct look *look, const char *ref)
         output_say("%s: %s; its best below is a single run", ref,
                    json_text(subject, "best_mean"));
     }
+    return json_str(subject, "best_mean") != NULL;
 }
 
 void results_put_table_options(const struct opts *opts, json_t *args)

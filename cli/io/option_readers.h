@@ -46,8 +46,9 @@ json_t *objective_announce(const struct opts *opts,
                            struct look *look,
                            const char *ref,
                            enum objective_use use) MUST_USE;
-/* Prints the best mean on standard error, if the best trial is one seed or fold. */
-void objective_say_best_mean(struct look *look, const char *ref);
+/* Prints the best mean on standard error, if the best trial is one seed or fold, and
+ * returns whether it is. */
+bool objective_say_best_mean(struct look *look, const char *ref);
 
 /* Whether that response is about a parent run or an experiment. */
 bool objective_is_of_logged_runs(const json_t *subject);

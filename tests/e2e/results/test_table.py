@@ -79,6 +79,7 @@ def random_sweep(seed):
         ended = lab.winnow("run", lab.write("s.yaml", GRID.format(read=read)), "--http", "none").out
         assert lab.winnow("table", "s", "--by", "method,data").out in ended, ended
         assert ended.startswith("best mean val_acc over seed"), ended
+        assert "*" not in lab.winnow("compare", "s", "s/0", "s/5").out, "a lucky seed wins"
         for trial in lab.json("trials", "s"):
             run = tuple(map(trial["params"].get, ("method", "data", "lr", "heads", "seed")))
             if runs[run][0] == "excluded":
