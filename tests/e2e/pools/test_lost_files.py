@@ -38,6 +38,7 @@ def start(lab):
     agent = lab.agent(endpoint, "a")
     lab.winnow("submit", lab.write("project/s.yaml", SWEEP.format(here=lab.folder)))
     wait_for("the best model", lambda: os.path.exists(lab.path("saved")))
+    wait_for("the metric", lambda: "loss" in lab.json("show", "s/0").get("metrics", {}))
     wait_for("its value", lambda: 2 in [p["step"] for p in lab.json("metrics", "s/0", "loss")])
     return endpoint, agent
 
