@@ -41,6 +41,16 @@ bool param_names_index(const char *name)
            || logged_name_ends_in(name, endings, ARRAY_LEN(endings));
 }
 
+bool param_names_dataset(const char *name)
+{
+    static const char *const names[] = { "data", "task",   "task_name",
+                                         "env",  "env_id", "env_name" };
+    static const char *const endings[] = { "dataset", "dataset_name", "data_name",
+                                           "corpus" };
+    return text_is_one_of(name, names, ARRAY_LEN(names))
+           || logged_name_ends_in(name, endings, ARRAY_LEN(endings));
+}
+
 bool param_names_identifier(const char *name)
 {
     static const char *const endings[] = { "id",        "uuid",    "path", "dir",

@@ -15,6 +15,8 @@ enum param_role {
 enum param_role param_role_of(const char *name);
 /* Such as `trial_number`. */
 bool param_names_index(const char *name);
+/* Such as `dataset` or `task`: results with different values are not comparable. */
+bool param_names_dataset(const char *name);
 /* Such as `output_dir`. */
 bool param_names_identifier(const char *name);
 

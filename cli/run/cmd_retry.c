@@ -113,7 +113,7 @@ const struct verb cli_retry = {
             "their run.retry counts. By default it retries all failed trials. TRIAL is a\n"
             "number or a range, such as 7 or 3-9, and may name cancelled trials. --state is\n"
             "failed, cancelled or failed,cancelled. Naming an excluded trial runs its\n"
-            "parameters again as a new trial.\n\n"
+            "parameters again as a new trial. Failed repeats of finished trials run too.\n\n"
             "A sweep that has ended runs again until these trials are done, even if its\n"
             "budget is exhausted; it starts no others. A paused sweep stays paused. If no\n"
             "command is running the sweep, start the trials with `winnow resume`. If that\n"

@@ -19,8 +19,8 @@
 
 static bool may_run_again(const struct trial *trial, unsigned states)
 {
-    return (states >> trial->state & 1u) != 0 && trial->attempts < ATTEMPTS_MAX
-           && !trial->replaced && trial->outside == 0;
+    return ((states >> trial->state & 1u) != 0 || trial_has_lost_runs(trial, states))
+           && trial->attempts < ATTEMPTS_MAX && !trial->replaced && trial->outside == 0;
 }
 
 /* The trial's point in the newest space; NULL if it has none there. */
@@ -43,6 +43,9 @@ check_named(const struct trial *trial, unsigned states, struct err *err)
                          : err_set(err, ERR_STATE,
                                    "trial %u of sweep '%s' is outside the edited space",
                                    trial->number, name);
+    }
+    if (trial_has_lost_runs(trial, states)) {
+        return ERR_OK;
     }
     if ((RETRIABLE >> trial->state & 1u) == 0) {
         return err_set(

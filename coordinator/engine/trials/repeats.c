@@ -362,6 +362,16 @@ static void queue(struct engine *engine,
     engine_emit(engine, effects, &record);
 }
 
+bool trial_has_lost_runs(const struct trial *trial, unsigned states)
+{
+    bool found = false;
+    for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
+        const struct trial *run = trial->runs->more.ptr[i];
+        found |= (states >> run->state & 1u) != 0 && run->attempts < ATTEMPTS_MAX;
+    }
+    return found && trial->state == TRIAL_FINISHED;
+}
+
 void engine_queue_again(struct engine *engine,
                         const struct trial *trial,
                         bool by_user,
@@ -372,7 +382,9 @@ void engine_queue_again(struct engine *engine,
         queue(engine, trial, TRIAL_QUEUED, by_user, cause, effects);
         return;
     }
-    queue(engine, trial, TRIAL_RUNNING, by_user, cause, effects);
+    if (trial->state != TRIAL_FINISHED) {
+        queue(engine, trial, TRIAL_RUNNING, by_user, cause, effects);
+    }
     for (size_t i = 0; i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
         bool missing =

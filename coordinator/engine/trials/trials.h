@@ -256,8 +256,10 @@ MUST_USE
 enum err_code sweep_check_seeds(const struct sweep *sweep,
                                 const struct revision *next,
                                 struct err *err);
-/* Requeues a failed or cancelled trial. If its first run finished, requeues only the
- * cancelled repeats and, with `by_user`, the failed ones. */
+/* Whether it has finished, but has repeats to retry in one of these states (bits). */
+bool trial_has_lost_runs(const struct trial *trial, unsigned states);
+/* Requeues such a trial, or a failed or cancelled one. If its first run finished,
+ * requeues only the cancelled repeats and, with `by_user`, the failed ones. */
 void engine_queue_again(struct engine *engine,
                         const struct trial *trial,
                         bool by_user,

@@ -2,6 +2,7 @@
 /* table_notes.c – the caption of a table of results, and notes on what it lacks. */
 #include "store/query/results/results.h"
 
+#include "core/vocabulary.h"
 #include "store/query/budget.h"
 
 #define TEXT_INIT STRBUF_INIT(SIZE_MAX / 2)
@@ -144,12 +145,63 @@ static void note_steps(struct result_table *table)
     }
 }
 
+static bool passes_over_better_mean(const struct result_cell *cell)
+{
+    bool found = false;
+    for (size_t i = 0; cell->best != NULL && i < cell->configurations.len; i++) {
+        const struct configuration *one = cell->configurations.ptr[i];
+        found |= !one->is_complete && one->loss < cell->best->loss;
+    }
+    return found;
+}
+
+static void note_passed_over(struct result_table *table)
+{
+    size_t cells = 0;
+    for (size_t i = 0; i < table->set.results.cells.len; i++) {
+        cells += passes_over_better_mean(table->set.results.cells.ptr[i]);
+    }
+    if (cells > 0) {
+        add_note(table, mem_printf("in %zu cell%s, a configuration with a better mean "
+                                   "lacks runs, so it was not selected",
+                                   cells, cells == 1 ? "" : "s"));
+    }
+}
+
+/* Such selections make results look better than they are. */
+static void note_bias(struct result_table *table)
+{
+    const struct objective_choice *choice = &table->set.choice;
+    for (size_t i = 0; i < json_array_size(table->selected); i++) {
+        const char *name = json_string_value(json_array_get(table->selected, i));
+        enum param_role role = param_role_of(name);
+        if (role == PARAM_ROLE_SEED || role == PARAM_ROLE_FOLD
+            || param_names_dataset(name)) {
+            add_note(table,
+                     mem_printf("each cell shows only its best %s; add it to --by to "
+                                "compare them, or to --over to average them",
+                                name));
+        }
+    }
+    if (json_array_size(table->selected) > 0 && choice->metric_source == CHOICE_GIVEN
+        && name_phase(str_from(choice->metric)) == DATA_PHASE_TEST) {
+        add_note(table,
+                 mem_printf("this selects on test data; to only report %s, use --show",
+                            choice->metric));
+    }
+}
+
 void result_table_explain(struct result_table *table)
 {
     const struct survey survey = survey_cells(table);
     const char *averaged = json_string_value(json_array_get(table->averaged, 0));
     table->caption = make_caption(table, &survey);
+    if (table->set.results.cells.len == 0) {
+        add_note(table, mem_strdup("no runs match"));
+    }
     note_left_out(table);
+    note_passed_over(table);
+    note_bias(table);
     note_sweeps(table);
     note_steps(table);
     if (table->set.counts_running && table->outcomes[OUTCOME_RESULT] > 0) {

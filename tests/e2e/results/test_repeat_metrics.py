@@ -68,4 +68,30 @@ def without_objective(lab: Lab) -> None:
     assert "has changed" not in lab.winnow("run", more).err
 
 
-main(combined, earlier_release, listed_seeds, without_objective)
+CRASHING = """sweep: 1
+name: crashing
+command: sh -c '[ {dataset}{seed} != 12 -o -e %s/fixed ] && echo loss={dataset}{seed} m={m}'
+space: {dataset: {choice: [1, 2]}, m: {choice: [1, 2]}}
+search: {sampler: grid}
+objective: {metric: loss}
+repeats: {seeds: [0, 1, 2]}
+"""
+
+
+def a_crashed_seed_is_retried(lab: Lab) -> None:
+    def means() -> list[float]:
+        return [row["metrics"]["loss"]["mean"] for row in lab.json("table", "--by", "m")]
+
+    lab.winnow("run", lab.write("sweep.yaml", CRASHING % lab.folder))
+    equal(means(), [21, 21])
+    table = lab.winnow("table", "--by", "m").out
+    assert "in 2 cells, a configuration with a better mean" in table, table
+    assert "only its best dataset" in table, table
+    lab.write("fixed", "")
+    equal(lab.json("retry", "crashing")["retried"], 2)
+    lab.winnow("resume", "crashing")
+    equal(means(), [11, 11])
+    equal(lab.json("best", "crashing")["value"], 11)
+
+
+main(combined, earlier_release, listed_seeds, without_objective, a_crashed_seed_is_retried)
