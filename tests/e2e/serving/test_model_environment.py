@@ -71,7 +71,7 @@ def environment_is_built_on_request(lab):
         wheel.writestr("scaling-1.0.dist-info/RECORD", "")
     lab.write("m/python_env.yaml", f"python: '3'\ndependencies: [./{WHEEL}]\n")
     if importlib.util.find_spec("ensurepip") is None:
-        print("the environment was not built: that needs python3-venv")
+        print("skipped: building an environment needs python3-venv")
     else:
         result = lab.winnow(*SCORE, "--env", "model")
         equal((result.out.split()[1:], warnings(result.err)), (["3,3,21", "4,4,28"], []))
