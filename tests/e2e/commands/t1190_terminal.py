@@ -2,40 +2,19 @@
 """On a terminal: one status line redrawn in place, tables cut to the width, and nothing of
 what users or trials wrote steers it."""
 
-import fcntl
 import json
-import os
-import pty
 import re
-import struct
-import subprocess
-import termios
 import unicodedata
 
 from lab import WINNOW, equal, grid, main
+from terminal import Terminal
 
 WIDTH = 60
 
 
 def on_terminal(lab, *args):
     """Everything the program wrote to a terminal of WIDTH columns."""
-    master, slave = pty.openpty()
-    fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 24, WIDTH, 0, 0))
-    process = subprocess.Popen([WINNOW, *args], stdin=slave, stdout=slave, stderr=slave,
-                               env=lab.env, cwd=lab.folder)
-    os.close(slave)
-    data = b""
-    while True:
-        try:
-            piece = os.read(master, 65536)
-        except OSError:  # the other end is closed
-            break
-        if not piece:
-            break
-        data += piece
-    os.close(master)
-    equal(process.wait(), 0, data)
-    return data.decode()
+    return Terminal([WINNOW, *args], (24, WIDTH), cwd=lab.folder, env=lab.env).finish()
 
 
 def status_line(lab):

@@ -2,15 +2,11 @@
 """Tables of trials, runs and sweeps: they end where the screen does, begin with what differs, and
 come a page at a time."""
 
-import fcntl
 import os
-import pty
-import struct
-import subprocess
-import termios
 import unicodedata
 
 from lab import WINNOW, equal, grid, main
+from terminal import Terminal
 
 SWEEP = """sweep: 1
 name: s
@@ -31,21 +27,9 @@ budget: {trials: 40, failures: {first: 0, max: 100%}}
 
 def screen(lab, width, height, *args, status=0, **env):
     """What a terminal of that size shows."""
-    master, slave = pty.openpty()
-    fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", height, width, 0, 0))
-    process = subprocess.Popen([WINNOW, *args], stdin=slave, stdout=slave, stderr=slave,
-                               env={**lab.env, "TERM": "xterm", "PAGER": "", **env}, cwd=lab.folder)
-    os.close(slave)
-    data = b""
-    while True:
-        try:
-            piece = os.read(master, 65536)
-        except OSError:  # the other end is closed
-            break
-        data += piece
-    os.close(master)
-    equal(process.wait(), status, data)
-    return data.decode().replace("\r\n", "\n").splitlines()
+    terminal = Terminal([WINNOW, *args], (height, width), cwd=lab.folder,
+                        env={**lab.env, "TERM": "xterm", "PAGER": "", **env})
+    return terminal.finish(status).replace("\r\n", "\n").splitlines()
 
 
 def columns(text):

@@ -18,5 +18,5 @@ foreach(part prefix completion old_kernel)
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/test_${part}.py"
       "${PROJECT_BINARY_DIR}" "${PROJECT_SOURCE_DIR}")
   set_tests_properties(install_${part} PROPERTIES TIMEOUT 300 LABELS "install"
-    ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
+    ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib")
 endforeach()

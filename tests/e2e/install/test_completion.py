@@ -3,15 +3,13 @@
 of it. Shells that are not installed are left out."""
 
 import os
-import pty
-import re
-import select
 import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
+
+from terminal import Terminal
 
 BUILD, SOURCE = (os.path.abspath(path) for path in sys.argv[1:3])
 SCRIPTS = os.path.join(SOURCE, "packaging", "completion")
@@ -28,37 +26,6 @@ SHELLS = {
             f"fpath=({SCRIPTS} $fpath); autoload -U compinit; compinit -D -u"),
     "fish": (["fish", "--no-config", "-i"], f"source {SCRIPTS}/winnow.fish"),
 }
-
-
-class Terminal:
-    """A shell in a terminal of its own."""
-
-    def __init__(self, command, folder):
-        self.pid, self.fd = pty.fork()
-        if self.pid == 0:
-            os.chdir(folder)
-            os.environ.update(PATH=f"{BUILD}:{os.environ['PATH']}", TERM="dumb", HOME=folder,
-                              PS1="$ ", LC_ALL="C.UTF-8")
-            os.execvp(command[0], command)
-        self.text = ""
-
-    def read(self, until, seconds=20):
-        """What comes until the pattern does."""
-        end = time.monotonic() + seconds
-        while not re.search(until, self.text):
-            left = end - time.monotonic()
-            if left <= 0 or not select.select([self.fd], [], [], left)[0]:
-                raise AssertionError(f"no {until!r} in {self.text!r}")
-            self.text += os.read(self.fd, 65536).decode(errors="replace")
-        said, self.text = self.text, ""
-        return said
-
-    def line(self, text):
-        os.write(self.fd, text.encode() + b"\r")
-
-    def close(self):
-        os.close(self.fd)
-        os.waitpid(self.pid, 0)
 
 
 class Completion(unittest.TestCase):
@@ -78,12 +45,14 @@ class Completion(unittest.TestCase):
         command, source = SHELLS[shell]
         if shutil.which(shell) is None:
             self.skipTest(f"no {shell} here")
-        terminal = Terminal(command, self.folder)
+        terminal = Terminal(command, cwd=self.folder, env=dict(
+            os.environ, PATH=f"{BUILD}:{os.environ['PATH']}", TERM="dumb", HOME=self.folder,
+            PS1="$ ", LC_ALL="C.UTF-8"))
         try:
-            terminal.line(source + "; echo rea''dy")
-            terminal.read("ready")
-            terminal.line(line + " ; echo do''ne")
-            return terminal.read("done")
+            terminal.type(source + "; echo rea''dy\r")
+            terminal.expect("ready")
+            terminal.type(line + " ; echo do''ne\r")
+            return terminal.expect("done")
         finally:
             terminal.close()
 

@@ -4,7 +4,6 @@
 import http.server
 import json
 import os
-import pty
 import queue
 import re
 import socket
@@ -13,6 +12,8 @@ import sys
 import tempfile
 import threading
 import urllib.request
+
+from terminal import Terminal
 
 WHEEL = sys.argv[1]
 MINIMIZE = """import winnow
@@ -84,16 +85,10 @@ def check_run(python, env):
 
 
 def check_top(env):
-    terminal, device = pty.openpty()
-    top = subprocess.Popen(["winnow", "top"], stdin=device, stdout=device, stderr=device,
-                           env={**env, "TERM": "xterm-256color"})
-    os.close(device)
-    screen = b""
-    while b"\x1b[?1049h" not in screen:  # the alternate screen, which terminfo names
-        screen += os.read(terminal, 4096)  # raises if it has exited
-    top.kill()
-    top.wait()
-    os.close(terminal)
+    top = Terminal(["winnow", "top"], env={**env, "TERM": "xterm-256color"})
+    top.expect("\x1b[?1049h")  # the alternate screen, which terminfo names
+    top.process.kill()
+    top.close()
 
 
 def check_page(env):

@@ -25,5 +25,6 @@ exec "$sandbox/bin/bwrap" --unshare-all --unshare-user --uid 1000 --gid 1000 --c
     --die-with-parent --proc /proc --dev /dev --tmpfs /tmp --tmpfs /user --chdir /user \
     --ro-bind "$sysroot/lib64" /lib64 --symlink lib64 /lib --ro-bind "$python" "$python" \
     --symlink "$python/bin/bash" /bin/sh --ro-bind "$here/bare_root.py" /bare_root.py \
+    --ro-bind "$here/../../lib/terminal.py" /terminal.py \
     --ro-bind "$1" "/${1##*/}" --remount-ro / --clearenv --setenv HOME /user \
     --setenv PATH "$python/bin" "$python/bin/python" /bare_root.py "/${1##*/}"

@@ -6,18 +6,15 @@ An entry is a command line with the options under test in brackets:
 
 import ast
 import contextlib
-import fcntl
 import os
-import pty
 import re
 import shlex
 import shutil
 import socket
-import struct
 import subprocess
-import termios
 
-from lab import DEADLINE_S, WINNOW, repo, wait_for
+from lab import WINNOW, repo, wait_for
+from terminal import Terminal
 from mlflow_http import Client
 
 IGNORED = re.compile("ha(s|ve) no effect")
@@ -171,16 +168,9 @@ class World:
 
     def run_in_terminal(self, line):
         """With a window of one line, so that every table is too long for it."""
-        master, slave = pty.openpty()
-        fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 1, 200, 0, 0))
-        process = subprocess.Popen([WINNOW, *self.words(line)], stdout=slave, stderr=slave,
-                                   stdin=subprocess.DEVNULL, cwd=self.lab.folder, env=self.lab.env)
-        os.close(slave)
-        text = b""
-        with open(master, "rb", buffering=0) as terminal, contextlib.suppress(OSError):
-            while chunk := terminal.read(65536):  # EIO once the program has exited
-                text += chunk
-        return f"{text.decode()}exit {process.wait(DEADLINE_S)}\n"
+        terminal = Terminal([WINNOW, *self.words(line)], (1, 200), stdin=subprocess.DEVNULL,
+                            cwd=self.lab.folder, env=self.lab.env)
+        return f"{terminal.finish(None)}exit {terminal.process.returncode}\n"
 
     @contextlib.contextmanager
     def serving(self, line, ready, env=None):

@@ -2,13 +2,12 @@
 """The review of `winnow init`, on a pseudo-terminal."""
 
 import os
-import pty
-import select
 import shlex
 import signal
 from typing import Any
 
 from lab import WINNOW, equal, main
+from terminal import Terminal
 
 TRAIN = """import argparse
 p = argparse.ArgumentParser()
@@ -25,30 +24,9 @@ LOSS = "print('val_loss=%s' % len(str(vars(a))))"
 def converse(lab: Any, words: str, *answers: str, status: int = 0,
              shell: str = "exec %s") -> list[str]:
     """Gives each answer at the next prompt. Returns the output between the answers."""
-    pid, terminal = pty.fork()
-    if pid == 0:
-        os.chdir(lab.folder)
-        signal.signal(signal.SIGINT, signal.SIG_DFL)
-        command = shell % f"{shlex.quote(WINNOW)} init --force {words}"
-        os.execve("/bin/sh", ["sh", "-c", command], lab.env)
-    screens = [b""]
-    while True:
-        assert select.select([terminal], [], [], 120)[0], screens
-        try:
-            data = os.read(terminal, 4096)
-        except OSError:  # the end of a terminal's output
-            break
-        if not data:
-            break
-        screens[-1] += data
-        if screens[-1].endswith((b"accepts> ", b"which> ")):
-            assert len(screens) <= len(answers), screens
-            os.write(terminal, answers[len(screens) - 1].encode())
-            screens.append(b"")
-    equal((os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), len(screens) - 1),
-          (status, len(answers)), screens)
-    os.close(terminal)
-    return [screen.decode() for screen in screens]
+    command = shell % f"{shlex.quote(WINNOW)} init --force {words}"
+    terminal = Terminal(["/bin/sh", "-c", command], cwd=lab.folder, env=lab.env)
+    return terminal.converse((b"accepts> ", b"which> "), answers, status)
 
 
 def has(text: str, *parts: str) -> None:

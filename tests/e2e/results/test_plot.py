@@ -3,16 +3,11 @@
 trial, only failures, equal values, a constant parameter, an edited space, narrow terminals,
 names in any script."""
 
-import fcntl
 import json
-import os
-import pty
-import struct
-import subprocess
-import termios
 import urllib.request
 
 from lab import WINNOW, Lab, equal
+from terminal import Terminal
 
 SWEEP = """sweep: 1
 name: {name}
@@ -38,23 +33,8 @@ def run(lab, name, trials, fail=5, change=("", "")):
 
 def on_terminal(lab, columns, *args, **env):
     """What a terminal of that width gets."""
-    main, end = pty.openpty()
-    fcntl.ioctl(end, termios.TIOCSWINSZ, struct.pack("HHHH", 24, columns, 0, 0))
-    child = subprocess.Popen([WINNOW, *args], stdout=end, stdin=end, cwd=lab.folder,
-                             env={**lab.env, "TERM": "xterm", "LC_ALL": "C.UTF-8", **env})
-    os.close(end)
-    text = b""
-    while True:
-        try:
-            piece = os.read(main, 65536)
-        except OSError:
-            break
-        if not piece:
-            break
-        text += piece
-    os.close(main)
-    equal(child.wait(), 0)
-    return text.decode()
+    return Terminal([WINNOW, *args], (24, columns), stderr=None, cwd=lab.folder,
+                    env={**lab.env, "TERM": "xterm", "LC_ALL": "C.UTF-8", **env}).finish()
 
 
 def plain(text, width):

@@ -4,9 +4,9 @@
 import gzip
 import json
 import os
-import subprocess
 
 from lab import equal, main, program_for
+from terminal import Terminal
 
 MLMODEL = """flavors:
   command: {run: python3 model.py}
@@ -130,14 +130,10 @@ def terminal(lab):
     make_model(lab)
     lab.write("rows.csv", "id,x\na\x1b[2Jb,1\n")
     assert "a\x1b[2Jb" in score(lab).out
-    master, slave = os.openpty()
     args = ("score", "./model", "rows.csv", "--http", "none", "--replicas", "1")
-    subprocess.run([program_for(args, 0), *args], stdout=slave, cwd=lab.folder, env=lab.env,
-                   check=True)
-    shown = b""
-    while shown.count(b"\n") < 2:
-        shown += os.read(master, 4096)
-    assert b"a [2Jb" in shown, shown
+    shown = Terminal([program_for(args, 0), *args], stdin=None, stderr=None, cwd=lab.folder,
+                     env=lab.env).finish()
+    assert "a [2Jb" in shown, shown
 
 
 def surplus_line(lab):

@@ -3,10 +3,10 @@
 home or on one that nobody holds; what was tried stays."""
 
 import os
-import pty
 import subprocess
 
 from lab import WINNOW, equal, grid, main, wait_for
+from terminal import Terminal
 
 # Its trials wait for the file `go`, so that a test can look at what runs.
 SWEEP = """# tune it
@@ -174,13 +174,9 @@ def editor(lab):
         tool = lab.write("tool", f"#!/bin/sh\n{program}\n")
         os.chmod(tool, 0o755)
         env = {**lab.env, "VISUAL": f"{tool} now", "TMPDIR": lab.folder}
-        master, slave = pty.openpty()
-        done = subprocess.run([WINNOW, "edit", "s"], stdin=slave, stdout=slave,
-                              stderr=subprocess.PIPE, env=env, text=True, timeout=20)
-        os.close(slave)
-        os.close(master)
-        equal(done.returncode, status, done)
-        return done.stderr
+        terminal = Terminal([WINNOW, "edit", "s"], stderr=subprocess.PIPE, env=env, text=True)
+        terminal.finish(status)
+        return terminal.process.stderr.read()
 
     edit('[ "$1" = now ] && sed -i "s/trials: 4/trials: 5/" "$2"', 0)
     equal(lab.json("show", "s")["revision"], 2)

@@ -2,9 +2,7 @@
 """Each kind of sweep in each state: the advised commands, typed as printed, continue it."""
 
 import os
-import pty
 import re
-import select
 import shlex
 import signal
 import subprocess
@@ -13,6 +11,7 @@ from typing import Any
 
 from commands import LOCAL, Command, Project
 from lab import WINNOW, equal, grid, main, wait_for
+from terminal import Terminal
 
 TRIALS = 2
 OPTUNA = """import optuna, subprocess
@@ -174,26 +173,9 @@ def type_advice(lab: Any, said: str) -> None:
 def on_terminal(lab: Any, *answers: str, words: str = "", shell: str = "exec %s",
                 status: int = 0) -> str:
     """Gives each answer at the next question, and returns the output."""
-    pid, terminal = pty.fork()
-    if pid == 0:
-        os.chdir(lab.folder)
-        os.execve("/bin/sh", ["sh", "-c", shell % f"{shlex.join([WINNOW, *RUN])} {words}"], lab.env)
-    screen, left = b"", list(answers)
-    while True:
-        assert select.select([terminal], [], [], 120)[0], screen
-        try:
-            data = os.read(terminal, 4096)
-        except OSError:  # the end of a terminal's output
-            break
-        if not data:
-            break
-        screen += data
-        if screen.endswith((b"[C/n] ", b"[y/N] ")):
-            assert left, screen
-            os.write(terminal, left.pop(0).encode())
-    equal((os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), left), (status, []), screen)
-    os.close(terminal)
-    return screen.decode()
+    command = shell % f"{shlex.join([WINNOW, *RUN])} {words}"
+    terminal = Terminal(["/bin/sh", "-c", command], cwd=lab.folder, env=lab.env)
+    return "".join(terminal.converse((b"[C/n] ", b"[y/N] "), answers, status))
 
 
 def the_question(lab: Any) -> None:

@@ -2,14 +2,13 @@
 """Trials fail, the user fixes the program, and runs the file again."""
 
 import os
-import pty
 import re
-import select
 import shlex
 from collections.abc import Callable
 
 from commands import KINDS, Project
 from lab import WINNOW, Lab, equal, main
+from terminal import Terminal
 
 FIXED = 'echo "$1 $2" >>"$LAB/starts"; echo value=$2\n'
 BUG = '[ $2 -gt 2 ] || { echo "KeyError: momentum" >&2; exit 1; }\n'
@@ -62,26 +61,12 @@ def advice(kind: str, state: str) -> Callable[[Lab], None]:
 
 def in_terminal(lab: Lab, answer: bytes, shell: str = "exec %s",
                 words: str = "run s.yaml") -> bytes:
-    pid, terminal = pty.fork()
-    if pid == 0:
-        os.chdir(lab.folder)
-        command = shell % f"{shlex.quote(WINNOW)} {words} --http none"
-        os.execve("/bin/sh", ["sh", "-c", command], lab.env)
-    screen = b""
-    while True:
-        assert select.select([terminal], [], [], 60)[0], screen
-        try:
-            data = os.read(terminal, 4096)
-        except OSError:  # the end of a terminal's output
-            break
-        if not data:
-            break
-        screen += data
-        if screen.endswith(QUESTION):
-            os.write(terminal, answer)
-    equal(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), 0, screen)
-    os.close(terminal)
-    return screen
+    command = shell % f"{shlex.quote(WINNOW)} {words} --http none"
+    terminal = Terminal(["/bin/sh", "-c", command], cwd=lab.folder, env=lab.env)
+    while terminal.read():
+        if terminal.output.endswith(QUESTION):
+            os.write(terminal.fd, answer)
+    return terminal.finish().encode()
 
 
 def question(kind: str, state: str) -> Callable[[Lab], None]:
