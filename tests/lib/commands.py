@@ -13,6 +13,7 @@ import subprocess
 import sys
 
 from lab import WINNOW, process_alive, repo, wait_for
+from mock_pool import pool_program
 
 TRIAL = """echo "$1 $2" >>"$LAB/starts"
 while [ -e "$LAB/gate-$1" ]; do sleep 0.05; done
@@ -32,24 +33,6 @@ def train(trial):
     return time.time_ns() % 10**9
 winnow.minimize(train, {"x": winnow.uniform(0, 1)}, trials=int(sys.argv[2]), name=sys.argv[1],
                 home="home")
-"""
-# A batch system whose jobs are processes of this machine. A killed coordinator may never submit a
-# job, or never read its id; such a job must not seem to run forever.
-SITE = """#!/bin/bash
-verb=$1; shift
-case $verb in
-ask) setsid bash -c "$WINNOW_BEFORE
-        exec '$WINNOW_PROGRAM' agent --slots 1 --idle-exit 60s --work-dir jobs/$WINNOW_JOB" \\
-        </dev/null >/dev/null 2>&1 &
-     echo $! >"jobs/$WINNOW_JOB.pid"
-     echo $! ;;
-look) for name; do
-          pid=$(cat "jobs/$name.pid" 2>/dev/null)
-          grep -qs . "/proc/${pid:-none}/cmdline" && state=runs || state=ended
-          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$pid"
-      done ;;
-back) for name; do kill -- "-$(<"jobs/$name.pid")" 2>/dev/null; done; true ;;
-esac
 """
 LOCAL = ["--http", "none", "--slots", "1"]
 POOL = ["--http", "none", "--pool", "./site", "--max-jobs", "1"]
@@ -74,8 +57,7 @@ class Project:
                        WINNOW_PROGRAM=WINNOW, XDG_RUNTIME_DIR=lab.folder)
         lab.write("trial.sh", TRIAL)
         lab.write("study.py", STUDY)
-        os.chmod(lab.write("site", SITE), 0o755)
-        os.mkdir(lab.path("jobs"))
+        os.chmod(lab.write("site", pool_program(cancel="kill -- -$pid")), 0o755)
 
     def add(self, name):
         search = SEARCH.replace("NAME", name).replace("COUNT", str(self.trials))

@@ -11,23 +11,12 @@ import sys
 import yaml
 
 from lab import DEADLINE_S, WINNOW, equal, repo, wait_for
+from mock_pool import UNTIL_CANCELLED, pool_program
 
 WEB_OFF = "hydra.sweeper.options=[--http,none]"
 SEARCH = ["-m", "hydra/sweeper=winnow", WEB_OFF]
 GRID = [*SEARCH, "hydra/sweeper/sampler=grid"]
-# A batch system whose jobs are background processes.
-POOL = """#!/bin/sh
-verb=$1; shift
-case $verb in
-ask) echo "$@" >asked
-     setsid "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 20s --work-dir "agent-$WINNOW_JOB" \\
-         >/dev/null 2>&1 &
-     echo $! | tee "$WINNOW_JOB.pid" ;;
-look) for job; do test -e "$job.pid" && printf '%s\\truns\\t1\\t\\n' "$job"; done ;;
-back) for job; do test -e "$job.pid" && kill "$(cat "$job.pid")"; rm -f "$job.pid"; done ;;
-esac
-exit 0
-"""
+POOL = pool_program(idle_s=20, ask='echo "$@" >asked', **UNTIL_CANCELLED)
 
 
 def start(lab, *args, python=()):

@@ -7,22 +7,9 @@ import signal
 import tempfile
 
 from lab import equal, grid, main, process_alive, wait_for
+from mock_pool import pool_program
 
 WAITS = "echo {x} >>starts; until [ -e go ]; do sleep 0.05; done; echo value={x}"
-# A batch system whose jobs are processes of this machine.
-SITE = """#!/bin/bash
-verb=$1; shift
-case $verb in
-ask) setsid "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 60s --work-dir "agent-$WINNOW_JOB" \\
-        </dev/null >/dev/null 2>&1 &
-     echo $! | tee "$WINNOW_JOB.pid" ;;
-look) for name; do
-          state=ended; grep -qs . "/proc/$(cat "$name.pid" || echo none)/cmdline" && state=runs
-          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$(<"$name.pid")"
-      done ;;
-back) for name; do kill "$(<"$name.pid")" 2>/dev/null; done; true ;;
-esac
-"""
 
 
 def detach(lab, *words):
@@ -104,7 +91,7 @@ def home_is_readable_before_a_script_starts(lab):
 
 def start_with_pool(lab):
     """The only job is busy, so that further sweeps cannot start before the test lets them."""
-    site = lab.write("site", SITE)
+    site = lab.write("site", pool_program())
     os.chmod(site, 0o755)
     lab.write("s.yaml", grid("s", 1, 1, WAITS))
     run = lab.start("run", "s.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*",

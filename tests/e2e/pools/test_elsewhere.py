@@ -9,24 +9,10 @@ import sys
 import time
 
 from lab import equal, grid, main, process_alive, wait_for
+from mock_pool import pool_program
 
-# A batch system whose jobs are processes of this machine, and that cancels them by id.
-SITE = """#!/bin/bash
-verb=$1; shift
-case $verb in
-ask) setsid "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 60s --work-dir "$TOP/agent-$WINNOW_JOB" \\
-        </dev/null >/dev/null 2>&1 &
-     echo $! | tee "$TOP/$WINNOW_JOB.pid" ;;
-look) for name; do
-          id=WINNOW_ID_${name##*-}; id=${!id:-$(cat "$TOP/$name.pid" 2>/dev/null)}
-          [ "$id" ] && grep -qs . "/proc/$id/cmdline" && state=runs || state=ended
-          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$id"
-      done ;;
-back) for name; do
-          id=WINNOW_ID_${name##*-}; kill "${!id:-$(cat "$TOP/$name.pid")}" 2>/dev/null
-      done; true ;;
-esac
-"""
+# It finds and cancels jobs by id.
+SITE = pool_program(find="given=WINNOW_ID_${name##*-}; pid=${!given:-$pid}")
 # Counts its starts in its checkpoint, and waits for the file `go` during the first.
 COUNTS_STARTS = """echo >>"$WINNOW_CHECKPOINT_DIR/starts"; pwd >"$TOP/directory"
 starts=$(wc -l <"$WINNOW_CHECKPOINT_DIR/starts"); echo $$ >"$TOP/pid"

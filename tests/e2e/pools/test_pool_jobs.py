@@ -4,29 +4,14 @@
 import os
 
 from lab import equal, grid, main, wait_for
+from mock_pool import UNTIL_CANCELLED, pool_program
 
 # A batch system whose jobs have one GPU. It is at its submit limit while the file `full` exists.
-PROGRAM = r"""#!/bin/sh
-verb=$1
-shift
-case $verb in
-ask)
-    [ ! -e full ] || { echo QOSMaxSubmitJobPerUserLimit >&2; exit 75; }
-    (
-        while [ ! -e start ]; do sleep 0.05; done
-        export SLURMD_NODENAME=n7 CUDA_VISIBLE_DEVICES=0
-        exec "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 5s
-    ) >>agent.log 2>&1 &
-    echo $! >"$WINNOW_JOB.pid"
-    echo '41;other' ;;
-look)
-    for name; do
-        [ -e "$name.pid" ] && state=runs || state=ended
-        printf '%s\t%s\t\t\n' "$name" $state
-    done ;;
-back) for name; do kill "$(cat "$name.pid")"; rm -f "$name.pid"; done ;;
-esac
-"""
+PROGRAM = pool_program(
+    idle_s=5, ask="[ ! -e full ] || { echo QOSMaxSubmitJobPerUserLimit >&2; exit 75; }",
+    job="exec >>agent.log 2>&1; until [ -e start ]; do sleep 0.05; done; "
+        "export SLURMD_NODENAME=n7 CUDA_VISIBLE_DEVICES=0",
+    job_id="41;other", status=UNTIL_CANCELLED["status"] + "; id=", cancel=UNTIL_CANCELLED["cancel"])
 HINT = "trials see no GPU unless the sweep file requests one"
 
 

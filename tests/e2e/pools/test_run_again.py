@@ -6,26 +6,14 @@ import json
 import os
 
 from lab import equal, grid, main, process_alive, wait_for
+from mock_pool import pool_program
 
 # A batch system whose jobs are processes of this machine. An ended job stays listed while
 # the file hold-agent or hold-coordinator exists. One `look` runs the commands in `fault`.
-SITE = """#!/bin/bash
-verb=$1; shift
-case $verb in
-ask) setsid bash -c "$WINNOW_BEFORE"'
-        exec "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 60s --work-dir "agent-$WINNOW_JOB"' \\
-        </dev/null >"$WINNOW_JOB.log" 2>&1 &
-     echo $! | tee "$WINNOW_JOB.pid" ;;
-look) mv fault fault.used 2>/dev/null && . ./fault.used
-      for name; do
-          [[ $name = *coordinator* ]] && hold=hold-coordinator || hold=hold-agent
-          state=ended
-          [ -e $hold ] || grep -qs . "/proc/$(cat "$name.pid" || echo none)/cmdline" && state=runs
-          printf '%s\\t%s\\t%s\\t%s\\n' "$name" $state "$(<"$name.pid")" "$(tail -n 1 "$name.log")"
-      done ;;
-back) touch cancelled; for name; do kill "$(<"$name.pid")" 2>/dev/null; done; true ;;
-esac
-"""
+SITE = pool_program(
+    look="mv fault fault.used 2>/dev/null && . ./fault.used", cancel="touch cancelled; kill $pid",
+    status="[[ $name = *coordinator* ]] && hold=hold-coordinator || hold=hold-agent; "
+           '[ -e $hold ] && state=runs; reason=$(tail -n 1 "$name.log")')
 WAITS = "echo {x} >>starts; until [ -e go{x} ]; do sleep 0.05; done; echo value={x}"
 DETACH = ("--detach", "--coordinator", "job")
 RUN = ("run", "s.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*", "--pool", "./site",

@@ -5,6 +5,7 @@ import os
 import re
 
 from lab import equal, main, process_alive, wait_for
+from mock_pool import pool_program
 
 SWEEP = """sweep: 1
 name: s
@@ -20,21 +21,6 @@ budget:
   trials: 12
 """
 HELD = "command=[sh, -c, 'until [ -e go ]; do sleep 0.05; done; echo loss={x} d={model.depth}']"
-# A batch system whose jobs are processes of this machine. It records what it is given.
-SITE = """#!/bin/bash
-verb=$1; shift
-case $verb in
-ask) echo "$WINNOW_IDLE_S" >idle
-     setsid "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 60s --work-dir "agent-$WINNOW_JOB" \\
-        </dev/null >/dev/null 2>&1 &
-     echo $! | tee "$WINNOW_JOB.pid" ;;
-look) for name; do
-          state=ended; grep -qs . "/proc/$(cat "$name.pid" || echo none)/cmdline" && state=runs
-          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$(<"$name.pid")"
-      done ;;
-back) for name; do kill "$(<"$name.pid")" 2>/dev/null; done; true ;;
-esac
-"""
 
 
 def sets(*items):
@@ -90,7 +76,7 @@ def detached(lab):
 
 def with_a_pool(lab):
     lab.write("s.yaml", SWEEP)
-    os.chmod(lab.write("site", SITE), 0o755)
+    os.chmod(lab.write("site", pool_program(ask='echo "$WINNOW_IDLE_S" >idle')), 0o755)
     result = run(lab, "--pool", "./site", "--listen", "tcp://127.0.0.1:*",
                  *sets("budget.trials=2", "idle=77s", "max_jobs=1", "name=p", ".name=t"))
     assert "--set name names the pool" in result.err, result

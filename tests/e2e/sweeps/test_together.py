@@ -11,6 +11,7 @@ import sys
 
 from commands import Command, Project
 from lab import equal, grid, main, wait_for
+from mock_pool import pool_program
 
 KINDS = "run pool detach job resume confirm workflow study server".split()
 ENDINGS = {"finish": None, "interrupt": signal.SIGTERM, "kill": signal.SIGKILL}
@@ -129,17 +130,10 @@ def suspended_for_longer_than_a_lease(lab):
         project.kill()
 
 
-POOL = """#!/bin/sh
-case $1 in
-ask) echo "$(ulimit -Ss) $(umask)" >>submitted
-    if [ -e hang ]; then while [ -e hang ]; do sleep 0.05; done; exit 1; fi
-    "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 3s </dev/null >/dev/null 2>&1 &
-    echo $! | tee "$WINNOW_JOB" ;;
-look) shift
-    for job; do ! kill -0 "$(cat "$job")" || printf '%s\\truns\\t1\\t\\n' "$job"; done ;;
-back) shift; for job; do kill "$(cat "$job")" && rm "$job"; done; true ;;
-esac
-"""
+# It does not list jobs that have ended.
+POOL = pool_program(idle_s=3, status="[ $state = runs ] || continue", ask="""
+    echo "$(ulimit -Ss) $(umask)" >>submitted
+    if [ -e hang ]; then while [ -e hang ]; do sleep 0.05; done; exit 1; fi""")
 
 
 def pool_programs_run_in_their_command(lab):

@@ -9,6 +9,7 @@ import re
 import signal
 
 from lab import equal, main, process_alive, wait_for
+from mock_pool import UNTIL_CANCELLED, pool_program
 
 FLOW = "project/flow.yaml"
 RUN = ("run", FLOW, "--http", "none", "--slots", "2", "--cpus", "2")
@@ -31,22 +32,7 @@ SLOW = """
          outputs: [a]}
   after: {command: "sh step.sh after true {slow/a}"}
 """
-# A batch system whose jobs are agents on this machine.
-SITE = r"""#!/bin/sh
-verb=$1
-shift
-case $verb in
-ask)
-    SLURMD_NODENAME=n7 "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 5s >>agent.log 2>&1 &
-    echo $! | tee "$WINNOW_JOB.pid" ;;
-look)
-    for name; do
-        [ -e "$name.pid" ] && state=runs || state=ended
-        printf '%s\t%s\t\t\n' "$name" $state
-    done ;;
-back) for name; do kill "$(cat "$name.pid")"; rm -f "$name.pid"; done ;;
-esac
-"""
+SITE = pool_program(idle_s=5, job="export SLURMD_NODENAME=n7", **UNTIL_CANCELLED)
 
 
 def write(lab, steps, top=""):
