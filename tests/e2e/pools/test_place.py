@@ -13,26 +13,14 @@ import signal
 import sys
 
 from lab import equal, main, wait_for
+from mock_pool import pool_program
 
 # A batch system whose jobs are processes. Their time limit tells places apart, and jobs of
 # over two hours stay pending.
-SITE = """#!/bin/bash
-verb=$1; shift
-case $verb in
-ask) if [ "$WINNOW_TIME_S" -gt 7200 ]; then echo pending | tee "$WINNOW_JOB.pid"; exit; fi
-     PLACE=$((WINNOW_TIME_S / 3600))h setsid bash -c "$WINNOW_BEFORE"'
-        exec "$WINNOW_PROGRAM" agent --slots 1 --idle-exit 2s --work-dir "agent-$WINNOW_JOB"' \\
-        </dev/null >"$WINNOW_JOB.log" 2>&1 &
-     echo $! | tee "$WINNOW_JOB.pid" ;;
-look) for name; do
-          pid=$(cat "$name.pid" 2>/dev/null || echo none); state=ended
-          grep -qs . "/proc/$pid/cmdline" && state=runs
-          [ "$pid" != pending ] || state=waits
-          printf '%s\\t%s\\t%s\\t\\n' "$name" $state "$pid"
-      done ;;
-back) for name; do kill "$(<"$name.pid")" 2>/dev/null; echo none >"$name.pid"; done ;;
-esac
-"""
+SITE = pool_program(
+    idle_s=2, job="export PLACE=$((WINNOW_TIME_S / 3600))h",
+    ask='if [ "$WINNOW_TIME_S" -gt 7200 ]; then echo pending | tee "$WINNOW_JOB.pid"; exit; fi',
+    status='[ "$pid" != pending ] || state=waits', cancel='kill $pid; echo none >"$name.pid"')
 ANY_PORT = ("--listen", "tcp://127.0.0.1:*")
 JOB = ("--detach", "--coordinator", "job")
 
