@@ -232,7 +232,7 @@ RESULTS = [
     Effect("table g [--over x]", "over x"),
     Effect("table g --by x [--show y]", "^y, "),
     Effect("table g --by x --goal max [--metric other]", "selected by other"),
-    Effect("table g --read best [--goal max]", "highest"),
+    Effect("table g --read best [--goal min]", "lowest"),
     Effect("table g [--read mean2]", "last 2 steps"),
     Effect("table g [--filter params.x=7]", "!one run each"),
     Effect("compare g/0 g/2 [--columns x]", "!other"),

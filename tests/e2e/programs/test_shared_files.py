@@ -65,6 +65,7 @@ test -d 'my data' || { mkdir 'my data'; for i in 1 2 3; do truncate -s 3M "my da
     said = run(lab, script, "keep_files: true", "--home", lab.path("other"))
     (command,) = re.findall("winnow (artifacts .* --into .*)", said)
     assert not os.path.exists(lab.path("a/src/my data"))
+    assert {"artifacts", "--into"} <= set(shlex.split(command)), command
     lab.winnow(*shlex.split(command))
     equal([os.path.getsize(path) for path in glob.glob(lab.path("a/src/m*/*"))], [3 << 20] * 3)
     lab.write("a/src/my data/1", "mine")
