@@ -34,82 +34,19 @@ static int ask(const char *question, const char *usual, const char *other)
     }
 }
 
-static enum err_code
-ask_to_continue(struct local_run_config *config, const json_t *earlier, struct err *err)
-{
-    const char *line = json_text(earlier, "values");
-    output_say("sweep %s (%.8s) is %s%s", config->spec->name, json_text(earlier, "id"),
-               json_text(earlier, "state"),
-               line[0] != '\0' ? ", and the file has changed:" : "");
-    while (line[0] != '\0') {
-        size_t len = strcspn(line, "\n");
-        output_say("  %.*s", (int)len, line);
-        line += len + (line[len] != '\0');
-    }
-    if (!json_flag(earlier, "has_work")) {
-        output_say("continuing leaves nothing to run, until you raise the budget or "
-                   "add points to a grid");
-    }
-    int answer = ask("Continue it and keep its results, or start a new sweep? [C/n] ",
-                     "continue", "new");
-    config->continues = answer == 0;
-    config->force_new = answer == 1;
-    return answer >= 0 ? ERR_OK
-                       : err_set(err, ERR_USAGE, "no answer; pass --continue or --new");
-}
-
-/* The response to a dry run of the file as an edit; NULL: it was refused. */
-static json_t *
-try_edit(const struct local_run_config *config, const json_t *sweep, struct err *err)
-{
-    const struct ev_steer steer = { .verb = STEER_EDIT,
-                                    .sweep = json_text(sweep, "id"),
-                                    .cause = "edited from the command line",
-                                    .edit = { .text = config->file->text,
-                                              .source = config->file->source,
-                                              .mlproject = config->file->mlproject,
-                                              .resume = true,
-                                              .dry_run = true } };
-    const struct where where = { .home = config->home };
-    json_t *response = NULL;
-    return where_steer(&where, &steer, NULL, &response, err) == ERR_OK ? response
-                                                                       : NULL;
-}
-
 enum err_code earlier_sweep_choose(const struct opts *opts,
-                                   struct local_run_config *config,
+                                   const struct where *where,
+                                   const struct spec_file *file,
+                                   const struct sweep_spec *spec,
+                                   const struct origin *origin,
                                    const json_t *sweep,
-                                   enum file_effect *effect_out,
+                                   enum file_wish *wish,
+                                   enum file_decision *out,
                                    struct err *err)
 {
-    struct err refusal = {
-        .msg = "the home's coordinator is of an earlier release; use winnow edit"
-    };
-    AUTO_JSON json_t *response = try_edit(config, sweep, &refusal);
-    const json_t *earlier = json_object_get(response, "earlier");
-    /* The coordinator of an earlier release only says whether the file differs. */
-    bool is_done = strcmp(json_text(response, "status"), "unchanged") == 0
-                   && strcmp(json_text(response, "state"), "finished") == 0;
-    const char *effect =
-        text_or(json_str(earlier, "effect"), is_done ? "shows" : "new");
-    if (strcmp(effect, "may_continue") == 0) {
-        config->continues = opt_given(opts, OPT_CONTINUE);
-        if (!config->continues && may_ask(opts)
-            && ask_to_continue(config, earlier, err) != ERR_OK) {
-            return err->code;
-        }
-    }
-    *effect_out = config->continues || strcmp(effect, "continues") == 0 ? FILE_CONTINUES
-                  : strcmp(effect, "shows") == 0 ? FILE_ADDS_NOTHING
-                                                 : FILE_STARTS_NEW;
-    if (*effect_out == FILE_STARTS_NEW && opt_given(opts, OPT_CONTINUE)
-        && !json_flag(earlier, "is_empty")) {
-        return err_set(err, ERR_STATE,
-                       "sweep '%s' cannot continue with this file%s%s: %s",
-                       config->spec->name, earlier != NULL ? ", which differs in " : "",
-                       json_text(earlier, "differs"),
-                       text_or(json_str(earlier, "refusal"), refusal.msg));
-    }
+    (void)opts, (void)where, (void)file, (void)spec, (void)origin, (void)sweep,
+        (void)err;
+    *out = *wish == WISH_NEW ? FILE_NEW : FILE_RESUME;
     return ERR_OK;
 }
 

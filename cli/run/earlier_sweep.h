@@ -4,20 +4,20 @@
 #define CLI_RUN_EARLIER_SWEEP_H
 
 #include "cli/io/io.h"
-#include "cli/local_run.h"
+#include "client/project/spec_file.h"
+#include "core/spec/file_decision.h"
 
-enum file_effect {
-    FILE_STARTS_NEW,
-    FILE_CONTINUES,
-    FILE_ADDS_NOTHING
-};
-
-/* For a `sweep`, from `show`, that has ended. If the file may either continue it or
- * start a new one, puts the user's choice into `config`. */
+/* Decides what the file means for `sweep`, from `show`, in any state. Asks the user if
+ * need be, and updates `wish`, which the submission must carry. `out` is never FILE_ASK
+ * or FILE_REFUSE. */
 enum err_code earlier_sweep_choose(const struct opts *opts,
-                                   struct local_run_config *config,
+                                   const struct where *where,
+                                   const struct spec_file *file,
+                                   const struct sweep_spec *spec,
+                                   const struct origin *origin,
                                    const json_t *sweep,
-                                   enum file_effect *effect_out,
+                                   enum file_wish *wish,
+                                   enum file_decision *out,
                                    struct err *err) MUST_USE;
 
 /* Names the sweeps called `name` that are still running, and at a prompt offers to stop

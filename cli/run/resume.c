@@ -147,21 +147,30 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     if (failed_trials_offer(opts, config, &sweep, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    enum file_effect effect = config->force_new ? FILE_STARTS_NEW : FILE_CONTINUES;
-    if (!config->force_new && !is_unfinished(sweep)
-        && earlier_sweep_choose(opts, config, sweep, &effect, &err) != ERR_OK) {
+    enum file_wish wish = config->force_new               ? WISH_NEW
+                          : opt_given(opts, OPT_CONTINUE) ? WISH_CONTINUE
+                                                          : WISH_NONE;
+    enum file_decision decision;
+    if (earlier_sweep_choose(opts, &where, config->file, config->spec, config->origin,
+                             sweep, &wish, &decision, &err)
+        != ERR_OK) {
         return output_fail(&err);
     }
-    if (effect == FILE_STARTS_NEW) {
+    config->force_new = wish == WISH_NEW;
+    config->continues = wish == WISH_CONTINUE;
+    bool starts_new =
+        decision == FILE_NEW || (decision == FILE_REPLACE && !is_unfinished(sweep));
+    if (starts_new) {
         earlier_sweep_offer_stop(opts, &where, name);
     }
     if (!config->force_new) {
         restore_environment(config->home, name, !config->continues);
     }
-    if (effect == FILE_STARTS_NEW && !config->has_pool) {
+    if (starts_new && !config->has_pool) {
         place_warn_of_earlier(opts, config->home, name);
     }
-    return place_start(opts, effect == FILE_CONTINUES ? name : NULL, config);
+    return place_start(opts, starts_new || decision == FILE_NOTHING ? NULL : name,
+                       config);
 }
 
 /* The name of a running sweep that is part of the launch; owned. NULL: none is. */
