@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_plan.c – `winnow plan`: prints the sweep as it would run, without running it.
- * Reads a home only for the sweeps that the file imports. */
+ * Reads a home only for the sweep of the file's name, and those that it imports. */
 #include "cli/io/io.h"
 
 #include "base/json.h"
@@ -17,6 +17,7 @@
 #include "client/plan/rungs.h"
 #include "client/project/inputs.h"
 #include "client/project/spec_file.h"
+#include "client/start/decide.h"
 #include "core/spec/input_spec.h"
 #include "core/suggest/suggest.h"
 #include "samplers/fresh.h"
@@ -226,6 +227,42 @@ static enum err_code hash_inputs(const struct spec_file *file,
     return ERR_OK;
 }
 
+/* What `winnow run` would do to the sweep of the file's name. NULL: there is none, or
+ * the home does not say. */
+static json_t *decide(const struct spec_file *file,
+                      const struct sweep_spec *spec,
+                      const struct where *where)
+{
+    AUTO_JSON json_t *sweep = NULL;
+    AUTO_JSON json_t *earlier = NULL;
+    AUTO_FREE char *text = mem_strdup(file->text);
+    struct err err = { 0 };
+    if (where->connect != NULL
+        || where_ask(where, "show", "ref", spec->name, &sweep, NULL) != ERR_OK
+        || inputs_pin_text(&text, file->directory, where, &err) != ERR_OK) {
+        return NULL;
+    }
+    struct spec_file pinned = *file;
+    pinned.text = text;
+    static const char *const actions[] = {
+        [FILE_NEW] = "starts a new sweep after",
+        [FILE_RESUME] = "resumes",
+        [FILE_EDIT] = "edits and continues",
+        [FILE_REPLACE] = "replaces",
+        [FILE_NOTHING] = "only shows the result of",
+        [FILE_ASK] = "asks for --continue or --new, because of",
+        [FILE_REFUSE] = "needs --new, because it cannot continue",
+    };
+    enum file_decision decision = start_decide(where, &pinned, spec, sweep, &earlier);
+    const char *keys = json_text(earlier, "differs");
+    AUTO_FREE char *line =
+        mem_printf("%s sweep %.8s%s%s", actions[decision], json_text(sweep, "id"),
+                   keys[0] != '\0' ? "; the file differs in " : "", keys);
+    json_put_str(earlier, "decision", file_decision_name(decision));
+    json_put_str(earlier, "text", line);
+    return json_flag(earlier, "is_guess") ? NULL : json_incref(earlier);
+}
+
 static enum err_code plan_spec(const struct spec_file *file,
                                const struct sweep_spec *spec,
                                const struct where *where,
@@ -239,9 +276,15 @@ static enum err_code plan_spec(const struct spec_file *file,
     }
     AUTO_JSON json_t *samples = json_array();
     AUTO_JSON json_t *project = preview_project(file, spec);
+    AUTO_JSON json_t *earlier = decide(file, spec, where);
     enum err_code code = preview_samples(file->imports, spec, samples, err);
     if (code == ERR_OK && format == OUTPUT_TABLE) {
         print_plan(file, spec, samples, project, hashes, out);
+        if (earlier != NULL) {
+            strbuf_adds(out, "# winnow run: ");
+            output_clean(json_text(earlier, "text"), out);
+            strbuf_addc(out, '\n');
+        }
     } else if (code == ERR_OK) {
         AUTO_JSON json_t *json = preview_json(spec, json_incref(samples), project);
         if (file->import_lines != NULL) {
@@ -250,6 +293,7 @@ static enum err_code plan_spec(const struct spec_file *file,
         if (spec->inputs.len > 0) {
             json_put(json, "input_hashes", json_incref(hashes));
         }
+        json_put_optional(json, "decision", json_str(earlier, "decision"));
         output_object(json, format, out);
     }
     return code;

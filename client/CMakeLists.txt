@@ -45,6 +45,10 @@ target_link_libraries(infer PUBLIC core base_sys packages samplers pruners)
 add_module(project project follow_up)
 target_link_libraries(project PUBLIC findings infer points packages client agent)
 
+# Starts or continues a sweep.
+add_module(start start)
+target_link_libraries(start PUBLIC project)
+
 # Previews, simulates and tries a sweep for `winnow plan`.
 add_module(plan plan)
 target_link_libraries(plan PUBLIC project reports metrics)

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* earlier_sweep.c – asks before `winnow run` computes again. The engine decides what a
- * file can do (engine_submit.c). */
+ * file can do (file_decision.c). */
 #include "cli/run/earlier_sweep.h"
 
 #include <strings.h>
 
 #include "base/json_reader.h"
+#include "base/shell_word.h"
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
+#include "client/start/decide.h"
+
+#define QUESTION    "Continue it and keep its results, or start a new sweep?"
+#define IMPORT_BEST " --new --set 'import={sweep: \"%.8s\", related: true}'"
 
 static bool may_ask(const struct opts *opts)
 {
@@ -34,6 +39,71 @@ static int ask(const char *question, const char *usual, const char *other)
     }
 }
 
+/* WISH_NONE: the input has ended. */
+static enum file_wish ask_to_continue(const char *name, const json_t *earlier)
+{
+    const char *line = json_text(earlier, "values");
+    bool has_ended = start_has_ended(earlier);
+    output_say("sweep %s (%.8s) is %s%s", name, json_text(earlier, "id"),
+               has_ended ? json_text(earlier, "state") : "unfinished",
+               line[0] != '\0' ? ", and the file has changed:" : "");
+    while (line[0] != '\0') {
+        size_t len = strcspn(line, "\n");
+        output_say("  %.*s", (int)len, line);
+        line += len + (line[len] != '\0');
+    }
+    if (has_ended && !json_flag(earlier, "has_work")) {
+        output_say("continuing leaves nothing to run, until you raise the budget, add "
+                   "points to a grid or retry failed trials");
+    }
+    if (!json_flag(earlier, "editable")) {
+        output_say("its results may not be comparable with new ones");
+        int answer = ask(QUESTION " [c/N] ", "new", "continue");
+        return answer < 0 ? WISH_NONE : answer == 0 ? WISH_NEW : WISH_CONTINUE;
+    }
+    int answer = ask(QUESTION " [C/n] ", "continue", "new");
+    return answer < 0 ? WISH_NONE : answer == 0 ? WISH_CONTINUE : WISH_NEW;
+}
+
+/* Says how to get back to the work of the sweep before the new one. */
+static void say_why_new(const struct opts *opts,
+                        const struct where *where,
+                        const char *source,
+                        const json_t *sweep,
+                        const json_t *earlier)
+{
+    const char *id = json_text(sweep, "id");
+    const char *state = json_text(sweep, "state");
+    const char *keys = json_text(earlier, "differs");
+    AUTO_STRBUF struct strbuf next = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    if (opt_given(opts, OPT_QUIET) || strcmp(state, "failed") == 0
+        || json_flag(earlier, "is_guess")) {
+        return; /* running a failed command again needs no comment */
+    }
+    if (json_text(earlier, "refusal")[0] == '\0') {
+        strbuf_adds(&next, "pass --continue next time to keep its results; ");
+    }
+    if (keys[0] == '\0') {
+        strbuf_addf(&next, "to continue that one now: winnow resume %.8s", id);
+    } else if (opt_given(opts, OPT_SET)) {
+        strbuf_addf(&next,
+                    "to start from its best points, add to this command:" IMPORT_BEST,
+                    id);
+    } else if (json_flag(earlier, "editable")) {
+        strbuf_addf(&next, "to continue that one now: winnow edit %.8s ", id);
+        shell_word_add(source, " ", &next);
+        strbuf_adds(&next, strcmp(state, "stopped") == 0 ? " --resume" : "");
+    } else {
+        strbuf_adds(&next, "to start from its best points: winnow run ");
+        shell_word_add(source, " ", &next);
+        strbuf_addf(&next, IMPORT_BEST, id);
+    }
+    where_add_options(where, &next);
+    output_say("this is a new sweep, because the last one %s%s; %s",
+               keys[0] == '\0' ? "was stopped" : "has ended and differs in ", keys,
+               strbuf_cstr(&next));
+}
+
 enum err_code earlier_sweep_choose(const struct opts *opts,
                                    const struct where *where,
                                    const struct spec_file *file,
@@ -44,9 +114,34 @@ enum err_code earlier_sweep_choose(const struct opts *opts,
                                    enum file_decision *out,
                                    struct err *err)
 {
-    (void)opts, (void)where, (void)file, (void)spec, (void)origin, (void)sweep,
-        (void)err;
-    *out = *wish == WISH_NEW ? FILE_NEW : FILE_RESUME;
+    UNUSED(origin);
+    AUTO_JSON json_t *earlier = NULL;
+    enum file_decision decision =
+        *wish == WISH_NEW ? FILE_NEW : start_decide(where, file, spec, sweep, &earlier);
+    const char *keys = json_text(earlier, "differs");
+    if (decision == FILE_ASK && *wish == WISH_NONE && may_ask(opts)) {
+        *wish = ask_to_continue(spec->name, earlier);
+        if (*wish == WISH_NONE) {
+            return err_set(err, ERR_USAGE, "no answer; pass --continue or --new");
+        }
+    }
+    bool leaves_results = decision == FILE_ASK
+                              ? *wish == WISH_NONE && start_has_ended(sweep)
+                              : decision == FILE_NEW && !json_flag(earlier, "is_empty");
+    if (leaves_results && *wish == WISH_CONTINUE) {
+        return err_set(err, ERR_STATE,
+                       "sweep '%s' cannot continue with this file%s%s: %s", spec->name,
+                       keys[0] != '\0' ? ", which differs in " : "", keys,
+                       json_text(earlier, "refusal"));
+    }
+    if (leaves_results && *wish == WISH_NONE) {
+        say_why_new(opts, where, file->source, sweep, earlier);
+    }
+    /* The submission reports refusals: only it knows who owns and runs the sweep. */
+    bool tries_edit = decision == FILE_ASK || decision == FILE_REFUSE;
+    *out = leaves_results || *wish == WISH_NEW ? FILE_NEW
+           : tries_edit                        ? FILE_EDIT
+                                               : decision;
     return ERR_OK;
 }
 

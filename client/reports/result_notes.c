@@ -4,6 +4,7 @@
 
 #include "base/json_reader.h"
 #include "client/connection/where.h"
+#include "core/spec/point.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -40,6 +41,32 @@ static char *warn_of_stopping(struct look *look,
     return stop_warning(spec, metrics);
 }
 
+static char *warn_of_removed(const struct space *space, const json_t *trial)
+{
+    AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
+    const json_t *params = json_object_get(trial, "params");
+    struct err err = { 0 };
+    if (params == NULL || space->open
+        || point_from_json(space, params, x, &err) == ERR_OK) {
+        return NULL;
+    }
+    return mem_printf("the best trial, %lld, is outside the edited space: %s",
+                      (long long)json_int(trial, "number"), err.msg);
+}
+
+/* Other searches replace a cancelled trial, or do not need its point. */
+static char *warn_of_cancelled(const struct sweep_spec *spec, const json_t *sweep)
+{
+    long long count = json_int(json_object_get(sweep, "trials"), "cancelled");
+    if (count == 0 || spec->sampler->count == NULL
+        || strcmp(json_text(sweep, "state"), "finished") != 0) {
+        return NULL;
+    }
+    return mem_printf("%lld trial%s cancelled, so the grid may lack points; see "
+                      "`winnow trials %s --state cancelled`",
+                      count, count == 1 ? " was" : "s were", spec->name);
+}
+
 static void add_note(json_t *notes, const char *kind, char *owned_text)
 {
     AUTO_FREE char *text = owned_text;
@@ -63,4 +90,8 @@ void result_notes_add(struct look *look, const json_t *sweep, json_t *findings)
     }
     const json_t *trial = json_is_array(best) ? json_array_get(best, 0) : best;
     add_note(notes, "stopping", warn_of_stopping(look, spec, sweep, trial));
+    add_note(notes, "cancelled", warn_of_cancelled(spec, sweep));
+    if (json_int(sweep, "revision") > 1) {
+        add_note(notes, "outside", warn_of_removed(spec->space, trial));
+    }
 }

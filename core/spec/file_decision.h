@@ -3,6 +3,9 @@
 #ifndef CORE_SPEC_FILE_DECISION_H
 #define CORE_SPEC_FILE_DECISION_H
 
+#include "core/spec/spec_keys.h"
+#include "core/states.h"
+
 /* --continue or --new, or the answer to the question. */
 enum file_wish {
     WISH_NONE,
@@ -19,5 +22,33 @@ enum file_decision {
     FILE_ASK,     /* edit or new: the user chooses */
     FILE_REFUSE
 };
+
+enum file_route {
+    ROUTE_RUN,
+    ROUTE_SUBMIT, /* never asks, and edits only to give a finished sweep more work */
+    ROUTE_EDIT,
+    ROUTE_STEP, /* of a workflow, whose key has matched the sweep's */
+};
+
+struct file_facts {
+    enum file_route route;
+    enum file_wish wish;
+    enum sweep_state state;
+    enum key_change change;
+    bool is_refused;      /* the file is not allowed as an edit */
+    bool is_held;         /* another command or a coordinator runs the sweep */
+    bool is_empty;        /* a new sweep would lose no result */
+    bool may_find_metric; /* trials lacked the metric, and the file may change that */
+    bool changed_back;    /* the file was run before, and another version since */
+    bool has_work;        /* a sweep that has ended would run again */
+    bool extends; /* … as the same search, with a larger budget or more repeats */
+    bool lowers_budget;
+};
+
+enum file_decision file_decide(const struct file_facts *facts);
+/* As in JSON. */
+const char *file_decision_name(enum file_decision decision);
+/* The same in the words of older releases, for a sweep that has ended. */
+const char *file_decision_effect(enum file_decision decision);
 
 #endif

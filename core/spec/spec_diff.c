@@ -9,6 +9,7 @@
 #include "base/yaml.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_keys.h"
 #include "core/spec/spec_set.h"
 
 #include <string.h>
@@ -24,7 +25,8 @@ struct frame {
 };
 
 struct differ {
-    const struct space *spaces[2];
+    const struct sweep_spec *specs[2];
+    struct spec_change worst;
     struct frame frames[DEPTH];
     const char *names[DEPTH]; /* the key each frame above stands at */
     size_t depth;
@@ -36,33 +38,49 @@ struct differ {
     bool others; /* another one does */
 };
 
-static void put_key(const struct differ *d, const char *key, struct strbuf *out)
+/* `params` are printed as part of the space. Whether a file has the parameter there,
+ * and neither file searches it. */
+static bool is_fixed_param(const struct differ *d, const char *name)
 {
-    for (size_t i = 0; i + 1 < d->depth; i++) {
-        strbuf_addf(out, "%s.", d->names[i]);
+    bool is_listed = false;
+    for (size_t i = 0; i < ARRAY_LEN(d->specs); i++) {
+        const struct sweep_spec *spec = d->specs[i];
+        AUTO_YAML struct yaml_node *root = NULL;
+        ptrdiff_t at = space_find(spec->space, name);
+        if ((at >= 0 && spec->space->params[at].low < spec->space->params[at].high)
+            || yaml_parse(spec->text, strlen(spec->text), "", &root, NULL) != ERR_OK) {
+            return false;
+        }
+        is_listed = is_listed || yaml_get(yaml_get(root, "params"), name) != NULL;
     }
-    strbuf_adds(out, key);
+    return is_listed;
 }
 
 static bool is_allowed(const struct differ *d, const char *key)
 {
-    struct strbuf AUTO_STRBUF whole = STRBUF_INIT(DIFF_TEXT_MAX);
     bool found = false;
-    put_key(d, key, &whole);
     for (size_t i = 0; i < d->allowed_len && !found; i++) {
         size_t len = strlen(d->allowed[i]);
-        const char *text = strbuf_cstr(&whole);
-        found = strncmp(text, d->allowed[i], len) == 0
-                && (text[len] == '.' || text[len] == '\0');
+        found = strncmp(key, d->allowed[i], len) == 0
+                && (key[len] == '.' || key[len] == '\0');
     }
     return found;
 }
 
 static void report(struct differ *d, const char *key)
 {
+    AUTO_STRBUF struct strbuf whole = STRBUF_INIT(DIFF_TEXT_MAX);
+    bool is_fixed =
+        d->depth == 2 && strcmp(d->names[0], "space") == 0 && is_fixed_param(d, key);
+    for (size_t i = 0; i + 1 < d->depth; i++) {
+        strbuf_addf(&whole, "%s.", is_fixed ? "params" : d->names[i]);
+    }
+    strbuf_adds(&whole, key);
     strbuf_adds(d->keys, d->found == 0 ? "" : d->with_values ? "\n" : ", ");
-    put_key(d, key, d->keys);
-    d->others = d->others || !is_allowed(d, key);
+    strbuf_add_str(d->keys, strbuf_str(&whole));
+    const struct spec_change change = spec_key_change(strbuf_str(&whole));
+    d->worst = change.kind > d->worst.kind ? change : d->worst;
+    d->others = d->others || !is_allowed(d, strbuf_cstr(&whole));
     d->found++;
 }
 
@@ -80,9 +98,9 @@ static bool same_spelling(const struct differ *d, const char *key)
 {
     bool whole = d->depth == 1 && strcmp(key, "space") == 0;
     bool one = d->depth == 2 && strcmp(d->names[0], "space") == 0;
-    for (size_t i = 0; (whole || one) && i < d->spaces[0]->len; i++) {
-        const struct param *param = &d->spaces[0]->params[i];
-        const struct space *other = d->spaces[1];
+    for (size_t i = 0; (whole || one) && i < d->specs[0]->space->len; i++) {
+        const struct param *param = &d->specs[0]->space->params[i];
+        const struct space *other = d->specs[1]->space;
         if ((whole || strcmp(param->name, key) == 0)
             && !space_same_spelling(param,
                                     &other->params[space_find(other, param->name)])) {
@@ -171,8 +189,8 @@ compare(struct differ *d, const struct sweep_spec *a, const struct sweep_spec *b
         report(d, "the sweep file");
         return;
     }
-    d->spaces[0] = a->space;
-    d->spaces[1] = b->space;
+    d->specs[0] = a;
+    d->specs[1] = b;
     d->frames[0] = (struct frame){ .a = left, .b = right };
     d->depth = 1;
     compare_trees(d);
@@ -197,6 +215,15 @@ size_t sweep_spec_diff(const struct sweep_spec *a,
     struct differ d = { .keys = keys };
     compare(&d, a, b);
     return d.found;
+}
+
+struct spec_change sweep_spec_change(const struct sweep_spec *a,
+                                     const struct sweep_spec *b)
+{
+    AUTO_STRBUF struct strbuf all = STRBUF_INIT(DIFF_TEXT_MAX);
+    struct differ d = { .keys = &all };
+    compare(&d, a, b);
+    return d.worst;
 }
 
 void sweep_spec_diff_values(const struct sweep_spec *a,

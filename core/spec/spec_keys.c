@@ -34,6 +34,7 @@ struct key {
     uint32_t min, max;
     int64_t preset;    /* the default of a plain type */
     const char *unset; /* a word that means the same as leaving the key out */
+    const char *fixed; /* why it cannot be edited; NULL: it can */
     /* Both run after the type's reader, even if the key is absent. */
     spec_read_fn *read;
     spec_read_in_fn *read_in;
@@ -124,6 +125,27 @@ struct spec_key_names spec_keys_with(unsigned flags)
         }
     }
     return names;
+}
+
+struct spec_change spec_key_change(struct str name)
+{
+    unsigned flags = 0;
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        struct str row = str_from(keys[i].name);
+        if (!str_starts(name, row)
+            || (name.len > row.len && strchr(". ", name.ptr[row.len]) == NULL)) {
+            continue;
+        }
+        if (keys[i].fixed != NULL) {
+            return (struct spec_change){ CHANGE_FIXED, keys[i].name, keys[i].fixed };
+        }
+        flags |= keys[i].flags;
+    }
+    return (struct spec_change){ .kind = (flags & KEY_PROGRAM) != 0   ? CHANGE_PROGRAM
+                                         : (flags & KEY_BUDGET) != 0  ? CHANGE_BUDGET
+                                         : (flags & KEY_RESUMES) != 0 ? CHANGE_OPERATION
+                                         : (flags & KEY_REPEATS) != 0 ? CHANGE_REPEATS
+                                                                      : CHANGE_SEARCH };
 }
 
 /* The keys of one map, with the last parts of their names. */

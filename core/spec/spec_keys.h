@@ -23,6 +23,7 @@ enum spec_key_flag {
     KEY_NOT_REPRODUCED = 1u << 10, /* the reproduction of a trial drops it */
     KEY_RARE = 1u << 11,           /* errors list it after the other known keys */
     KEY_REPEATS = 1u << 12,        /* edits may give finished trials more runs */
+    KEY_BUDGET = 1u << 13,         /* edits only move the end of the sweep */
 };
 
 #define SPEC_KEY_ROWS_MAX 96
@@ -33,6 +34,33 @@ struct spec_key_names {
 
 /* The keys that have any of the flags, in the order of the table. */
 struct spec_key_names spec_keys_with(unsigned flags);
+
+/* What a change of a key means for earlier results, mildest first. Up to CHANGE_SEARCH,
+ * they stay comparable with new ones. */
+enum key_change {
+    CHANGE_NONE,
+    CHANGE_BUDGET,
+    CHANGE_OPERATION, /* KEY_RESUMES */
+    CHANGE_REPEATS,
+    CHANGE_SEARCH, /* keys of no other class */
+    CHANGE_PROGRAM,
+    CHANGE_FIXED,
+};
+
+#define NOT_COMPARABLE "earlier results would not be comparable with new ones"
+
+struct spec_change {
+    enum key_change kind;
+    const char *key, *reason; /* of CHANGE_FIXED; static */
+};
+
+/* `name` is one key as sweep_spec_diff writes it. */
+struct spec_change spec_key_change(struct str name);
+
+struct sweep_spec;
+/* That of the most severe difference. */
+struct spec_change sweep_spec_change(const struct sweep_spec *a,
+                                     const struct sweep_spec *b);
 
 /* Whether trials may compute something else after these keys have changed. `keys` is a
  * list as sweep_spec_diff writes it. */

@@ -106,14 +106,11 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
 
 bool spec_keys_change_program(const char *keys)
 {
-    const struct spec_key_names program = spec_keys_with(KEY_PROGRAM);
     struct str rest = str_from(keys);
     struct str key;
     while (str_split_next(&rest, ',', &key)) {
-        for (size_t i = 0; i < program.len; i++) {
-            if (str_starts(str_trim(key), str_from(program.ptr[i]))) {
-                return true;
-            }
+        if (spec_key_change(str_trim(key)).kind == CHANGE_PROGRAM) {
+            return true;
         }
     }
     return false;

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "coordinator/engine/engine_state.h"
+#include "core/spec/file_decision.h"
 
 /* ---- engine_data.c: the identity of a sweep's data, and of a workflow's step. */
 
@@ -48,20 +49,14 @@ void engine_resume_submitted(struct engine *engine,
                              struct sweep *sweep,
                              struct effects *effects);
 
-/* What a submitted file would do as an edit. */
-struct edit_preview {
-    /* Why it cannot be applied. ERR_EXISTS: only an explicit edit may do that. */
-    struct err refusal;
-    bool has_work;      /* a sweep that has ended would run again */
-    bool raises_budget; /* … and is the same search, with more to do */
-    bool is_empty;      /* a new sweep would lose no result */
-    bool replaces;      /* … and the file needs one */
-};
-struct edit_preview engine_preview_submitted(const struct engine *engine,
-                                             struct sweep *sweep,
-                                             struct sweep_spec *spec);
-/* Applies a file that the preview has not refused, and restarts an ended sweep that
- * then has work. The sweep keeps its project. */
+/* What a submitted file would do as an edit. Sets `refusal` if it is not allowed. */
+struct file_facts engine_file_facts(const struct engine *engine,
+                                    struct sweep *sweep,
+                                    struct sweep_spec *spec,
+                                    const struct ev_submit *submit,
+                                    struct err *refusal);
+/* Applies a file that is not refused, and restarts an ended sweep that then has work.
+ * Unless it is a workflow's step, the sweep keeps its project. */
 void engine_edit_submitted(struct engine *engine,
                            struct sweep *sweep,
                            struct sweep_spec *spec,
@@ -77,20 +72,10 @@ char *engine_next_command(const struct engine *engine,
                           const struct sweep *sweep,
                           const char *ref) MUST_USE;
 
-/* Applies the file of a submission with the sweep's step key: to a finished sweep only
- * if its budget gives it more to do. A stopped sweep runs again. */
-MUST_USE
-enum err_code engine_continue_step(struct engine *engine,
-                                   struct sweep *sweep,
-                                   struct sweep_spec *spec,
-                                   const struct ev_submit *submit,
-                                   struct effects *effects,
-                                   struct err *err);
-
 /* ---- engine_submit.c: a submitted file continues a sweep, or starts one. */
 
-/* Appends the JSON field "earlier": what `winnow run` of the file would do to a sweep
- * that has ended. */
+/* Appends the JSON field "earlier": what `winnow run` of the file would do to the
+ * sweep, if nobody else runs it. */
 void engine_describe_earlier(const struct engine *engine,
                              struct sweep *earlier,
                              struct sweep_spec *spec,

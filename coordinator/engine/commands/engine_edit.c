@@ -35,7 +35,8 @@ struct edit {
     const struct sweep_spec *was;
     struct sweep_spec *spec; /* owned until the record is applied */
     const char *mlproject;
-    const struct origin *origin;
+    struct origin origin;
+    struct spec_change change;
     const char *project;                  /* hash of the package; NULL: none */
     bool space, sampler, enqueue, budget; /* what differs */
     bool adds_runs;                       /* finished trials get more repeats */
@@ -69,6 +70,9 @@ static void find_differences(struct edit *edit)
 {
     const struct budget *a = &edit->was->budget;
     const struct budget *b = &edit->spec->budget;
+    edit->change = sweep_spec_change(edit->was, edit->spec);
+    edit->differing = sweep_spec_diff(edit->was, edit->spec, &edit->keys);
+    edit->project = origin_package(edit->sweep, edit->spec, &edit->origin);
     edit->space = !space_same_points(edit->was->space, edit->spec->space);
     edit->step_unit =
         edit->sweep->trials.len > 0 && sweep_spec_stops(edit->was)
@@ -85,49 +89,31 @@ static void find_differences(struct edit *edit)
                    || (a->has_target && a->target != b->target);
 }
 
-static const char *changed_objective(const struct objective *was,
-                                     const struct objective *is)
+static enum err_code refuse_key(const char *key, const char *reason, struct err *err)
 {
-    const char *key = NULL;
-    if (strcmp(was->metric, is->metric) != 0) {
-        key = "objective.metric";
-    } else if (was->goal != is->goal) {
-        key = "objective.goal";
-    } else if (was->read != is->read) {
-        key = "objective.read";
-    }
-    return key;
-}
-
-static enum err_code check_objective(const struct edit *edit, struct err *err)
-{
-    const struct sweep_spec *spec = edit->spec;
-    const char *key = changed_objective(&edit->was->objective, &spec->objective);
-    bool differ = edit->was->more_len != spec->more_len;
-    for (size_t i = 1; key == NULL && !differ && i < objectives_len(spec); i++) {
-        differ =
-            changed_objective(results_at(edit->was, i), results_at(spec, i)) != NULL;
-    }
-    if (key == NULL && !differ) {
-        if (sweep_gathers(edit->sweep, spec) || sweep_has_no_results(edit->sweep)) {
-            return ERR_OK;
-        }
-        return err_set(err, ERR_STATE,
-                       "'constraints' cannot use a new metric, because earlier trials "
-                       "did not record it as a result; submit the file with --new");
-    }
-    key = key != NULL ? key : "objectives";
     return err_set(err, ERR_STATE,
-                   "'%s' cannot be edited, because earlier results would not be "
-                   "comparable with new ones; submit the file with --new",
-                   key);
+                   "'%s' cannot be edited, because %s; submit the file with --new", key,
+                   reason);
 }
 
-static bool same_checkpoint(const struct run_options *a, const struct run_options *b)
+static enum err_code check_objectives(const struct edit *edit, struct err *err)
 {
-    return a->checkpoint == b->checkpoint
-           && (a->checkpoint != CHECKPOINT_PATH
-               || strcmp(a->checkpoint_path, b->checkpoint_path) == 0);
+    bool same = edit->was->more_len == edit->spec->more_len;
+    for (size_t i = 0; same && i < objectives_len(edit->spec); i++) {
+        const struct objective *was = results_at(edit->was, i);
+        const struct objective *is = results_at(edit->spec, i);
+        same = strcmp(was->metric, is->metric) == 0 && was->goal == is->goal
+               && was->read == is->read;
+    }
+    if (!same) {
+        return refuse_key("objectives", NOT_COMPARABLE, err);
+    }
+    if (sweep_gathers(edit->sweep, edit->spec) || sweep_has_no_results(edit->sweep)) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_STATE,
+                   "'constraints' cannot use a new metric, because earlier trials "
+                   "did not record it as a result; submit the file with --new");
 }
 
 static bool enumerates(const struct sweep_spec *spec)
@@ -144,10 +130,7 @@ static enum err_code check_data(const struct edit *edit, struct err *err)
         same = strcmp(was->outputs[i].path, spec->outputs[i].path) == 0;
     }
     if (!same) {
-        return err_set(
-            err, ERR_STATE,
-            "'outputs' cannot be edited, because earlier trials did not keep "
-            "them; submit the file with --new");
+        return refuse_key("outputs", "earlier trials did not keep them", err);
     }
     if (was->once != spec->once || was->no_objective != spec->no_objective) {
         return err_set(err, ERR_STATE,
@@ -200,39 +183,14 @@ static enum err_code check_grid(const struct edit *edit, struct err *err)
 
 static enum err_code check_changes(const struct edit *edit, struct err *err)
 {
-    if (strcmp(edit->was->name, edit->spec->name) != 0) {
-        return err_set(err, ERR_STATE,
-                       "'name' cannot be edited, because it identifies the sweep; "
-                       "submit the file as another sweep with --new");
-    }
-    if (strcmp(text_or(edit->was->experiment, ""), text_or(edit->spec->experiment, ""))
-        != 0) {
-        return err_set(
-            err, ERR_STATE,
-            "'experiment' cannot be edited, because runs stay in the "
-            "experiment in which they were created; submit the file with --new");
-    }
-    enum err_code code = check_data(edit, err);
-    code = code == ERR_OK ? check_objective(edit, err) : code;
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (!same_checkpoint(&edit->was->run, &edit->spec->run)) {
-        return err_set(
-            err, ERR_STATE,
-            "'run.checkpoint' cannot be edited, because trials could not resume from "
-            "their existing checkpoints; submit the file with --new");
-    }
-    if (!same_prints(edit, sweep_spec_print_imports)) {
-        return err_set(
-            err, ERR_STATE,
-            "'import' cannot be edited, because it is read when the sweep is "
-            "created; add results with winnow import, or submit the file "
-            "with --new");
+    if (edit->change.kind == CHANGE_FIXED) {
+        return refuse_key(edit->change.key, edit->change.reason, err);
     }
     const struct revision next = { .spec = edit->spec,
                                    .project = unconst(edit->project) };
-    code = sweep_check_seeds(edit->sweep, &next, err);
+    enum err_code code = check_data(edit, err);
+    code = code == ERR_OK ? check_objectives(edit, err) : code;
+    code = code == ERR_OK ? sweep_check_seeds(edit->sweep, &next, err) : code;
     return code == ERR_OK ? check_grid(edit, err) : code;
 }
 
@@ -355,7 +313,7 @@ static size_t changed_tags(const struct edit *edit, struct rec_note *tags)
                                              .value = tag->value };
         }
     }
-    len += origin_add_tags(edit->spec, edit->origin, tags + len);
+    len += origin_add_tags(edit->spec, &edit->origin, tags + len);
     if (edit->drops_step_key) {
         tags[len++] = (struct rec_note){ .kind = NOTE_TAG, .name = TAG_STEP_KEY };
     }
@@ -367,7 +325,7 @@ emit_edited(struct engine *engine, const struct edit *edit, struct effects *effe
 {
     struct sweep *sweep = edit->sweep;
     size_t tags_max =
-        edit->was->tags_len + edit->spec->tags_len + edit->origin->tags_len + 1;
+        edit->was->tags_len + edit->spec->tags_len + edit->origin.tags_len + 1;
     AUTO_FREE struct rec_note *tags = mem_alloc_array(tags_max, sizeof *tags);
     /* A cursor means nothing to another sampler, or in another grid. */
     bool starts_over = edit->sampler || (edit->space && enumerates(edit->spec));
@@ -411,9 +369,8 @@ static void recall_if_needs_differ(struct engine *engine,
     }
 }
 
-static bool runs_again(const struct engine *engine,
-                       const struct edit *edit,
-                       const struct steer_edit *ev)
+static bool
+runs_again(const struct engine *engine, const struct edit *edit, bool resumes)
 {
     const struct sweep *sweep = edit->sweep;
     enum sweep_end end = SWEEP_END_NONE;
@@ -423,7 +380,7 @@ static bool runs_again(const struct engine *engine,
         return false;
     }
     if (sweep->state != SWEEP_FINISHED) {
-        return ev->resume;
+        return resumes;
     }
     bool tried = sweep->end == SWEEP_END_TRIED;
     return edit->adds_runs || edit->space || edit->sampler || edit->enqueue
@@ -461,11 +418,26 @@ static void reopen(struct engine *engine,
     }
 }
 
-static void
-run_again(struct engine *engine, struct sweep *sweep, struct effects *effects)
+static void apply_edit(struct engine *engine,
+                       const struct edit *edit,
+                       bool resumes,
+                       struct effects *effects)
 {
-    AUTO_FREE char *cause = mem_printf("edited, revision %zu", sweep->revisions.len);
-    reopen(engine, sweep, cause, effects);
+    struct sweep *sweep = edit->sweep;
+    bool new_guess = guess_is_new(edit->was->space, edit->spec->space);
+    if (edit->differing > 0) {
+        emit_edited(engine, edit, effects);
+        recall_if_needs_differ(engine, edit, effects);
+    }
+    if (runs_again(engine, edit, resumes)) {
+        AUTO_FREE char *cause =
+            mem_printf("edited, revision %zu", sweep->revisions.len);
+        reopen(engine, sweep, cause, effects);
+    }
+    engine_add_missing_runs(engine, sweep, edit->was, effects);
+    if (new_guess) {
+        engine_queue_guess(engine, sweep, effects);
+    }
 }
 
 bool engine_restart_stopped(struct engine *engine,
@@ -563,9 +535,7 @@ static void carry_out(struct engine *engine,
         strbuf_addf(&more, ",\"replaces\":\"%s\"", sweep->run_id.hex);
     }
     if (ev->dry_run) {
-        if (sweep_state_is_final(sweep->state)) {
-            engine_describe_earlier(engine, sweep, edit->spec, &more);
-        }
+        engine_describe_earlier(engine, sweep, edit->spec, &more);
         answer(effects, event->token, edit, differs ? "would change" : "unchanged",
                outside, strbuf_cstr(&more));
         return;
@@ -583,25 +553,14 @@ static void carry_out(struct engine *engine,
         }
         return;
     }
-    bool new_guess = guess_is_new(edit->was->space, edit->spec->space);
-    if (differs) {
-        emit_edited(engine, edit, effects);
-        recall_if_needs_differ(engine, edit, effects);
-    }
-    if (runs_again(engine, edit, ev)) {
-        run_again(engine, sweep, effects);
-    }
-    engine_add_missing_runs(engine, sweep, edit->was, effects);
-    if (new_guess) {
-        engine_queue_guess(engine, sweep, effects);
-    }
+    apply_edit(engine, edit, ev->resume, effects);
     answer(effects, event->token, edit, differs ? "edited" : "unchanged", outside, "");
 }
 
 /* Trials run with the rights, agents and secrets of the sweep's owner. */
 static enum err_code check_same_program(const struct edit *edit, struct err *err)
 {
-    if (!origin_differs(edit->sweep, edit->origin) && changes_only(edit, KEY_LIMIT)) {
+    if (!origin_differs(edit->sweep, &edit->origin) && changes_only(edit, KEY_LIMIT)) {
         return ERR_OK;
     }
     return err_set(
@@ -640,22 +599,24 @@ static enum err_code edit_prepare(struct engine *engine,
         sweep_spec_destroy(edit->spec);
         edit->spec = kept;
     }
+    edit->origin = ev->origin;
     find_differences(edit);
-    edit->differing = sweep_spec_diff(edit->was, edit->spec, &edit->keys);
-    edit->origin = &ev->origin;
-    edit->project = origin_package(edit->sweep, edit->spec, edit->origin);
-    if (origin_differs(edit->sweep, edit->origin)) {
+    if (origin_differs(edit->sweep, &edit->origin)) {
         strbuf_adds(&edit->keys, edit->differing > 0 ? ", " : "");
         strbuf_adds(&edit->keys, "project (its files)");
         edit->differing++;
     }
     edit->drops_step_key = edit->sweep->step_key != NULL
-                           && (origin_differs(edit->sweep, edit->origin)
+                           && (origin_differs(edit->sweep, &edit->origin)
                                || !changes_only(edit, KEY_SAME_STEP));
     code = ev->keeps_program ? check_same_program(edit, err) : ERR_OK;
     code = code == ERR_OK ? check_changes(edit, err) : code;
-    edit->replaces =
-        (code != ERR_OK || may_find_metric(edit)) && edit_may_replace(edit, steer);
+    const struct file_facts facts = { .route = ROUTE_EDIT,
+                                      .change = edit->change.kind,
+                                      .is_refused = code != ERR_OK,
+                                      .is_empty = edit_may_replace(edit, steer),
+                                      .may_find_metric = may_find_metric(edit) };
+    edit->replaces = file_decide(&facts) == FILE_REPLACE;
     return edit->replaces ? ERR_OK : code;
 }
 
@@ -678,48 +639,24 @@ void engine_on_edit(struct engine *engine,
 
 /* ---- a submitted file ---- */
 
-static const struct steer_edit RESUMING = { .resume = true };
-
 /* The caller frees `keys`. */
-static struct edit submitted_edit(struct sweep *sweep, struct sweep_spec *spec)
+static struct edit submitted_edit(struct sweep *sweep,
+                                  struct sweep_spec *spec,
+                                  const struct ev_submit *submit)
 {
-    static const struct origin as_it_was = { .package = NULL };
+    bool is_step = step_is_submitted(submit, spec);
+    /* Without the request's tags, so that a step keeps its first parent. */
     struct edit edit = { .sweep = sweep,
                          .was = sweep->spec,
                          .spec = spec,
-                         .origin = &as_it_was,
-                         .project = origin_package(sweep, spec, &as_it_was),
-                         .submitted = true,
+                         .mlproject = submit->mlproject,
+                         .origin.package = is_step ? submit->origin.package : NULL,
+                         .submitted = !is_step,
                          .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
     find_differences(&edit);
-    edit.differing = sweep_spec_diff(edit.was, spec, &edit.keys);
     edit.drops_step_key =
-        sweep->step_key != NULL && !changes_only(&edit, KEY_SAME_STEP);
+        !is_step && sweep->step_key != NULL && !changes_only(&edit, KEY_SAME_STEP);
     return edit;
-}
-
-struct edit_preview engine_preview_submitted(const struct engine *engine,
-                                             struct sweep *sweep,
-                                             struct sweep_spec *spec)
-{
-    struct edit edit = submitted_edit(sweep, spec);
-    struct edit_preview preview = { .has_work = runs_again(engine, &edit, &RESUMING),
-                                    .is_empty = sweep_is_replaceable(sweep) };
-    struct err *err = &preview.refusal;
-    preview.raises_budget =
-        edit.adds_runs
-            ? changes_only(&edit, KEY_RESUMES | KEY_REPEATS)
-                  && check_changes(&edit, NULL) == ERR_OK
-            : edit.budget && preview.has_work && changes_only(&edit, KEY_RESUMES);
-    enum err_code code = check_state(sweep, &RESUMING, err);
-    code = code == ERR_OK && !preview.raises_budget ? check_changes(&edit, err) : code;
-    if (code == ERR_OK
-        && (edit.step_unit || spec_keys_change_program(strbuf_cstr(&edit.keys)))) {
-        code = err_set(err, ERR_EXISTS, "its results would not be comparable");
-    }
-    preview.replaces = preview.is_empty && (code != ERR_OK || may_find_metric(&edit));
-    strbuf_fini(&edit.keys);
-    return preview;
 }
 
 void engine_edit_submitted(struct engine *engine,
@@ -728,20 +665,8 @@ void engine_edit_submitted(struct engine *engine,
                            const struct ev_submit *submit,
                            struct effects *effects)
 {
-    struct edit edit = submitted_edit(sweep, spec);
-    bool new_guess = guess_is_new(edit.was->space, spec->space);
-    edit.mlproject = submit->mlproject;
-    if (edit.differing > 0) {
-        emit_edited(engine, &edit, effects);
-        recall_if_needs_differ(engine, &edit, effects);
-    }
-    if (sweep_state_is_final(sweep->state) && runs_again(engine, &edit, &RESUMING)) {
-        run_again(engine, sweep, effects);
-    }
-    engine_add_missing_runs(engine, sweep, edit.was, effects);
-    if (new_guess) {
-        engine_queue_guess(engine, sweep, effects);
-    }
+    struct edit edit = submitted_edit(sweep, spec, submit);
+    apply_edit(engine, &edit, sweep_state_is_final(sweep->state), effects);
     strbuf_fini(&edit.keys);
 }
 
@@ -758,40 +683,33 @@ static bool may_end_earlier(const struct budget *was, const struct budget *is)
                    || is->patience.relative != was->patience.relative));
 }
 
-enum err_code engine_continue_step(struct engine *engine,
-                                   struct sweep *sweep,
-                                   struct sweep_spec *spec,
-                                   const struct ev_submit *submit,
-                                   struct effects *effects,
-                                   struct err *err)
+struct file_facts engine_file_facts(const struct engine *engine,
+                                    struct sweep *sweep,
+                                    struct sweep_spec *spec,
+                                    const struct ev_submit *submit,
+                                    struct err *refusal)
 {
-    if (sweep->state == SWEEP_RUNNING
-        && may_end_earlier(&sweep->spec->budget, &spec->budget)) {
-        return ERR_OK; /* another call may be waiting for the larger search */
-    }
-    /* Without the request's tags, so that the sweep keeps its first parent. */
-    const struct origin origin = { .package = submit->origin.package };
-    const struct steer_edit ev = { .resume = sweep->state == SWEEP_STOPPED };
-    struct edit edit = { .sweep = sweep,
-                         .was = sweep->spec,
-                         .spec = spec,
-                         .mlproject = submit->mlproject,
-                         .origin = &origin,
-                         .project = origin_package(sweep, spec, &origin),
-                         .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
-    find_differences(&edit);
-    bool reopens = runs_again(engine, &edit, &ev);
-    bool edits = (reopens || sweep->state != SWEEP_FINISHED)
-                 && sweep_spec_diff(edit.was, spec, &edit.keys) > 0;
-    enum err_code code = edits ? check_state(sweep, &ev, err) : ERR_OK;
-    code = edits && code == ERR_OK ? check_changes(&edit, err) : code;
-    if (code == ERR_OK && edits) {
-        emit_edited(engine, &edit, effects);
-        recall_if_needs_differ(engine, &edit, effects);
-    }
-    if (code == ERR_OK && reopens) {
-        run_again(engine, sweep, effects);
-    }
+    struct edit edit = submitted_edit(sweep, spec, submit);
+    struct file_facts facts = {
+        .route = !edit.submitted ? ROUTE_STEP
+                 : submit->edits ? ROUTE_RUN
+                                 : ROUTE_SUBMIT,
+        .wish = submit->continues ? WISH_CONTINUE : WISH_NONE,
+        .state = sweep->state,
+        .change = edit.step_unit ? CHANGE_PROGRAM : edit.change.kind,
+        .is_held = sweep->state == SWEEP_RUNNING && !sweep->is_unheld,
+        .is_empty = sweep_is_replaceable(sweep),
+        .may_find_metric = may_find_metric(&edit),
+        .has_work = runs_again(engine, &edit, true),
+        .lowers_budget = may_end_earlier(&edit.was->budget, &spec->budget),
+    };
+    facts.extends =
+        edit.adds_runs
+            ? facts.change <= CHANGE_REPEATS && check_changes(&edit, NULL) == ERR_OK
+            : facts.change <= CHANGE_OPERATION && edit.budget && facts.has_work;
+    facts.is_refused =
+        check_state(sweep, &(struct steer_edit){ .resume = true }, refusal) != ERR_OK
+        || (!facts.extends && check_changes(&edit, refusal) != ERR_OK);
     strbuf_fini(&edit.keys);
-    return code;
+    return facts;
 }

@@ -71,41 +71,23 @@ static enum file_age age_of(const struct sweep *sweep, const struct sweep_spec *
     return FILE_IS_NEW;
 }
 
-/* For a sweep that has ended. */
-enum file_effect {
-    FILE_STARTS_NEW,
-    FILE_SHOWS,
-    FILE_CONTINUES,
-    FILE_MAY_CONTINUE, /* if the user says so */
-};
-
 struct file_plan {
-    enum file_effect effect;
-    enum file_age age;
+    struct file_facts facts;
     struct sweep_spec *spec; /* with which the sweep would continue */
-    struct edit_preview edit;
+    struct err refusal;
 };
 
-static struct file_plan
-plan_file(const struct engine *engine, struct sweep *sweep, struct sweep_spec *spec)
+static struct file_plan plan_file(const struct engine *engine,
+                                  struct sweep *sweep,
+                                  struct sweep_spec *spec,
+                                  const struct ev_submit *submit)
 {
-    static const char *const budget[] = { "budget" };
-    struct file_plan plan = { .age = age_of(sweep, spec) };
-    plan.spec = plan.age == FILE_PRECEDES_EDIT ? unconst(sweep->spec) : spec;
-    plan.edit = engine_preview_submitted(engine, sweep, plan.spec);
-    bool finished = sweep->state == SWEEP_FINISHED;
-    if (finished && plan.edit.raises_budget) {
-        plan.effect = FILE_CONTINUES;
-    } else if (finished
-               && sweep_spec_differs_only_in(sweep->spec, plan.spec, budget, 1)) {
-        plan.effect = FILE_SHOWS;
-    } else if (plan.edit.refusal.code != ERR_OK || plan.edit.replaces
-               || (plan.edit.is_empty && sweep->state != SWEEP_STOPPED)) {
-        plan.effect = FILE_STARTS_NEW;
-    } else {
-        plan.effect = finished && plan.age == FILE_CHANGED_BACK ? FILE_CONTINUES
-                                                                : FILE_MAY_CONTINUE;
-    }
+    enum file_age age =
+        step_is_submitted(submit, spec) ? FILE_IS_NEW : age_of(sweep, spec);
+    struct file_plan plan = { .spec = age == FILE_PRECEDES_EDIT ? unconst(sweep->spec)
+                                                                : spec };
+    plan.facts = engine_file_facts(engine, sweep, plan.spec, submit, &plan.refusal);
+    plan.facts.changed_back = age == FILE_CHANGED_BACK;
     return plan;
 }
 
@@ -130,21 +112,26 @@ void engine_describe_earlier(const struct engine *engine,
                              struct sweep_spec *spec,
                              struct strbuf *out)
 {
-    static const char *const effects[] = { [FILE_STARTS_NEW] = "new",
-                                           [FILE_SHOWS] = "shows",
-                                           [FILE_CONTINUES] = "continues",
-                                           [FILE_MAY_CONTINUE] = "may_continue" };
-    const struct file_plan plan = plan_file(engine, earlier, spec);
+    struct file_plan plan =
+        plan_file(engine, earlier, spec, &(struct ev_submit){ .edits = true });
+    plan.facts.is_held = false;
+    enum file_decision decision = file_decide(&plan.facts);
+    bool is_comparable = !plan.facts.is_refused && plan.facts.change < CHANGE_PROGRAM;
     AUTO_STRBUF struct strbuf values = STRBUF_INIT(SIZE_MAX / 2);
     sweep_spec_diff_values(earlier->spec, plan.spec, &values);
     strbuf_addf(out, ",\"earlier\":{\"editable\":%s,\"has_work\":%s,\"is_empty\":%s",
-                plan.edit.refusal.code == ERR_OK ? "true" : "false",
-                plan.edit.has_work ? "true" : "false",
-                plan.edit.is_empty ? "true" : "false");
+                is_comparable ? "true" : "false",
+                plan.facts.has_work ? "true" : "false",
+                plan.facts.is_empty ? "true" : "false");
     add_field("id", earlier->run_id.hex, out);
     add_field("state", sweep_state_name(earlier->state), out);
-    add_field("effect", effects[plan.effect], out);
-    add_field("refusal", plan.edit.refusal.msg, out);
+    add_field("decision", file_decision_name(decision), out);
+    /* Older clients do not warn that results are not comparable. */
+    add_field("effect",
+              file_decision_effect(decision == FILE_ASK && !is_comparable ? FILE_NEW
+                                                                          : decision),
+              out);
+    add_field("refusal", plan.refusal.msg, out);
     add_field("values", strbuf_cstr(&values), out);
     add_keys("differs", earlier, plan.spec, out);
     strbuf_addc(out, '}');
@@ -160,7 +147,7 @@ static char *describe_refusal(const struct ev_submit *submit,
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(CAUSE_BYTES_MAX);
     AUTO_STRBUF struct strbuf file = STRBUF_INIT(CAUSE_BYTES_MAX);
     IGNORE_ERR(sweep_spec_diff(sweep->spec, spec, &keys), "`keys` says it");
-    if (refusal->code != ERR_OK && refusal->code != ERR_EXISTS) {
+    if (refusal->code != ERR_OK) {
         return mem_printf("sweep '%s' is unfinished and its file differs in %s: %s",
                           name, strbuf_cstr(&keys), refusal->msg);
     }
@@ -169,53 +156,12 @@ static char *describe_refusal(const struct ev_submit *submit,
     } else {
         shell_word_add(text_or(submit->source, "FILE"), " ", &file);
     }
-    return mem_printf("sweep '%s' is unfinished and its file differs in %s; apply the "
-                      "change with winnow edit %s %s, restore the old values and --set "
-                      "options, or start a new sweep with --new",
-                      name, strbuf_cstr(&keys), name, strbuf_cstr(&file));
-}
-
-/* Continues the unfinished sweep of that name, applying an edited file if allowed.
- * Returns false if the file needs a new sweep. */
-static bool submit_unfinished(struct engine *engine,
-                              struct sweep *sweep,
-                              struct sweep_spec *spec,
-                              const struct event *event,
-                              struct strbuf *more,
-                              struct effects *effects)
-{
-    const struct ev_submit *submit = &event->as.submit;
-    enum file_age age = age_of(sweep, spec);
-    bool differs = age == FILE_IS_NEW || age == FILE_CHANGED_BACK;
-    bool edits =
-        differs && submit->edits && (sweep->is_unheld || sweep->state == SWEEP_PAUSED);
-    struct edit_preview edit = { .replaces = false };
-    struct err err = { 0 };
-    if (edits) {
-        edit = engine_preview_submitted(engine, sweep, spec);
-    }
-    if (edit.replaces) {
-        add_field("replaces", sweep->run_id.hex, more);
-        return false;
-    }
-    if (data_check_same(sweep->spec, spec, &err) != ERR_OK) {
-        engine_reply(effects, event->token, ERR_EXISTS, mem_strdup(err.msg));
-        return true;
-    }
-    if (differs && (!edits || edit.refusal.code != ERR_OK)) {
-        engine_reply(effects, event->token, ERR_EXISTS,
-                     describe_refusal(submit, sweep, spec, &edit.refusal));
-        return true;
-    }
-    if (age != FILE_IS_CURRENT) {
-        add_keys(edits ? "changed" : "kept_edit", sweep, spec, more);
-    }
-    if (edits) {
-        engine_edit_submitted(engine, sweep, spec, submit, effects);
-    }
-    engine_resume_submitted(engine, sweep, effects);
-    engine_reply_sweep(engine, effects, event, sweep, "resumed", strbuf_cstr(more));
-    return true;
+    return mem_printf(
+        "sweep '%s' is unfinished and its file differs in %s; apply the "
+        "change with %swinnow edit %s %s, restore the old values and --set "
+        "options, or start a new sweep with --new",
+        name, strbuf_cstr(&keys), submit->edits ? "--continue or " : "", name,
+        strbuf_cstr(&file));
 }
 
 /* For a sweep that an edit has left with nothing to run. */
@@ -233,66 +179,67 @@ static void add_next_command(const struct engine *engine,
     add_field("add_trials", next, out);
 }
 
-/* Returns false if the file needs a new sweep. */
-static bool submit_ended(struct engine *engine,
-                         struct sweep *sweep,
-                         struct sweep_spec *spec,
-                         const struct event *event,
-                         struct strbuf *more,
-                         struct effects *effects)
-{
-    const struct ev_submit *submit = &event->as.submit;
-    const struct file_plan plan = plan_file(engine, sweep, spec);
-    bool applies =
-        (plan.effect == FILE_CONTINUES && (submit->edits || plan.edit.raises_budget))
-        || (plan.effect == FILE_MAY_CONTINUE && submit->continues);
-    if (!applies && plan.effect != FILE_SHOWS) {
-        if (submit->edits) {
-            engine_describe_earlier(engine, sweep, spec, more);
-        }
-        return false;
-    }
-    if (applies && plan.edit.refusal.code != ERR_OK) {
-        engine_reply(effects, event->token, plan.edit.refusal.code,
-                     mem_strdup(plan.edit.refusal.msg));
-        return true;
-    }
-    if (plan.age == FILE_PRECEDES_EDIT) {
-        add_keys("kept_edit", sweep, spec, more);
-    } else if (applies && plan.age != FILE_IS_CURRENT) {
-        add_keys("changed", sweep, spec, more);
-    }
-    if (applies) {
-        engine_edit_submitted(engine, sweep, plan.spec, submit, effects);
-    }
-    bool ended = sweep_state_is_final(sweep->state);
-    if (applies && ended) {
-        add_next_command(engine, sweep, more);
-    }
-    engine_reply_sweep(engine, effects, event, sweep, ended ? "finished" : "resumed",
-                       strbuf_cstr(more));
-    return true;
-}
-
-static void submit_step(struct engine *engine,
-                        struct sweep *sweep,
-                        struct sweep_spec *spec,
+static void refuse_file(const struct sweep *sweep,
+                        const struct file_plan *plan,
                         const struct event *event,
                         struct effects *effects)
 {
-    struct err err = { 0 };
-    enum err_code code = data_check_same(sweep->spec, spec, &err);
-    if (code == ERR_OK) {
-        code =
-            engine_continue_step(engine, sweep, spec, &event->as.submit, effects, &err);
-    }
-    if (code != ERR_OK) {
-        engine_reply(effects, event->token, code, mem_strdup(err.msg));
+    struct err err = plan->refusal;
+    if (plan->facts.route == ROUTE_STEP || sweep_state_is_final(sweep->state)) {
+        engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
         return;
     }
+    engine_reply(effects, event->token, ERR_EXISTS,
+                 data_check_same(sweep->spec, plan->spec, &err) != ERR_OK
+                     ? mem_strdup(err.msg)
+                     : describe_refusal(&event->as.submit, sweep, plan->spec, &err));
+}
+
+/* Carries out the decision. Returns false if the file needs a new sweep. */
+static bool submit_to(struct engine *engine,
+                      struct sweep *sweep,
+                      struct sweep_spec *spec,
+                      const struct event *event,
+                      struct strbuf *more,
+                      struct effects *effects)
+{
+    const struct ev_submit *submit = &event->as.submit;
+    struct file_plan plan = plan_file(engine, sweep, spec, submit);
+    enum file_decision decision = file_decide(&plan.facts);
+    bool had_ended = sweep_state_is_final(sweep->state);
+    if (decision == FILE_ASK) { /* and nobody has answered */
+        decision = had_ended ? FILE_NEW : FILE_REFUSE;
+    }
+    if (decision == FILE_REFUSE
+        || (plan.facts.route == ROUTE_STEP
+            && data_check_same(sweep->spec, spec, &plan.refusal) != ERR_OK)) {
+        refuse_file(sweep, &plan, event, effects);
+        return true;
+    }
+    if (decision == FILE_REPLACE) {
+        add_field("replaces", sweep->run_id.hex, more);
+    } else if (decision == FILE_NEW && submit->edits) {
+        engine_describe_earlier(engine, sweep, spec, more);
+    }
+    if (decision == FILE_NEW || decision == FILE_REPLACE) {
+        return false;
+    }
+    add_field("decision", file_decision_name(decision), more);
+    if (decision == FILE_EDIT || plan.spec != spec) {
+        add_keys(decision == FILE_EDIT ? "changed" : "kept_edit", sweep, spec, more);
+    }
+    if (decision == FILE_EDIT || (decision == FILE_RESUME && had_ended)) {
+        engine_edit_submitted(engine, sweep, plan.spec, submit, effects);
+    }
     engine_resume_submitted(engine, sweep, effects);
-    engine_reply_sweep(engine, effects, event, sweep,
-                       sweep->state == SWEEP_FINISHED ? "finished" : "resumed", "");
+    bool ended = sweep_state_is_final(sweep->state);
+    if (ended && decision != FILE_NOTHING) {
+        add_next_command(engine, sweep, more);
+    }
+    ended = plan.facts.route == ROUTE_STEP ? sweep->state == SWEEP_FINISHED : ended;
+    engine_reply_sweep(engine, effects, event, sweep, ended ? "finished" : "resumed",
+                       strbuf_cstr(more));
+    return true;
 }
 
 static struct sweep_spec_input submitted_input(const struct engine *engine,
@@ -351,14 +298,8 @@ static bool submit_to_existing(struct engine *engine,
     AUTO_SWEEP_SPEC struct sweep_spec *grown =
         sweep_keep_learned(same, spec, submitted_input(engine, submit));
     spec = grown != NULL ? grown : spec;
-    if (is_step) {
-        submit_step(engine, same, spec, event, effects);
-        return true;
-    }
     *earlier_out = same;
-    return sweep_state_is_final(same->state)
-               ? submit_ended(engine, same, spec, event, more, effects)
-               : submit_unfinished(engine, same, spec, event, more, effects);
+    return submit_to(engine, same, spec, event, more, effects);
 }
 
 /* A reproduced trial must get its values formatted as the original did, so it uses that
@@ -412,8 +353,11 @@ void engine_on_submit(struct engine *engine,
     struct sweep *earlier = NULL;
     if (code == ERR_OK
         && !submit_to_existing(engine, event, spec, &more, &earlier, effects)) {
+        bool replaces = earlier != NULL && !sweep_state_is_final(earlier->state);
+        add_field("decision", file_decision_name(replaces ? FILE_REPLACE : FILE_NEW),
+                  &more);
         code = submit_new(engine, event, spec, strbuf_cstr(&more), effects, &err);
-        if (code == ERR_OK && earlier != NULL) {
+        if (code == ERR_OK && replaces) {
             engine_retire_sweep(engine, earlier, effects);
         }
     }
