@@ -3,7 +3,6 @@
 #include "cli/local_run.h"
 
 #include "base/json_reader.h"
-#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/io.h"
@@ -308,51 +307,6 @@ void local_sweep_adopt_others(const struct local_run_config *config,
 
 /* ---- messages ---- */
 
-/* Appends how to get back to the work of the sweep before the new one. */
-static void add_way_back(const struct local_run_config *config,
-                         const json_t *earlier,
-                         struct strbuf *out)
-{
-    const char *id = json_text(earlier, "id");
-    bool is_editable = json_flag(earlier, "editable");
-    if (strcmp(json_text(earlier, "effect"), "may_continue") == 0) {
-        strbuf_adds(out, "pass --continue next time to keep its results; ");
-    }
-    if (json_text(earlier, "differs")[0] == '\0') {
-        strbuf_addf(out, "to continue that one now: winnow resume %.8s", id);
-    } else if (is_editable && !config->has_overrides) {
-        strbuf_addf(out, "to continue that one now: winnow edit %.8s ", id);
-        shell_word_add(config->file->source, " ", out);
-        strbuf_adds(out, strcmp(json_text(earlier, "state"), "stopped") == 0
-                             ? " --resume"
-                             : "");
-    } else {
-        strbuf_adds(out, "to start from its best points");
-        strbuf_adds(out,
-                    config->has_overrides ? ", add to this command:" : ": winnow run ");
-        if (!config->has_overrides) {
-            shell_word_add(config->file->source, " ", out);
-        }
-        strbuf_addf(out, " --new --set 'import={sweep: \"%.8s\", related: true}'", id);
-    }
-    where_add_options(&(struct where){ .home = config->home }, out);
-}
-
-static void say_why_new(const struct local_run_config *config, const json_t *earlier)
-{
-    const char *keys = json_text(earlier, "differs");
-    AUTO_STRBUF struct strbuf next = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    bool has_nothing = json_flag(earlier, "is_empty")
-                       && strcmp(json_text(earlier, "effect"), "new") == 0;
-    if (has_nothing || strcmp(json_text(earlier, "state"), "failed") == 0) {
-        return; /* running a failed command again needs no comment */
-    }
-    add_way_back(config, earlier, &next);
-    output_say("this is a new sweep, because the last one %s%s; %s",
-               keys[0] == '\0' ? "was stopped" : "has ended and differs in ", keys,
-               strbuf_cstr(&next));
-}
-
 void local_sweep_say_changes(const struct local_run_config *config, const json_t *sweep)
 {
     const char *name = json_text(sweep, "name");
@@ -376,8 +330,5 @@ void local_sweep_say_changes(const struct local_run_config *config, const json_t
         }
         output_say("nothing is left to run; add trials with %s%s", next,
                    strbuf_cstr(&options));
-    }
-    if (json_object_get(sweep, "earlier") != NULL && !config->quiet) {
-        say_why_new(config, json_object_get(sweep, "earlier"));
     }
 }

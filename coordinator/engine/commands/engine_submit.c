@@ -156,12 +156,11 @@ static char *describe_refusal(const struct ev_submit *submit,
     } else {
         shell_word_add(text_or(submit->source, "FILE"), " ", &file);
     }
-    return mem_printf(
-        "sweep '%s' is unfinished and its file differs in %s; apply the "
-        "change with %swinnow edit %s %s, restore the old values and --set "
-        "options, or start a new sweep with --new",
-        name, strbuf_cstr(&keys), submit->edits ? "--continue or " : "", name,
-        strbuf_cstr(&file));
+    return mem_printf("sweep '%s' is unfinished and its file differs in %s; start anew "
+                      "with --new, apply the change with %swinnow edit %s %s, or "
+                      "restore the old values and --set options",
+                      name, strbuf_cstr(&keys), submit->edits ? "--continue or " : "",
+                      name, strbuf_cstr(&file));
 }
 
 /* For a sweep that an edit has left with nothing to run. */

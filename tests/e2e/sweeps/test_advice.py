@@ -214,12 +214,24 @@ def continue_in_a_script(lab: Any) -> None:
     change(lab, "3]", "3, 4]")
     lab.fails(*RUN, "--continue", "--new", status=2, says="not both")
     lab.winnow(*RUN, "--continue")
-    for old, new, says in [("min", "max", "objective.goal"), ("sh train", "bash train", "command")]:
-        change(lab, old, new)
-        lab.fails(*RUN, "--continue", status=1, says=["cannot continue", says])
-        change(lab, new, old)
+    change(lab, "min", "max")
+    lab.fails(*RUN, "--continue", status=1, says=["cannot continue", "objective.goal"])
+    change(lab, "max", "min")
+    change(lab, "sh train", "bash train")
+    equal(lab.json("plan", "s.yaml")["decision"], "ask")
+    lab.winnow(*RUN, "--continue")
+    equal(lab.json("plan", "s.yaml")["decision"], "nothing")
     equal((ran(lab), len(lab.json("ls"))), ("1234", 1))
     assert "0 differences" in lab.winnow("replay", "s", "--check").out
+
+
+def summary_names_gaps(lab: Any) -> None:
+    first_run(lab)
+    lab.winnow("edit", "s", "--set", "space.x=[4, 5, 6]")
+    lab.winnow("enqueue", "s", "x=5")
+    lab.winnow("stop", "s/3")
+    out = lab.winnow(*RUN).out
+    assert "1 trial was cancelled" in out and "outside the edited space" in out, out
 
 
 def wider_but_budget_used_up(lab: Any) -> None:
@@ -332,5 +344,5 @@ TESTS = [*(case(kind, state) for kind in KINDS for state in STATES), edited_file
          old_sweep_gets_no_new_code, pool_is_absent, the_question, a_script_never_waits,
          continue_in_a_script, wider_but_budget_used_up, stopped_with_the_same_file,
          changed_and_changed_back, misspelt_metric, corrected_goal, older_sweep_still_runs,
-         advice_after_a_new_sweep]
+         advice_after_a_new_sweep, summary_names_gaps]
 main(*(test for test in TESTS if "".join(sys.argv[1:]) in test.__name__))

@@ -117,14 +117,14 @@ static void fixed_parameters_are_part_of_the_program(void **state)
         const char *text;
         enum key_change change;
     } cases[] = {
-        { BASE "space: {x: [1, 2]}\nparams: {d: b}", CHANGE_PROGRAM },
-        { BASE "space: {x: [1, 2], d: [b]}", CHANGE_PROGRAM },
-        { BASE "space: {x: [1, 2], d: [a]}", CHANGE_NONE },
-        { BASE "space: {x: [1, 2], d: [a, b]}", CHANGE_SEARCH },
-        { BASE "space: {x: [1]}\nparams: {d: a}", CHANGE_SEARCH },
+        { BASE "space: {x: [p, q]}\nparams: {d: b}", CHANGE_PROGRAM },
+        { BASE "space: {x: [p, q], d: [b]}", CHANGE_PROGRAM },
+        { BASE "space: {x: [p, q], d: [a]}", CHANGE_NONE },
+        { BASE "space: {x: [p, q], d: [a, b]}", CHANGE_SEARCH },
+        { BASE "space: {x: [p]}\nparams: {d: a}", CHANGE_SEARCH },
     };
     AUTO_SWEEP_SPEC struct sweep_spec *was =
-        spec_rig_must(BASE "space: {x: [1, 2]}\nparams: {d: a}", NULL);
+        spec_rig_must(BASE "space: {x: [p, q]}\nparams: {d: a}", NULL);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         AUTO_SWEEP_SPEC struct sweep_spec *is = spec_rig_must(cases[i].text, NULL);
         assert_int_equal(sweep_spec_change(was, is).kind, cases[i].change);
