@@ -81,9 +81,18 @@ bool revision_same_program(const struct revision *a, const struct revision *b)
 {
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(YAML_BYTES_MAX);
     (void)sweep_spec_diff(a->spec, b->spec, &keys);
-    return !spec_keys_change_program(strbuf_cstr(&keys))
-           && (a->project == NULL || b->project == NULL
-               || strcmp(a->project, b->project) == 0);
+    struct str rest = strbuf_str(&keys);
+    struct str key;
+    while (str_split_next(&rest, ',', &key)) {
+        key = str_trim(key);
+        /* Earlier rules took `params` for part of the space, and must replay so. */
+        if (spec_key_change(key).kind == CHANGE_PROGRAM
+            && (a->spec->rules >= 8 || !str_starts(key, STR_LIT("params.")))) {
+            return false;
+        }
+    }
+    return a->project == NULL || b->project == NULL
+           || strcmp(a->project, b->project) == 0;
 }
 
 bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b)
