@@ -160,7 +160,9 @@ enum err_code local_sweep_open(const struct local_run_config *config,
     *out = *out != NULL ? *out : json_object();
     json_object_update_missing(
         *out, json_array_get(json_object_get(workers->status, "sweeps"), 0));
-    return ERR_OK;
+    return config->file != NULL || config->sweep != NULL
+               ? launch_store(config->home, config->place, *out, err)
+               : ERR_OK;
 }
 
 enum err_code
@@ -196,6 +198,7 @@ local_sweep_record(const struct local_run_config *config, json_t **out, struct e
         const struct where where = { .home = home };
         AUTO_JSON json_t *counts = where_service(&where, json_text(*out, "id"));
         json_object_update_missing(*out, counts);
+        code = launch_store(home, config->place, *out, err);
     }
     attachment_close(attachment);
     return code;

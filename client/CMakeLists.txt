@@ -9,7 +9,7 @@ target_link_libraries(ask_tell PUBLIC client PRIVATE launch samplers pruners)
 
 # Reaches or starts a home's coordinator, here or as a batch job.
 add_module(launch launch)
-target_link_libraries(launch PUBLIC client PRIVATE ui)
+target_link_libraries(launch PUBLIC client PRIVATE reports ui)
 
 # Injects faults into a cluster of real processes and audits the result (`winnow chaos`).
 add_module(chaos chaos)

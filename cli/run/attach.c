@@ -75,6 +75,7 @@ static int submit_again(const struct local_run_config *config,
     struct local_run_config again = *config;
     struct err err = { 0 };
     again.pool = pool;
+    again.place = NULL; /* it stays where it is */
     again.launch_id = launch->sweep_id;
     again.origin =
         config->origin != NULL ? config->origin : &(struct origin){ .tags = NULL };

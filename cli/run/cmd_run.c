@@ -90,9 +90,6 @@ static int cmd_run(const struct opts *opts)
     config.cache_dir = cache_dir;
     if (workflow_file_is(opts->args[0])) {
         opt_warn_unused(opts, OPTS(OPT_CONTINUE), "for a workflow");
-        if (pool == NULL) {
-            opt_warn_unused(opts, OPTS(POOL_KEY_OPTIONS), "without --pool");
-        }
         return workflow_run(opts, &where, &config);
     }
     if (sweep_option_read(opts, &file, &err) != ERR_OK) {

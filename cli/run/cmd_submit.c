@@ -125,26 +125,6 @@ static int run_beside(const struct opts *opts,
     return needs_workers ? resume_sweep(&detached, where, id, false, &unused) : 0;
 }
 
-/* For the commands that continue the sweep once this coordinator has ended. Other users
- * cannot write to the home, and cannot run those commands either. */
-static int record_submitted(const struct where *where, const json_t *sweep)
-{
-    const char *id = json_text(sweep, "id");
-    AUTO_JSON json_t *service =
-        where->connect == NULL ? where_service(where, id) : NULL;
-    AUTO_FREE char *here = NULL;
-    if (service != NULL && !json_flag(service, "has_command")
-        && strcmp(json_text(sweep, "state"), "running") == 0
-        && fsx_real_path(".", &here, NULL) == ERR_OK) {
-        const struct launch launch = { .sweep_id = id,
-                                       .sweep_name = json_text(sweep, "name"),
-                                       .directory = here,
-                                       .is_submitted = true };
-        IGNORE_ERR(launch_record(where->home, id, &launch, NULL), "see above");
-    }
-    return 0;
-}
-
 /* total_out: trials of the sweep, 0 when only time bounds it. */
 static enum err_code submit(const struct opts *opts,
                             const struct where *where,
@@ -221,7 +201,7 @@ static int cmd_submit(const struct opts *opts)
                          || json_get_str(answer, "id", "", &id, &err) != ERR_OK
                      ? output_fail(&err)
                  : neighbour.exists ? run_beside(opts, &where, &neighbour, answer)
-                                    : record_submitted(&where, answer);
+                                    : 0;
     launch_fini(&neighbour.launch);
     if (status != 0) {
         return status;

@@ -77,7 +77,11 @@ struct start {
     json_t *command;
     bool is_running; /* the same command is detached already, as `id` */
     struct background background;
+    struct launch place; /* stored with its sweeps; from start_describe */
 };
+
+/* Borrows from `start`. */
+struct launch start_describe(const struct start *start);
 
 /* For a workflow or a script, once `name` and `first_pool` are set. Both resume when
  * they are run again, so the coordinator's jobs do just that (job_command.c). Where a

@@ -10,8 +10,6 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/run/internal.h"
-#include "client/reports/live_warnings.h"
-#include "coordinator/coordinator.h"
 #include "core/spec/pool_spec.h"
 
 #define LIMIT_OPTIONS OPT_SLOTS, OPT_CPUS, OPT_MEMORY, OPT_GPUS
@@ -65,80 +63,6 @@ enum err_code place_check_options(const struct opts *opts, struct err *err)
 
 /* ---- the stored place ---- */
 
-/* Makes the launch own the string. */
-static const char *keep(struct launch *launch, const char *key, char *owned)
-{
-    AUTO_FREE char *text = owned;
-    launch->json = launch->json != NULL ? launch->json : json_object();
-    json_put_optional(launch->json, key, text);
-    return text != NULL ? json_str(launch->json, key) : NULL;
-}
-
-static char *pool_of_file(const struct sweep_spec *spec)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    if (spec == NULL || spec->pools_len == 0) {
-        return NULL;
-    }
-    pool_spec_print(spec->pools[0], &text);
-    return strbuf_take(&text);
-}
-
-/* A sweep without a launch was submitted to the command of the last one before it. */
-static bool read_inherited(const char *home, const char *id, struct launch *out)
-{
-    const struct where where = { .home = home };
-    AUTO_JSON json_t *sweeps = NULL;
-    bool is_earlier = false;
-    if (!launch_is_any(home)
-        || where_call(&where, "ls", NULL, &sweeps, NULL) != ERR_OK) {
-        return false;
-    }
-    for (size_t i = 0; i < json_array_size(sweeps); i++) {
-        const char *other = json_text(json_array_get(sweeps, i), "id");
-        if (is_earlier && launch_read_sweep(home, other, out)) {
-            out->limits = NULL;
-            return true;
-        }
-        is_earlier = is_earlier || strcmp(other, id) == 0;
-    }
-    return false;
-}
-
-bool place_read(const char *home, const json_t *sweep, struct launch *out)
-{
-    *out = (struct launch){ .json = NULL };
-    return launch_read_sweep(home, json_text(sweep, "id"), out)
-           || read_inherited(home, json_text(sweep, "id"), out);
-}
-
-/* The pools of a submitted sweep are in its file or the coordinator's, and may change.
- */
-static void read_with_pools(const char *home, const char *ref, struct launch *out)
-{
-    const struct where where = { .home = home };
-    AUTO_JSON json_t *sweep = NULL;
-    *out = (struct launch){ .json = NULL };
-    if (ref == NULL || where_ask(&where, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
-        return;
-    }
-    bool has_launch = place_read(home, sweep, out);
-    if (has_launch && !out->is_submitted
-        && (out->first_pool != NULL
-            || strcmp(out->sweep_id, json_text(sweep, "id")) == 0)) {
-        return;
-    }
-    AUTO_SWEEP_SPEC struct sweep_spec *spec = stored_sweep_spec(sweep);
-    char *own = pool_of_file(spec);
-    char *pool = own != NULL ? own : coordinator_first_pool(home);
-    out->is_submitted = own == NULL && pool != NULL;
-    out->first_pool = keep(out, "first_pool", pool);
-    out->job_pool = NULL;
-    if (out->first_pool != NULL) {
-        out->listen = keep(out, "listen", launch_read_listen(home));
-    }
-}
-
 /* The program that the launch's pool needs, if it is not there; owned. */
 static char *missing_program(const struct launch *launch)
 {
@@ -181,7 +105,7 @@ stays_in_pool(const struct opts *opts, const struct launch *launch, bool says_wh
 bool place_is_pool(const struct opts *opts, const char *home, const char *sweep)
 {
     AUTO_LAUNCH struct launch launch;
-    read_with_pools(home, sweep, &launch);
+    place_read(home, sweep, &launch);
     return opt_given(opts, OPT_POOL) || stays_in_pool(opts, &launch, false);
 }
 
@@ -191,7 +115,7 @@ void place_warn_of_earlier(const struct opts *opts, const char *home, const char
     if (is_any_given(opts, OPTS(LIMIT_OPTIONS))) {
         return;
     }
-    read_with_pools(home, name, &earlier);
+    place_read(home, name, &earlier);
     if (earlier.first_pool != NULL || place_limits(&earlier) != NULL) {
         AUTO_FREE char *text = place_describe(&earlier);
         output_say("the last sweep named %s ran on %s; without these options, the new "
@@ -207,7 +131,7 @@ void place_warn_of_earlier(const struct opts *opts, const char *home, const char
 static bool use_this_machine(struct launch *place, struct opts *opts)
 {
     json_t *all = place->limits != NULL ? json_deep_copy(place->limits) : json_object();
-    place->machine = keep(place, "machine", place_this_machine());
+    place->machine = place_keep(place, "machine", place_this_machine());
     json_put(place->json, "limits", all);
     place->limits = all;
     AUTO_JSON json_t *own =
@@ -242,7 +166,7 @@ change_pool(struct launch *place, const struct opts *opts, struct err *err)
         return err->code;
     }
     place->job_pool = strcmp(changed, place->pool) == 0 ? place->job_pool : NULL;
-    place->first_pool = place->pool = keep(place, "changed_pool", changed);
+    place->first_pool = place->pool = place_keep(place, "changed_pool", changed);
     return ERR_OK;
 }
 
@@ -271,9 +195,10 @@ static void use_given_pool(struct launch *place, const struct local_run_config *
                          .limits = place->limits,
                          .pool = config->pool,
                          .directory = config->sweep != NULL ? place->directory : NULL };
-    place->first_pool = config->pool != NULL
-                            ? config->pool
-                            : keep(place, "first_pool", pool_of_file(config->spec));
+    place->first_pool =
+        config->pool != NULL
+            ? config->pool
+            : place_keep(place, "first_pool", place_pool_of_file(config->spec));
 }
 
 enum err_code place_enter(const char *home,
@@ -313,40 +238,49 @@ static int start_in_directory(const struct opts *opts, struct local_run_config *
     return chdir(here) == 0 ? status : 1; /* the caller's paths may be relative */
 }
 
+enum err_code place_choose(const struct opts *opts,
+                           struct launch *place,
+                           struct local_run_config *config,
+                           struct err *err)
+{
+    struct opts effective = *opts;
+    bool keeps_options = place->first_pool != NULL || place->detached;
+    bool is_remembered = false;
+    if (config->pool != NULL || local_run_has_pool(config)) {
+        use_given_pool(place, config);
+    } else {
+        is_remembered =
+            stays_in_pool(opts, place, true) || use_this_machine(place, &effective);
+    }
+    if (config->pool == NULL && change_pool(place, opts, err) != ERR_OK) {
+        return err->code;
+    }
+    if (is_remembered && !config->quiet) {
+        AUTO_FREE char *text = place_describe(place);
+        char *note = mem_printf(place->first_pool != NULL
+                                    ? "continuing in the sweep's %s; with --slots N "
+                                      "trials run on this machine"
+                                    : "continuing on %s",
+                                text);
+        config->place_note = place_keep(place, "note", note);
+    }
+    config->place = place;
+    config->listen = opts->values[OPT_LISTEN];
+    if (keeps_options || place->first_pool != NULL) {
+        start_config_from(place, config);
+    }
+    return offer_read(&effective, &config->offer, err);
+}
+
 int place_start(const struct opts *opts,
                 const char *sweep,
                 const struct local_run_config *config)
 {
     AUTO_LAUNCH struct launch place;
-    struct opts effective = *opts;
     struct local_run_config placed = *config;
     struct err err = { 0 };
-    read_with_pools(config->home, sweep, &place);
-    bool keeps_options = place.first_pool != NULL || place.detached;
-    bool is_remembered = false;
-    if (config->pool != NULL || local_run_has_pool(config)) {
-        use_given_pool(&place, config);
-    } else if (stays_in_pool(opts, &place, true)) {
-        is_remembered = true;
-    } else {
-        is_remembered = use_this_machine(&place, &effective);
-    }
-    if (config->pool == NULL && change_pool(&place, opts, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    AUTO_FREE char *text = place_describe(&place);
-    AUTO_FREE char *note = mem_printf(
-        place.first_pool != NULL
-            ? "continuing in the sweep's %s; with --slots N trials run on this machine"
-            : "continuing on %s",
-        text);
-    placed.place = &place;
-    placed.place_note = is_remembered && !config->quiet ? note : NULL;
-    placed.listen = opts->values[OPT_LISTEN];
-    if (keeps_options || place.first_pool != NULL) {
-        start_config_from(&place, &placed);
-    }
-    return offer_read(&effective, &placed.offer, &err) == ERR_OK
+    place_read(config->home, sweep, &place);
+    return place_choose(opts, &place, &placed, &err) == ERR_OK
                ? start_in_directory(opts, &placed)
                : output_fail(&err);
 }

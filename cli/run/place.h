@@ -43,8 +43,12 @@ int place_start(const struct opts *opts,
 /* For a new sweep without a pool: says if the last one of its name ran elsewhere. */
 void place_warn_of_earlier(const struct opts *opts, const char *home, const char *name);
 
-/* The launch that a sweep, as `show` gives it, is part of. False: it has none. */
-bool place_read(const char *home, const json_t *sweep, struct launch *out);
+/* Applies the options to a result of place_read, and sets up `config`, which borrows
+ * from it, to run trials there. */
+enum err_code place_choose(const struct opts *opts,
+                           struct launch *place,
+                           struct local_run_config *config,
+                           struct err *err) MUST_USE;
 
 /* Continues in the directory from which the pool's jobs were submitted. *home_out is
  * the home's absolute path; owned. */

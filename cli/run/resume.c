@@ -183,7 +183,7 @@ static char *find_running(const char *home, const struct launch *launch)
         const json_t *sweep = json_array_get(sweeps, i);
         AUTO_LAUNCH struct launch own = { .json = NULL };
         if (strcmp(json_text(sweep, "state"), "running") == 0
-            && place_read(home, sweep, &own)
+            && launch_read_for(home, sweep, &own)
             && strcmp(own.sweep_id, launch->sweep_id) == 0) {
             return mem_strdup(json_text(sweep, "name"));
         }

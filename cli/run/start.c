@@ -104,15 +104,11 @@ static enum err_code choose_job_pool(struct start *start, struct err *err)
     return coordinator_job_describe(pool, job_args(start), &start->job_pool, err);
 }
 
-/* Borrows from `start`. */
-static struct launch describe_launch(const struct start *start)
+struct launch start_describe(const struct start *start)
 {
     const struct local_run_config *config = start->config;
     const struct launch *place =
         config->place != NULL ? config->place : &(struct launch){ .json = NULL };
-    AUTO_LAUNCH struct launch last;
-    IGNORE_ERR(launch_read(config->home, start->id, &last),
-               "then jobs are numbered from 1");
     return (struct launch){
         .sweep_id = start->id,
         .sweep_name = start->name,
@@ -131,7 +127,6 @@ static struct launch describe_launch(const struct start *start)
         .log_age_ms = config->coordinator.log_age_ms,
         .detached = opt_given(start->opts, OPT_DETACH),
         .job_pool = start->job_pool,
-        .job_number = last.job_number,
     };
 }
 
@@ -287,9 +282,11 @@ static void print_job_arguments(const struct launch *launch)
 int start_submit_job(const struct start *start)
 {
     const char *home = start->config->home;
-    struct launch launch = describe_launch(start);
+    struct launch launch = start_describe(start);
     struct coordinator_job_status job;
     struct err err = { 0 };
+    AUTO_LAUNCH struct launch last;
+    launch.job_number = launch_read(home, start->id, &last) ? last.job_number : 0;
     print_job_arguments(&launch);
     if (submit_first_job(home, &launch, &err) != ERR_OK) {
         return output_fail(&err);
@@ -312,17 +309,13 @@ int start_submit_job(const struct start *start)
 
 /* ---- sweeps ---- */
 
-static enum err_code
-record_launch(struct start *start, const char *id, const char *name, struct err *err)
+static void note_start(struct start *start, const char *id, const char *name)
 {
-    const char *home = start->config->home;
     start->id = mem_strdup(id);
     start->name = mem_strdup(name);
-    const struct launch launch = describe_launch(start);
     if (start->config->place_note != NULL) {
         output_say("%s", start->config->place_note);
     }
-    return launch_record(home, id, &launch, err);
 }
 
 static enum err_code
@@ -332,9 +325,7 @@ on_started(void *ctx, const char *id, const char *name, struct err *err)
     if (start->id != NULL) { /* it could not move into a job */
         return ERR_OK;
     }
-    if (record_launch(start, id, name, err) != ERR_OK) {
-        return err->code;
-    }
+    note_start(start, id, name);
     return start->config->is_detached ? start_leave_terminal(start, err) : ERR_OK;
 }
 
@@ -351,7 +342,7 @@ static bool is_last_command(void *ctx, const json_t *status, uint64_t trials_end
 /* Runs in the background until the other commands have left the local home. */
 static int move_into_job_later(struct start *start, struct local_run_config *config)
 {
-    char *job_pool = mem_take(&start->job_pool);
+    start->place.job_pool = NULL;
     int status = 0;
     output_say("other commands are using this local home; the coordinator moves into a "
                "job when they have exited");
@@ -363,7 +354,6 @@ static int move_into_job_later(struct start *start, struct local_run_config *con
         config->launch_id = start->id;
         config->hooks.tick = is_local_and_in_use(config->home) ? is_last_command : NULL;
     }
-    start->job_pool = job_pool;
     return status == LOCAL_RUN_HANDED_OVER ? start_submit_job(start) : status;
 }
 
@@ -381,9 +371,8 @@ static int start_in_job(struct start *start)
     if (!local_run_announce(config, sweep)) {
         return local_run_result(&where, id, true, config->quiet);
     }
-    return record_launch(start, id, json_text(sweep, "name"), &err) == ERR_OK
-               ? start_submit_job(start)
-               : output_fail(&err);
+    note_start(start, id, json_text(sweep, "name"));
+    return start_submit_job(start);
 }
 
 /* Nobody will be there to see the jobs refused. */
@@ -426,17 +415,6 @@ static int detach_sweep(struct start *start, struct local_run_config *config)
                                  : local_run(config));
 }
 
-static enum err_code
-on_started_in_command(void *ctx, const char *id, const char *name, struct err *err)
-{
-    const struct local_run_config *config = ctx;
-    AUTO_LAUNCH struct launch launch;
-    UNUSED(name);
-    return launch_read(config->home, config->launch_id, &launch)
-               ? launch_record(config->home, id, &launch, err)
-               : ERR_OK;
-}
-
 int start_sweep(const struct opts *opts, struct local_run_config *config)
 {
     CLEANUP(start_fini)
@@ -455,14 +433,15 @@ int start_sweep(const struct opts *opts, struct local_run_config *config)
         struct local_run_config in_command = *config;
         in_command.sweep_id_out = &unused;
         in_command.continues_others = false;
-        in_command.hooks =
-            (struct local_run_hooks){ .started = on_started_in_command, .ctx = config };
+        in_command.place = &own;
         return local_run(&in_command);
     }
     if (attach(opts, config, &status)) {
         return status;
     }
     offer_warn_of_pool(opts, config->has_pool);
+    start.place = start_describe(&start);
+    config->place = &start.place;
     config->hooks = (struct local_run_hooks){ .started = on_started, .ctx = &start };
     return opt_given(opts, OPT_DETACH) ? detach_sweep(&start, config)
                                        : local_run(config);

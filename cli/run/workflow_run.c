@@ -11,7 +11,7 @@
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "cli/pool/pool_options.h"
+#include "cli/run/place.h"
 #include "client/local_cluster/local_cluster.h"
 #include "client/project/shell_environment.h"
 #include "core/spec/pool_spec.h"
@@ -38,7 +38,9 @@ struct runner {
     bool is_lost;     /* … and that has been reported */
     bool must_detach; /* as soon as a step runs */
     struct start start;
-    bool needs_job; /* a step must run, and start.job_pool is set */
+    struct launch place; /* owns what config.place has */
+    char *key;           /* the same for all calls of this file */
+    bool needs_job;      /* a step must run, and start.job_pool is set */
 };
 
 static atomic_bool is_signalled;
@@ -68,9 +70,38 @@ static void catch_signals(void)
 
 /* ---- the coordinator ---- */
 
-/* With pools there is no local agent. So steps without a pool get the first one. */
-static enum err_code choose_pools(struct runner *self, struct err *err)
+/* Reads the place of an interrupted step, or else of the newest step. */
+static void read_last_place(struct runner *self)
 {
+    const struct workflow *workflow = resolver_file(self->call.run.resolver)->workflow;
+    AUTO_JSON json_t *names = json_object();
+    for (size_t i = 0; i < workflow->len; i++) {
+        AUTO_FREE char *name =
+            mem_printf("%s.%s", workflow->name, workflow->steps[i].name);
+        json_put_bool(names, name, true);
+    }
+    AUTO_JSON json_t *sweeps = NULL;
+    const char *id = NULL;
+    IGNORE_ERR(where_call(self->where, "ls", NULL, &sweeps, NULL), "then it has none");
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const json_t *sweep = json_array_get(sweeps, i);
+        bool is_latest = json_str(sweep, "owner") == NULL
+                         && json_object_del(names, json_text(sweep, "name")) == 0;
+        if (is_latest && (id == NULL || json_flag(sweep, "interrupted"))) {
+            id = json_text(sweep, "id");
+        }
+    }
+    place_read(self->where->home, id, &self->place);
+    self->place.directory = NULL; /* the file's paths are relative to this one */
+}
+
+/* With pools there is no local agent. So steps without a pool get the first one. */
+static enum err_code choose_place(struct runner *self, struct err *err)
+{
+    struct local_run_config *config = &self->config;
+    if (config->place != NULL) {
+        return ERR_OK;
+    }
     const struct workflow_file *file = resolver_file(self->call.run.resolver);
     AUTO_STRBUF struct strbuf first = STRBUF_INIT(YAML_BYTES_MAX);
     bool all_have_pools = true;
@@ -87,40 +118,41 @@ static enum err_code choose_pools(struct runner *self, struct err *err)
             pool_spec_print(spec->pools[0], &first);
         }
     }
-    self->config.has_pool = self->config.pool != NULL || first.len > 0;
-    if (self->config.pool == NULL && self->start.first_pool == NULL && first.len > 0) {
-        self->start.first_pool = strbuf_take(&first);
-        self->config.pool = all_have_pools ? NULL : self->start.first_pool;
+    if (config->launch_id == NULL && first.len == 0
+        && where_needs_workers(self->where, NULL)) {
+        read_last_place(self);
+    }
+    config->has_pool = first.len > 0;
+    if (place_choose(self->opts, &self->place, config, err) != ERR_OK) {
+        return err->code;
+    }
+    self->start.first_pool = config->pool == NULL && first.len > 0
+                                 ? strbuf_take(&first)
+                                 : mem_strdup(self->place.first_pool);
+    config->has_pool = self->start.first_pool != NULL;
+    if (!all_have_pools && !self->place.is_submitted) {
+        config->pool = self->start.first_pool;
     }
     return ERR_OK;
-}
-
-/* Owned. */
-static char *environment_key(const struct runner *self)
-{
-    const char *file = text_base_name(self->opts->args[0]);
-    return mem_printf("workflow-%" PRIx64, str_hash64(str_from(file)));
 }
 
 /* Until a call of this file succeeds, its steps keep the first call's environment. */
 static void check_environment(const struct runner *self)
 {
     const char *home = self->where->home;
-    AUTO_FREE char *key = environment_key(self);
     if (!self->was_connected) { /* later, steps may have threads */
-        shell_environment_restore(home, key, output_say);
+        shell_environment_restore(home, self->key, output_say);
     }
-    AUTO_FREE char *warning = shell_environment_warning(home, key);
+    AUTO_FREE char *warning = shell_environment_warning(home, self->key);
     if (warning != NULL) {
         output_say("%s", warning);
     }
-    shell_environment_record(home, key, NULL, self->config.pool);
+    shell_environment_record(home, self->key, NULL, self->config.pool);
 }
 
 static enum err_code start_workers(struct runner *self, struct err *err)
 {
     struct command_workers *command = &self->workers;
-    AUTO_FREE char *key = environment_key(self);
     const struct local_workers_config base = { .is_shared = true };
     progress_init(&self->workers_progress, true);
     self->workers_progress.is_shared = true;
@@ -128,8 +160,8 @@ static enum err_code start_workers(struct runner *self, struct err *err)
             != ERR_OK
         || (self->has_workers && !self->config.has_pool
             && command_workers_start_agent(command, NULL, err) != ERR_OK)
-        || local_workers_hold(&command->workers, text_or(self->config.launch_id, key),
-                              err)
+        || local_workers_hold(&command->workers,
+                              text_or(self->config.launch_id, self->key), err)
                != ERR_OK) {
         command_workers_close(command);
         catch_signals();
@@ -138,6 +170,12 @@ static enum err_code start_workers(struct runner *self, struct err *err)
     const char *http = attachment_state(command->workers.attachment).http;
     if (http != NULL && self->has_workers && !opt_given(self->opts, OPT_QUIET)) {
         output_say("watch it at http://%s/", http);
+    }
+    if (self->has_workers) {
+        self->start.place = start_describe(&self->start);
+        self->start.place.sweep_id = self->key;
+        self->start.place.command = NULL;
+        held_sweeps_set_place(command->workers.held, &self->start.place);
     }
     self->where->held = command->workers.held;
     self->is_attached = true;
@@ -154,15 +192,18 @@ static enum err_code attach_workers(struct runner *self, struct err *err)
                             || where_needs_workers(self->where, NULL));
     if (!self->has_workers) {
         offer_warn_unused(self->opts, OPT_HTTP);
-        opt_warn_unused(self->opts, OPTS(OPT_POOL),
+        opt_warn_unused(self->opts, OPTS(OPT_POOL, POOL_KEY_OPTIONS),
                         "on a running coordinator: use winnow pool add");
         self->config =
             (struct local_run_config){ .home = self->config.home, .http = "none" };
         return start_workers(self, err);
     }
     if (where_prepare_home(self->where, err) != ERR_OK
-        || choose_pools(self, err) != ERR_OK) {
+        || choose_place(self, err) != ERR_OK) {
         return err->code;
+    }
+    if (self->config.place_note != NULL) {
+        output_say("%s", self->config.place_note);
     }
     check_environment(self);
     resolver_disconnect(self->call.run.resolver);
@@ -333,8 +374,7 @@ static int run_file(struct runner *self)
         pool_warn_idle_gpus(NULL, self->config.pool, output_say);
         self->start.name =
             mem_strdup(resolver_file(self->call.run.resolver)->workflow->name);
-        self->start.first_pool = mem_strdup(self->config.pool);
-        if ((self->must_detach && choose_pools(self, &err) != ERR_OK)
+        if ((self->must_detach && choose_place(self, &err) != ERR_OK)
             || start_place_command(&self->start, &err) != ERR_OK) {
             return output_fail(&err);
         }
@@ -345,8 +385,7 @@ static int run_file(struct runner *self)
     }
     int status = run_call(self);
     if (status == 0 && self->where->connect == NULL && !self->needs_job) {
-        AUTO_FREE char *key = environment_key(self);
-        shell_environment_forget(self->where->home, key);
+        shell_environment_forget(self->where->home, self->key);
     }
     return status;
 }
@@ -379,6 +418,11 @@ int workflow_run(const struct opts *opts,
         self.config = *local;
         job_lines = job_command_configure(&self.config, &own);
         UNUSED(job_lines); /* owns what the configuration points to */
+        /* The job's command line lacks a pool that was remembered. */
+        if (own.json != NULL) {
+            IGNORE_ERR(launch_read(where->home, own.sweep_id, &self.place),
+                       "it was just read");
+        }
         self.config.is_detached = self.must_detach;
         self.config.continues_others = false;
     }
@@ -396,10 +440,14 @@ int workflow_run(const struct opts *opts,
                  .continued = own.sweep_id },
     };
     progress_init(&self.progress, opt_given(opts, OPT_QUIET));
+    self.key = mem_printf("workflow-%" PRIx64,
+                          str_hash64(str_from(text_base_name(opts->args[0]))));
     call_init(&self.call);
     status = run_file(&self);
     call_fini(&self.call);
     start_fini(&self.start);
+    launch_fini(&self.place);
+    mem_free(self.key);
     return status;
 }
 

@@ -5,11 +5,13 @@
 #include <uv.h>
 
 #include "base/sys/fsx.h"
+#include "client/connection/launch_file.h"
 #include "store/sweep_marks.h"
 
 struct held_sweeps {
     int claims;
     bool is_alone;
+    const struct launch *place;
     uv_mutex_t mutex; /* guards the rest */
     char *holder;
     json_t *ids; /* as the keys of an object */
@@ -65,6 +67,16 @@ const char *held_sweeps_holder(struct held_sweeps *held)
     const char *holder = held->holder;
     uv_mutex_unlock(&held->mutex);
     return holder;
+}
+
+void held_sweeps_set_place(struct held_sweeps *held, const struct launch *place)
+{
+    held->place = place;
+}
+
+const struct launch *held_sweeps_place(const struct held_sweeps *held)
+{
+    return held != NULL ? held->place : NULL;
 }
 
 void held_sweeps_add(struct held_sweeps *held, const char *id)

@@ -18,6 +18,7 @@
 #include "base/sys/user.h"
 #include "client/connection/client.h"
 #include "client/connection/connection.h"
+#include "client/connection/launch_file.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/files.h"
@@ -612,6 +613,25 @@ json_t *where_submit_args(const struct ev_submit *submit)
     return args;
 }
 
+/* For the commands that continue the sweep once its workers have exited. */
+static enum err_code
+store_place(const struct where *where, const json_t *sweep, struct err *err)
+{
+    if (held_sweeps_place(where->held) != NULL) {
+        return launch_store(where->home, held_sweeps_place(where->held), sweep, err);
+    }
+    AUTO_JSON json_t *service = where_service(where, json_text(sweep, "id"));
+    AUTO_FREE char *here = NULL;
+    if (service != NULL && !json_flag(service, "on_demand")
+        && !json_flag(service, "has_command")
+        && fsx_real_path(".", &here, NULL) == ERR_OK) {
+        const struct launch place = { .directory = here, .is_submitted = true };
+        IGNORE_ERR(launch_store(where->home, &place, sweep, NULL),
+                   "other users can neither write to the home nor run those commands");
+    }
+    return ERR_OK;
+}
+
 enum err_code where_submit(const struct where *where,
                            const struct ev_submit *submit,
                            json_t **out,
@@ -623,6 +643,9 @@ enum err_code where_submit(const struct where *where,
     enum err_code code = where_request(where, "submit", args, &response, err);
     if (code == ERR_OK && where->held != NULL) {
         held_sweeps_add(where->held, json_text(response, "id"));
+    }
+    if (code == ERR_OK && where->connect == NULL && !submit->command_optional) {
+        code = store_place(where, response, err);
     }
     if (code == ERR_OK && out != NULL) {
         *out = mem_take(&response);
@@ -679,6 +702,14 @@ enum err_code where_steer(const struct where *where,
         dispatch(where, steer_request_name(steer->verb), args, held_out, out, err);
     if (code == ERR_OK && held_out != NULL && *held_out) {
         *held_out = !where_needs_workers(where, steer->sweep);
+    }
+    /* An edit may replace the sweep with one that runs in the same place. */
+    AUTO_LAUNCH struct launch place = { .json = NULL };
+    if (code == ERR_OK && steer->verb == STEER_EDIT && where->connect == NULL
+        && strcmp(json_text(*out, "id"), steer->sweep) != 0
+        && launch_read_sweep(where->home, steer->sweep, &place)) {
+        place.sweep_id = place.halted = NULL;
+        return launch_store(where->home, &place, *out, err);
     }
     return code == ERR_NOTFOUND ? where_explain_not_found(where, steer->sweep, err)
                                 : code;

@@ -101,7 +101,8 @@ int detached_command_status(const char *home, const struct launch *launch)
                : -1;
 }
 
-/* A script's sweeps have a launch. A workflow's are named WORKFLOW.STEP. */
+/* A script's sweeps name its launch. Calls of a workflow share their sweeps, which are
+ * named WORKFLOW.STEP, unless one was started by itself. */
 bool detached_command_owns(const char *home,
                            const struct launch *launch,
                            const json_t *sweep)
@@ -111,7 +112,9 @@ bool detached_command_owns(const char *home,
     }
     AUTO_LAUNCH struct launch own;
     AUTO_FREE char *prefix = mem_printf("%s.", launch->sweep_name);
-    return launch_read_sweep(home, json_text(sweep, "id"), &own)
+    const char *id = json_text(sweep, "id");
+    return launch_read_sweep(home, id, &own)
+                   && (own.command != NULL || strcmp(own.sweep_id, id) == 0)
                ? strcmp(own.sweep_id, launch->sweep_id) == 0
                : str_starts(str_from(json_text(sweep, "name")), str_from(prefix));
 }

@@ -9,85 +9,24 @@
 #include "base/json.h"
 #include "base/warn.h"
 #include "client/connection/connection.h"
+#include "client/connection/launch_file.h"
 #include "store/journal/journal.h"
-
-/* ---- launch.c: where and how sweeps were started, so that a coordinator job or
- * another command continues them in the same place.
- *
- *   HOME/launches/SWEEP_ID    the launch that this sweep was last part of
- *   HOME/launch.d/ID          a launch, with the state of its jobs
- *   HOME/launch.json          the same for the only launch of an earlier release */
-
-/* Strings are borrowed, from `json` if the launch was read. */
-struct launch {
-    const char *sweep_id; /* also the id of the launch, and the name of its holder */
-    const char *sweep_name;
-    /* A command of winnow and its arguments, without --home; NULL: jobs run the sweep.
-     * The two fields above then identify the command (detached_command.c). */
-    const json_t *command;
-    const char *directory;  /* absolute; jobs are submitted there */
-    const char *first_pool; /* of all; NULL: trials run where the coordinator does */
-    const char *pool;       /* beside those of the sweep file; NULL: none */
-    bool is_submitted;      /* it runs on the workers of `winnow coordinator` */
-    const char *machine;    /* that ran it without a pool; NULL: not known */
-    const json_t *limits; /* by machine, options such as {"--gpus": "2"}; may be NULL */
-    const char *listen;   /* NULL: the default, as for `http` */
-    const char *http;
-    int64_t artifact_quota_bytes, log_limit_bytes, log_age_ms;
-    bool detached;
-    const char *job_pool; /* describes the coordinator's own jobs; NULL: it has none */
-    const char *job_args; /* --coordinator-args; may be NULL */
-    uint32_t job_number;  /* of the newest one; older ones exit when they start */
-    uint32_t job_starts;  /* since the sweep last made progress */
-    uint32_t job_yields;  /* to pending jobs of the pool, since one of those last ran */
-    const char *halted;   /* why no job is to become the coordinator; NULL: one is */
-    json_t *json;
-};
-
-/* In a job: the id of its launch. Jobs of earlier releases do not have it. */
-#define LAUNCH_ENV "WINNOW_LAUNCH"
-
-/* False if the home has no launch with that id (NULL: launch.json), or it cannot be
- * read. launch_fini in either case. */
-bool launch_read(const char *home, const char *id, struct launch *out);
-/* As launch_read, for the launch that a sweep with `id` and `name` is part of. */
-bool launch_read_for(const char *home, const json_t *sweep, struct launch *out);
-/* An array of the ids that launch_read knows. */
-json_t *launch_ids(const char *home) MUST_USE;
-/* Whether a command holds sweeps for the launch with that id, or that is not known. */
-bool launch_is_held(const char *home, const char *id);
-enum err_code
-launch_write(const char *home, const struct launch *launch, struct err *err) MUST_USE;
-
-/* Whether any sweep of the home has a launch. */
-bool launch_is_any(const char *home);
-/* As launch_read, but without the state of jobs. */
-bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *out);
-/* Makes that sweep part of it, and writes the launch itself if it has the same id. */
-enum err_code launch_record(const char *home,
-                            const char *sweep_id,
-                            const struct launch *launch,
-                            struct err *err) MUST_USE;
-
-/* HOME/listen: the TCP address of the last `winnow coordinator`, to which the jobs of
- * its pools keep reporting. The result is owned; NULL: there is none. */
-enum err_code
-launch_record_listen(const char *home, const char *endpoint, struct err *err) MUST_USE;
-char *launch_read_listen(const char *home) MUST_USE;
-
-/* Gives a backup the launches of the home's sweeps, without the home's own jobs. */
-enum err_code
-launch_copy_all(const char *home, const char *to, struct err *err) MUST_USE;
-
-/* The command line that continues that sweep of a detached launch; owned. */
-char *launch_resume_command(const struct launch *launch,
-                            const char *sweep_name) MUST_USE;
-
-void launch_fini(struct launch *launch);
-#define AUTO_LAUNCH CLEANUP(launch_fini)
 
 /* ---- place.c: where the trials of a launch run. Strings are owned. */
 
+/* As launch_read, for the launch that a sweep with `id` and `name` is part of. */
+bool launch_read_for(const char *home, const json_t *sweep, struct launch *out);
+/* Whether a command holds sweeps for the launch with that id, or that is not known. */
+bool launch_is_held(const char *home, const char *id);
+
+/* Where the sweep with that name or id last ran, also in a home of an earlier release.
+ * Empty for NULL or an unknown sweep. */
+void place_read(const char *home, const char *ref, struct launch *out);
+/* Makes the launch own the string, which may be NULL. */
+const char *place_keep(struct launch *launch, const char *key, char *owned);
+struct sweep_spec;
+/* The first one; NULL if it has none, or for NULL. */
+char *place_pool_of_file(const struct sweep_spec *spec) MUST_USE;
 char *place_this_machine(void) MUST_USE;
 /* Those of the launch's machine; borrowed. NULL: it has none. */
 json_t *place_limits(const struct launch *launch);
@@ -204,8 +143,6 @@ bool detached_command_owns(const char *home,
 /* ---- pool_setup.c: finds the pool programs, and warns about pools that would waste
  * GPUs.
  */
-
-struct sweep_spec;
 
 /* Warns if jobs will request GPUs that trials do not get. sweep: with its pools; NULL:
  * not known yet. text: one more pool, as pool_spec_parse reads it; NULL: none. */

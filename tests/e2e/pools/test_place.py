@@ -12,7 +12,7 @@ import random
 import signal
 import sys
 
-from lab import equal, main, wait_for
+from lab import Lab, equal, main, wait_for
 from mock_pool import pool_program
 
 # A batch system whose jobs are processes. Their time limit tells places apart, and jobs of
@@ -126,9 +126,30 @@ def repeats_can_be_detached(lab):
     expect(lab, "gpu1", "reproduce", "s/0", "--gpus", "1", "--detach")
 
 
+def write_workflow(lab: Lab, trials: int, gpus: int = 0) -> str:
+    keys = lab.read(write(lab, "s", trials, gpus)).splitlines()[2:]
+    return lab.write("flow.yaml", "sweep: 1\nname: flow\nsteps:\n  s:\n" + "".join(
+        f"    {line}\n" for line in (*keys, "code: [trial.sh]")))
+
+
+def a_workflow_keeps_its_pool(lab: Lab) -> None:
+    expect(lab, "1h", "run", write_workflow(lab, 1), *pool("1h"))
+    assert "time 1h" in expect(lab, "1h", "run", write_workflow(lab, 2)).err
+    expect(lab, "2h", "run", write_workflow(lab, 3), "--time", "2h")
+    expect(lab, "2h", "run", write_workflow(lab, 4), *JOB)
+
+
+def a_step_does_not_borrow_a_pool(lab: Lab) -> None:
+    lab.winnow("run", write(lab, "t", 1), "--http", "none", *pool("1h"))
+    expect(lab, "gpu2", "run", write_workflow(lab, 1, 1), "--gpus", "2")
+    expect(lab, "gpu2", "run", write_workflow(lab, 2, 1))
+    expect(lab, "gpu2", "reproduce", "flow.s/0")
+
+
 CELLS = list(itertools.product(("gpu", "pool", "submit"),
                                ("run", "resume", "confirm", "reproduce", "other", "move")))
 main(*(combination(*cell) for cell in
        (CELLS if sys.argv[1:] == ["all"] else random.Random(1).sample(CELLS, 7))),
      a_queued_coordinator_job_is_corrected, a_new_sweep_says_that_it_runs_elsewhere,
-     the_address_of_the_coordinator_is_kept, repeats_can_be_detached)
+     the_address_of_the_coordinator_is_kept, repeats_can_be_detached,
+     a_workflow_keeps_its_pool, a_step_does_not_borrow_a_pool)

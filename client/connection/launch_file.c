@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* launch.c – reads and writes the launch files of a home. */
-#include "client/launch/launch.h"
+/* launch_file.c – reads and writes the launch files of a home. */
+#include "client/connection/launch_file.h"
 
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
-#include "client/connection/where.h"
+#include "client/connection/connection.h"
 #include "store/home_place.h"
 #include "store/shared_home.h"
 
@@ -98,41 +98,6 @@ json_t *launch_ids(const char *home)
     return ids;
 }
 
-bool launch_read_for(const char *home, const json_t *sweep, struct launch *out)
-{
-    AUTO_LAUNCH struct launch own;
-    if (launch_read_sweep(home, json_text(sweep, "id"), &own)) {
-        return launch_read(home, own.sweep_id, out);
-    }
-    AUTO_JSON json_t *ids = launch_ids(home);
-    *out = (struct launch){ .json = NULL };
-    for (size_t i = 0; i < json_array_size(ids); i++) {
-        if (launch_read(home, json_string_value(json_array_get(ids, i)), out)
-            && !detached_command_has_ended(home, out)
-            && detached_command_owns(home, out, sweep)) {
-            return true;
-        }
-        launch_fini(out);
-    }
-    return false;
-}
-
-bool launch_is_held(const char *home, const char *id)
-{
-    const struct where where = { .home = home };
-    AUTO_JSON json_t *holder = NULL;
-    enum err_code code = where_ask(&where, "guest", "holder", id, &holder, NULL);
-    return code == ERR_OK       ? json_flag(holder, "present")
-           : code == ERR_CLOSED ? home_is_shared(home) && home_is_held(home)
-                                : code != ERR_NOTFOUND;
-}
-
-bool launch_is_any(const char *home)
-{
-    AUTO_FREE char *dir = fsx_path_join(home, SWEEPS_DIR);
-    return fsx_exists(dir);
-}
-
 bool launch_read_sweep(const char *home, const char *sweep_id, struct launch *out)
 {
     AUTO_FREE char *name = fsx_path_join(SWEEPS_DIR, sweep_id);
@@ -205,6 +170,27 @@ enum err_code launch_record(const char *home,
                : code;
 }
 
+enum err_code launch_store(const char *home,
+                           const struct launch *place,
+                           const json_t *sweep,
+                           struct err *err)
+{
+    const char *id = json_text(sweep, "id");
+    const char *state = json_text(sweep, "state");
+    if (place == NULL
+        || (strcmp(state, "running") != 0 && strcmp(state, "paused") != 0)) {
+        return ERR_OK;
+    }
+    struct launch launch = *place;
+    if (launch.sweep_id == NULL) {
+        AUTO_LAUNCH struct launch last;
+        launch.sweep_id = id;
+        launch.sweep_name = json_text(sweep, "name");
+        launch.job_number = launch_read(home, id, &last) ? last.job_number : 0;
+    }
+    return launch_record(home, id, &launch, err);
+}
+
 enum err_code
 launch_record_listen(const char *home, const char *endpoint, struct err *err)
 {
@@ -240,10 +226,10 @@ static void copy_launch(void *ctx, const char *dir, const char *sweep_id)
 
 enum err_code launch_copy_all(const char *home, const char *to, struct err *err)
 {
-    if (!launch_is_any(home)) {
+    AUTO_FREE char *from = fsx_path_join(home, SWEEPS_DIR);
+    if (!fsx_exists(from)) {
         return ERR_OK;
     }
-    AUTO_FREE char *from = fsx_path_join(home, SWEEPS_DIR);
     AUTO_FREE char *dir = fsx_path_join(to, SWEEPS_DIR);
     struct copy copy = { home, to, fsx_mkdirs(dir, 0700, err), err };
     enum err_code code = directory_each(from, copy_launch, &copy, err);
