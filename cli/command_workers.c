@@ -10,11 +10,6 @@
 #include "cli/io/output.h"
 #include "client/plan/plan.h"
 
-bool local_run_has_pool(const struct local_run_config *config)
-{
-    return config->has_pool || (config->spec != NULL && config->spec->pools_len > 0);
-}
-
 static void on_signal(void *ctx, enum end_level level)
 {
     struct command_workers *self = ctx;
@@ -26,7 +21,9 @@ static void on_signal(void *ctx, enum end_level level)
     progress_clear(self->progress);
     /* Only Ctrl-C comes from a person: the others mean that a terminal was lost, or
      * that a watchdog or a time limit ends this process. In a job, LSF sends INT. */
-    if (has_pool && (self->signals.signum != SIGINT || config->job_lines != NULL)) {
+    if (has_pool
+        && (self->signals.signum != SIGINT
+            || config->workers.attachment.job_lines != NULL)) {
         if (was_active) {
             output_say(
                 "exiting; the pool's jobs keep running, and %s continues with them",
@@ -87,38 +84,24 @@ static void warn_of_unused_options(const struct coordinator_options *options)
 
 enum err_code command_workers_open(struct command_workers *self,
                                    const struct local_run_config *config,
-                                   struct local_workers_config base,
+                                   void (*on_status)(void *self),
                                    struct progress *progress,
                                    struct err *err)
 {
-    const struct sweep_spec *spec = config->spec;
+    const struct sweep_spec *spec = config->request.spec;
     *self = (struct command_workers){ .config = config, .progress = progress };
     if (fsx_mkdirs(config->home, 0700, err) != ERR_OK
         || fsx_real_path(config->home, &self->home, err) != ERR_OK) {
         return err->code;
     }
-    base.attachment = (struct attachment_config){
-        .home = self->home,
-        .options = config->coordinator,
-        .secrets = spec != NULL ? spec->secrets : NULL,
-        .secrets_len = spec != NULL ? spec->secrets_len : 0,
-        .http = config->http,
-        .is_detached = config->is_detached,
-        .has_pool = local_run_has_pool(config),
-        .listen = config->listen,
-        .job_lines = config->job_lines,
-        .warn = output_say,
-    };
-    base.offer = config->offer;
-    base.cache_dir = config->cache_dir;
-    base.cache_bytes_max = config->cache_bytes_max;
-    base.packaged_sweep = config->runs_package ? config->sweep : NULL;
-    base.observer = config->observer;
-    base.pool = config->pool;
-    base.keeps_pool = config->keeps_pool;
-    base.uses_shared_pools = config->uses_shared_pools;
-    base.is_shared = base.is_shared || config->keeps_pool;
-    base.is_unattended = config->is_detached || config->keeps_pool;
+    struct local_workers_config base = config->workers;
+    base.attachment.home = self->home;
+    base.attachment.secrets = spec != NULL ? spec->secrets : NULL;
+    base.attachment.secrets_len = spec != NULL ? spec->secrets_len : 0;
+    base.attachment.warn = output_say;
+    base.on_status = on_status;
+    base.is_shared = base.is_shared || config->workers.keeps_pool;
+    base.is_unattended = base.attachment.is_detached || base.keeps_pool;
     base.before_output = before_output;
     base.on_closed = on_closed;
     base.ctx = self;
@@ -130,38 +113,41 @@ enum err_code command_workers_open(struct command_workers *self,
     end_signals_init(&self->signals, &self->workers.loop, !config->once, on_signal,
                      self);
     if (!attachment_state(self->workers.attachment).has_started) {
-        warn_of_unused_options(&config->coordinator);
+        warn_of_unused_options(&config->workers.attachment.options);
     }
     return ERR_OK;
 }
 
 enum err_code command_workers_start_agent(struct command_workers *self,
                                           const char *sweep_id,
+                                          bool adopts,
                                           struct err *err)
 {
     const struct local_run_config *config = self->config;
-    const struct sweep_spec *spec = config->spec;
+    const struct sweep_spec *spec = config->request.spec;
     struct agent_status status;
-    if (offer_check_secrets(config->listen != NULL ? NULL : spec, err) != ERR_OK
-        || local_workers_start_agent(
-               &self->workers, sweep_id,
-               config->continues_others && self->workers.is_primary, err)
+    if (offer_check_secrets(config->workers.attachment.listen != NULL ? NULL : spec,
+                            err)
+            != ERR_OK
+        || local_workers_start_agent(&self->workers, sweep_id,
+                                     adopts && self->workers.is_primary, err)
                != ERR_OK) {
         return err->code;
     }
     agent_status(self->workers.agent, &status);
-    if (config->file != NULL && spec != NULL && !config->once) {
+    if (config->request.file != NULL && spec != NULL && !config->once) {
         offer_warn_hidden_gpus(spec, status.resources->gpus.len);
     }
     if (!config->quiet) {
-        offer_say_shortage(&config->offer, &status,
+        offer_say_shortage(&config->workers.offer, &status,
                            spec != NULL ? &spec->run.resources : NULL);
     }
     uint64_t capacity =
         spec != NULL ? offer_capacity(&status, &spec->run.resources) : 0;
     if (!config->quiet && capacity > 0) {
         parallel_warn(spec, capacity, output_say);
-    } else if (spec != NULL && capacity == 0 && config->is_detached) {
+    } else if (spec != NULL && capacity == 0
+               && config->workers.attachment.is_detached) {
         output_say(
             "no trial can start, because this machine has less than run.resources "
             "requests; to use a cluster, pass --pool");
@@ -178,16 +164,16 @@ bool command_workers_close(struct command_workers *self)
 
 int command_workers_cancel_jobs(const char *home, const char *holder)
 {
-    const struct local_run_config config = {
-        .home = home, .http = "none", .quiet = true, .has_pool = true
-    };
+    const struct local_run_config config = { .home = home,
+                                             .workers.attachment.http = "none",
+                                             .quiet = true,
+                                             .workers.attachment.has_pool = true,
+                                             .workers.is_shared = true };
     struct command_workers self;
     struct progress progress;
     struct err err = { 0 };
     progress_init(&progress, true);
-    enum err_code code = command_workers_open(
-        &self, &config, (struct local_workers_config){ .is_shared = true }, &progress,
-        &err);
+    enum err_code code = command_workers_open(&self, &config, NULL, &progress, &err);
     if (code == ERR_OK) {
         local_workers_end(&self.workers, LOCAL_END_FINISH);
         code = local_workers_hold(&self.workers, holder, &err);

@@ -35,12 +35,6 @@ struct local {
     bool is_handed_over;
 };
 
-/* NULL: it has been removed. */
-static const json_t *own_sweep(const struct local *local)
-{
-    return json_array_get(json_object_get(local->command.workers.status, "sweeps"), 0);
-}
-
 static bool has_state(const json_t *sweep, const char *state)
 {
     return strcmp(json_text(sweep, "state"), state) == 0;
@@ -76,7 +70,7 @@ static void keep_if_due(struct local *local)
     if (local->is_keep_due) {
         local->is_keep_due = false;
         keep_project_start(&local->keep, &local->command.workers.loop,
-                           local->config->file, local->config->spec,
+                           local->config->request.file, local->config->request.spec,
                            local->config->home);
     }
 }
@@ -85,13 +79,13 @@ static void keep_if_due(struct local *local)
  * theirs could be mixed with. */
 static bool warn_of_changes(struct local *local, bool has_ended, bool has_results)
 {
-    if (local->config->once || local->config->runs_package
+    if (local->config->once || local->config->workers.packaged_sweep != NULL
         || local->warned_of_changes) {
         return false;
     }
     bool affects_trials = false;
     bool runs_snapshot =
-        local_run_has_pool(local->config)
+        local->config->workers.attachment.has_pool
         || project_runs_snapshot(local->config->home, local->sweep_id, false);
     enum project_use use = has_ended       ? PROJECT_UNUSED
                            : runs_snapshot ? PROJECT_SNAPSHOT
@@ -111,10 +105,10 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
 static void tag_edit_during_run(const struct local *local)
 {
     const struct local_run_config *config = local->config;
-    if (local->did_run && !config->once && !config->runs_package
+    if (local->did_run && !config->once && config->workers.packaged_sweep == NULL
         && !project_runs_snapshot(config->home, local->sweep_id,
-                                  local_run_has_pool(config))) {
-        local_sweep_tag_change_time(config->home, local->sweep_id);
+                                  config->workers.attachment.has_pool)) {
+        start_tag_change_time(config->home, local->sweep_id);
     }
 }
 
@@ -136,69 +130,30 @@ static void print_warnings(struct local *local, json_t *owned_texts)
     }
 }
 
-static uint64_t count_ended(const json_t *sweep)
-{
-    return (uint64_t)(json_int(sweep, "finished") + json_int(sweep, "pruned")
-                      + json_int(sweep, "failed"));
-}
-
 static void report_to_driver(struct local *local)
 {
-    const json_t *sweep = own_sweep(local);
+    const json_t *sweep = start_own_sweep(&local->command.workers);
     driver_pipe_report(local->config->driver, local->sweep_id,
-                       count_ended(sweep) + (uint64_t)json_int(sweep, "cancelled"));
+                       start_trials_ended(&local->command.workers)
+                           + (uint64_t)json_int(sweep, "cancelled"));
 }
 
 static void show(struct local *local)
 {
     struct progress_view view;
     report_to_driver(local);
-    progress_from_status(own_sweep(local), &view);
+    progress_from_status(start_own_sweep(&local->command.workers), &view);
     view.left_ms = follow_left_ms;
     view.where = &(struct where){ .home = local->config->home };
     view.id = local->sweep_id;
     progress_show(&local->progress, &view, clock_mono());
 }
 
-/* Somebody who pauses the sweep of a command in a terminal will resume it there. */
-static bool is_over(const struct local *local)
-{
-    const struct local_run_config *config = local->config;
-    const json_t *status = local->command.workers.status;
-    const json_t *sweep = own_sweep(local);
-    bool is_attended = !config->is_detached && !config->keeps_pool;
-    if (has_state(sweep, "running") || json_flag(sweep, "registers")
-        || json_int(sweep, "live") > 0 || json_flag(status, "unsaved")
-        || (is_attended && has_state(sweep, "paused") && json_flag(sweep, "by_user"))) {
-        return false;
-    }
-    return !config->is_detached
-           || (json_array_size(json_object_get(status, "adopted")) == 0
-               && json_int(status, "live") == 0);
-}
-
-static void announce_end(const struct local *local, const char *failure)
-{
-    const struct local_run_hooks *hooks = &local->config->hooks;
-    if (hooks->ending != NULL) {
-        hooks->ending(hooks->ctx, failure);
-    }
-}
-
-static void finish(struct local *local)
-{
-    struct local_workers *workers = &local->command.workers;
-    workers->dir.has_sweep_ended = !has_state(own_sweep(local), "paused");
-    progress_clear(&local->progress);
-    local_workers_end(workers, LOCAL_END_FINISH);
-    announce_end(local, NULL);
-}
-
 static void on_status(void *ctx)
 {
     struct local *local = container_of(ctx, struct local, command);
     struct local_workers *workers = &local->command.workers;
-    const struct local_run_hooks *hooks = &local->config->hooks;
+    const struct start_hooks *hooks = &local->config->hooks;
     if (local->has_status) {
         keep_if_due(local);
     }
@@ -206,7 +161,9 @@ static void on_status(void *ctx)
     send_kept(local);
     if (workers->failure.code != ERR_OK && local->did_run) {
         local->did_run = false;
-        announce_end(local, workers->failure.msg);
+        if (hooks->ending != NULL) {
+            hooks->ending(hooks->ctx, workers->failure.msg);
+        }
     }
     if (workers->end >= LOCAL_END_FINISH) {
         return;
@@ -215,18 +172,14 @@ static void on_status(void *ctx)
         print_warnings(local, live_warnings_poll(&local->warnings, local->config->home,
                                                  local->sweep_id, clock_mono()));
     }
-    if (own_sweep(local) != NULL) {
+    if (start_own_sweep(&local->command.workers) != NULL) {
         show(local);
     }
-    if (is_over(local)) {
+    if (start_is_over(workers)) {
         local->command.is_interrupted = false;
-        finish(local);
-    } else if (hooks->tick != NULL
-               && hooks->tick(hooks->ctx, workers->status,
-                              count_ended(own_sweep(local)))) {
-        local->is_handed_over = true;
-        local_workers_end(workers, LOCAL_END_LEAVE);
+        progress_clear(&local->progress);
     }
+    local->is_handed_over = start_follow(workers, hooks);
 }
 
 /* ---- the beginning ---- */
@@ -255,7 +208,7 @@ say_begin(const struct local_run_config *config, const json_t *sweep, const char
 /* A coordinator's job has the environment of the command that submitted it. */
 static bool is_continued(const struct local_run_config *config)
 {
-    return config->file == NULL && config->sweep == NULL;
+    return config->request.file == NULL && config->request.sweep == NULL;
 }
 
 static void check_environment(const struct local_run_config *config, const char *id)
@@ -266,8 +219,9 @@ static void check_environment(const struct local_run_config *config, const char 
     AUTO_FREE char *warning = shell_environment_warning(config->home, id);
     if (warning != NULL) {
         output_say("%s", warning);
-    } else if (config->spec != NULL) {
-        shell_environment_record(config->home, id, config->spec, config->pool);
+    } else if (config->request.spec != NULL) {
+        shell_environment_record(config->home, id, config->request.spec,
+                                 config->workers.pool);
     }
 }
 
@@ -280,8 +234,8 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
     if (!config->quiet && strcmp(status, "finished") != 0) {
         say_begin(config, sweep, http);
     }
-    local_sweep_say_changes(config, sweep);
-    spec_file_report_imports(config->file, status, output_say);
+    local_sweep_say_changes(config->home, sweep);
+    spec_file_report_imports(config->request.file, status, output_say);
     if (!has_state(sweep, "running") && !has_state(sweep, "paused")) {
         IGNORE_ERR(!is_continued(config) && warn_of_changes(local, true, true),
                    "no trial runs");
@@ -289,8 +243,8 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
     }
     bool has_results = json_int(sweep, "finished") + json_int(sweep, "pruned") > 0;
     if (strcmp(status, "created") != 0 && warn_of_changes(local, false, has_results)) {
-        local_sweep_tag_change_time(config->home, local->sweep_id);
-        local_sweep_tag_changed(config->home, local->sweep_id);
+        start_tag_change_time(config->home, local->sweep_id);
+        start_tag_changed(config->home, local->sweep_id);
     }
     check_environment(config, local->sweep_id);
     return true;
@@ -314,16 +268,16 @@ static enum err_code begin(struct local *local, struct err *err)
     }
     struct attachment_state state = attachment_state(workers->attachment);
     local->is_keep_due = strcmp(json_text(sweep, "status"), "created") == 0
-                         && config->origin == NULL && !state.is_older;
+                         && config->request.origin == NULL && !state.is_older;
     bool has_work = announce(
         local, sweep,
         state.is_remote ? state.http : text_or(state.http, json_str(sweep, "http")));
     report_to_driver(local);
-    if (has_work || config->is_detached) {
+    if (has_work || config->workers.attachment.is_detached) {
         local_sweep_adopt_others(config, workers, sweep);
     }
-    if (!has_work && is_over(local)) {
-        finish(local);
+    if (!has_work && start_is_over(workers)) {
+        start_follow(workers, &config->hooks);
         return ERR_OK;
     }
     local->did_run = true;
@@ -345,10 +299,12 @@ static enum err_code begin(struct local *local, struct err *err)
 static void suggest_preload(const struct local *local, const struct where *where)
 {
     const struct local_run_config *config = local->config;
-    if (!local->did_run || config->quiet || config->file == NULL
-        || config->file->project.folder == NULL || local_run_has_pool(config)
-        || str_contains(str_from_n(config->file->text, config->file->text_len),
-                        "preload")) {
+    if (!local->did_run || config->quiet || config->request.file == NULL
+        || config->request.file->project.folder == NULL
+        || config->workers.attachment.has_pool
+        || str_contains(
+            str_from_n(config->request.file->text, config->request.file->text_len),
+            "preload")) {
         return;
     }
     AUTO_JSON json_t *args = json_object();
@@ -356,7 +312,8 @@ static void suggest_preload(const struct local *local, const struct where *where
     json_put_str(args, "sweep", local->sweep_id);
     json_put_i64(args, "limit", TRIALS_TIMED);
     if (where_call(where, "trials", args, &trials, NULL) == ERR_OK
-        && preload_would_help(config->spec, config->file->project.folder, trials)) {
+        && preload_would_help(config->request.spec,
+                              config->request.file->project.folder, trials)) {
         output_say("imports take over a third of the trials' time; add 'preload: true' "
                    "under 'run' in the sweep file to import the libraries only once");
     }
@@ -391,15 +348,14 @@ static int run(struct local *local)
 {
     struct local_workers *workers = &local->command.workers;
     struct err err = { 0 };
-    if (command_workers_open(&local->command, local->config,
-                             (struct local_workers_config){ .on_status = on_status },
+    if (command_workers_open(&local->command, local->config, on_status,
                              &local->progress, &err)
             != ERR_OK
         || begin(local, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    if (!local_run_has_pool(
-            local->config)) { /* the agent in this process prints these itself */
+    /* The agent in this process prints these itself. */
+    if (!local->config->workers.attachment.has_pool) {
         live_warnings_skip(&local->warnings, "series");
         live_warnings_skip(&local->warnings, "config");
     }

@@ -29,6 +29,10 @@ add_module(local_cluster local_cluster)
 target_compile_definitions(local_cluster PRIVATE WINNOW_VERSION="${PROJECT_VERSION}")
 target_link_libraries(local_cluster PUBLIC client agent launch PRIVATE samplers pruners)
 
+# Starts a sweep: decides what its file means, reaches the workers, and follows it.
+add_module(start start)
+target_link_libraries(start PUBLIC local_cluster project)
+
 # Creates join tokens, and joins a coordinator with one.
 add_module(agent_join join)
 target_link_libraries(agent_join PUBLIC agent client)
@@ -44,10 +48,6 @@ target_link_libraries(infer PUBLIC core base_sys packages samplers pruners)
 # Loads a sweep file and its project, checks them, and submits them.
 add_module(project project follow_up)
 target_link_libraries(project PUBLIC findings infer points packages client agent)
-
-# Starts or continues a sweep.
-add_module(start start)
-target_link_libraries(start PUBLIC project)
 
 # Previews, simulates and tries a sweep for `winnow plan`.
 add_module(plan plan)

@@ -268,31 +268,33 @@ static int run(struct reproduction *repro, const struct opts *opts)
     struct local_run_config config = {
         .home = repro->where.home,
         .quiet = opt_given(opts, OPT_QUIET),
-        .http = opts->values[OPT_HTTP],
-        .file = repro->file,
-        .origin = repro->file == &repro->then_file ? &origin : NULL,
-        .force_new = true,
+        .workers.attachment.http = opts->values[OPT_HTTP],
+        .request.file = repro->file,
+        .request.origin = repro->file == &repro->then_file ? &origin : NULL,
+        .request.wish = WISH_NEW,
         .sweep_id_out = &repro->new_id,
     };
     if (place_read_pool(opts, &pool, &err) != ERR_OK
-        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
+        || where_cache(opts, &cache_dir, &config.workers.cache_bytes_max, &err)
+               != ERR_OK
         || spec_file_parse(repro->file, output_say, &spec, &err) != ERR_OK
         || inputs_send(&repro->where, repro->file, spec, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    config.cache_dir = cache_dir;
-    config.spec = spec;
-    config.pool = pool;
+    config.workers.cache_dir = cache_dir;
+    config.request.spec = spec;
+    config.workers.attachment.has_pool = spec->pools_len > 0;
+    config.workers.pool = pool;
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
     AUTO_FREE char *blobs = fsx_path_join(config.home, BLOB_FOLDER);
     const char *original = json_text(repro->sweep, "id");
-    if (config.origin == NULL && place_is_pool(opts, config.home, original)) {
+    if (config.request.origin == NULL && place_is_pool(opts, config.home, original)) {
         struct spec_file shared = *repro->file;
         shared.is_local = true;
         if (project_pack(&shared, spec, blobs, NULL, &sent, &err) != ERR_OK) {
             return output_fail(&err);
         }
-        config.origin = &sent.origin;
+        config.request.origin = &sent.origin;
     }
     int status = place_start(opts, original, &config);
     if (status == 0 && opt_given(opts, OPT_DETACH)) {

@@ -51,15 +51,16 @@ static json_t *find_sweep(const struct local_run_config *config,
                           const struct where *where)
 {
     AUTO_JSON json_t *sweep = NULL;
-    const char *ref = config->file != NULL ? config->spec->name : config->sweep;
-    if (config->force_new
+    const char *ref = config->request.file != NULL ? config->request.spec->name
+                                                   : config->request.sweep;
+    if (config->request.wish == WISH_NEW
         || where_ask(where, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
         return NULL;
     }
     const char *state = json_text(sweep, "state");
     bool is_own = json_str(sweep, "owner") == NULL;
-    bool is_meant =
-        config->file == NULL || (is_own && strcmp(json_text(sweep, "name"), ref) == 0);
+    bool is_meant = config->request.file == NULL
+                    || (is_own && strcmp(json_text(sweep, "name"), ref) == 0);
     return is_meant && (strcmp(state, "running") == 0 || strcmp(state, "paused") == 0)
                ? json_incref(sweep)
                : NULL;
@@ -74,15 +75,18 @@ static int submit_again(const struct local_run_config *config,
     AUTO_JSON json_t *sweep = NULL;
     struct local_run_config again = *config;
     struct err err = { 0 };
-    again.pool = pool;
-    again.place = NULL; /* it stays where it is */
-    again.launch_id = launch->sweep_id;
-    again.origin =
-        config->origin != NULL ? config->origin : &(struct origin){ .tags = NULL };
-    if (local_sweep_record(&again, &sweep, &err) != ERR_OK) {
+    again.workers.pool = pool;
+    again.request.place = NULL; /* it stays where it is */
+    again.request.launch_id = launch->sweep_id;
+    again.request.origin = config->request.origin != NULL
+                               ? config->request.origin
+                               : &(struct origin){ .tags = NULL };
+    if (start_record(&again.request, again.home, &again.workers, output_say, &sweep,
+                     &err)
+        != ERR_OK) {
         return output_fail(&err);
     }
-    local_sweep_say_changes(config, sweep);
+    local_sweep_say_changes(config->home, sweep);
     return 0;
 }
 
@@ -146,7 +150,7 @@ static void warn_of_other_options(const struct opts *opts,
         [OPT_LISTEN] = launch->listen,
         [OPT_HTTP] = launch->http,
         [OPT_COORDINATOR] = launch->job_pool != NULL ? "job" : "here",
-        [OPT_SLOTS] = config->pool != NULL ? opts->values[OPT_SLOTS] : NULL,
+        [OPT_SLOTS] = config->workers.pool != NULL ? opts->values[OPT_SLOTS] : NULL,
     };
     struct opts unused = *opts;
     for (size_t i = 0; i < OPT_NR; i++) {
@@ -162,7 +166,8 @@ static int follow_to_end(const struct local_run_config *config,
                          const char *id)
 {
     struct err err = { 0 };
-    uint64_t total = config->spec != NULL ? sweep_spec_trials(config->spec) : 0;
+    uint64_t total =
+        config->request.spec != NULL ? sweep_spec_trials(config->request.spec) : 0;
     driver_pipe_report(config->driver, id, 0);
     output_say("following it; Ctrl-C exits this command and leaves the sweep running");
     return follow_sweep(where, id, total, config->quiet, &err) == ERR_OK
@@ -202,7 +207,7 @@ static int join(const struct opts *opts,
 {
     const struct where where = { .home = config->home };
     AUTO_FREE char *text = coordinator_job_status_text(job);
-    const char *pool = changed_pool(config->pool, launch);
+    const char *pool = changed_pool(config->workers.pool, launch);
     int status = submit_again(config, launch, pool);
     if (status == 0 && pool != NULL) {
         status = record_pool(config->home, sweep, pool);
@@ -229,7 +234,7 @@ static bool corrects_job(const struct opts *opts,
 {
     const char *args = opts->values[OPT_COORDINATOR_ARGS];
     return launch->command == NULL
-           && (!place_is_same(config->place, launch)
+           && (!place_is_same(config->request.place, launch)
                || (args != NULL && !is_same(args, launch->job_args))
                || is_same(opts->values[OPT_COORDINATOR], "here"));
 }

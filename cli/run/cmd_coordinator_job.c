@@ -117,17 +117,17 @@ static bool is_busy(const char *home)
 static int coordinate(const char *home,
                       const struct launch *launch,
                       const char *pool,
-                      struct local_run_hooks hooks)
+                      struct start_hooks hooks)
 {
     AUTO_FREE char *lines = coordinator_job_standby_lines(home, launch->sweep_id);
     struct local_run_config config = { .home = home,
-                                       .launch_id = launch->sweep_id,
-                                       .is_detached = true,
-                                       .job_lines = lines,
+                                       .request.launch_id = launch->sweep_id,
+                                       .workers.attachment.is_detached = true,
+                                       .workers.attachment.job_lines = lines,
                                        .hooks = hooks };
     struct err err = { 0 };
     start_config_from(launch, &config);
-    config.pool = pool;
+    config.workers.pool = pool;
     if (chdir(launch->directory) != 0) {
         err_set_errno(&err, errno, "cannot enter '%s'", launch->directory);
         return output_fail(&err);
@@ -257,7 +257,7 @@ static int run(struct job *job)
     }
     return coordinate(
         job->home, &job->launch, pool,
-        (struct local_run_hooks){ .tick = on_tick, .ending = on_ending, .ctx = job });
+        (struct start_hooks){ .tick = on_tick, .ending = on_ending, .ctx = job });
 }
 
 /* ---- standby ---- */
@@ -346,9 +346,9 @@ static int take_over(const char *home)
         self.launch.job_yields = 0;
         IGNORE_ERR(launch_write(home, &self.launch, NULL), "they only limit restarts");
         status = coordinate(home, &self.launch, NULL,
-                            (struct local_run_hooks){ .tick = on_standby_tick,
-                                                      .ending = on_standby_ending,
-                                                      .ctx = &self });
+                            (struct start_hooks){ .tick = on_standby_tick,
+                                                  .ending = on_standby_ending,
+                                                  .ctx = &self });
     }
     if (self.is_leaving && status == LOCAL_RUN_HANDED_OVER) {
         renew_coordinator_job(home);

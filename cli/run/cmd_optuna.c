@@ -174,7 +174,7 @@ static int start_script(const struct opts *opts, char **words, struct str file)
                != ERR_OK) {
         return output_fail(&err);
     }
-    config.pool = start.first_pool;
+    config.workers.pool = start.first_pool;
     if (start_place_command(&start, &err) != ERR_OK) {
         return output_fail(&err);
     }

@@ -30,12 +30,12 @@ static enum err_code pack_first(const struct spec_file *file,
 }
 
 static enum err_code
-read_limits(const struct opts *opts, struct local_run_config *config, struct err *err)
+read_limits(const struct opts *opts, struct coordinator_options *out, struct err *err)
 {
     struct opt_reader r = { .opts = opts, .err = err };
-    opt_size_bytes(&r, OPT_ARTIFACT_QUOTA, &config->coordinator.artifact_quota_bytes);
-    opt_size_bytes(&r, OPT_LOG_LIMIT, &config->coordinator.log_limit_bytes);
-    opt_duration_ms(&r, OPT_LOG_AGE, &config->coordinator.log_age_ms);
+    opt_size_bytes(&r, OPT_ARTIFACT_QUOTA, &out->artifact_quota_bytes);
+    opt_size_bytes(&r, OPT_LOG_LIMIT, &out->log_limit_bytes);
+    opt_duration_ms(&r, OPT_LOG_AGE, &out->log_age_ms);
     return r.code;
 }
 
@@ -66,28 +66,29 @@ static int cmd_run(const struct opts *opts)
     struct local_run_config config = {
         .driver = &driver,
         .home = where.home,
-        .http = opts->values[OPT_HTTP],
-        .coordinator.artifacts = opts->values[OPT_ARTIFACTS],
+        .workers.attachment.http = opts->values[OPT_HTTP],
+        .workers.attachment.options.artifacts = opts->values[OPT_ARTIFACTS],
         .quiet = opt_given(opts, OPT_QUIET),
-        .file = &file,
-        .force_new = opt_given(opts, OPT_NEW),
-        .has_overrides = opt_given(opts, OPT_SET),
-        .continues_others = true,
+        .request.file = &file,
+        .request.wish = opt_given(opts, OPT_NEW)        ? WISH_NEW
+                        : opt_given(opts, OPT_CONTINUE) ? WISH_CONTINUE
+                                                        : WISH_NONE,
     };
-    if (config.force_new && opt_given(opts, OPT_CONTINUE)) {
+    if (opt_given(opts, OPT_NEW) && opt_given(opts, OPT_CONTINUE)) {
         err_set(&err, ERR_USAGE, "run: give --continue or --new, not both");
         return output_fail(&err);
     }
     /* Everything is read and validated before anything is created on disk. */
-    if (offer_read(opts, &config.offer, &err) != ERR_OK
-        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
-        || read_limits(opts, &config, &err) != ERR_OK
+    if (offer_read(opts, &config.workers.offer, &err) != ERR_OK
+        || where_cache(opts, &cache_dir, &config.workers.cache_bytes_max, &err)
+               != ERR_OK
+        || read_limits(opts, &config.workers.attachment.options, &err) != ERR_OK
         || place_read_pool(opts, &pool, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    config.pool = pool;
-    config.listen = opts->values[OPT_LISTEN];
-    config.cache_dir = cache_dir;
+    config.workers.pool = pool;
+    config.workers.attachment.listen = opts->values[OPT_LISTEN];
+    config.workers.cache_dir = cache_dir;
     if (workflow_file_is(opts->args[0])) {
         opt_warn_unused(opts, OPTS(OPT_CONTINUE), "for a workflow");
         return workflow_run(opts, &where, &config);
@@ -100,7 +101,8 @@ static int cmd_run(const struct opts *opts)
         || spec_file_parse(&file, output_say, &spec, &err) != ERR_OK
         || spec_file_warn(&file, spec, false, output_say, &err) != ERR_OK
         || inputs_pin(&file, &spec, &where, &err) != ERR_OK
-        || spec_file_read_imports(&file, spec, &where, config.force_new, &err) != ERR_OK
+        || spec_file_read_imports(&file, spec, &where, opt_given(opts, OPT_NEW), &err)
+               != ERR_OK
         || where_prepare_home(&where, &err) != ERR_OK
         || inputs_send(&where, &file, spec, &err) != ERR_OK
         || pack_first(&file, spec, pool != NULL || spec->pools_len > 0, where.home,
@@ -109,13 +111,14 @@ static int cmd_run(const struct opts *opts)
         return output_fail(&err);
     }
     pool_warn_idle_gpus(spec, pool, output_say);
-    config.spec = spec;
-    config.origin = sent.origin.package != NULL ? &sent.origin : NULL;
-    if (config.origin == NULL) {
-        warn_shared_model_path(spec, &config.offer);
+    config.request.spec = spec;
+    config.request.origin = sent.origin.package != NULL ? &sent.origin : NULL;
+    if (config.request.origin == NULL) {
+        warn_shared_model_path(spec, &config.workers.offer);
     }
-    config.has_pool = pool != NULL || spec->pools_len > 0;
-    if (config.has_pool) { /* local slots are known once the agent has started */
+    config.workers.attachment.has_pool = pool != NULL || spec->pools_len > 0;
+    if (config.workers.attachment
+            .has_pool) { /* local slots are known once the agent has started */
         parallel_warn(spec, parallel_pool_slots(spec, pool), output_say);
     }
     return resume_or_start(opts, &config);

@@ -169,11 +169,11 @@ static enum err_code submit(const struct opts *opts,
 
 /* A sweep keeps the program it began with, which is news for whoever has just changed
  * it. */
-static void say_changed(const struct opts *opts, const json_t *answer)
+static void say_changed(const struct opts *opts, const char *home, const json_t *answer)
 {
     const char *name = json_str(answer, "name");
     if (json_str(answer, "kept_edit") != NULL) {
-        local_sweep_say_changes(&(struct local_run_config){ .quiet = true }, answer);
+        local_sweep_say_changes(home, answer);
     }
     if (json_flag(answer, "project_changed") && !opt_given(opts, OPT_QUIET)) {
         output_say("the project has changed since sweep %s started, and the sweep "
@@ -206,7 +206,7 @@ static int cmd_submit(const struct opts *opts)
     if (status != 0) {
         return status;
     }
-    say_changed(opts, answer);
+    say_changed(opts, where.home, answer);
     strbuf_addf(&out, "%s\n", id);
     status = output_flush(&out);
     if (status != 0 || !opt_given(opts, OPT_FOLLOW)) {

@@ -59,15 +59,17 @@ static bool will_continue(const struct local_run_config *config, const json_t *s
 {
     const struct spec_key_names keys = spec_keys_with(KEY_RESUMES);
     const char *state = json_text(sweep, "state");
-    if (config->file == NULL) { /* `winnow resume` */
+    if (config->request.file == NULL) { /* `winnow resume` */
         return json_str(sweep, "owner") == NULL;
     }
     AUTO_SWEEP_SPEC struct sweep_spec *stored =
-        edited_file_parse(config->file, json_text(sweep, "text"));
-    return !config->force_new && stored != NULL && json_str(sweep, "owner") == NULL
+        edited_file_parse(config->request.file, json_text(sweep, "text"));
+    return config->request.wish != WISH_NEW && stored != NULL
+           && json_str(sweep, "owner") == NULL
            && (strcmp(state, "finished") == 0 || strcmp(state, "paused") == 0
                || json_flag(sweep, "interrupted"))
-           && sweep_spec_differs_only_in(stored, config->spec, keys.ptr, keys.len);
+           && sweep_spec_differs_only_in(stored, config->request.spec, keys.ptr,
+                                         keys.len);
 }
 
 static bool user_agrees(long long failed)
@@ -110,7 +112,8 @@ enum err_code failed_trials_offer(const struct opts *opts,
     bool asks = prompt_is_typed();
     config->offered_retry = !asks || user_agrees(failed);
     if (!asks) {
-        advise_retry(&where, text_or(config->sweep, json_text(*sweep, "name")), failed);
+        advise_retry(&where, text_or(config->request.sweep, json_text(*sweep, "name")),
+                     failed);
     }
     if (!asks || !config->offered_retry) {
         return ERR_OK;

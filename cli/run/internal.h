@@ -43,23 +43,23 @@ json_t *attach_find_service(const struct where *where, const char *sweep) MUST_U
  * otherwise LOCAL_RUN_HANDED_OVER, LOCAL_RUN_INTERRUPTED or JOB_COMMAND_CRASHED. */
 int job_command_run(const char *home,
                     const struct launch *launch,
-                    struct local_run_hooks hooks);
+                    struct start_hooks hooks);
 
 /* Cancels the jobs of a command that has ended, in launch->directory. The newest
  * coordinator job is left alone if it is running, because it exits by itself. */
 int job_command_cancel_jobs(const char *home, const struct launch *launch);
 
 /* In the command: prepares its workers, and gives its launch. Returns
- * config->job_lines, owned. NULL: this process is not such a command, and *out is
- * empty. */
+ * config->workers.attachment.job_lines, owned. NULL: this process is not such a
+ * command, and *out is empty. */
 char *job_command_configure(struct local_run_config *config,
                             struct launch *out) MUST_USE;
 
 /* ---- start.c: where a sweep, a workflow or an Optuna script runs: in the foreground,
  * in the background, in batch jobs, or nowhere because it is running already. */
 
-/* Starts or continues the sweep that `config` names in config->place; returns the exit
- * status. */
+/* Starts or continues the sweep that `config` names in config->request.place; returns
+ * the exit status. */
 int start_sweep(const struct opts *opts, struct local_run_config *config);
 
 /* Continues a sweep with the pool that it was launched with, and with the options that

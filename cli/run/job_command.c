@@ -86,7 +86,7 @@ static void terminate(const char *home, const struct launch *launch, pid_t child
 }
 
 static bool
-tick(const char *home, const struct launch *launch, struct local_run_hooks hooks)
+tick(const char *home, const struct launch *launch, struct start_hooks hooks)
 {
     const struct where where = { .home = home };
     AUTO_JSON json_t *status = NULL;
@@ -99,7 +99,7 @@ tick(const char *home, const struct launch *launch, struct local_run_hooks hooks
  * here. *is_due_out: the last of these. */
 static int watch(const char *home,
                  const struct launch *launch,
-                 struct local_run_hooks hooks,
+                 struct start_hooks hooks,
                  struct lease *lease,
                  bool *is_due_out)
 {
@@ -129,7 +129,7 @@ static int watch(const char *home,
 
 static int run_locked(const char *home,
                       const struct launch *launch,
-                      struct local_run_hooks hooks,
+                      struct start_hooks hooks,
                       struct lease *lease)
 {
     struct err err = { 0 };
@@ -153,7 +153,7 @@ static int run_locked(const char *home,
 
 int job_command_run(const char *home,
                     const struct launch *launch,
-                    struct local_run_hooks hooks)
+                    struct start_hooks hooks)
 {
     AUTO_FREE char *exit_path = detached_command_exit_path(home, launch);
     struct lease *lease = NULL;
@@ -195,8 +195,8 @@ char *job_command_configure(struct local_run_config *config, struct launch *out)
         return NULL;
     }
     char *lines = coordinator_job_standby_lines(config->home, out->sweep_id);
-    config->launch_id = out->sweep_id;
-    config->job_lines = lines;
-    config->keeps_pool = true;
+    config->request.launch_id = out->sweep_id;
+    config->workers.attachment.job_lines = lines;
+    config->workers.keeps_pool = true;
     return lines;
 }

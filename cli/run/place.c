@@ -177,9 +177,10 @@ static void cancel_former_pool(const struct launch *former,
     const struct where where = { .home = config->home };
     AUTO_POOL_SPEC struct pool_spec *before = NULL;
     AUTO_POOL_SPEC struct pool_spec *now = NULL;
-    if (former->pool != NULL && config->pool != NULL && !config->force_new
+    if (former->pool != NULL && config->workers.pool != NULL
+        && config->request.wish != WISH_NEW
         && pool_spec_parse(former->pool, "pool", &before, NULL) == ERR_OK
-        && pool_spec_parse(config->pool, "pool", &now, NULL) == ERR_OK
+        && pool_spec_parse(config->workers.pool, "pool", &now, NULL) == ERR_OK
         && strcmp(before->name, now->name) != 0
         && where_needs_workers(&where, former->sweep_id)) {
         IGNORE_ERR(command_workers_cancel_jobs(config->home, former->sweep_id),
@@ -193,12 +194,13 @@ static void use_given_pool(struct launch *place, const struct local_run_config *
     *place =
         (struct launch){ .json = place->json,
                          .limits = place->limits,
-                         .pool = config->pool,
-                         .directory = config->sweep != NULL ? place->directory : NULL };
+                         .pool = config->workers.pool,
+                         .directory =
+                             config->request.sweep != NULL ? place->directory : NULL };
     place->first_pool =
-        config->pool != NULL
-            ? config->pool
-            : place_keep(place, "first_pool", place_pool_of_file(config->spec));
+        config->workers.pool != NULL
+            ? config->workers.pool
+            : place_keep(place, "first_pool", place_pool_of_file(config->request.spec));
 }
 
 enum err_code place_enter(const char *home,
@@ -219,7 +221,7 @@ enum err_code place_enter(const char *home,
 
 static int start_in_directory(const struct opts *opts, struct local_run_config *config)
 {
-    const struct launch *place = config->place;
+    const struct launch *place = config->request.place;
     AUTO_FREE char *home = NULL;
     AUTO_FREE char *here = NULL;
     struct err err = { 0 };
@@ -246,13 +248,13 @@ enum err_code place_choose(const struct opts *opts,
     struct opts effective = *opts;
     bool keeps_options = place->first_pool != NULL || place->detached;
     bool is_remembered = false;
-    if (config->pool != NULL || local_run_has_pool(config)) {
+    if (config->workers.pool != NULL || config->workers.attachment.has_pool) {
         use_given_pool(place, config);
     } else {
         is_remembered =
             stays_in_pool(opts, place, true) || use_this_machine(place, &effective);
     }
-    if (config->pool == NULL && change_pool(place, opts, err) != ERR_OK) {
+    if (config->workers.pool == NULL && change_pool(place, opts, err) != ERR_OK) {
         return err->code;
     }
     if (is_remembered && !config->quiet) {
@@ -264,12 +266,12 @@ enum err_code place_choose(const struct opts *opts,
                                 text);
         config->place_note = place_keep(place, "note", note);
     }
-    config->place = place;
-    config->listen = opts->values[OPT_LISTEN];
+    config->request.place = place;
+    config->workers.attachment.listen = opts->values[OPT_LISTEN];
     if (keeps_options || place->first_pool != NULL) {
         start_config_from(place, config);
     }
-    return offer_read(&effective, &config->offer, err);
+    return offer_read(&effective, &config->workers.offer, err);
 }
 
 int place_start(const struct opts *opts,

@@ -34,8 +34,8 @@ void place_warn_unused(const struct opts *opts);
 bool place_is_pool(const struct opts *opts, const char *home, const char *sweep);
 
 /* Starts the sweep of `config` in the place of `sweep`, which is that sweep or one that
- * it repeats; NULL: it has no place yet. config->pool is that of place_read_pool.
- * Returns the exit status. */
+ * it repeats; NULL: it has no place yet. config->workers.pool is that of
+ * place_read_pool. Returns the exit status. */
 int place_start(const struct opts *opts,
                 const char *sweep,
                 const struct local_run_config *config);

@@ -84,10 +84,11 @@ int resume_sweep(const struct opts *opts,
     AUTO_FREE char *pool = NULL;
     struct local_run_config config = { .home = where->home,
                                        .quiet = opt_given(opts, OPT_QUIET),
-                                       .http = opts->values[OPT_HTTP],
-                                       .sweep = sweep,
-                                       .runs_package = runs_package,
-                                       .continues_others = sweep_id_out == NULL,
+                                       .workers.attachment.http =
+                                           opts->values[OPT_HTTP],
+                                       .request.sweep = sweep,
+                                       .workers.packaged_sweep =
+                                           runs_package ? sweep : NULL,
                                        .sweep_id_out = sweep_id_out };
     AUTO_JSON json_t *shown = NULL;
     struct err err = { 0 };
@@ -96,7 +97,8 @@ int resume_sweep(const struct opts *opts,
         return resume_study(where, shown);
     }
     if (place_read_pool(opts, &pool, &err) != ERR_OK
-        || where_cache(opts, &cache_dir, &config.cache_bytes_max, &err) != ERR_OK
+        || where_cache(opts, &cache_dir, &config.workers.cache_bytes_max, &err)
+               != ERR_OK
         || inputs_check_resume(where, sweep, &err) != ERR_OK
         || project_check_config(where->home, sweep, PROJECT_LAST_REVISION, &err)
                != ERR_OK
@@ -104,8 +106,8 @@ int resume_sweep(const struct opts *opts,
             && failed_trials_offer(opts, &config, &shown, &err) != ERR_OK)) {
         return output_fail(&err);
     }
-    config.cache_dir = cache_dir;
-    config.pool = pool;
+    config.workers.cache_dir = cache_dir;
+    config.workers.pool = pool;
     AUTO_FREE char *edited =
         sweep_id_out == NULL ? edited_file_warning(where, shown) : NULL;
     if (edited != NULL) {
@@ -113,7 +115,7 @@ int resume_sweep(const struct opts *opts,
         where_add_options(where, &options);
         output_say("%s%s", edited, strbuf_cstr(&options));
     }
-    config.was_running = restore_environment(where->home, sweep, false);
+    config.request.was_running = restore_environment(where->home, sweep, false);
     return place_start(opts, sweep, &config);
 }
 
@@ -122,22 +124,24 @@ static void warn_of_other_home(const struct opts *opts,
                                const struct local_run_config *config)
 {
     AUTO_FREE char *home =
-        fsx_path_join(config->file->directory, text_base_name(DEFAULT_HOME));
+        fsx_path_join(config->request.file->directory, text_base_name(DEFAULT_HOME));
     const struct where other = { .home = home };
-    if (!opt_given(opts, OPT_HOME) && !config->force_new && fsx_is_dir(home)
-        && where_ask(&other, "show", "ref", config->spec->name, NULL, NULL) == ERR_OK) {
+    if (!opt_given(opts, OPT_HOME) && config->request.wish != WISH_NEW
+        && fsx_is_dir(home)
+        && where_ask(&other, "show", "ref", config->request.spec->name, NULL, NULL)
+               == ERR_OK) {
         AUTO_STRBUF struct strbuf word = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
         shell_word_add(home, " ", &word);
         output_say("starting anew in the home %s; to continue the sweep %s beside the "
                    "file, pass --home %s",
-                   config->home, config->spec->name, strbuf_cstr(&word));
+                   config->home, config->request.spec->name, strbuf_cstr(&word));
     }
 }
 
 int resume_or_start(const struct opts *opts, struct local_run_config *config)
 {
     const struct where where = { .home = config->home };
-    const char *name = config->spec->name;
+    const char *name = config->request.spec->name;
     AUTO_JSON json_t *sweep = NULL;
     if (where_ask(&where, "show", "ref", name, &sweep, NULL) != ERR_OK) {
         warn_of_other_home(opts, config);
@@ -147,26 +151,22 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     if (failed_trials_offer(opts, config, &sweep, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    enum file_wish wish = config->force_new               ? WISH_NEW
-                          : opt_given(opts, OPT_CONTINUE) ? WISH_CONTINUE
-                                                          : WISH_NONE;
     enum file_decision decision;
-    if (earlier_sweep_choose(opts, &where, config->file, config->spec, config->origin,
-                             sweep, &wish, &decision, &err)
+    if (earlier_sweep_choose(opts, &where, config->request.file, config->request.spec,
+                             config->request.origin, sweep, &config->request.wish,
+                             &decision, &err)
         != ERR_OK) {
         return output_fail(&err);
     }
-    config->force_new = wish == WISH_NEW;
-    config->continues = wish == WISH_CONTINUE;
     bool starts_new =
         decision == FILE_NEW || (decision == FILE_REPLACE && !is_unfinished(sweep));
     if (starts_new) {
         earlier_sweep_offer_stop(opts, &where, name);
     }
-    if (!config->force_new) {
-        restore_environment(config->home, name, !config->continues);
+    if (config->request.wish != WISH_NEW) {
+        restore_environment(config->home, name, config->request.wish != WISH_CONTINUE);
     }
-    if (starts_new && !config->has_pool) {
+    if (starts_new && !config->workers.attachment.has_pool) {
         place_warn_of_earlier(opts, config->home, name);
     }
     return place_start(opts, starts_new || decision == FILE_NOTHING ? NULL : name,

@@ -8,8 +8,8 @@
 #include "cli/local_run.h"
 #include "client/launch/launch.h"
 
-/* For a sweep that needs workers: in the sweep's place.
- * runs_package and sweep_id_out as in struct local_run_config. */
+/* For a sweep that needs workers: in the sweep's place. runs_package: `sweep` is an id,
+ * and its trials run its stored files. sweep_id_out as in struct local_run_config. */
 int resume_sweep(const struct opts *opts,
                  const struct where *where,
                  const char *sweep,
@@ -20,7 +20,7 @@ int resume_sweep(const struct opts *opts,
  * a Python study or another ask-and-tell sweep. */
 bool revision_has_program(const json_t *revision);
 
-/* Starts the sweep of config->file. One that it continues stays in its place,
+/* Starts the sweep of config->request.file. One that it continues stays in its place,
  * unless the options say otherwise. */
 int resume_or_start(const struct opts *opts, struct local_run_config *config);
 

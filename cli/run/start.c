@@ -36,26 +36,27 @@ void start_fini(struct start *start)
 
 void start_config_from(const struct launch *launch, struct local_run_config *config)
 {
-    config->has_pool = launch->first_pool != NULL;
-    config->pool = launch->pool;
-    config->uses_shared_pools = launch->is_submitted;
-    config->listen = config->listen != NULL ? config->listen : launch->listen;
-    config->http = config->http != NULL ? config->http : launch->http;
-    if (config->coordinator.artifact_quota_bytes == 0) {
-        config->coordinator.artifact_quota_bytes =
-            (uint64_t)launch->artifact_quota_bytes;
+    struct attachment_config *setup = &config->workers.attachment;
+    struct coordinator_options *options = &setup->options;
+    config->workers.pool = launch->pool;
+    config->workers.uses_shared_pools = launch->is_submitted;
+    setup->has_pool = launch->first_pool != NULL;
+    setup->listen = text_or(setup->listen, launch->listen);
+    setup->http = text_or(setup->http, launch->http);
+    if (options->artifact_quota_bytes == 0) {
+        options->artifact_quota_bytes = (uint64_t)launch->artifact_quota_bytes;
     }
-    if (config->coordinator.log_limit_bytes == 0) {
-        config->coordinator.log_limit_bytes = (uint64_t)launch->log_limit_bytes;
+    if (options->log_limit_bytes == 0) {
+        options->log_limit_bytes = (uint64_t)launch->log_limit_bytes;
     }
-    if (config->coordinator.log_age_ms == 0) {
-        config->coordinator.log_age_ms = launch->log_age_ms;
+    if (options->log_age_ms == 0) {
+        options->log_age_ms = launch->log_age_ms;
     }
 }
 
 static const char *job_args(const struct start *start)
 {
-    const struct launch *place = start->config->place;
+    const struct launch *place = start->config->request.place;
     return text_or(start->opts->values[OPT_COORDINATOR_ARGS],
                    place != NULL ? place->job_args : NULL);
 }
@@ -63,7 +64,7 @@ static const char *job_args(const struct start *start)
 static enum err_code choose_job_pool(struct start *start, struct err *err)
 {
     const struct opts *opts = start->opts;
-    const struct launch *earlier = start->config->place;
+    const struct launch *earlier = start->config->request.place;
     AUTO_POOL_SPEC struct pool_spec *pool = NULL;
     if (start->first_pool != NULL
         && pool_spec_parse(start->first_pool, "pool", &pool, err) != ERR_OK) {
@@ -107,24 +108,26 @@ static enum err_code choose_job_pool(struct start *start, struct err *err)
 struct launch start_describe(const struct start *start)
 {
     const struct local_run_config *config = start->config;
-    const struct launch *place =
-        config->place != NULL ? config->place : &(struct launch){ .json = NULL };
+    const struct launch *place = config->request.place != NULL
+                                     ? config->request.place
+                                     : &(struct launch){ .json = NULL };
     return (struct launch){
         .sweep_id = start->id,
         .sweep_name = start->name,
         .command = start->command,
         .directory = start->directory,
         .first_pool = start->first_pool,
-        .pool = config->pool,
+        .pool = config->workers.pool,
         .is_submitted = place->is_submitted,
         .machine = place->machine,
         .limits = place->limits,
         .job_args = job_args(start),
-        .listen = config->listen,
-        .http = config->http,
-        .artifact_quota_bytes = (int64_t)config->coordinator.artifact_quota_bytes,
-        .log_limit_bytes = (int64_t)config->coordinator.log_limit_bytes,
-        .log_age_ms = config->coordinator.log_age_ms,
+        .listen = config->workers.attachment.listen,
+        .http = config->workers.attachment.http,
+        .artifact_quota_bytes =
+            (int64_t)config->workers.attachment.options.artifact_quota_bytes,
+        .log_limit_bytes = (int64_t)config->workers.attachment.options.log_limit_bytes,
+        .log_age_ms = config->workers.attachment.options.log_age_ms,
         .detached = opt_given(start->opts, OPT_DETACH),
         .job_pool = start->job_pool,
     };
@@ -326,7 +329,9 @@ on_started(void *ctx, const char *id, const char *name, struct err *err)
         return ERR_OK;
     }
     note_start(start, id, name);
-    return start->config->is_detached ? start_leave_terminal(start, err) : ERR_OK;
+    return start->config->workers.attachment.is_detached
+               ? start_leave_terminal(start, err)
+               : ERR_OK;
 }
 
 static bool is_last_command(void *ctx, const json_t *status, uint64_t trials_ended)
@@ -349,9 +354,9 @@ static int move_into_job_later(struct start *start, struct local_run_config *con
     config->hooks.tick = is_last_command;
     while ((status = local_run(config)) == LOCAL_RUN_HANDED_OVER
            && start_share_home(config->home, &(struct err){ 0 }) != ERR_OK) {
-        config->file = NULL;
-        config->sweep = NULL;
-        config->launch_id = start->id;
+        config->request.file = NULL;
+        config->request.sweep = NULL;
+        config->request.launch_id = start->id;
         config->hooks.tick = is_local_and_in_use(config->home) ? is_last_command : NULL;
     }
     return status == LOCAL_RUN_HANDED_OVER ? start_submit_job(start) : status;
@@ -364,7 +369,9 @@ static int start_in_job(struct start *start)
     AUTO_JSON json_t *sweep = NULL;
     struct err err = { 0 };
     if (start_share_home(config->home, &err) != ERR_OK
-        || local_sweep_record(config, &sweep, &err) != ERR_OK) {
+        || start_record(&config->request, config->home, &config->workers, output_say,
+                        &sweep, &err)
+               != ERR_OK) {
         return output_fail(&err);
     }
     const char *id = json_text(sweep, "id");
@@ -378,7 +385,7 @@ static int start_in_job(struct start *start)
 /* Nobody will be there to see the jobs refused. */
 static enum err_code check_request(const struct start *start, struct err *err)
 {
-    const struct sweep_spec *spec = start->config->spec;
+    const struct sweep_spec *spec = start->config->request.spec;
     if (start->first_pool == NULL || spec == NULL) {
         return ERR_OK;
     }
@@ -397,7 +404,7 @@ static int detach_sweep(struct start *start, struct local_run_config *config)
 {
     struct err err = { 0 };
     int status = 0;
-    config->is_detached = true;
+    config->workers.attachment.is_detached = true;
     if ((start->job_pool != NULL
          && check_home_is_reachable(config->home, &err) != ERR_OK)
         || check_request(start, &err) != ERR_OK) {
@@ -421,7 +428,7 @@ int start_sweep(const struct opts *opts, struct local_run_config *config)
     struct start start = { .opts = opts, .config = config };
     struct err err = { 0 };
     int status = 0;
-    start.first_pool = mem_strdup(config->place->first_pool);
+    start.first_pool = mem_strdup(config->request.place->first_pool);
     if (choose_job_pool(&start, &err) != ERR_OK
         || fsx_real_path(".", &start.directory, &err) != ERR_OK) {
         return output_fail(&err);
@@ -432,17 +439,16 @@ int start_sweep(const struct opts *opts, struct local_run_config *config)
         AUTO_FREE char *unused = NULL;
         struct local_run_config in_command = *config;
         in_command.sweep_id_out = &unused;
-        in_command.continues_others = false;
-        in_command.place = &own;
+        in_command.request.place = &own;
         return local_run(&in_command);
     }
     if (attach(opts, config, &status)) {
         return status;
     }
-    offer_warn_of_pool(opts, config->has_pool);
+    offer_warn_of_pool(opts, config->workers.attachment.has_pool);
     start.place = start_describe(&start);
-    config->place = &start.place;
-    config->hooks = (struct local_run_hooks){ .started = on_started, .ctx = &start };
+    config->request.place = &start.place;
+    config->hooks = (struct start_hooks){ .started = on_started, .ctx = &start };
     return opt_given(opts, OPT_DETACH) ? detach_sweep(&start, config)
                                        : local_run(config);
 }

@@ -38,7 +38,7 @@ struct runner {
     bool is_lost;     /* … and that has been reported */
     bool must_detach; /* as soon as a step runs */
     struct start start;
-    struct launch place; /* owns what config.place has */
+    struct launch place; /* owns what config.request.place has */
     char *key;           /* the same for all calls of this file */
     bool needs_job;      /* a step must run, and start.job_pool is set */
 };
@@ -99,7 +99,7 @@ static void read_last_place(struct runner *self)
 static enum err_code choose_place(struct runner *self, struct err *err)
 {
     struct local_run_config *config = &self->config;
-    if (config->place != NULL) {
+    if (config->request.place != NULL) {
         return ERR_OK;
     }
     const struct workflow_file *file = resolver_file(self->call.run.resolver);
@@ -118,20 +118,20 @@ static enum err_code choose_place(struct runner *self, struct err *err)
             pool_spec_print(spec->pools[0], &first);
         }
     }
-    if (config->launch_id == NULL && first.len == 0
+    if (config->request.launch_id == NULL && first.len == 0
         && where_needs_workers(self->where, NULL)) {
         read_last_place(self);
     }
-    config->has_pool = first.len > 0;
+    config->workers.attachment.has_pool = first.len > 0;
     if (place_choose(self->opts, &self->place, config, err) != ERR_OK) {
         return err->code;
     }
-    self->start.first_pool = config->pool == NULL && first.len > 0
+    self->start.first_pool = config->workers.pool == NULL && first.len > 0
                                  ? strbuf_take(&first)
                                  : mem_strdup(self->place.first_pool);
-    config->has_pool = self->start.first_pool != NULL;
+    config->workers.attachment.has_pool = self->start.first_pool != NULL;
     if (!all_have_pools && !self->place.is_submitted) {
-        config->pool = self->start.first_pool;
+        config->workers.pool = self->start.first_pool;
     }
     return ERR_OK;
 }
@@ -147,21 +147,21 @@ static void check_environment(const struct runner *self)
     if (warning != NULL) {
         output_say("%s", warning);
     }
-    shell_environment_record(home, self->key, NULL, self->config.pool);
+    shell_environment_record(home, self->key, NULL, self->config.workers.pool);
 }
 
 static enum err_code start_workers(struct runner *self, struct err *err)
 {
     struct command_workers *command = &self->workers;
-    const struct local_workers_config base = { .is_shared = true };
+    self->config.workers.is_shared = true;
     progress_init(&self->workers_progress, true);
     self->workers_progress.is_shared = true;
-    if (command_workers_open(command, &self->config, base, &self->workers_progress, err)
+    if (command_workers_open(command, &self->config, NULL, &self->workers_progress, err)
             != ERR_OK
-        || (self->has_workers && !self->config.has_pool
-            && command_workers_start_agent(command, NULL, err) != ERR_OK)
+        || (self->has_workers && !self->config.workers.attachment.has_pool
+            && command_workers_start_agent(command, NULL, false, err) != ERR_OK)
         || local_workers_hold(&command->workers,
-                              text_or(self->config.launch_id, self->key), err)
+                              text_or(self->config.request.launch_id, self->key), err)
                != ERR_OK) {
         command_workers_close(command);
         catch_signals();
@@ -187,15 +187,16 @@ static enum err_code attach_workers(struct runner *self, struct err *err)
 {
     AUTO_JSON json_t *service = where_service(self->where, NULL);
     bool is_older = service != NULL && json_object_get(service, "on_demand") == NULL;
-    self->has_workers = !is_older
-                        && (self->config.pool != NULL || self->config.launch_id != NULL
-                            || where_needs_workers(self->where, NULL));
+    self->has_workers =
+        !is_older
+        && (self->config.workers.pool != NULL || self->config.request.launch_id != NULL
+            || where_needs_workers(self->where, NULL));
     if (!self->has_workers) {
         offer_warn_unused(self->opts, OPT_HTTP);
         opt_warn_unused(self->opts, OPTS(OPT_POOL, POOL_KEY_OPTIONS),
                         "on a running coordinator: use winnow pool add");
-        self->config =
-            (struct local_run_config){ .home = self->config.home, .http = "none" };
+        self->config = (struct local_run_config){ .home = self->config.home,
+                                                  .workers.attachment.http = "none" };
         return start_workers(self, err);
     }
     if (where_prepare_home(self->where, err) != ERR_OK
@@ -214,8 +215,8 @@ static enum err_code attach_workers(struct runner *self, struct err *err)
         self->needs_job = true;
         return err_set(err, ERR_STATE, "the call continues in a job");
     }
-    self->call.has_fixed_agents = !self->config.has_pool;
-    offer_warn_of_pool(self->opts, self->config.has_pool);
+    self->call.has_fixed_agents = !self->config.workers.attachment.has_pool;
+    offer_warn_of_pool(self->opts, self->config.workers.attachment.has_pool);
     return start_workers(self, err);
 }
 
@@ -371,7 +372,7 @@ static int run_file(struct runner *self)
 {
     struct err err = { 0 };
     if (self->is_run) {
-        pool_warn_idle_gpus(NULL, self->config.pool, output_say);
+        pool_warn_idle_gpus(NULL, self->config.workers.pool, output_say);
         self->start.name =
             mem_strdup(resolver_file(self->call.run.resolver)->workflow->name);
         if ((self->must_detach && choose_place(self, &err) != ERR_OK)
@@ -402,7 +403,7 @@ int workflow_run(const struct opts *opts,
                            .where = where,
                            .start = { .opts = opts, .config = &self.config },
                            .config = { .home = where->home,
-                                       .http = "none",
+                                       .workers.attachment.http = "none",
                                        .quiet = opt_given(opts, OPT_QUIET) },
                            .is_run = local != NULL,
                            .must_detach = opt_given(opts, OPT_DETACH) };
@@ -423,10 +424,9 @@ int workflow_run(const struct opts *opts,
             IGNORE_ERR(launch_read(where->home, own.sweep_id, &self.place),
                        "it was just read");
         }
-        self.config.is_detached = self.must_detach;
-        self.config.continues_others = false;
+        self.config.workers.attachment.is_detached = self.must_detach;
     }
-    bool is_local = local != NULL && pool_text_shares_files(local->pool);
+    bool is_local = local != NULL && pool_text_shares_files(local->workers.pool);
     if (workflow_options_open(opts, where, is_local, own.sweep_id, &resolver, &err)
         != ERR_OK) {
         return output_fail(&err);

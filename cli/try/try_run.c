@@ -98,13 +98,14 @@ static int run_trial(struct try_run *run, struct err *err)
     AUTO_FREE char *blobs = fsx_path_join(run->home, BLOB_FOLDER);
     struct local_run_config config = {
         .home = run->home,
-        .http = run->sweep->http,
+        .workers.attachment.http = run->sweep->http,
         .quiet = true,
-        .file = &run->single,
-        .spec = run->spec,
-        .origin = &sent.origin,
+        .request.file = &run->single,
+        .request.spec = run->spec,
+        .request.origin = &sent.origin,
         .once = true,
-        .observer = saved_files_observer(run->files),
+        .workers.attachment.has_pool = run->spec->pools_len > 0,
+        .workers.observer = saved_files_observer(run->files),
         .sweep_id_out = &run->sweep_id,
     };
     /* As in `run`, a project from git or an archive, or a part of one, is packaged. */
