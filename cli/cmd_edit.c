@@ -17,7 +17,6 @@
 #include "cli/editor.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
-#include "client/launch/launch.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
 #include "client/project/spec_file.h"
@@ -359,22 +358,6 @@ static int print_answer(const struct opts *opts,
 
 /* ---- the verb ---- */
 
-/* A sweep that replaces the edited one runs in the same place. */
-static enum err_code pass_on_place(const struct where *where,
-                                   const struct edited *edited,
-                                   const char *id,
-                                   struct err *err)
-{
-    AUTO_LAUNCH struct launch launch = { .json = NULL };
-    if (where->connect != NULL
-        || !launch_read_sweep(where->home, edited->id, &launch)) {
-        return ERR_OK;
-    }
-    launch.sweep_id = id;
-    launch.halted = NULL;
-    return launch_record(where->home, id, &launch, err);
-}
-
 static enum err_code send_edit(const struct opts *opts,
                                const struct where *where,
                                const struct edited *edited,
@@ -402,13 +385,10 @@ static enum err_code send_edit(const struct opts *opts,
     }
     enum err_code code = where_steer(where, &steer, held_out, answer_out, err);
     const char *id = json_text(*answer_out, "id");
-    if (code != ERR_OK || strcmp(id, edited->id) == 0) {
-        return code;
-    }
-    if (held_out != NULL) {
+    if (code == ERR_OK && held_out != NULL && strcmp(id, edited->id) != 0) {
         *held_out = !where_needs_workers(where, id);
     }
-    return pass_on_place(where, edited, id, err);
+    return code;
 }
 
 enum err_code edit_update_project(const struct where *where,

@@ -13,6 +13,7 @@
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/shell_environment.h"
+#include "client/start/decide.h"
 #include "core/spec/next_command.h"
 
 bool revision_has_program(const json_t *revision)
@@ -41,12 +42,6 @@ static int resume_study(const struct where *where, const json_t *sweep)
     return output_fail(&err);
 }
 
-static bool is_unfinished(const json_t *sweep)
-{
-    const char *state = json_text(sweep, "state");
-    return strcmp(state, "running") == 0 || strcmp(state, "paused") == 0;
-}
-
 /* A file that is run again after its sweep has ended may start a new one, which gets
  * the shell's environment. Returns whether the sweep is running. */
 static bool restore_environment(const char *home, const char *ref, bool if_unfinished)
@@ -54,7 +49,7 @@ static bool restore_environment(const char *home, const char *ref, bool if_unfin
     const struct where where = { .home = home };
     AUTO_JSON json_t *sweep = NULL;
     if (where_ask(&where, "show", "ref", ref, &sweep, NULL) == ERR_OK
-        && (!if_unfinished || is_unfinished(sweep))
+        && (!if_unfinished || !start_has_ended(sweep))
         && where_needs_workers(&where, json_text(sweep, "id"))) {
         shell_environment_restore(home, json_text(sweep, "id"), output_say);
     }
@@ -159,7 +154,7 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
         return output_fail(&err);
     }
     bool starts_new =
-        decision == FILE_NEW || (decision == FILE_REPLACE && !is_unfinished(sweep));
+        decision == FILE_NEW || (decision == FILE_REPLACE && start_has_ended(sweep));
     if (starts_new) {
         earlier_sweep_offer_stop(opts, &where, name);
     }

@@ -126,6 +126,15 @@ def repeats_can_be_detached(lab):
     expect(lab, "gpu1", "reproduce", "s/0", "--gpus", "1", "--detach")
 
 
+def a_replacement_keeps_the_pool(lab: Lab) -> None:
+    lab.winnow("run", write(lab, "s", 1), "--set", "objective.metric=typo", "--http", "none",
+               *pool("1h"), status=1)
+    first = lab.json("show", "s")["id"]
+    lab.winnow("edit", "s", "s.yaml")
+    assert lab.json("show", "s")["id"] != first
+    expect(lab, "1h", "resume", "s")
+
+
 def write_workflow(lab: Lab, trials: int, gpus: int = 0) -> str:
     keys = lab.read(write(lab, "s", trials, gpus)).splitlines()[2:]
     return lab.write("flow.yaml", "sweep: 1\nname: flow\nsteps:\n  s:\n" + "".join(
@@ -152,4 +161,4 @@ main(*(combination(*cell) for cell in
        (CELLS if sys.argv[1:] == ["all"] else random.Random(1).sample(CELLS, 7))),
      a_queued_coordinator_job_is_corrected, a_new_sweep_says_that_it_runs_elsewhere,
      the_address_of_the_coordinator_is_kept, repeats_can_be_detached,
-     a_workflow_keeps_its_pool, a_step_does_not_borrow_a_pool)
+     a_workflow_keeps_its_pool, a_step_does_not_borrow_a_pool, a_replacement_keeps_the_pool)
