@@ -117,8 +117,8 @@ static int cmd_run(const struct opts *opts)
         warn_shared_model_path(spec, &config.workers.offer);
     }
     config.workers.attachment.has_pool = pool != NULL || spec->pools_len > 0;
-    if (config.workers.attachment
-            .has_pool) { /* local slots are known once the agent has started */
+    /* Local slots are known once the agent has started. */
+    if (config.workers.attachment.has_pool) {
         parallel_warn(spec, parallel_pool_slots(spec, pool), output_say);
     }
     return resume_or_start(opts, &config);

@@ -108,13 +108,11 @@ enum err_code earlier_sweep_choose(const struct opts *opts,
                                    const struct where *where,
                                    const struct spec_file *file,
                                    const struct sweep_spec *spec,
-                                   const struct origin *origin,
                                    const json_t *sweep,
                                    enum file_wish *wish,
                                    enum file_decision *out,
                                    struct err *err)
 {
-    UNUSED(origin);
     AUTO_JSON json_t *earlier = NULL;
     enum file_decision decision =
         *wish == WISH_NEW ? FILE_NEW : start_decide(where, file, spec, sweep, &earlier);

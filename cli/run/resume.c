@@ -148,8 +148,7 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     }
     enum file_decision decision;
     if (earlier_sweep_choose(opts, &where, config->request.file, config->request.spec,
-                             config->request.origin, sweep, &config->request.wish,
-                             &decision, &err)
+                             sweep, &config->request.wish, &decision, &err)
         != ERR_OK) {
         return output_fail(&err);
     }
