@@ -132,7 +132,8 @@ def a_replacement_keeps_the_pool(lab: Lab) -> None:
     first = lab.json("show", "s")["id"]
     lab.winnow("edit", "s", "s.yaml")
     assert lab.json("show", "s")["id"] != first
-    expect(lab, "1h", "resume", "s")
+    lab.winnow("resume", "s", "--http", "none")
+    equal((lab.state("s"), lab.lines("s.places")), ("finished", ["1h", "1h"]))
 
 
 def write_workflow(lab: Lab, trials: int, gpus: int = 0) -> str:
