@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* matrix_tags.h – how a matrix is stored: as a plain run, with a sweep below it for
+ * each cell. Its current cells are the newest sweep of each TAG_CELL, unless that is
+ * marked as removed. */
+#ifndef CORE_MATRIX_TAGS_H
+#define CORE_MATRIX_TAGS_H
+
+#include "core/states.h"
+
+/* Of the parent: a JSON array of the keys, in the file's order. */
+#define TAG_MATRIX "winnow.matrix"
+/* Of a cell: a JSON object of its values as strings, with sorted keys. */
+#define TAG_CELL "winnow.cell"
+/* The name of its matrix. */
+#define TAG_CELL_OF "winnow.cell.of"
+/* "true" while the file lacks the cell. */
+#define TAG_CELL_REMOVED "winnow.cell.removed"
+
+/* The state of a matrix with one more cell. Without cells, it is finished. */
+static inline enum sweep_state matrix_state_add(enum sweep_state matrix,
+                                                enum sweep_state cell)
+{
+    static const int weights[SWEEP_STATE_NR] = {
+        [SWEEP_FAILED] = 1, [SWEEP_STOPPED] = 2, [SWEEP_PAUSED] = 3, [SWEEP_RUNNING] = 4
+    };
+    return weights[cell] > weights[matrix] ? cell : matrix;
+}
+
+#endif
