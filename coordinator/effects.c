@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/engine/selection.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/notices.h"
 #include "coordinator/peers/peers.h"
@@ -157,7 +158,9 @@ static void fx_sweep_ended(struct coordinator *c, const struct fx_sweep_ended *f
                     summary.name, summary.run_id.hex, sweep_state_name(fx->state),
                     summary.counts[TRIAL_FINISHED], summary.counts[TRIAL_FAILED],
                     log_quote(str_from(summary.cause), quoted, sizeof quoted));
-    holds_respond(c, &summary.holder);
+    if (!engine_matrix_is_busy(c->engine, fx->sweep)) {
+        holds_respond(c, &summary.holder);
+    }
     if (c->cb.on_sweep_ended != NULL && c->phase == PHASE_RUN) {
         c->cb.on_sweep_ended(c->ctx, fx->sweep, fx->state);
     }

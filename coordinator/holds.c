@@ -8,6 +8,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/engine/selection.h"
 #include "coordinator/files/files.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/peers/sessions.h"
@@ -336,8 +337,10 @@ static void reserve_claimed_sweeps(struct coordinator *c)
     for (size_t i = 0; i < len; i++) {
         struct sweep_summary sweep;
         engine_summary(c->engine, keys[i], &sweep);
+        const char *matrix = engine_matrix_id(c->engine, keys[i]);
         if (engine_spec(c->engine, keys[i])->command == NULL
-            || sweep_is_claimed(claims, sweep.run_id.hex)) {
+            || sweep_is_claimed(claims, sweep.run_id.hex)
+            || (matrix != NULL && sweep_is_claimed(claims, matrix))) {
             engine_reserve(c->engine, keys[i]);
         }
     }

@@ -10,6 +10,7 @@
 #include "base/json_reader.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/engine.h"
+#include "coordinator/engine/selection.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/notify/notify.h"
 #include "store/store.h"
@@ -112,8 +113,10 @@ void notices_send(struct coordinator *c, const struct fx_notify *fx)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     const struct sweep_spec *spec = engine_spec(c->engine, fx->sweep);
-    struct sweep_summary summary;
-    engine_summary(c->engine, fx->sweep, &summary);
+    /* Only a best trial is news of the cell rather than of its matrix. */
+    AUTO_SWEEP_SELECTION struct sweep_selection selection = engine_select(
+        c->engine, fx->sweep, fx->event == NOTIFY_BEST ? spec->name : NULL);
+    struct sweep_summary summary = selection.summary;
     /* A better trial may have finished during the commit. Each trial of a Pareto front
      * is announced by itself. */
     if (fx->event == NOTIFY_BEST && (spec->more_len > 0 || !summary.has_best)) {
@@ -125,6 +128,7 @@ void notices_send(struct coordinator *c, const struct fx_notify *fx)
     AUTO_JSON json_t *body = body_of(fx->event, &summary, spec, strbuf_cstr(&text));
     json_put_optional(body, "cause", fx->cause);
     json_put_optional(body, "agent", fx->agent);
+    sweep_selection_put_cells(&selection, body);
     tell(c, &summary, fx->event, body);
 }
 

@@ -13,7 +13,8 @@
 #define TAG_CELL "winnow.cell"
 /* The name of its matrix. */
 #define TAG_CELL_OF "winnow.cell.of"
-/* "true" while the file lacks the cell. */
+/* "true" while the file lacks the cell. STEER_STOP sets it if its `origin` has this
+ * tag, also on a cell that has ended. Submitting the cell clears it. */
 #define TAG_CELL_REMOVED "winnow.cell.removed"
 
 /* The state of a matrix with one more cell. Without cells, it is finished. */

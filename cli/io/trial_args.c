@@ -75,7 +75,11 @@ void trial_args_print_numbers(const json_t *response, struct strbuf *out)
 {
     const json_t *trials = json_object_get(response, "trials");
     for (size_t i = 0; i < json_array_size(trials); i++) {
-        strbuf_addf(out, "%lld\n",
-                    (long long)json_integer_value(json_array_get(trials, i)));
+        const json_t *trial = json_array_get(trials, i);
+        if (json_is_string(trial)) { /* of a matrix: CELL/NUMBER */
+            strbuf_addf(out, "%s\n", json_string_value(trial));
+        } else {
+            strbuf_addf(out, "%lld\n", (long long)json_integer_value(trial));
+        }
     }
 }

@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/engine_state.h"
@@ -49,6 +50,7 @@ struct engine *engine_create(const struct engine_config *config)
     map_u64_init(&engine->agents);
     map_u64_init(&engine->peers);
     map_str_init(&engine->agents_by_id);
+    map_str_init(&engine->matrices);
     engine->index = agent_index_create();
     heap_init(&engine->leases);
     list_init(&engine->watched);
@@ -83,6 +85,12 @@ void engine_destroy(struct engine *engine)
     while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
         sweep_destroy(item);
     }
+    pos = 0;
+    heap_fini(&engine->resting);
+    while (map_str_next(&engine->matrices, &pos, NULL, &item)) {
+        cells_destroy(item);
+    }
+    map_str_fini(&engine->matrices);
     pos = 0;
     agent_index_destroy(engine->index);
     heap_fini(&engine->leases);
@@ -426,6 +434,7 @@ void engine_step(struct engine *engine,
         engine->dispatch_ended_trial = false;
         engine_reconcile_sweeps(engine, effects);
     }
+    engine_notify_matrices(engine, effects);
     engine_run_pools(engine, effects);
     engine_push_limits(engine, effects);
     engine_settle_posted(engine, effects);
@@ -462,6 +471,7 @@ bool engine_deadline(const struct engine *engine, struct mono *deadline_out)
 {
     struct soonest soonest = { 0 };
     soonest_heap(&soonest, &engine->leases);
+    soonest_heap(&soonest, &engine->resting);
     if (engine->waits) {
         soonest_add(&soonest, engine->patience);
     }

@@ -7,6 +7,11 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
+#include "coordinator/engine/selection.h"
+
+/* The longest expected pause between the submissions of two cells. */
+#define NEXT_CELL_MS 2000
 
 static void
 tell(const struct sweep *sweep, struct fx_notify what, struct effects *effects)
@@ -62,8 +67,61 @@ static bool misses_best(const struct sweep_spec *spec, enum notify_event event)
     return false;
 }
 
-void engine_notify_rest(struct sweep *sweep, struct effects *effects)
+/* A command that runs the cells itself holds them only after it has submitted all. */
+void engine_notify_submitted(const struct engine *engine, const struct sweep *sweep)
 {
+    if (sweep->matrix != NULL && sweep->is_adopted && !engine->is_on_demand) {
+        sweep->matrix->complete_at = mono_add_ms(engine->now, NEXT_CELL_MS);
+    }
+}
+
+static void notify_matrix(const struct engine *engine,
+                          const struct cells *cells,
+                          struct effects *effects)
+{
+    AUTO_SWEEP_SELECTION struct sweep_selection matrix =
+        engine_select(engine, cells->all.ptr[0]->key, NULL);
+    const struct sweep *cell = engine_sweep(engine, matrix.summary.sweep);
+    if (matrix.keys.len == 0 || !wants(cell, event_of(cell->state))) {
+        return;
+    }
+    AUTO_STRBUF struct strbuf cause = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_addf(&cause, "%u of %zu cells finished", matrix.states[SWEEP_FINISHED],
+                matrix.keys.len);
+    if (cell->state != SWEEP_FINISHED && cell->cause != NULL) {
+        strbuf_addf(&cause, "; %s: %s", cell->spec->name, cell->cause);
+    }
+    tell(cell,
+         (struct fx_notify){ .event = event_of(cell->state),
+                             .cause = strbuf_take(&cause) },
+         effects);
+}
+
+void engine_notify_matrices(struct engine *engine, struct effects *effects)
+{
+    struct heap_node *node = NULL;
+    while ((node = heap_min(&engine->resting)) != NULL && node->key <= engine->now.ns) {
+        const struct cells *cells = container_of(node, struct cells, rest_node);
+        heap_remove(&engine->resting, node);
+        if (mono_before(engine->now, cells->complete_at)) {
+            heap_push(&engine->resting, node, cells->complete_at.ns);
+        } else if (cells_are_at_rest(cells)) {
+            notify_matrix(engine, cells, effects);
+        }
+    }
+}
+
+void engine_notify_rest(struct engine *engine,
+                        struct sweep *sweep,
+                        struct effects *effects)
+{
+    if (sweep->matrix != NULL) {
+        engine_notify_best(sweep, effects);
+        if (cell_is_current(sweep)) {
+            heap_update(&engine->resting, &sweep->matrix->rest_node, engine->now.ns);
+        }
+        return;
+    }
     enum notify_event event = event_of(sweep->state);
     if (misses_best(sweep->spec, event)) {
         engine_notify_best(sweep, effects);
@@ -123,7 +181,8 @@ void engine_notify_quarantine(const struct agent *agent,
         const struct sweep *sweep = agent->failure_streak.ptr[i].trial->sweep;
         bool told = false;
         for (size_t k = 0; k < i && !told; k++) {
-            told = agent->failure_streak.ptr[k].trial->sweep == sweep;
+            told = sweep_representative(agent->failure_streak.ptr[k].trial->sweep)
+                   == sweep_representative(sweep);
         }
         if (!told && wants(sweep, NOTIFY_ASIDE)) {
             tell(sweep,

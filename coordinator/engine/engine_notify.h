@@ -7,7 +7,9 @@
 #include "coordinator/engine/engine_state.h"
 
 /* The sweep has ended or paused; called once per state change. */
-void engine_notify_rest(struct sweep *sweep, struct effects *effects);
+void engine_notify_rest(struct engine *engine,
+                        struct sweep *sweep,
+                        struct effects *effects);
 /* Notifies of the best trial, unless an equally good one was already announced. */
 void engine_notify_best(struct sweep *sweep, struct effects *effects);
 /* The agent is quarantined: notifies the sweeps whose trials failed on it. */
@@ -16,5 +18,10 @@ void engine_notify_quarantine(const struct agent *agent,
                               struct effects *effects);
 /* After a restart: treats the current state as already announced. */
 void engine_notify_nothing_old(struct sweep *sweep);
+
+/* A matrix notifies once, when its last cell has come to rest. */
+void engine_notify_matrices(struct engine *engine, struct effects *effects);
+/* Delays that while further cells may be submitted. */
+void engine_notify_submitted(const struct engine *engine, const struct sweep *sweep);
 
 #endif

@@ -21,6 +21,7 @@
 
 struct agent;
 struct agent_index;
+struct cells;
 struct sweep;
 struct taken;
 struct trial;
@@ -278,6 +279,15 @@ struct user {
                       limit earns no credit */
 };
 
+/* The claim to slots of one sweep, or of all cells of a matrix; see active_sweeps.c. */
+struct slot_share {
+    struct fair_share account;
+    uint32_t load;    /* of its sweeps' snapshots */
+    uint32_t waiting; /* its sweeps that wait for a slot */
+    bool is_in_line;  /* it is counted in the line of … */
+    uint32_t needs;   /* … this index in engine.needs */
+};
+
 /* Warnings that an open sweep gives once, see engine_open.c. */
 enum open_warning {
     OPEN_NO_PARAMS,
@@ -293,9 +303,14 @@ struct sweep {
     struct run_id run_id;
     uint64_t run_key;
     char *directory;
-    char *step_key;    /* its tag TAG_STEP_KEY; NULL: it is no step of a workflow */
-    char *server;      /* the `winnow serve` whose workers it runs; NULL: none */
-    uint32_t replaces; /* workers of that server's previous sweep */
+    char *step_key;       /* its tag TAG_STEP_KEY; NULL: it is no step of a workflow */
+    char *server;         /* the `winnow serve` whose workers it runs; NULL: none */
+    uint32_t replaces;    /* workers of that server's previous sweep */
+    struct cells *matrix; /* that it is a cell of; NULL: none */
+    char *cell;           /* its TAG_CELL */
+    bool is_superseded;   /* a newer cell has the same values */
+    bool is_removed;      /* TAG_CELL_REMOVED */
+    uint32_t runs_begun;  /* trials and repeats, unless queued or cancelled */
     VEC(struct revision *) revisions; /* index = number - 1 */
     const struct sweep_spec *spec;    /* of the newest */
     const struct revision *gathers;   /* its results are gathered from points */
@@ -379,9 +394,11 @@ struct sweep {
     struct agent *keeper;    /* … this one; NULL: none */
     uint32_t waiting;        /* … queued trials that wait for a checkpoint's agent */
     uint32_t load;           /* sizes of the attempts that hold a slot */
-    struct fair_share account; /* active_sweeps.c: its time on slots */
-    uint32_t promised;         /* sched.c: slots kept for points that its sampler is to
-                                  find, in this step */
+    struct slot_share own_share;
+    struct slot_share *share; /* its own, or that of its matrix */
+    bool waits;               /* for a slot */
+    uint32_t promised;        /* sched.c: slots kept for points that its sampler is to
+                                 find, in this step */
 };
 
 /* Agents to visit again because they changed since their last visit. */
@@ -456,6 +473,7 @@ struct sweep_snapshot {
     bool blocked;       /* sched.c: it found no place in this round */
     bool odd;           /* its room is not that of others with the same needs */
     bool keeps;         /* placement.c: it is short of room */
+    bool has_pools;     /* its file defines some */
 };
 
 /* A group of sweeps with the same resource needs, and the free capacity for them. */
@@ -463,6 +481,8 @@ struct needs {
     struct resources next, all; /* of the next trial, of the newest file */
     bool runs;                  /* there is a command */
     const struct user *user;    /* NULL: users have no limit */
+    const struct cells *matrix; /* whose cells they are; NULL: they are no cells */
+    uint64_t group;             /* of those cells */
     int32_t priority;
     uint32_t pace_s;        /* fair_share_pace_s: how long trials take, about */
     struct fair_queue line; /* those that wait for a slot */
@@ -473,7 +493,7 @@ struct needs {
     uint64_t room;
     /* Sweeps that are not odd: */
     struct heap
-        gives; /* may begin a trial that they have or can make, by fair_share_key */
+        gives; /* may begin a trial that they have or can make, by sweep_turn_key */
     struct heap asks;   /* may make some as soon as there is room, by how many of theirs
                            may begin anywhere */
     struct heap shorts; /* are short of room, by short_until */
@@ -510,6 +530,7 @@ struct engine {
     active;                /* not over, in order of creation: see active_sweeps.c */
     struct map_u64 agents; /* key → struct agent */
     struct map_str agents_by_id;
+    struct map_str matrices; /* id of the parent run → struct cells */
     VEC(struct user *) users;
     uint32_t user_slots;  /* that the sweeps of one user have at once; 0: any number */
     bool no_jobs;         /* as in engine_config */
@@ -539,6 +560,7 @@ struct engine {
     bool dispatch_ended_trial; /* sched.c: in this step, so its sweep may be over */
     VEC(struct posted) posted;
     uint64_t last_ticket;
+    struct heap resting; /* engine_notify.c: matrices that may have come to rest */
     /* active_sweeps.c: */
     VEC(struct sweep_snapshot) snapshots; /* of active sweeps, in the same order */
     VEC(uint32_t) dirty;                  /* keys of sweeps to look at in this step */
@@ -549,6 +571,7 @@ struct engine {
     struct list odd;       /* sweeps that are so */
     double level;          /* initial account of a sweep when no other is waiting */
     uint32_t works, keeps; /* active sweeps that are so */
+    uint32_t with_pools;   /* … and whose snapshots have `has_pools` */
     uint32_t worker;       /* key of the last refreshed sweep that is working */
     VEC(uint32_t) blocked; /* keys of those that are so */
     VEC(struct promise) promises; /* sched.c: made in this step */
@@ -572,7 +595,8 @@ struct sweep *engine_sweep(const struct engine *engine, uint32_t key);
 struct trial *engine_trial(const struct engine *engine, struct attempt_key key);
 struct trial *sweep_trial(const struct sweep *sweep, uint32_t number);
 struct attempt_key attempt_key_of(const struct attempt *attempt);
-/* NULL with the error set when no sweep, or more than one, is meant. */
+/* NULL with the error set when no sweep, or more than one, is meant. For a matrix it is
+ * one of the cells; see ref_means_matrix. */
 struct sweep *engine_sweep_by_ref(const struct engine *engine,
                                   const struct sweep_scope *scope,
                                   const char *ref,

@@ -23,6 +23,7 @@
 #include "base/text.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/commands/commands.h"
 #include "coordinator/engine/commands/trial_filter.h"
 #include "coordinator/engine/engine_model.h"
@@ -64,6 +65,8 @@ void engine_reply_sweep(struct engine *engine,
 {
     if (event->kind == EV_SUBMIT) {
         sweep_hold_submitted(engine, sweep, &event->as.submit);
+        cell_set_removed(engine, sweep, false, effects);
+        engine_notify_submitted(engine, sweep);
     }
     bool other =
         event->kind == EV_SUBMIT && origin_differs(sweep, &event->as.submit.origin);
@@ -272,13 +275,14 @@ void engine_recall_sweep(struct engine *engine,
     stop_live(engine, sweep, STOP_RECALLED, cause, effects);
 }
 
-static void tell_rest(struct sweep *sweep, struct effects *effects)
+static void
+tell_rest(struct engine *engine, struct sweep *sweep, struct effects *effects)
 {
     if (sweep->rest_notified) {
         return;
     }
     sweep->rest_notified = true;
-    engine_notify_rest(sweep, effects);
+    engine_notify_rest(engine, sweep, effects);
     struct effect effect = { .kind = FX_SWEEP_ENDED,
                              .after_commit = true,
                              .as.sweep_ended = { .sweep = sweep->key,
@@ -390,7 +394,7 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
         return; /* who waits for the end finds the model then */
     }
     if (rests && sweep->live == 0) {
-        tell_rest(sweep, effects);
+        tell_rest(engine, sweep, effects);
     } else {
         engine_notify_best(sweep, effects);
     }
@@ -501,6 +505,11 @@ static void steer_state(struct engine *engine,
 {
     const struct ev_steer *steer = &event->as.steer;
     enum sweep_state to = steer_target(steer->verb);
+    if (to == SWEEP_STOPPED && sweep->matrix != NULL
+        && origin_removes_cell(&steer->origin)) {
+        cell_set_removed(engine, sweep, true, effects);
+        to = sweep_state_is_final(sweep->state) ? sweep->state : to;
+    }
     bool restarts = to == SWEEP_RUNNING
                     && engine_restart_stopped(engine, sweep, steer->cause, effects);
     if (!restarts && sweep_state_is_final(sweep->state) && sweep->state != to) {
@@ -565,8 +574,19 @@ void engine_on_steer(struct engine *engine,
     struct sweep *sweep = engine_sweep_by_ref(engine, NULL, steer->sweep, &err);
     if (sweep == NULL) {
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
-        return;
+    } else if (ref_means_matrix(sweep, steer->sweep)) {
+        engine_steer_matrix(engine, sweep->key, event, effects);
+    } else {
+        engine_steer_sweep(engine, sweep, event, effects);
     }
+}
+
+void engine_steer_sweep(struct engine *engine,
+                        struct sweep *sweep,
+                        const struct event *event,
+                        struct effects *effects)
+{
+    const struct ev_steer *steer = &event->as.steer;
     sweep_hold_steered(engine, sweep, steer);
     if (steer->verb == STEER_RETRY) {
         engine_on_retry(engine, sweep, event, effects);

@@ -12,6 +12,11 @@ void engine_on_submit(struct engine *engine,
 void engine_on_steer(struct engine *engine,
                      const struct event *event,
                      struct effects *effects);
+/* The reply is the last effect. */
+void engine_steer_sweep(struct engine *engine,
+                        struct sweep *sweep,
+                        const struct event *event,
+                        struct effects *effects);
 /* Carries out what the state of each sweep requires: finishes, stops or pauses it, and
  * notifies. Idempotent. */
 void engine_reconcile_sweeps(struct engine *engine, struct effects *effects);

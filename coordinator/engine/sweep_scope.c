@@ -3,7 +3,9 @@
  * The store resolves references by the same rules (SQL_REF_NAME and SQL_REF_LAST). */
 #include "coordinator/engine/sweep_scope.h"
 
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_state.h"
+#include "coordinator/engine/selection.h"
 #include "core/internal_sweep.h"
 
 #define REF_PREFIX_MIN   6
@@ -76,18 +78,32 @@ static bool is_repetition(const struct sweep *sweep)
     return false;
 }
 
+/* The matrix that the sweep stands for in a search, or NULL. */
+static const struct cells *matrix_of(const struct sweep *sweep)
+{
+    return sweep_representative(sweep) == sweep ? sweep->matrix : NULL;
+}
+
+static bool has_name(const struct sweep *sweep, const char *name, bool or_matrix)
+{
+    const struct cells *matrix = or_matrix ? matrix_of(sweep) : NULL;
+    return strcmp(sweep->spec->name, name) == 0
+           || (matrix != NULL && strcmp(matrix->name, name) == 0);
+}
+
 /* The newest sweep of that name or, for NULL, the newest that is not internal. Prefers
  * sweeps that are not internal, then the caller's own, then (for NULL) originals. */
 static struct sweep *find_newest(const struct engine *engine,
                                  const struct sweep_scope *scope,
-                                 const char *name)
+                                 const char *name,
+                                 bool or_matrix)
 {
     struct sweep *newest = NULL;
     int best_rank = 0;
     size_t pos = 0;
     for (struct sweep *sweep = NULL;
          (sweep = next_sweep(engine, scope, &pos)) != NULL;) {
-        if (name != NULL ? strcmp(sweep->spec->name, name) != 0 : is_internal(sweep)) {
+        if (name != NULL ? !has_name(sweep, name, or_matrix) : is_internal(sweep)) {
             continue;
         }
         int rank = is_internal(sweep) ? 0 : 4;
@@ -105,7 +121,7 @@ struct sweep *engine_sweep_by_name(const struct engine *engine,
                                    const struct sweep_scope *scope,
                                    const char *name)
 {
-    return find_newest(engine, scope, name);
+    return find_newest(engine, scope, name, false);
 }
 
 /* Counts the sweeps whose run id begins with `ref`; *sweep_out is one of them. */
@@ -119,7 +135,10 @@ static size_t count_prefix(const struct engine *engine,
     size_t pos = 0;
     for (struct sweep *sweep = NULL;
          (sweep = next_sweep(engine, scope, &pos)) != NULL;) {
-        if (len >= REF_PREFIX_MIN && strncmp(sweep->run_id.hex, ref, len) == 0) {
+        const struct cells *matrix = matrix_of(sweep);
+        if (len >= REF_PREFIX_MIN
+            && (strncmp(sweep->run_id.hex, ref, len) == 0
+                || (matrix != NULL && strncmp(matrix->id.hex, ref, len) == 0))) {
             *sweep_out = sweep;
             found++;
         }
@@ -138,6 +157,9 @@ static const char *nearest_name(const struct engine *engine,
     for (struct sweep *sweep = NULL;
          (sweep = next_sweep(engine, scope, &pos)) != NULL;) {
         vec_push(&names, sweep->spec->name);
+        if (matrix_of(sweep) != NULL) {
+            vec_push(&names, sweep->matrix->name);
+        }
     }
     return str_nearest(str_from(ref), names.ptr, names.len);
 }
@@ -153,7 +175,7 @@ struct sweep *engine_sweep_by_ref(const struct engine *engine,
     struct sweep *named =
         found == 1 && run_id_is_valid(ref)
             ? NULL
-            : find_newest(engine, scope, strcmp(ref, "last") == 0 ? NULL : ref);
+            : find_newest(engine, scope, strcmp(ref, "last") == 0 ? NULL : ref, true);
     if (named != NULL || found == 1) {
         return named != NULL ? named : by_id;
     }
@@ -175,13 +197,14 @@ struct sweep *engine_sweep_by_run(const struct engine *engine, const char *run_i
     struct sweep *sweep = NULL;
     bool found =
         run_id_is_valid(run_id) && count_prefix(engine, NULL, run_id, &sweep) == 1;
-    return found ? sweep : NULL;
+    return found && strcmp(sweep->run_id.hex, run_id) == 0 ? sweep : NULL;
 }
 
 /* Fails if the sweeps with the name of `found` belong to several users. */
 static enum err_code check_one_owner(const struct engine *engine,
                                      const struct sweep_scope *scope,
                                      const struct sweep *found,
+                                     const char *name,
                                      struct err *err)
 {
     AUTO_VEC VEC(const void *) named = { 0 };
@@ -190,7 +213,7 @@ static enum err_code check_one_owner(const struct engine *engine,
     size_t pos = 0;
     for (const struct sweep *sweep = NULL;
          (sweep = next_sweep(engine, scope, &pos)) != NULL;) {
-        if (strcmp(sweep->spec->name, found->spec->name) == 0) {
+        if (has_name(sweep, name, true)) {
             vec_push(&named, sweep);
             is_ambiguous =
                 is_ambiguous || strcmp(sweep->user->name, found->user->name) != 0;
@@ -198,14 +221,15 @@ static enum err_code check_one_owner(const struct engine *engine,
     }
     for (size_t i = 0; i < named.len && i < CANDIDATES_SHOWN; i++) {
         const struct sweep *sweep = named.ptr[named.len - 1 - i];
-        strbuf_addf(&list, "%s%.8s (%.30s)", i > 0 ? ", " : "", sweep->run_id.hex,
-                    sweep->user->name[0] != '\0' ? sweep->user->name
-                                                 : "the home's owner");
+        strbuf_addf(
+            &list, "%s%.8s (%.30s)", i > 0 ? ", " : "",
+            ref_means_matrix(sweep, name) ? sweep->matrix->id.hex : sweep->run_id.hex,
+            sweep->user->name[0] != '\0' ? sweep->user->name : "the home's owner");
     }
     return is_ambiguous
                ? err_set(err, ERR_USAGE,
                          "several users have a sweep '%.60s'; specify an id: %s%s",
-                         found->spec->name, strbuf_cstr(&list),
+                         name, strbuf_cstr(&list),
                          named.len > CANDIDATES_SHOWN ? ", …" : "")
                : ERR_OK;
 }
@@ -221,12 +245,12 @@ enum err_code engine_find_sweep_in(const struct engine *engine,
     if (sweep == NULL) {
         return ERR_NOTFOUND;
     }
-    if (strcmp(ref, sweep->spec->name) == 0
+    if (has_name(sweep, ref, true)
         && !sweep_is_own(engine, sweep, scope != NULL ? scope->user : NULL)
-        && check_one_owner(engine, scope, sweep, err) != ERR_OK) {
+        && check_one_owner(engine, scope, sweep, ref, err) != ERR_OK) {
         return ERR_USAGE;
     }
     *sweep_out = sweep->key;
-    *owner_out = sweep->user->name[0] != '\0' ? sweep->user->name : NULL;
+    *owner_out = engine_sweep_owner(engine, sweep->key);
     return ERR_OK;
 }

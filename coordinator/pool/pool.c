@@ -441,6 +441,53 @@ struct job_size pool_job_size(const struct pool_spec *spec,
                               .memory_bytes = need->memory_bytes };
 }
 
+static int compare_sizes(const struct pool_need *a, const struct pool_need *b)
+{
+    const uint64_t pairs[][2] = {
+        { a->nodes, b->nodes },
+        { gpu_amount(a->gpus, a->gpu_share), gpu_amount(b->gpus, b->gpu_share) },
+        { a->memory_bytes, b->memory_bytes },
+        { a->cpus, b->cpus },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
+        if (pairs[i][0] != pairs[i][1]) {
+            return pairs[i][0] < pairs[i][1] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+static double jobs_per_trial(const struct pool *pool, const struct pool_need *need)
+{
+    size_t jobs = 0;
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        jobs += is_made_for(pool->jobs.ptr[i], need) ? 1 : 0;
+    }
+    return (double)jobs / (double)need->trials;
+}
+
+/* The sizes of one matrix get jobs in proportion to their trials. The largest is first,
+ * because its job can also run the others. After a failure the smallest is, so that a
+ * size which the site refuses does not hold up the rest. */
+static const struct pool_need *
+choose_size(const struct deal *deal, const struct pool *pool, size_t best)
+{
+    for (size_t i = best + 1; i < deal->len; i++) {
+        const struct pool_need *need = &deal->needs[i];
+        if (need->sweep != deal->needs[best].sweep || deal->left[i] == 0
+            || !serves(pool, need)) {
+            continue;
+        }
+        int size = compare_sizes(need, &deal->needs[best]);
+        double lead =
+            jobs_per_trial(pool, need) - jobs_per_trial(pool, &deal->needs[best]);
+        if (pool->fails > 0 ? size < 0 : lead < 0 || (lead <= 0 && size > 0)) {
+            best = i;
+        }
+    }
+    return &deal->needs[best];
+}
+
 static bool
 next_ask(const struct pools *pools, const struct deal *deal, struct pool_act *out)
 {
@@ -449,6 +496,7 @@ next_ask(const struct pools *pools, const struct deal *deal, struct pool_act *ou
         for (size_t k = 0; deal->left[i] > 0 && k < pools->list.len; k++) {
             struct pool *pool = pools->list.ptr[k];
             if (serves(pool, need) && may_ask(pool, deal->now)) {
+                need = choose_size(deal, pool, i);
                 *out = (struct pool_act){ .kind = POOL_ASK,
                                           .pool = pool,
                                           .size = pool_job_size(pool->spec, need) };

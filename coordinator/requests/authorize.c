@@ -8,6 +8,7 @@
 
 #include "base/yaml.h"
 #include "coordinator/access/current.h"
+#include "coordinator/engine/selection.h"
 #include "coordinator/files/files.h"
 #include "coordinator/requests/requests.h"
 #include "coordinator/wiring.h"
@@ -36,11 +37,27 @@ bool request_is_operator(const struct request *request)
 
 /* ---- the object of a verb ---- */
 
+static enum err_code check_member(const struct request *request,
+                                  const struct request_row *verb,
+                                  uint32_t sweep,
+                                  const char *name,
+                                  struct err *err)
+{
+    const struct policy *policy = coordinator_policy(request->c);
+    const struct policy_target target = sweep_policy_target(request->c, sweep);
+    enum err_code code = ERR_OK;
+    if (verb->object == VERB_ON_CONTROLLED_SWEEP) {
+        code = policy_check(policy, request->who, MAY_CONTROL, target, name, err);
+    }
+    return code == ERR_OK
+               ? policy_check(policy, request->who, verb->action, target, name, err)
+               : code;
+}
+
 static enum err_code check_sweep(const struct request *request,
                                  const struct request_row *verb,
                                  struct err *err)
 {
-    const struct policy *policy = coordinator_policy(request->c);
     struct found_sweep sweep;
     struct json_reader r = json_reader(request->args, err);
     const char *ref = json_read_str(&r, "sweep");
@@ -52,18 +69,22 @@ static enum err_code check_sweep(const struct request *request,
         bool is_absent = r.code != ERR_OK || code == ERR_NOTFOUND;
         return is_absent && request_is_operator(request) ? ERR_OK : code;
     }
-    AUTO_FREE char *name =
-        mem_printf("sweep '%s'", engine_spec(request->c->engine, sweep.key)->name);
-    const struct policy_target target = { .scope = SCOPE_EXPERIMENT,
-                                          .id = sweep.experiment,
-                                          .owner = sweep.owner };
-    json_put_str(request->args, "sweep", sweep.id.hex);
-    if (verb->object == VERB_ON_CONTROLLED_SWEEP) {
-        code = policy_check(policy, request->who, MAY_CONTROL, target, name, err);
+    AUTO_SWEEP_SELECTION struct sweep_selection selection =
+        engine_select(request->c->engine, sweep.key, ref);
+    AUTO_FREE char *name = mem_printf("sweep '%s'", selection.summary.name);
+    json_put_str(request->args, "sweep", selection.summary.run_id.hex);
+    /* The cells of a matrix need not have the same owner. */
+    for (size_t i = 0; code == ERR_OK && i < selection.keys.len; i++) {
+        code = check_member(request, verb, selection.keys.ptr[i], name, err);
     }
-    return code == ERR_OK
-               ? policy_check(policy, request->who, verb->action, target, name, err)
-               : code;
+    /* Handlers that know no matrices use the cell that the id resolves to. */
+    if (code == ERR_OK && selection.is_matrix) {
+        code = sweep_scope_find(request->c, request->who, selection.summary.run_id.hex,
+                                &sweep, err);
+        code =
+            code == ERR_OK ? check_member(request, verb, sweep.key, name, err) : code;
+    }
+    return code;
 }
 
 static enum err_code

@@ -5,6 +5,7 @@
 
 #include "base/json_reader.h"
 #include "base/yaml.h"
+#include "coordinator/engine/selection.h"
 
 static const char *const steer_actions[STEER_VERB_NR] = {
     [STEER_PAUSE] = "sweeps/pause",         [STEER_RESUME] = "sweeps/resume",
@@ -91,7 +92,9 @@ json_t *control_audit_step(struct engine *engine,
     /* Before the step, which may change what a name or `last` means. */
     if (steers
         && engine_find_sweep(engine, event->as.steer.sweep, &key, NULL) == ERR_OK) {
-        engine_summary(engine, key, &sweep);
+        AUTO_SWEEP_SELECTION struct sweep_selection selection =
+            engine_select(engine, key, event->as.steer.sweep);
+        sweep = selection.summary;
     }
     size_t from = effects->list.len;
     engine_step(engine, event, effects);

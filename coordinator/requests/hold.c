@@ -28,6 +28,7 @@
 #include "base/sys/clock.h"
 #include "coordinator/collector.h"
 #include "coordinator/engine/explain/explain.h"
+#include "coordinator/engine/selection.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/peers/links.h"
 #include "coordinator/peers/replies.h"
@@ -63,8 +64,9 @@ request_hold_study(const struct request *request, uint32_t sweep, uint64_t clien
 
 /* ---- responses ---- */
 
-static void put_summary(const struct sweep_summary *summary, json_t *out)
+static void put_summary(const struct sweep_selection *selection, json_t *out)
 {
+    const struct sweep_summary *summary = &selection->summary;
     json_put_str(out, "id", summary->run_id.hex);
     json_put_str(out, "name", summary->name);
     json_put_str(out, "state", sweep_state_name(summary->state));
@@ -75,37 +77,49 @@ static void put_summary(const struct sweep_summary *summary, json_t *out)
     for (enum trial_state state = 0; state < TRIAL_STATE_NR; state++) {
         json_put_i64(out, trial_state_name(state), summary->counts[state]);
     }
+    sweep_selection_put_cells(selection, out);
     if (summary->has_best) {
         json_put_f64(out, "best", summary->best_value);
         json_put_i64(out, "best_trial", summary->best_trial);
     }
 }
 
-/* Sweeps that have been removed are left out. */
+/* It has no keys if the sweep has been removed. */
+static struct sweep_selection select_id(const struct coordinator *c, const json_t *id)
+{
+    const char *ref = text_or(json_string_value(id), "");
+    uint32_t key = 0;
+    return run_id_is_valid(ref)
+                   && engine_find_sweep(c->engine, ref, &key, NULL) == ERR_OK
+               ? engine_select(c->engine, key, ref)
+               : (struct sweep_selection){ .is_matrix = false };
+}
+
 static void find_sweeps(const struct coordinator *c, const json_t *ids, sweep_list *out)
 {
     for (size_t i = 0; i < json_array_size(ids); i++) {
-        const char *id = json_string_value(json_array_get(ids, i));
-        uint32_t key = 0;
-        if (id != NULL && engine_find_run(c->engine, id, &key)) {
-            vec_push(out, key);
+        AUTO_SWEEP_SELECTION struct sweep_selection found =
+            select_id(c, json_array_get(ids, i));
+        for (size_t k = 0; k < found.keys.len; k++) {
+            vec_push(out, found.keys.ptr[k]);
         }
     }
 }
 
 static json_t *named_sweeps(const struct coordinator *c, const struct hold *hold)
 {
-    AUTO_VEC sweep_list keys = { 0 };
     json_t *rows = json_array();
-    find_sweeps(c, hold->sweeps, &keys);
-    for (size_t i = 0; i < keys.len; i++) {
-        struct sweep_summary summary;
-        json_t *row = json_object();
-        engine_summary(c->engine, keys.ptr[i], &summary);
-        put_summary(&summary, row);
-        AUTO_FREE char *reason = engine_wait_reason(c->engine, NULL, keys.ptr[i]);
-        json_put_optional(row, "waiting", reason);
-        json_push(rows, row);
+    for (size_t i = 0; i < json_array_size(hold->sweeps); i++) {
+        AUTO_SWEEP_SELECTION struct sweep_selection found =
+            select_id(c, json_array_get(hold->sweeps, i));
+        if (found.keys.len > 0) {
+            json_t *row = json_object();
+            put_summary(&found, row);
+            AUTO_FREE char *reason =
+                engine_wait_reason(c->engine, NULL, found.summary.sweep);
+            json_put_optional(row, "waiting", reason);
+            json_push(rows, row);
+        }
     }
     return rows;
 }
@@ -129,12 +143,11 @@ static json_t *adopted_sweeps(const struct coordinator *c, const struct hold *ho
 }
 
 /* In a home with users, the agent of a command runs only the owner's code. */
-static const char *other_user(const struct coordinator *c, const char *sweep_id)
+static const char *other_user(const struct coordinator *c, uint32_t sweep)
 {
-    struct found_sweep sweep;
-    bool found = policy_has_users(coordinator_policy(c))
-                 && sweep_scope_find(c, &c->owner, sweep_id, &sweep, NULL) == ERR_OK;
-    return found && sweep.owner != NULL && sweep.owner[0] != '\0' ? sweep.owner : NULL;
+    return policy_has_users(coordinator_policy(c))
+               ? engine_sweep_owner(c->engine, sweep)
+               : NULL;
 }
 
 static json_t *interrupted_sweeps(const struct coordinator *c)
@@ -147,8 +160,9 @@ static json_t *interrupted_sweeps(const struct coordinator *c)
         struct sweep_summary summary;
         engine_summary(c->engine, keys[i], &summary);
         if (summary.is_unheld && summary.state == SWEEP_RUNNING && !summary.is_internal
+            && engine_matrix_id(c->engine, keys[i]) == NULL
             && engine_spec(c->engine, keys[i])->command != NULL
-            && other_user(c, summary.run_id.hex) == NULL) {
+            && other_user(c, keys[i]) == NULL) {
             json_t *row = json_object_with("id", summary.run_id.hex);
             uint32_t newest = 0;
             json_put_str(row, "name", summary.name);
@@ -379,16 +393,21 @@ static enum err_code release(const struct request *request, struct json_reader *
 
 /* Commands of earlier releases hold a sweep by polling it with this request. They
  * always send "reserve" then, but set it only if they have not submitted the sweep. */
-static void
-describe_sweep(const struct request *request, uint32_t sweep, bool reserve, json_t *out)
+static void describe_sweep(const struct request *request,
+                           const struct sweep_selection *selection,
+                           bool reserve,
+                           json_t *out)
 {
     const struct coordinator *c = request->c;
-    enum sweep_service service = engine_service(c->engine, sweep);
-    struct sweep_summary summary;
-    engine_summary(c->engine, sweep, &summary);
+    const struct sweep_summary summary = selection->summary;
+    enum sweep_service service = engine_service(c->engine, summary.sweep);
     uint64_t own = holder_id(summary.run_id.hex);
-    put_summary(&summary, out);
-    json_put_optional(out, "other_user", other_user(c, summary.run_id.hex));
+    put_summary(selection, out);
+    const char *user = NULL;
+    for (size_t i = 0; user == NULL && i < selection->keys.len; i++) {
+        user = other_user(c, selection->keys.ptr[i]);
+    }
+    json_put_optional(out, "other_user", user);
     json_put_bool(out, "has_agents",
                   service >= SERVICE_ACTIVE && summary.state == SWEEP_RUNNING);
     json_put_bool(out, "has_command", service == SERVICE_COMMAND);
@@ -398,10 +417,10 @@ describe_sweep(const struct request *request, uint32_t sweep, bool reserve, json
     bool polls =
         json_object_get(request->args, "reserve") != NULL
         && (summary.holder == own || engine_holder_status(c->engine, own).agents > 0);
-    if ((reserve || polls) && request_may_hold(request)
+    if ((reserve || polls) && !selection->is_matrix && request_may_hold(request)
         && (service != SERVICE_COMMAND
             || holds_find(c, request->session->peer) != NULL)) {
-        hold_sweep(request, sweep, request->session->peer, false);
+        hold_sweep(request, summary.sweep, request->session->peer, false);
     }
 }
 
@@ -420,11 +439,15 @@ static enum err_code describe(const struct request *request, struct json_reader 
             && engine_find_sweep(c->engine, ref, &sweep, r->err) != ERR_OK)) {
         return r->err->code;
     }
+    AUTO_SWEEP_SELECTION struct sweep_selection found = { .is_matrix = false };
+    if (ref != NULL) {
+        found = engine_select(c->engine, sweep, ref);
+    }
     AUTO_JSON json_t *value = json_object();
     json_put_bool(value, "needs_agent",
-                  engine_service(c->engine, sweep) == SERVICE_NONE);
+                  engine_service(c->engine, found.summary.sweep) == SERVICE_NONE);
     if (ref != NULL) {
-        describe_sweep(request, sweep, reserve, value);
+        describe_sweep(request, &found, reserve, value);
     } else if (holder != NULL) {
         put_holder(c, holder_id(holder), value);
     }

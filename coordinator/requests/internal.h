@@ -116,4 +116,7 @@ enum err_code offline_track_all(const char *home,
                                 json_t *outcomes,
                                 struct err *err) MUST_USE;
 
+/* The sweep as an object of the policy. */
+struct policy_target sweep_policy_target(const struct coordinator *c, uint32_t sweep);
+
 #endif

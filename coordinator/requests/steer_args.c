@@ -172,6 +172,9 @@ void steer_args_read(struct json_reader *r,
         json_read_opt_bool(r, "drain", &ev->drain);
         json_read_opt_bool(r, "reserve", &ev->reserve);
     }
+    if (ev->verb == STEER_STOP) { /* for TAG_CELL_REMOVED; other tags are ignored */
+        origin_read(r, caller, &out->origin, &ev->origin);
+    }
     if (ev->verb == STEER_STOP && json_object_get(r->object, "trials") != NULL) {
         ev->trials = (struct steer_trials){ .ranges = out->ranges,
                                             .ranges_len = read_ranges(r, out->ranges) };
@@ -242,6 +245,9 @@ json_t *steer_args_write(const struct ev_steer *steer)
     }
     if (steer->verb == STEER_STOP && steer->trials.ranges_len > 0) {
         write_ranges(&steer->trials, args);
+    }
+    if (steer->verb == STEER_STOP && steer->origin.tags_len > 0) {
+        origin_write(&steer->origin, args);
     }
     if (steer->reserve) {
         json_put_bool(args, "reserve", true);

@@ -4,6 +4,8 @@
 
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
+#include "coordinator/engine/selection.h"
+#include "coordinator/requests/internal.h"
 
 struct viewer {
     const struct coordinator *c;
@@ -15,6 +17,13 @@ static int64_t experiment_of(const struct coordinator *c, uint32_t sweep)
 {
     const struct sweep_experiment *found = map_u64_get(&c->experiments.by_sweep, sweep);
     return found != NULL ? found->id : 0;
+}
+
+struct policy_target sweep_policy_target(const struct coordinator *c, uint32_t sweep)
+{
+    return (struct policy_target){ .scope = SCOPE_EXPERIMENT,
+                                   .id = experiment_of(c, sweep),
+                                   .owner = engine_sweep_owner(c->engine, sweep) };
 }
 
 static bool is_visible(void *ctx, uint32_t sweep, bool is_own)

@@ -34,6 +34,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "coordinator/engine/agents/agents.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
@@ -69,6 +70,8 @@ void trial_count(const struct trial *trial, uint32_t one)
 {
     struct sweep *sweep = trial->sweep;
     sweep->counts[trial->state] += trial->of == NULL ? one : 0;
+    sweep->runs_begun +=
+        trial->state != TRIAL_QUEUED && trial->state != TRIAL_CANCELLED ? one : 0;
     sweep->outside_kept += trial_is_kept_outside(trial) ? one : 0;
     if (trial->retried) {
         sweep->retried_open += one;
@@ -281,6 +284,8 @@ apply_sweep_created(struct engine *engine, const struct record *record, struct e
     sweep->gives_node.tie = sweep->asks_node.tie = sweep->short_node.tie = sweep->key;
     map_str_init(&sweep->names);
     map_str_init(&sweep->asked);
+    sweep->share = &sweep->own_share;
+    cell_join(engine, sweep, created->tags, created->tags_len);
     server_identify(engine, sweep, created->tags, created->tags_len);
     map_u64_set(&engine->sweeps, sweep->key, sweep);
     sweep_activate(engine, sweep);
@@ -671,6 +676,7 @@ void sweep_destroy(struct sweep *sweep)
     sweep_free_revisions(sweep);
     mem_free(sweep->directory);
     mem_free(sweep->step_key);
+    mem_free(sweep->cell);
     mem_free(sweep->server);
     mem_free(sweep->cause);
     mem_free(sweep->model.cause);

@@ -323,7 +323,7 @@ static enum err_code apply_ended(struct engine *engine,
     unprepared_note(attempt, record);
     trial->last_end = (uint8_t)ended->end;
     if (attempt->since.ns > 0) {
-        fair_share_trial_took(&trial->sweep->account,
+        fair_share_trial_took(&trial->sweep->share->account,
                               engine->now.ns - attempt->since.ns);
     }
     engine_note_duration(engine, attempt, ended);

@@ -18,6 +18,7 @@
 #include "base/num.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply_internal.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/project_tags.h"
@@ -487,6 +488,7 @@ enum err_code apply_to_sweep(const struct engine *engine,
     }
     if (record->kind == REC_PROJECT) {
         apply_code_change(sweep, record);
+        cell_read_removed(sweep, record->as.project.tags, record->as.project.tags_len);
         return apply_project(sweep, &record->as.project, err);
     }
     if (record->kind == REC_MODEL) {

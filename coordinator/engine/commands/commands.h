@@ -158,4 +158,12 @@ void engine_on_retry(struct engine *engine,
                      const struct event *event,
                      struct effects *effects);
 
+/* ---- engine_matrix.c ---- */
+
+/* `key` is any cell. It is an error only if every current cell refuses the request. */
+void engine_steer_matrix(struct engine *engine,
+                         uint32_t key,
+                         const struct event *event,
+                         struct effects *effects);
+
 #endif

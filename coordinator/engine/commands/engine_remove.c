@@ -9,6 +9,7 @@
 #include "coordinator/engine/apply/apply.h"
 
 #include "base/assert.h"
+#include "coordinator/engine/cells.h"
 
 enum err_code engine_remove_begin(struct engine *engine,
                                   const char *run_id,
@@ -66,6 +67,9 @@ void engine_remove_end(struct engine *engine, const char *run_id, bool removed)
     }
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
         failure_streak_forget_sweep(engine, item, sweep);
+    }
+    if (sweep->matrix != NULL) {
+        cell_leave(engine, sweep);
     }
     map_u64_del(&engine->sweeps, sweep->key);
     sweep_destroy(sweep);

@@ -3,8 +3,11 @@
  * sweep of its name, which inherits no objective, failures or used budget. */
 #include "coordinator/engine/commands/commands.h"
 
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "core/internal_sweep.h"
+#include "core/matrix_tags.h"
+#include "core/step_tags.h"
 
 bool sweep_has_no_results(const struct sweep *sweep)
 {
@@ -53,6 +56,25 @@ void engine_retire_sweep(struct engine *engine,
     }
 }
 
+typedef VEC(struct rec_note) tag_list;
+
+/* The successor of a cell is the same cell. */
+static tag_list successor_tags(const struct sweep *old, const struct origin *origin)
+{
+    tag_list tags = { 0 };
+    for (size_t i = 0; i < origin->tags_len; i++) {
+        vec_push(&tags, origin->tags[i]);
+    }
+    if (old->matrix != NULL && cell_is_current(old)) {
+        vec_push(&tags, ((struct rec_note){ .name = TAG_STEP_PARENT,
+                                            .value = old->matrix->id.hex }));
+        vec_push(&tags, ((struct rec_note){ .name = TAG_CELL_OF,
+                                            .value = old->matrix->name }));
+        vec_push(&tags, ((struct rec_note){ .name = TAG_CELL, .value = old->cell }));
+    }
+    return tags;
+}
+
 struct sweep *engine_replace_sweep(struct engine *engine,
                                    struct sweep *old,
                                    const char *mlproject,
@@ -62,6 +84,7 @@ struct sweep *engine_replace_sweep(struct engine *engine,
 {
     const struct ev_steer *steer = &event->as.steer;
     uint32_t key = engine->next_sweep;
+    AUTO_VEC tag_list tags = successor_tags(old, &steer->edit.origin);
     struct event step = { .kind = EV_SUBMIT, .now = event->now, .wall = event->wall };
     step.as.submit = (struct ev_submit){
         .run_id = steer->run_id,
@@ -73,7 +96,7 @@ struct sweep *engine_replace_sweep(struct engine *engine,
         .force_new = true,
         .reserve = engine->is_on_demand,
         .user = old->user->name[0] != '\0' ? old->user->name : NULL,
-        .origin = { package, steer->edit.origin.tags, steer->edit.origin.tags_len },
+        .origin = { package, tags.ptr, tags.len },
     };
     engine_on_submit(engine, &step, effects);
     if (engine->next_sweep == key) {

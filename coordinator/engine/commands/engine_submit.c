@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/shell_word.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_project.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
@@ -269,6 +270,16 @@ static enum err_code parse_submitted(const struct engine *engine,
     return sweep_spec_parse(&input, spec_out, err);
 }
 
+/* A cell is identified by its values, and any other sweep by its name. */
+static struct sweep *
+find_same(const struct engine *engine, const struct ev_submit *submit, const char *name)
+{
+    struct sweep *cell = NULL;
+    return cell_find(engine, &submit->origin, &cell)
+               ? cell
+               : engine_sweep_by_name(engine, submit->scope, name);
+}
+
 /* Continues the sweep of the file's name or step key, if it can; false: a new one is
  * needed, its reply gets `more`, and *earlier_out may be the sweep that it follows. */
 static bool submit_to_existing(struct engine *engine,
@@ -280,10 +291,9 @@ static bool submit_to_existing(struct engine *engine,
 {
     const struct ev_submit *submit = &event->as.submit;
     bool is_step = step_is_submitted(submit, spec);
-    struct sweep *same = is_step ? step_find_sweep(engine, submit, spec)
-                         : submit->force_new
-                             ? NULL
-                             : engine_sweep_by_name(engine, submit->scope, spec->name);
+    struct sweep *same = is_step             ? step_find_sweep(engine, submit, spec)
+                         : submit->force_new ? NULL
+                                             : find_same(engine, submit, spec->name);
     if (same == NULL || !sweep_is_own(engine, same, submit->user)
         || (!is_step && internal_sweep_matches(spec->name, same->spec->text))) {
         return false; /* an internal sweep does not reserve its name */

@@ -12,8 +12,10 @@
 #include "base/compiler.h"
 #include "base/mem.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/explain/explain_internal.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/selection.h"
 #include "coordinator/engine/trials/trials.h"
 
 #define NAME_CASE(suffix, name)                                                        \
@@ -538,6 +540,12 @@ enum err_code engine_explain(const struct engine *engine,
     const struct sweep *sweep = engine_sweep_by_ref(engine, scope, ref, err);
     if (sweep == NULL) {
         return ERR_NOTFOUND;
+    }
+    AUTO_SWEEP_SELECTION struct sweep_selection selection =
+        engine_select(engine, sweep->key, ref);
+    sweep = engine_sweep(engine, selection.summary.sweep);
+    if (selection.is_matrix && trial != NULL) {
+        return cells_refuse(sweep, err);
     }
     if (trial != NULL && *trial >= sweep->trials.len) {
         return err_set(err, ERR_NOTFOUND, "sweep '%s' has no trial %u",

@@ -424,7 +424,7 @@ static const struct sweep *next_in_turn(const struct engine *engine)
 {
     struct chance best = { 0 };
     for (size_t i = 0; i < engine->active.len; i++) {
-        if (engine->active.ptr[i]->account.waits) {
+        if (engine->active.ptr[i]->waits) {
             engine_consider(engine, engine->active.ptr[i], &best);
         }
     }
@@ -441,6 +441,11 @@ static char *print_turn(const struct sweep *next, const struct sweep *mine)
             "the next free slot goes to sweep '%s', whose run.priority is "
             "%d; this one's is %d",
             next->spec->name, a->priority, b->priority);
+    }
+    if (next->share == mine->share) {
+        return mem_printf("the next free slot goes to cell '%s', because the cells of "
+                          "a matrix take turns",
+                          next->spec->name);
     }
     if (next->load * b->weight >= mine->load * a->weight) {
         return mem_printf("the next free slot goes to sweep '%s', which has used less "

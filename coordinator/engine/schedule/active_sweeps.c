@@ -15,16 +15,27 @@
  * The next sweep is chosen by fair-share accounts of time (core/fair_share.h), which
  * grow while slots are held. A heap key dates from the last refresh, so it is never too
  * high; only the top key is recomputed, until it stays on top. Kinds of needs are also
- * split by whatever makes these keys comparable. */
+ * split by whatever makes these keys comparable.
+ *
+ * The cells of a matrix have one account together, and kinds of needs of their own, in
+ * which the cell that has begun the smallest part of its runs is on top. */
 #include "coordinator/engine/schedule/schedule.h"
+
+#include <math.h>
 
 #include "base/base.h"
 #include "base/sort.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/trials/trials.h"
 
 /* The sweep has not been refreshed since engine->needs was cleared. */
 #define NEEDS_NONE UINT32_MAX
+/* A cell without a limit on trials advances as if it had this one. */
+#define NOMINAL_TRIALS 100
+/* The key of a cell that has begun all its runs. */
+#define PROGRESS_FULL 1e9
 
 /* ---- active sweeps ---- */
 
@@ -41,7 +52,10 @@ static void place(struct engine *engine, size_t at, struct sweep *sweep)
 
 static void count(struct engine *engine, const struct sweep_snapshot *at, uint32_t one)
 {
-    engine->active.ptr[at - engine->snapshots.ptr]->user->load += at->load * one;
+    const struct sweep *sweep = engine->active.ptr[at - engine->snapshots.ptr];
+    sweep->user->load += at->load * one;
+    sweep->share->load += at->load * one;
+    engine->with_pools += at->has_pools ? one : 0;
     engine->works += at->works ? one : 0;
     engine->keeps += at->keeps ? one : 0;
     if (at->needs != NEEDS_NONE && at->occupying > 0) {
@@ -65,7 +79,9 @@ void sweep_activate(struct engine *engine, struct sweep *sweep)
     }
     place(engine, at, sweep);
     engine->snapshots.ptr[at] = none;
-    sweep->account.weight = sweep->spec->run.weight;
+    if (!sweep->share->is_in_line) {
+        sweep->share->account.weight = sweep->spec->run.weight;
+    }
     if (sweep->server != NULL) {
         vec_push(&engine->servers, sweep->key);
     }
@@ -85,10 +101,15 @@ static void put(struct heap *heap, struct heap_node *node, bool in, int64_t key)
 static void leave_peers(struct engine *engine, struct sweep *sweep)
 {
     const struct sweep_snapshot *at = &engine->snapshots.ptr[sweep->at];
-    fair_share_charge(&sweep->account, at->load, engine->now.ns);
-    if (sweep->account.waits && at->needs != NEEDS_NONE) {
-        fair_queue_leave(&engine->needs.ptr[at->needs].line, &sweep->account, at->load);
+    struct slot_share *share = sweep->share;
+    fair_share_charge(&share->account, share->load, engine->now.ns);
+    if (share->is_in_line) {
+        fair_queue_leave(&engine->needs.ptr[share->needs].line, &share->account,
+                         share->load);
     }
+    share->is_in_line = false;
+    share->waiting -= sweep->waits ? 1 : 0;
+    sweep->waits = false;
     if (heap_node_is_queued(&sweep->gives_node)) {
         heap_remove(&engine->needs.ptr[at->needs].gives, &sweep->gives_node);
     }
@@ -105,9 +126,9 @@ static void leave_peers(struct engine *engine, struct sweep *sweep)
 
 static void deactivate(struct engine *engine, struct sweep *sweep)
 {
-    count(engine, &engine->snapshots.ptr[sweep->at], UINT32_MAX); /* minus one */
     leave_peers(engine, sweep);
-    sweep->account.waits = false;
+    count(engine, &engine->snapshots.ptr[sweep->at], UINT32_MAX); /* minus one */
+    sweep->share->account.waits = sweep->share->waiting > 0;
     put(&engine->due, &sweep->due_node, false, 0);
     put(&engine->time_ends, &sweep->ends_node, false, 0);
     room_release(sweep);
@@ -169,6 +190,7 @@ static void forget_needs(struct engine *engine)
     }
     for (size_t i = 0; i < engine->snapshots.len; i++) {
         engine->snapshots.ptr[i].needs = NEEDS_NONE;
+        engine->active.ptr[i]->share->is_in_line = false;
     }
     vec_reset(&engine->needs);
 }
@@ -262,7 +284,8 @@ static bool is_odd(const struct engine *engine, const struct sweep *sweep)
 {
     return sweep->keeper != NULL || sweep->unprepared.len > 0
            || engine_has_on_demand(engine, sweep) || sweep->spec->secrets_len > 0
-           || engine_has_own_agent(engine, sweep->user) || sweep->group != 0;
+           || engine_has_own_agent(engine, sweep->user)
+           || (sweep->group != 0 && sweep->matrix == NULL);
 }
 
 static const struct user *counted_user(const struct engine *engine,
@@ -277,8 +300,10 @@ static bool is_of_kind(const struct engine *engine,
 {
     return needs->runs == (sweep->spec->command != NULL)
            && needs->priority == sweep->spec->run.priority
-           && needs->pace_s == fair_share_pace_s(&sweep->account)
+           && needs->pace_s == fair_share_pace_s(&sweep->share->account)
            && needs->user == counted_user(engine, sweep)
+           && needs->matrix == sweep->matrix
+           && (sweep->matrix == NULL || needs->group == sweep->group)
            && same_needs(&needs->next, sweep_next_needs(sweep))
            && same_needs(&needs->all, &sweep->spec->run.resources);
 }
@@ -300,8 +325,10 @@ needs_of(struct engine *engine, const struct sweep *sweep, uint32_t hint)
                                .all = sweep->spec->run.resources,
                                .runs = sweep->spec->command != NULL,
                                .user = counted_user(engine, sweep),
+                               .matrix = sweep->matrix,
+                               .group = sweep->group,
                                .priority = sweep->spec->run.priority,
-                               .pace_s = fair_share_pace_s(&sweep->account) };
+                               .pace_s = fair_share_pace_s(&sweep->share->account) };
         vec_push(&engine->needs, needs);
     }
     return i;
@@ -380,14 +407,19 @@ static double share_among(const struct engine *engine, int32_t priority)
 static void stand_in_line(struct engine *engine, struct sweep *sweep, bool waits)
 {
     struct needs *needs = &engine->needs.ptr[engine->snapshots.ptr[sweep->at].needs];
-    struct fair_share *account = &sweep->account;
-    if (waits && !account->waits) {
+    struct slot_share *share = sweep->share;
+    struct fair_share *account = &share->account;
+    sweep->waits = waits;
+    share->waiting += waits ? 1 : 0;
+    share->is_in_line = share->waiting > 0;
+    share->needs = engine->snapshots.ptr[sweep->at].needs;
+    if (share->is_in_line && !account->waits) {
         double level = level_of(engine, needs) - sweep->user->shift;
         account->used = account->used > level ? account->used : level;
     }
-    account->waits = waits;
-    if (waits) {
-        fair_queue_join(&needs->line, account, sweep->load);
+    account->waits = share->is_in_line;
+    if (share->is_in_line) {
+        fair_queue_join(&needs->line, account, share->load);
     }
 }
 
@@ -406,7 +438,7 @@ static void join_peers(struct engine *engine, struct sweep *sweep, bool has, boo
     } else {
         needs->like = sweep->key;
     }
-    if (sweep->account.waits && !at->blocked && !at->odd) {
+    if (sweep->waits && !at->blocked && !at->odd) {
         heap_push(&needs->gives, &sweep->gives_node, sweep_turn_key(engine, sweep));
     }
     if (sweep->is_short && !at->odd) {
@@ -428,7 +460,7 @@ static void find_needs(struct engine *engine, struct sweep *sweep)
     if (before != NEEDS_NONE
         && !same_needs(&engine->needs.ptr[before].next,
                        &engine->needs.ptr[at->needs].next)) {
-        sweep->account.waits = false;
+        sweep->share->account.waits = false;
     }
 }
 
@@ -440,10 +472,11 @@ void sweep_refresh(struct engine *engine, struct sweep *sweep)
     bool may_run = sweep_may_run(engine, sweep);
     bool has = may_run && (!list_is_empty(&sweep->queue) || sweep_goes_on(sweep));
     bool wants = may_run && sweep_wants(engine, sweep) > 0;
-    sweep->account.weight = sweep->spec->run.weight;
+    sweep->share->account.weight = sweep->spec->run.weight;
     at->occupying = sweep->occupying;
     at->load = sweep->load;
     at->works = has || wants;
+    at->has_pools = sweep->spec->pools_len > 0;
     at->odd = is_odd(engine, sweep);
     at->keeps = sweep->keeper != NULL || sweep->is_short;
     find_needs(engine, sweep);
@@ -503,9 +536,41 @@ bool engine_count_capacity(struct engine *engine)
 
 /* ---- choosing the next sweep ---- */
 
+static int64_t share_key(const struct engine *engine, const struct slot_share *share)
+{
+    return fair_share_key(&share->account, share->load, engine->now.ns);
+}
+
+static int64_t progress_key(const struct sweep *cell)
+{
+    uint64_t trials = sweep_total(cell);
+    uint32_t repeats = cell->spec->repeats.most;
+    double runs =
+        (double)(trials > 0 ? trials : NOMINAL_TRIALS) * (repeats > 0 ? repeats : 1);
+    return (int64_t)ceil(PROGRESS_FULL * (cell->runs_begun + cell->promised) / runs);
+}
+
 int64_t sweep_turn_key(const struct engine *engine, const struct sweep *sweep)
 {
-    return fair_share_key(&sweep->account, sweep->load, engine->now.ns);
+    return sweep->matrix != NULL ? progress_key(sweep)
+                                 : share_key(engine, sweep->share);
+}
+
+/* For sweeps whose accounts are level, as those of one matrix always are. */
+static bool goes_before(const struct sweep *a, const struct sweep *b)
+{
+    if (a->share != b->share) {
+        return sweep_representative(a)->key < sweep_representative(b)->key;
+    }
+    return progress_key(a) != progress_key(b) ? progress_key(a) < progress_key(b)
+                                              : a->key < b->key;
+}
+
+bool cell_is_ahead(const struct engine *engine, const struct sweep *cell)
+{
+    const struct heap_node *first =
+        heap_min(&engine->needs.ptr[engine->snapshots.ptr[cell->at].needs].gives);
+    return first != NULL && first->key < progress_key(cell);
 }
 
 void engine_consider(const struct engine *engine,
@@ -519,11 +584,12 @@ void engine_consider(const struct engine *engine,
         return;
     }
     chance.share = same ? best->share : share_among(engine, chance.priority);
-    chance.key =
-        sweep_turn_key(engine, sweep) + (int64_t)(sweep->user->shift * (double)MS_PER_S)
-        - fair_share_key_offset(fair_share_pace_s(&sweep->account), chance.share);
+    chance.key = share_key(engine, sweep->share)
+                 + (int64_t)(sweep->user->shift * (double)MS_PER_S)
+                 - fair_share_key_offset(fair_share_pace_s(&sweep->share->account),
+                                         chance.share);
     if (!same || chance.key < best->key
-        || (chance.key == best->key && sweep->key < best->sweep->key)) {
+        || (chance.key == best->key && goes_before(sweep, best->sweep))) {
         *best = chance;
     }
 }
@@ -556,7 +622,7 @@ struct sweep *engine_neediest(struct engine *engine)
     }
     LIST_FOREACH (node, &engine->odd) {
         const struct sweep *sweep = container_of(node, struct sweep, odd_node);
-        if (sweep->account.waits && !engine->snapshots.ptr[sweep->at].blocked) {
+        if (sweep->waits && !engine->snapshots.ptr[sweep->at].blocked) {
             engine_consider(engine, sweep, &best);
         }
     }

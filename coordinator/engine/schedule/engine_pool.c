@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/pool/pool.h"
 #include "core/spec/pool_spec.h"
@@ -49,15 +50,33 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     return waiting > room ? waiting - room : 0;
 }
 
+/* The cells of a matrix have one need for each size of job. */
+static void add_cell_need(pool_needs *needs, struct pool_need found)
+{
+    for (size_t i = needs->len; i-- > 0;) {
+        struct pool_need *need = &needs->ptr[i];
+        if (need->sweep == found.sweep && need->group == found.group
+            && need->cpus == found.cpus && need->gpus == found.gpus
+            && need->gpu_share == found.gpu_share
+            && need->memory_bytes == found.memory_bytes && need->nodes == found.nodes) {
+            need->trials += found.trials;
+            return;
+        }
+    }
+    vec_push(needs, found);
+}
+
 static void find_needs(const struct engine *engine, pool_needs *out)
 {
     for (size_t i = 0; i < engine->active.len; i++) {
         const struct sweep *sweep = engine->active.ptr[i];
         struct pool_need found = pool_need_of(sweep_next_needs(sweep));
-        found.sweep = sweep->key;
+        found.sweep = sweep_representative(sweep)->key;
         found.group = sweep->group;
         found.trials = waiting_trials(engine, sweep);
-        if (found.trials > 0) {
+        if (found.trials > 0 && sweep->matrix != NULL) {
+            add_cell_need(out, found);
+        } else if (found.trials > 0) {
             vec_push(out, found);
         }
     }
@@ -88,12 +107,29 @@ static void emit_job(struct engine *engine,
 
 /* ---- pools defined in sweep files ---- */
 
+/* A matrix has its pools once, under the key of its representative. They follow the
+ * file of its newest unfinished cell, preferably one that is held. */
+static const struct sweep *pool_source(const struct sweep *sweep)
+{
+    const struct cells *cells = sweep != NULL ? sweep->matrix : NULL;
+    for (size_t i = cells != NULL ? cells->all.len : 0; i-- > 0;) {
+        if (!sweep_state_is_final(cells->all.ptr[i]->state)) {
+            sweep = cells->all.ptr[i];
+            if (!sweep->is_unheld) {
+                break;
+            }
+        }
+    }
+    return sweep;
+}
+
 static struct pool *
 pool_of_sweep(const struct engine *engine, const struct sweep *sweep, const char *name)
 {
     for (size_t i = 0; i < engine->pools.list.len; i++) {
         struct pool *pool = engine->pools.list.ptr[i];
-        if (pool->sweep == sweep->key && strcmp(pool->spec->name, name) == 0) {
+        if (pool->sweep == sweep_representative(sweep)->key
+            && strcmp(pool->spec->name, name) == 0) {
             return pool;
         }
     }
@@ -118,7 +154,8 @@ static void adopt_files(struct engine *engine, struct effects *effects)
         const struct sweep *sweep = engine->active.ptr[i];
         bool over = sweep_state_is_final(sweep->state) || sweep->is_unheld
                     || sweep->is_draining;
-        for (size_t k = 0; !over && k < sweep->spec->pools_len; k++) {
+        for (size_t k = 0;
+             !over && k < sweep->spec->pools_len && pool_source(sweep) == sweep; k++) {
             AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
             pool_spec_print(sweep->spec->pools[k], &text);
             const struct pool *pool =
@@ -129,7 +166,8 @@ static void adopt_files(struct engine *engine, struct effects *effects)
                                                               : engine->pools.next_pool,
                                          .text = strbuf_cstr(&text),
                                          .holder = sweep->holder };
-                emit_pool(engine, effects, &made, sweep->key, NULL);
+                emit_pool(engine, effects, &made, sweep_representative(sweep)->key,
+                          NULL);
             }
         }
     }
@@ -141,7 +179,7 @@ static void find_unused(const struct engine *engine)
 {
     for (size_t i = 0; i < engine->pools.list.len; i++) {
         struct pool *pool = engine->pools.list.ptr[i];
-        const struct sweep *sweep = engine_sweep(engine, pool->sweep);
+        const struct sweep *sweep = pool_source(engine_sweep(engine, pool->sweep));
         pool->unused = pool->sweep != 0
                        && (sweep == NULL || sweep_state_is_final(sweep->state)
                            || !is_in_file(sweep, pool));
@@ -287,9 +325,9 @@ carry_out(struct engine *engine, const struct pool_act *act, struct effects *eff
 
 static bool has_pools(const struct engine *engine)
 {
-    bool found = engine->pools.list.len > 0;
-    for (size_t i = 0; !found && i < engine->active.len; i++) {
-        found = engine->active.ptr[i]->spec->pools_len > 0;
+    bool found = engine->pools.list.len > 0 || engine->with_pools > 0;
+    for (size_t i = 0; !found && i < engine->dirty.len; i++) {
+        found = engine_sweep(engine, engine->dirty.ptr[i])->spec->pools_len > 0;
     }
     return found;
 }
@@ -522,7 +560,8 @@ bool engine_pool_serves(const struct engine *engine,
                         const struct pool *pool,
                         uint32_t sweep)
 {
-    return (pool->sweep == 0 || pool->sweep == sweep)
+    return (pool->sweep == 0
+            || pool->sweep == sweep_representative(engine_sweep(engine, sweep))->key)
            && holder_group(engine, pool->holder) == engine_sweep(engine, sweep)->group;
 }
 
@@ -535,7 +574,7 @@ bool holder_has_pool(const struct engine *engine,
     bool has = holder_group(engine, pool->holder) == holder_group(engine, holder);
     while (!has && holder != 0 && map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
         const struct sweep *sweep = item;
-        has = sweep->holder == holder && holder_id(sweep->run_id.hex) == pool->holder;
+        has = sweep->holder == holder && sweep_own_holder(sweep) == pool->holder;
     }
     return has;
 }

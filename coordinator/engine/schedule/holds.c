@@ -6,6 +6,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
 
 uint64_t holder_id(const char *name)
 {
@@ -49,6 +50,11 @@ void agent_find_group(const struct engine *engine, struct agent *agent)
 
 /* ---- sweeps ---- */
 
+uint64_t sweep_own_holder(const struct sweep *sweep)
+{
+    return holder_id(sweep->matrix != NULL ? sweep->matrix->id.hex : sweep->run_id.hex);
+}
+
 static bool has_holder(const struct engine *engine, const struct sweep *sweep)
 {
     struct ev_hold unused;
@@ -64,7 +70,7 @@ static void
 set_holder(struct engine *engine, struct sweep *sweep, uint64_t holder, bool adopts)
 {
     if (sweep->holder != holder) {
-        engine_mark_all_dirty(engine);
+        sweep_mark_dirty(engine, sweep);
     }
     sweep->holder = holder;
     sweep->is_adopted = adopts;
@@ -88,12 +94,12 @@ static void adopt_sweep(struct engine *engine, struct sweep *sweep, uint64_t hol
 void engine_reserve(struct engine *engine, uint32_t sweep)
 {
     struct sweep *found = engine_sweep(engine, sweep);
-    found->holder = holder_id(found->run_id.hex);
+    found->holder = sweep_own_holder(found);
 }
 
 void sweep_reserve(struct engine *engine, struct sweep *sweep)
 {
-    give_sweep(engine, sweep, holder_id(sweep->run_id.hex));
+    give_sweep(engine, sweep, sweep_own_holder(sweep));
 }
 
 void sweep_hold_submitted(struct engine *engine,
@@ -102,7 +108,7 @@ void sweep_hold_submitted(struct engine *engine,
 {
     if (submit->reserve || submit->holder != 0) {
         give_sweep(engine, sweep,
-                   submit->reserve ? holder_id(sweep->run_id.hex) : submit->holder);
+                   submit->reserve ? sweep_own_holder(sweep) : submit->holder);
     } else if (!is_held_by_command(engine, sweep) && sweep->spec->command != NULL) {
         set_holder(engine, sweep, engine->primary, true);
     }

@@ -669,7 +669,9 @@ room_keep(struct engine *engine, struct sweep *sweep, bool wants, bool crowded)
         sweep->is_short = false;
         return;
     }
-    if (!sweep->is_short) {
+    bool yields = sweep->matrix != NULL && !mono_before(engine->now, sweep->short_until)
+                  && cell_is_ahead(engine, sweep);
+    if (!sweep->is_short || yields) {
         sweep->is_short = true;
         sweep->short_until = mono_add_ms(engine->now, engine->lease_ms);
     }

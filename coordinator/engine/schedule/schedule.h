@@ -44,7 +44,10 @@ const struct sweep *engine_sweep_like(struct engine *engine, uint32_t kind);
 /* The sweep whose trial is assigned next, among those that are not blocked and may have
  * free capacity; NULL if there is none. */
 struct sweep *engine_neediest(struct engine *engine);
-/* The sweep's fair-share key among sweeps with the same needs; lower goes first. */
+/* Whether a waiting cell with the same needs has begun less of its runs. */
+bool cell_is_ahead(const struct engine *engine, const struct sweep *cell);
+/* Orders sweeps with the same needs, the lowest first: by fair share, or cells by the
+ * part of their runs that has begun. */
 int64_t sweep_turn_key(const struct engine *engine, const struct sweep *sweep);
 
 /* The best candidate so far for the next slot. Zeroed: none yet. */
@@ -154,6 +157,8 @@ bool holder_find(const struct engine *engine, uint64_t holder, struct ev_hold *o
 /* An agent in a job works for the holder of its pool. */
 void agent_find_group(const struct engine *engine, struct agent *agent);
 
+/* The holder that is named after the sweep, or after its matrix. */
+uint64_t sweep_own_holder(const struct sweep *sweep);
 /* Keeps the sweep for the command that is about to hold it, unless another one does. */
 void sweep_reserve(struct engine *engine, struct sweep *sweep);
 void sweep_hold_submitted(struct engine *engine,
