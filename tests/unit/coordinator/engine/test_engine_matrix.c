@@ -154,7 +154,7 @@ static void test_one_notification_despite_a_failing_cell(void **state)
     rig_advance(&rig, 5000);
     assert_int_equal(rig.notices.len, 0);
     rig_steer(&rig, STEER_RETRY, "m");
-    assert_non_null(strstr(rig.reply, "\"trials\":[\"m.b/0\","));
+    assert_non_null(strstr(rig.reply, "\"trials\":[\"m.b/0\"]"));
     rig_fini(&rig);
 }
 
