@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 #include "store/access/access.h"
+#include "store/matrix.h"
 #include "store/spared_runs.h"
 #include "store/store_internal.h"
 
@@ -265,13 +266,16 @@ void removal_write(struct store *store, struct removal *removal)
         return;
     }
     AUTO_SPARED_RUNS struct spared_runs spared = { .db = NULL };
-    if (find(store, removal, &spared) != 0) {
+    uint64_t run = find(store, removal, &spared);
+    if (run != 0) {
+        uint64_t matrix = matrix_of_cell(&store->db, run);
         audit_removal(&store->db, removal, NULL);
         stmt_do(stmt_use(&store->db, SQL_GONE_MODELS));
         spare_models(store, removal);
         note_logs(store, removal);
         artifacts_release_gone(store);
         remove_rows(store);
+        matrix_update_status(&store->db, matrix);
         sweeps_forget(store);
     }
     stmt_do(stmt_use(&store->db, SQL_GONE_CLEAR));

@@ -21,6 +21,7 @@
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
+#include "core/matrix_tags.h"
 #include "core/tracking/tracking.h"
 #include "core/vocabulary.h"
 #include "store/internal_sweep.h"

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "base/text.h"
+#include "store/matrix.h"
 
 static enum run_status sweep_status(enum sweep_state state)
 {
@@ -28,6 +29,23 @@ static enum run_status sweep_status(enum sweep_state state)
         break;
     }
     UNREACHABLE();
+}
+
+void matrix_update_status(struct db *db, uint64_t matrix)
+{
+    if (matrix == 0) {
+        return;
+    }
+    bool has_ended = stmt_u64(stmt_of(db, SQL_CELL_OPEN, matrix)) == 0;
+    enum sweep_state state = has_ended ? SWEEP_FINISHED : SWEEP_RUNNING;
+    struct stmt *cell = stmt_of(db, SQL_CELLS_CURRENT, matrix);
+    while (has_ended && stmt_next(cell)) {
+        state = matrix_state_add(state, (enum sweep_state)col_u32(cell, CELL_STATE));
+    }
+    struct stmt *stmt = stmt_of(db, SQL_MATRIX_STATUS, matrix);
+    bind_i64(stmt, (int64_t)sweep_status(state));
+    bind_i64(stmt, has_ended);
+    stmt_do(stmt);
 }
 
 static void insert_run(struct store *store, const struct record *record)
@@ -78,6 +96,9 @@ static void put_sweep_tags(struct store *store,
             bind_text(stmt, tags[i].value);
         }
         stmt_do(stmt);
+        if (strcmp(tags[i].name, TAG_CELL_REMOVED) == 0) {
+            matrix_update_status(&store->db, matrix_of_cell(&store->db, run));
+        }
         /* Who gave the sweep is a column of its run, too. */
         if (strcmp(tags[i].name, "mlflow.user") == 0) {
             stmt = stmt_of(&store->db, SQL_RUN_USER, run);
@@ -133,6 +154,7 @@ void sweeps_insert(struct store *store, const struct record *record)
     sweeps_place_artifacts(store, ref, ref.run);
     put_sweep_tags(store, record->run_key, sweep->tags, sweep->tags_len);
     sweep_links_parent(store, record);
+    matrix_update_status(&store->db, matrix_of_cell(&store->db, ref.run));
     insert_revision(store, record, &first);
 }
 
@@ -176,6 +198,7 @@ void sweeps_state(struct store *store, const struct record *record)
         bind_null(stmt);
     }
     stmt_do(stmt);
+    matrix_update_status(&store->db, matrix_of_cell(&store->db, ref.run));
     if (state == SWEEP_RUNNING) {
         restore_experiment(&store->db, ref.experiment, record->time);
     }

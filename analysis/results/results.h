@@ -72,7 +72,9 @@ struct result_run {
     uint32_t repeat;             /* which run of its trial, from 1; 0: it is logged */
     bool is_confirmed, is_extra; /* its trial has runs beyond `repeats`; it is one */
     double rank; /* the loss by which a confirmed trial ranks; NaN: its mean */
-    /* From run_table_group: */
+    const struct objective *objective; /* borrowed; NULL: that of the table */
+    bool has_opposite_goal;            /* to that of the table */
+                                       /* From run_table_group: */
     const struct configuration *below; /* that of its last child */
     bool has_rivals_below;             /* its children are several configurations */
     const struct result_value *fold;

@@ -22,6 +22,7 @@ static void measure(struct configuration *configuration, bool maximize)
 {
     CLEANUP(map_u64_fini) struct map_u64 labels = labels_of(configuration);
     double sum = 0;
+    bool is_opposite = false;
     double rank = (double)NAN;
     configuration->distinct = map_u64_len(&labels);
     for (size_t i = 0; i < configuration->runs.len; i++) {
@@ -30,14 +31,15 @@ static void measure(struct configuration *configuration, bool maximize)
             configuration->results++;
             configuration->distinct += run->label == 0;
             sum += run->value;
+            is_opposite = run->has_opposite_goal;
             rank = configuration->is_confirmed ? run->rank : rank;
         }
     }
     configuration->mean =
         configuration->results > 0 ? sum / (double)configuration->results : (double)NAN;
-    configuration->loss = !isnan(rank) ? rank
-                          : maximize   ? -configuration->mean
-                                       : configuration->mean;
+    configuration->loss = !isnan(rank)              ? rank
+                          : maximize != is_opposite ? -configuration->mean
+                                                    : configuration->mean;
 }
 
 static bool shares_label(const struct configuration *configuration,

@@ -73,6 +73,7 @@ struct ref {
                               * NULL when nothing was found */
     /* Set for a logged run found as PARENT/N, with N in `number`; else NULL. */
     const char *state;
+    bool is_matrix;
     bool shares_name; /* it was found by a name that other active runs have too */
 };
 

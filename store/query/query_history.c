@@ -14,6 +14,7 @@
 #include "core/cause.h"
 #include "core/record.h"
 #include "core/states.h"
+#include "store/query/query_matrix.h"
 
 /* Of a log's end: enough for the last line of a traceback and what led to it. */
 #define TAIL_BYTES 4096
@@ -286,6 +287,7 @@ json_t *query_history(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "ref");
     AUTO_REF struct ref ref = ref_find(reader, text);
+    matrix_refuse(&reader->db, &ref);
     if (ref.kind == RUN_CLIENT) {
         db_fail(&reader->db, ERR_INVALID,
                 "run '%s' was created by an MLflow client; expected a sweep or a trial",

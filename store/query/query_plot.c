@@ -4,6 +4,7 @@
 #include "store/query/subject.h"
 
 #include "figure/plots/plots.h"
+#include "store/query/query_matrix.h"
 #include "store/query/results/series.h"
 
 /* Sweeps in one optimization history. */
@@ -189,6 +190,13 @@ static const struct kind {
 
 static struct plot_subject describe_subject(const struct request *r)
 {
+    uint64_t matrix = ref_find_matrix(r->reader, r->given.text);
+    if (matrix != 0) {
+        AUTO_REF struct ref ref = ref_load(r->reader, matrix);
+        return (struct plot_subject){
+            .name = figure_text(r->figure, "%s", text_or(ref.name, "")), .noun = "trial"
+        };
+    }
     AUTO_SUBJECT struct subject subject;
     subject_open(r->reader, &r->given, &subject);
     bool logged = subject_is_logged(&subject);

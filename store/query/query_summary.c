@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "core/states.h"
 #include "store/query/budget.h"
+#include "store/query/query_matrix.h"
 #include "store/query/results/results.h"
 
 #define METRICS_LISTED 200
@@ -127,6 +128,12 @@ json_t *query_summary(struct store_reader *reader, struct json_reader *args)
     const struct subject_args given = subject_read_args(args);
     int64_t plotted = 0;
     json_read_opt_i64(args, "plotted", &plotted);
+    uint64_t matrix = ref_find_matrix(reader, given.text);
+    if (matrix != 0) {
+        json_t *summary = matrix_summary(reader, matrix);
+        json_put_str(summary, "kind", "matrix");
+        return summary;
+    }
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &given, &subject);
     if (plotted != 0) {

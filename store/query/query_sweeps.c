@@ -13,6 +13,7 @@
 #include "core/spec/next_command.h"
 #include "core/spec/spec_secret.h"
 #include "core/states.h"
+#include "store/query/query_matrix.h"
 
 /* `progress` names at most so many running trials. */
 #define RUNNING_SHOWN_MAX 1000
@@ -360,17 +361,30 @@ static void put_membership(struct store_reader *reader, json_t *sweep, struct st
     }
     put_col_text(sweep, "owner", row, COL_OWNER);
     put_next(reader, sweep, row);
+    struct stmt *matrix =
+        stmt_of(&reader->db, SQL_MATRIX_OF_CELL, col_u64(row, COL_RUN));
+    while (stmt_next(matrix)) {
+        put_col_uuid(sweep, "matrix_id", matrix, 1);
+    }
 }
 
 json_t *query_ls(struct store_reader *reader, struct json_reader *args)
 {
-    UNUSED(args);
+    CLEANUP(map_u64_fini) struct map_u64 listed = { 0 };
+    int64_t matrices = 0; /* in place of their cells */
+    json_read_opt_i64(args, "matrices", &matrices);
     json_t *sweeps = json_array();
     struct stmt *row = stmt_use(&reader->db, SQL_SWEEPS);
     while (stmt_next(row)) {
-        json_t *sweep = sweep_json(reader, row);
-        put_membership(reader, sweep, row);
-        json_push(sweeps, sweep);
+        uint64_t matrix =
+            matrices != 0 ? matrix_of_cell(&reader->db, col_u64(row, COL_RUN)) : 0;
+        if (matrix == 0) {
+            json_t *sweep = sweep_json(reader, row);
+            put_membership(reader, sweep, row);
+            json_push(sweeps, sweep);
+        } else if (map_u64_set(&listed, matrix, sweeps) == NULL) {
+            json_push(sweeps, matrix_summary(reader, matrix));
+        }
     }
     return sweeps;
 }
@@ -431,6 +445,10 @@ json_t *sweep_summary(struct store_reader *reader, uint64_t run)
 json_t *query_progress(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "sweep");
+    uint64_t matrix = ref_find_matrix(reader, text);
+    if (matrix != 0) {
+        return matrix_summary(reader, matrix);
+    }
     AUTO_REF struct ref ref = ref_find_sweep(reader, text);
     json_t *sweep = one_sweep(reader, ref.run, false);
     struct stmt *row = stmt_of(&reader->db, SQL_TRIALS, ref.run);
@@ -460,7 +478,8 @@ json_t *query_show(struct store_reader *reader, struct json_reader *args)
     case RUN_REPEAT:
         return with_children(reader, trial_show(reader, &ref), ref.run);
     case RUN_CLIENT:
-        return with_children(reader, run_show(reader, &ref), ref.run);
+        return ref.is_matrix ? matrix_summary(reader, ref.run)
+                             : with_children(reader, run_show(reader, &ref), ref.run);
     }
     db_fail(&reader->db, ERR_CORRUPT, "run '%s' is of an unknown kind", text);
     return NULL;
@@ -524,7 +543,7 @@ json_t *query_resolve(struct store_reader *reader, struct json_reader *args)
     }
     json_t *found = json_object();
     json_put_str(found, "run_id", ref.run_id.hex);
-    json_put_str(found, "kind", kind_name(ref.kind));
+    json_put_str(found, "kind", ref.is_matrix ? "matrix" : kind_name(ref.kind));
     json_put_str(found, "name", ref.name);
     if (ref.kind == RUN_SWEEP) {
         json_put_str(found, "sweep_id", ref.run_id.hex);
@@ -535,7 +554,10 @@ json_t *query_resolve(struct store_reader *reader, struct json_reader *args)
     if (ref.kind == RUN_REPEAT) {
         json_put_i64(found, "repeat", ref.repeat);
     }
-    if (ref.kind == RUN_SWEEP && is_foreign(&reader->db, ref.run)) {
+    uint64_t sweep = ref.is_matrix
+                         ? stmt_u64(stmt_of(&reader->db, SQL_CELLS_ALL, ref.run))
+                         : ref.run;
+    if ((ref.kind == RUN_SWEEP || ref.is_matrix) && is_foreign(&reader->db, sweep)) {
         json_put_bool(found, "is_foreign", true);
     }
     if (ref.shares_name) {

@@ -10,11 +10,14 @@
 #include "core/spec/spec_keys.h"
 #include "core/states.h"
 #include "core/work_files.h"
+#include "store/query/query_matrix.h"
 
 /* Trials that are read from each end of the sweep. */
 #define WINDOW_TRIALS 50
 /* Autologging adds hundreds of parameters to a run, so they are read for fewer. */
 #define WINDOW_LOGGED 4u
+/* Cells of a matrix that are read. */
+#define WINDOW_CELLS 20
 /* Followed by a metric; the value is the phase of the series that it was read from. */
 #define SERIES_TAG "winnow.series."
 
@@ -296,9 +299,32 @@ void put_warnings(struct store_reader *reader, json_t *object, uint64_t sweep)
     }
 }
 
+static json_t *matrix_warnings(struct store_reader *reader, uint64_t matrix)
+{
+    json_t *warnings = json_object();
+    struct stmt *cell = stmt_of(&reader->db, SQL_CELLS_CURRENT, matrix);
+    for (size_t i = 0; i < WINDOW_CELLS && stmt_next(cell); i++) {
+        AUTO_JSON json_t *own = sweep_warnings(reader, col_u64(cell, CELL_RUN));
+        const char *kind = NULL;
+        json_t *text = NULL;
+        json_object_foreach(own, kind, text)
+        {
+            AUTO_FREE char *named = mem_printf("%s: %s", col_text(cell, CELL_NAME),
+                                               json_string_value(text));
+            put_first(warnings, kind, named);
+        }
+    }
+    stmt_end(cell);
+    return warnings;
+}
+
 json_t *query_warnings(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "sweep");
+    uint64_t matrix = ref_find_matrix(reader, text);
+    if (matrix != 0) {
+        return matrix_warnings(reader, matrix);
+    }
     AUTO_REF struct ref ref = ref_find_sweep(reader, text);
     return sweep_warnings(reader, ref.run);
 }

@@ -12,6 +12,7 @@
 
 #include "base/base.h"
 #include "core/states.h"
+#include "store/query/query_matrix.h"
 
 #define REF_BEST          "best"
 #define PREFIX_DIGITS_MIN 6
@@ -43,7 +44,7 @@ static void find_trial_of(struct store_reader *reader, struct ref *ref)
 }
 
 /* Everything about the run with this key. */
-static struct ref load(struct store_reader *reader, uint64_t run)
+struct ref ref_load(struct store_reader *reader, uint64_t run)
 {
     struct ref ref = { .run = run };
     struct stmt *row = stmt_of(&reader->db, SQL_REF_RUN, run);
@@ -64,6 +65,9 @@ static struct ref load(struct store_reader *reader, uint64_t run)
                    ? mem_printf("%s/%u", parent, (unsigned)ref.number)
                    : mem_strdup(name != NULL ? name : "");
     stmt_end(row);
+    AUTO_JSON json_t *keys =
+        ref.kind == RUN_CLIENT ? matrix_keys(&reader->db, run) : NULL;
+    ref.is_matrix = keys != NULL;
     if (ref.kind == RUN_REPEAT) {
         find_trial_of(reader, &ref);
     }
@@ -180,11 +184,13 @@ static uint64_t find_prefix(struct store_reader *reader, const char *prefix)
                                             : hits.run;
 }
 
-/* `last` and names of sweeps; 0 when it is none. */
+/* `last` and names of sweeps and matrices; 0 when it is none. */
 static uint64_t find_sweep_name(struct store_reader *reader, const char *text)
 {
     if (strcmp(text, "last") == 0) {
-        return stmt_u64(stmt_use(&reader->db, SQL_REF_LAST));
+        uint64_t last = stmt_u64(stmt_use(&reader->db, SQL_REF_LAST));
+        uint64_t matrix = matrix_of_cell(&reader->db, last);
+        return matrix != 0 ? matrix : last;
     }
     struct stmt *row = stmt_use(&reader->db, SQL_REF_NAME);
     bind_text(row, text);
@@ -258,7 +264,7 @@ static bool has_experiment_prefix(const char *text)
 
 static struct subject_ref ref_of_run(struct store_reader *reader, uint64_t run)
 {
-    struct subject_ref ref = { .run = load(reader, run) };
+    struct subject_ref ref = { .run = ref_load(reader, run) };
     ref.kind = ref.run.kind == RUN_SWEEP ? SUBJECT_SWEEP : SUBJECT_RUN;
     return ref;
 }
@@ -364,6 +370,7 @@ static struct subject_ref find_member(struct store_reader *reader,
 {
     uint64_t number = 0;
     uint64_t repeat = 1;
+    matrix_refuse(&reader->db, &parent->run);
     if (str_eq_c(part, REF_BEST)) {
         number = find_best(reader, parent);
     } else if (!read_number(part, &number, &repeat)
@@ -470,6 +477,7 @@ struct ref ref_find(struct store_reader *reader, const char *text)
 struct ref ref_find_sweep(struct store_reader *reader, const char *text)
 {
     struct ref ref = ref_find(reader, text);
+    matrix_refuse(&reader->db, &ref);
     if (text != NULL && ref.kind != RUN_SWEEP) {
         db_fail(&reader->db, ERR_INVALID, "'%s' is a %s, not a sweep", text,
                 ref.kind == RUN_TRIAL ? "trial" : "run");
@@ -477,9 +485,16 @@ struct ref ref_find_sweep(struct store_reader *reader, const char *text)
     return ref;
 }
 
+uint64_t ref_find_matrix(struct store_reader *reader, const char *text)
+{
+    CLEANUP(subject_ref_fini) struct subject_ref ref = find_any(reader, text);
+    return ref.run.is_matrix ? ref.run.run : 0;
+}
+
 struct subject_ref ref_find_subject(struct store_reader *reader, const char *text)
 {
     struct subject_ref ref = find_any(reader, text);
+    matrix_refuse(&reader->db, &ref.run);
     if (ref.kind == SUBJECT_RUN
         && stmt_u64(stmt_of(&reader->db, SQL_LOGGED_CHILD_ANY, ref.run.run)) == 0) {
         if (find_workflow_name(reader, ref.run.name) != 0) {

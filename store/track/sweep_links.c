@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sweep_links.c – links a new sweep's run to its inputs, as MLflow datasets, and a step
- * to the run of its workflow. Both are committed together with the sweep. */
+ * or cell to its parent. Both are committed together with the sweep. */
 #include "base/json.h"
+#include "core/matrix_tags.h"
 #include "core/spec/input_spec.h"
 #include "core/step_tags.h"
 #include "store/track/track.h"
@@ -86,19 +87,41 @@ void sweep_links_inputs(struct db *db, const struct record *created, int64_t exp
     input_list_fini(&inputs);
 }
 
+/* As parameters of its run, a cell's values are visible to filters and MLflow clients.
+ */
+static void put_cell_params(struct store *store, uint64_t run, const char *text)
+{
+    AUTO_JSON json_t *values = json_loads(text, 0, NULL);
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(values, name, value)
+    {
+        int64_t key = names_key(store, name);
+        struct stmt *stmt = stmt_of(&store->db, SQL_PARAM_INSERT, run);
+        bind_i64(stmt, key);
+        bind_i64(stmt, VALUE_NONE);
+        bind_text(stmt, text_or(json_string_value(value), ""));
+        stmt_do(stmt);
+    }
+}
+
 void sweep_links_parent(struct store *store, const struct record *created)
 {
     const struct rec_sweep_created *sweep = &created->as.sweep_created;
     const char *parent_id = NULL;
-    bool is_step = false;
+    bool is_nested = false;
     for (size_t i = 0; i < sweep->tags_len; i++) {
-        is_step = is_step || strcmp(sweep->tags[i].name, TAG_STEP_KEY) == 0;
+        is_nested |= strcmp(sweep->tags[i].name, TAG_STEP_KEY) == 0;
+        if (strcmp(sweep->tags[i].name, TAG_CELL) == 0) {
+            is_nested = true;
+            put_cell_params(store, created->run_key, sweep->tags[i].value);
+        }
         if (strcmp(sweep->tags[i].name, TAG_STEP_PARENT) == 0) {
             parent_id = sweep->tags[i].value;
         }
     }
     uint64_t parent =
-        is_step && parent_id != NULL ? track_find_run(&store->db, parent_id).run : 0;
+        is_nested && parent_id != NULL ? track_find_run(&store->db, parent_id).run : 0;
     if (parent == 0 || parent == created->run_key) {
         return;
     }

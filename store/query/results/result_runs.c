@@ -7,6 +7,7 @@
 #include "base/ascii.h"
 #include "core/internal_sweep.h"
 #include "core/states.h"
+#include "store/query/query_matrix.h"
 #include "store/track/run_set.h"
 
 /* Columns of SQL_RESULT_COLUMNS. */
@@ -39,6 +40,18 @@ static enum run_outcome outcome_of_state(uint32_t state)
     return state < ARRAY_LEN(outcomes) ? outcomes[state] : OUTCOME_FAILED;
 }
 
+/* A trial inherits the values of its cell, however its program spells them. */
+static bool is_set_by_cell(const struct result_run *run,
+                           const struct result_param *param)
+{
+    const struct result_run *sweep = run;
+    while (sweep != NULL && sweep->repeat > 0) {
+        sweep = sweep->parent;
+    }
+    return sweep != NULL && sweep != run
+           && value_list_find(&sweep->values, param) != NULL;
+}
+
 /* What a trial's program has logged follows from its point, so it counts only if named.
  */
 void result_params_read(struct db *db,
@@ -49,6 +62,9 @@ void result_params_read(struct db *db,
     while (stmt_next(row)) {
         struct result_param *param = run_table_param(results, col_text(row, 0));
         enum value_kind kind = (enum value_kind)col_u32(row, 1);
+        if (is_set_by_cell(run, param)) {
+            continue;
+        }
         param->is_chosen |= run->repeat > 0 && kind != VALUE_NONE;
         if (run->repeat == 0 || kind != VALUE_NONE || param->is_compared
             || param->is_averaged) {
@@ -90,7 +106,6 @@ static void add_sweep(struct loader *loader, struct result_run *run, bool is_nam
         struct sweep_facts facts = db_sweep_facts(loader->db, col_text(row, 1));
         struct result_sweep sweep = {
             .run = run,
-            .name = mem_strdup(col_text(row, 0)),
             .objective = { .metric = facts.has_objective ? mem_strdup(col_text(row, 2))
                                                          : NULL,
                            .goal = col_i64(row, 3) != 0 ? GOAL_MAX : GOAL_MIN,
@@ -106,19 +121,31 @@ static void add_sweep(struct loader *loader, struct result_run *run, bool is_nam
     stmt_end(row);
 }
 
-/* Sweeps may run different programs with equal parameters. */
+/* The run of the sweep, or of its matrix. */
+static uint64_t origin_of(const struct result_set *set, size_t index)
+{
+    const struct result_sweep *sweep = &set->sweeps.ptr[index];
+    return sweep->matrix != 0 ? sweep->matrix : sweep->run->key;
+}
+
+/* Sweeps and matrices may run different programs with equal parameters. */
 static void name_sweeps(struct result_set *set)
 {
     struct result_param *param = run_table_param(&set->results, RESULT_SWEEP);
-    for (size_t i = 0;
-         i < set->sweeps.len && (set->sweeps.len > 1 || param->is_compared); i++) {
-        const struct result_sweep *sweep = &set->sweeps.ptr[i];
-        AUTO_FREE char *text =
-            map_str_has(&param->by_text, str_from(sweep->name))
-                ? mem_printf("%s (%.8s)", sweep->name, sweep->run->id.hex)
-                : mem_strdup(sweep->name);
-        result_run_set(sweep->run,
-                       run_table_value(&set->results, param, text, VALUE_STR));
+    const struct result_value *value = NULL;
+    size_t len = set->sweeps.len;
+    bool are_several = len > 1 && origin_of(set, 0) != origin_of(set, len - 1);
+    for (size_t i = 0; i < len && (are_several || param->is_compared); i++) {
+        if (i == 0 || origin_of(set, i) != origin_of(set, i - 1)) {
+            AUTO_REF struct ref origin = ref_load(set->reader, origin_of(set, i));
+            const char *name = text_or(origin.name, "");
+            AUTO_FREE char *text =
+                map_str_has(&param->by_text, str_from(name))
+                    ? mem_printf("%s (%.8s)", name, origin.run_id.hex)
+                    : mem_strdup(name);
+            value = run_table_value(&set->results, param, text, VALUE_STR);
+        }
+        result_run_set(set->sweeps.ptr[i].run, value);
     }
 }
 
@@ -168,12 +195,57 @@ static void add_rows(struct loader *loader,
     }
 }
 
+static void
+set_cell_values(struct run_table *results, struct result_run *run, const char *tag)
+{
+    AUTO_JSON json_t *values = json_loads(tag, 0, NULL);
+    const char *key = NULL;
+    json_t *item = NULL;
+    json_object_foreach(values, key, item)
+    {
+        const char *text = text_or(json_string_value(item), "");
+        struct result_param *param = run_table_param(results, key);
+        param->is_chosen = true;
+        struct result_value *value =
+            run_table_value(results, param, text, cell_value_kind(text));
+        value->is_listed = true;
+        result_run_set(run, value);
+    }
+}
+
+/* Returns whether the run has any cells. */
+static bool add_cells(struct loader *loader, uint64_t matrix, struct result_run *parent)
+{
+    struct result_set *set = loader->set;
+    struct stmt *cell = stmt_of(loader->db, SQL_CELLS_CURRENT, matrix);
+    bool found = false;
+    for (; stmt_next(cell); found = true) {
+        size_t at = set->sweeps.len;
+        add_rows(loader, stmt_of(loader->db, SQL_RESULT_RUN, col_u64(cell, CELL_RUN)),
+                 parent, true);
+        if (at < set->sweeps.len) {
+            set->sweeps.ptr[at].matrix = matrix;
+            set_cell_values(&set->results, set->sweeps.ptr[at].run,
+                            col_text(cell, CELL_VALUES));
+        }
+    }
+    return found;
+}
+
 /* Of several parents, the parameters and names tell the children apart. */
 static void add_reference(struct loader *loader, const json_t *refs, size_t index)
 {
+    const char *text = json_string_value(json_array_get(refs, index));
+    uint64_t matrix = ref_find_matrix(loader->set->reader, text);
+    if (matrix != 0) {
+        (void)add_cells(loader, matrix, NULL);
+        loader->set->keys =
+            json_array_size(refs) == 1 ? matrix_keys(loader->db, matrix) : NULL;
+        loader->set->scope.parent = index == 0 ? matrix : loader->set->scope.parent;
+        return;
+    }
     CLEANUP(subject_ref_fini)
-    struct subject_ref ref = ref_find_subject(
-        loader->set->reader, json_string_value(json_array_get(refs, index)));
+    struct subject_ref ref = ref_find_subject(loader->set->reader, text);
     bool is_named = ref.kind == SUBJECT_SWEEP
                     || (ref.kind == SUBJECT_RUN && json_array_size(refs) > 1);
     enum sql_id id = is_named                  ? SQL_RESULT_RUN
@@ -220,11 +292,16 @@ void result_runs_read(struct result_set *set, const struct result_request *reque
     for (size_t i = 0, sweeps = 0; i < runs->len; i++) {
         struct result_run *run = runs->ptr[i];
         size_t first = runs->len;
-        if (run->has_children) {
+        if (run->has_children
+            && (run->name == NULL || !add_cells(&loader, run->key, run))) {
             add_rows(&loader, stmt_of(loader.db, SQL_RESULT_CHILDREN, run->key), run,
                      false);
         }
         if (sweeps < set->sweeps.len && set->sweeps.ptr[sweeps].run == run) {
+            /* A cell without trials stands in for them, to get its place in the table.
+             */
+            run->counts = set->sweeps.ptr[sweeps].matrix != 0 && first == runs->len;
+            run->outcome = OUTCOME_UNFINISHED;
             set->sweeps.ptr[sweeps].first = first;
             set->sweeps.ptr[sweeps++].end = runs->len;
         }

@@ -92,12 +92,37 @@ static void choose_objective(struct result_set *set,
     set->results.maximize = choice->goal == GOAL_MAX;
 }
 
+struct objective result_objective(const struct result_set *set,
+                                  const struct result_run *run,
+                                  int64_t *key_out)
+{
+    if (run->objective == NULL) {
+        *key_out = set->key;
+        return (struct objective){ .metric = set->choice.metric,
+                                   .goal = set->choice.goal,
+                                   .read = set->read };
+    }
+    struct objective own = *run->objective;
+    own.read = objective_reads(&own);
+    *key_out = search_name(&set->reader->db, own.metric);
+    return own;
+}
+
+const char *result_set_criterion(const struct result_set *set)
+{
+    return set->uses_own_objectives ? "each cell's own objective"
+                                    : text_or(set->choice.metric, "");
+}
+
 /* ---- trials ---- */
 
 static bool is_as_in_file(const struct result_set *set,
                           const struct result_sweep *sweep)
 {
     const struct objective *objective = &sweep->objective;
+    if (set->uses_own_objectives) {
+        return objective->metric != NULL;
+    }
     return objective->metric != NULL
            && strcmp(objective->metric, text_or(set->choice.metric, "")) == 0
            && objective->goal == set->choice.goal
@@ -161,10 +186,15 @@ static void read_trials(const struct result_set *set)
         if (sweep != NULL && run != trial) {
             judge_repeat(run, sweep);
         }
+        if (sweep != NULL && set->uses_own_objectives && is_as_in_file(set, sweep)) {
+            run->objective = &sweep->objective;
+            run->has_opposite_goal = sweep->objective.goal != set->choice.goal;
+        }
         if (run->repeat > 0
             && (sweep == NULL || !is_as_in_file(set, sweep) || isnan(run->value))) {
-            (void)run_metric_read(&set->reader->db, run, set->key, set->read,
-                                  &run->value);
+            int64_t key = 0;
+            enum objective_read read = result_objective(set, run, &key).read;
+            (void)run_metric_read(&set->reader->db, run, key, read, &run->value);
         }
     }
 }
@@ -210,6 +240,38 @@ static void read_logged(const struct result_set *set)
     }
 }
 
+/* ---- matrices ---- */
+
+/* Returns whether all keys are compared. */
+static bool compare_keys(struct result_set *set)
+{
+    bool by_default = json_array_size(set->by) == 0;
+    bool all = true;
+    for (size_t i = 0; i < json_array_size(set->keys); i++) {
+        json_t *key = json_array_get(set->keys, i);
+        struct result_param *param =
+            run_table_param(&set->results, json_string_value(key));
+        if (by_default && !param->is_averaged) {
+            param->is_compared = true;
+            json_push(set->by, json_incref(key));
+        }
+        all &= param->is_compared;
+    }
+    return all;
+}
+
+static void apply_matrix(struct result_set *set, const struct result_request *request)
+{
+    bool is_requested =
+        request->metric != NULL || request->goal != NULL || request->read != NULL;
+    for (size_t i = 0; i < set->sweeps.len && !is_requested; i++) {
+        const struct result_sweep *cell = &set->sweeps.ptr[i];
+        set->objectives_differ |=
+            cell->objective.metric != NULL && !is_as_in_file(set, cell);
+    }
+    set->uses_own_objectives = compare_keys(set) && set->objectives_differ;
+}
+
 /* ---- all runs ---- */
 
 /* As members_never_end. */
@@ -241,7 +303,8 @@ static void judge_values(struct result_set *set)
             run->outcome = OUTCOME_RESULT;
         }
         if (set->has_objective && run->outcome == OUTCOME_RESULT
-            && (isnan(run->value) || run->value == too_good)) {
+            && (isnan(run->value)
+                || run->value == (run->has_opposite_goal ? -too_good : too_good))) {
             run->outcome = OUTCOME_NO_VALUE;
         }
     }
@@ -287,6 +350,8 @@ struct result_set result_set_read(struct store_reader *reader,
                                   const struct result_request *request)
 {
     struct result_set set = { .reader = reader,
+                              .by = request->by != NULL ? json_deep_copy(request->by)
+                                                        : json_array(),
                               .results.has_over = request->over != NULL };
     for (size_t i = 0; i < json_array_size(request->by); i++) {
         run_table_param(&set.results, json_string_value(json_array_get(request->by, i)))
@@ -299,6 +364,9 @@ struct result_set result_set_read(struct store_reader *reader,
     }
     result_runs_read(&set, request);
     choose_objective(&set, request);
+    if (set.keys != NULL) {
+        apply_matrix(&set, request);
+    }
     read_trials(&set);
     read_logged(&set);
     judge_values(&set);
@@ -321,7 +389,9 @@ void result_set_fini(struct result_set *set)
     for (size_t i = 0; i < set->sweeps.len; i++) {
         mem_free(set->sweeps.ptr[i].objective.metric);
     }
-    vec_free_members(&set->sweeps, name);
+    vec_fini(&set->sweeps);
+    json_decref(set->keys);
+    json_decref(set->by);
     objective_choice_fini(&set->choice);
     run_table_fini(&set->results);
 }

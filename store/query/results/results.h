@@ -20,7 +20,7 @@ struct result_request {
 
 struct result_sweep {
     struct result_run *run;
-    char *name;
+    uint64_t matrix; /* the run of which it was read as a cell; 0: none */
     uint32_t usual_runs;
     struct objective objective; /* its metric is NULL if it has none */
     size_t first, end;          /* its trials among the runs */
@@ -30,11 +30,15 @@ struct result_set {
     struct store_reader *reader;
     struct run_table results;
     VEC(struct result_sweep) sweeps;
+    json_t *keys;              /* if the only reference is a matrix; else NULL */
+    json_t *by;                /* as requested, or else those keys */
     struct choice_scope scope; /* of the first reference */
     struct objective_choice choice;
     enum objective_read read; /* never READ_BEST */
     int64_t key;              /* of the chosen metric */
     bool has_objective;       /* that is no guess */
+    bool objectives_differ; /* among the cells of the matrix, and none was requested */
+    bool uses_own_objectives; /* … and no cell is a rival of another */
     bool counts_running;      /* no logged run has finished */
 };
 
@@ -54,6 +58,12 @@ struct result_set result_set_read(struct store_reader *reader,
                                   const struct result_request *request);
 /* The names of its metrics, the most likely objective first. New reference. */
 json_t *result_set_metrics(const struct result_set *set) MUST_USE;
+/* What the run is judged by. Its metric is borrowed, and may be NULL. */
+struct objective result_objective(const struct result_set *set,
+                                  const struct result_run *run,
+                                  int64_t *key_out);
+/* What configurations are selected by, for captions. */
+const char *result_set_criterion(const struct result_set *set);
 void result_set_fini(struct result_set *set);
 #define AUTO_RESULT_SET CLEANUP(result_set_fini)
 

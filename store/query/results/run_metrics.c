@@ -69,12 +69,14 @@ static position_list selected_positions(const struct result_set *set,
                                         const struct result_run *run)
 {
     position_list positions = { 0 };
-    if (set->read == READ_LAST) {
+    int64_t key = 0;
+    enum objective_read read = result_objective(set, run, &key).read;
+    if (read == READ_LAST) {
         return positions;
     }
-    AUTO_VEC run_curve curve = run_curve_read(&set->reader->db, run, set->key);
-    size_t window = objective_read_window(set->read);
-    double extreme = reduce(&curve, set->read);
+    AUTO_VEC run_curve curve = run_curve_read(&set->reader->db, run, key);
+    size_t window = objective_read_window(read);
+    double extreme = reduce(&curve, read);
     for (size_t i = 0; i < curve.len && curve.len > 1; i++) {
         if (window > 0 ? i + window >= curve.len
                        : positions.len == 0 && curve.ptr[i].value == extreme) {
@@ -121,15 +123,17 @@ void run_metrics_each(const struct result_set *set,
     };
     struct db *db = &set->reader->db;
     AUTO_VEC position_list positions = selected_positions(set, run);
-    if (!isnan(run->value) && set->choice.metric != NULL) {
-        visit(ctx, set->choice.metric, run->value, true);
+    int64_t key = 0;
+    const char *metric = result_objective(set, run, &key).metric;
+    if (!isnan(run->value) && metric != NULL) {
+        visit(ctx, metric, run->value, true);
     }
     struct stmt *row = stmt_of(db, SQL_LATEST_OF, run->key);
     while (stmt_next(row)) {
         double value = col_f64(row, COL_VALUE);
         bool has_steps = positions.len > 0 && col_i64(row, COL_COUNT) > 1;
         bool is_at_step = true;
-        if (col_i64(row, COL_KEY) == set->key) {
+        if (col_i64(row, COL_KEY) == key) {
             continue;
         }
         if (has_steps || !has_own_latest(run)) {

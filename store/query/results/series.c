@@ -184,7 +184,7 @@ static void read_curves(struct reading *r, json_t *out)
     if (json_array_size(table->selected) > 0) {
         strbuf_adds(&caption, "; ");
         result_names_print(table->selected, &caption);
-        strbuf_addf(&caption, " selected by %s", table->set.choice.metric);
+        strbuf_addf(&caption, " selected by %s", result_set_criterion(&table->set));
     }
     json_put(out, "caption", json_utf8(strbuf_cstr(&caption)));
     note_if(

@@ -109,16 +109,33 @@ static const char *test_counterpart(const char *metric, json_t *metrics)
     return metric;
 }
 
+static void show_counterpart(struct result_table *table, const char *objective)
+{
+    if (objective == NULL) {
+        return;
+    }
+    const char *name = test_counterpart(objective, table->metrics);
+    for (size_t i = 0; i < json_array_size(table->shown); i++) {
+        if (strcmp(json_string_value(json_array_get(table->shown, i)), name) == 0) {
+            return;
+        }
+    }
+    json_push(table->shown, json_utf8(name));
+}
+
 static void choose_shown(struct result_table *table, const json_t *show)
 {
-    const char *metric = table->set.choice.metric;
+    const struct result_set *set = &table->set;
     for (size_t i = 0; i < json_array_size(show); i++) {
         const char *name = json_string_value(json_array_get(show, i));
         check_metric(&table->set, is_param(&table->set.results, name) ? NULL : name);
         json_push(table->shown, json_utf8(name));
     }
-    if (json_array_size(show) == 0 && metric != NULL) {
-        json_push(table->shown, json_utf8(test_counterpart(metric, table->metrics)));
+    if (json_array_size(show) == 0) {
+        show_counterpart(table, set->choice.metric);
+        for (size_t i = 0; set->uses_own_objectives && i < set->sweeps.len; i++) {
+            show_counterpart(table, set->sweeps.ptr[i].objective.metric);
+        }
     }
 }
 
@@ -227,13 +244,21 @@ put_results(struct result_table *table, const struct configuration *best, json_t
     put_statistics(&of_parents, json_object_get(row, "metrics"));
 }
 
+/* Else it only holds the place of a matrix's cell without trials. */
+static bool was_tried(const struct configuration *configuration)
+{
+    const run_list *runs = &configuration->runs;
+    return runs->len != 1 || runs->ptr[0]->name != NULL || runs->ptr[0]->repeat > 0;
+}
+
 static json_t *count_left_out(struct result_table *table,
                               const struct result_cell *cell)
 {
     json_t *counts = json_object();
     for (size_t i = 0; i < cell->configurations.len; i++) {
         const run_list *runs = &cell->configurations.ptr[i]->runs;
-        for (size_t k = 0; k < runs->len; k++) {
+        for (size_t k = 0; k < runs->len && was_tried(cell->configurations.ptr[i]);
+             k++) {
             enum run_outcome outcome = runs->ptr[k]->outcome;
             const char *key = run_outcome_name(outcome);
             table->outcomes[outcome]++;
@@ -257,10 +282,14 @@ static void put_value(json_t *params, const struct result_value *value)
 
 static json_t *describe_cell(struct result_table *table, const struct result_cell *cell)
 {
+    json_int_t tried = 0;
+    for (size_t i = 0; i < cell->configurations.len; i++) {
+        tried += was_tried(cell->configurations.ptr[i]);
+    }
     json_t *params = json_object();
-    json_t *row = json_pack("{sos{}sIs[]so}", "params", params, "metrics",
-                            "configurations", (json_int_t)cell->configurations.len,
-                            "run_ids", "left_out", count_left_out(table, cell));
+    json_t *row =
+        json_pack("{sos{}sIs[]so}", "params", params, "metrics", "configurations",
+                  tried, "run_ids", "left_out", count_left_out(table, cell));
     for (size_t i = 0; i < table->by.len; i++) {
         put_value(params, result_cell_value(cell, table->by.ptr[i]));
     }
@@ -319,13 +348,13 @@ void result_table_read(struct store_reader *reader,
     struct result_request wanted = *request;
     wanted.shown = json_string_value(json_array_get(show, 0));
     *out = (struct result_table){ .set = result_set_read(reader, &wanted),
-                                  .selects = json_array_size(request->by) > 0,
                                   .cells = json_array(),
                                   .shown = json_array(),
                                   .notes = json_array(),
                                   .selected = json_array(),
                                   .metrics = json_object() };
     struct run_table *results = &out->set.results;
+    out->selects = json_array_size(out->set.by) > 0;
     out->averaged = result_params_averaged(results);
     check_params(out, request->by);
     check_params(out, request->over);
@@ -334,7 +363,7 @@ void result_table_read(struct store_reader *reader,
     find_selected(out);
     check_objective(out, request);
     AUTO_JSON json_t *by = out->selects
-                               ? json_deep_copy(request->by)
+                               ? json_incref(out->set.by)
                                : result_params_varying(&results->configurations);
     for (size_t i = 0; i < json_array_size(by); i++) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */

@@ -65,15 +65,16 @@ static void print_runs(const struct result_table *table,
 static char *make_caption(const struct result_table *table, const struct survey *survey)
 {
     const struct result_set *set = &table->set;
-    const char *metric = text_or(set->choice.metric, "");
+    const char *metric = result_set_criterion(set);
     AUTO_STRBUF struct strbuf text = TEXT_INIT;
     result_names_print(table->shown, &text);
     strbuf_adds(&text, text.len == 0 ? "no metrics" : "");
     print_runs(table, survey, &text);
-    if (set->read == READ_MIN || set->read == READ_MAX) {
+    enum objective_read read = set->uses_own_objectives ? READ_LAST : set->read;
+    if (read == READ_MIN || read == READ_MAX) {
         strbuf_addf(&text, ", at the step of the %s %s",
                     set->read == READ_MAX ? "highest" : "lowest", metric);
-    } else if (set->read != READ_LAST) {
+    } else if (read != READ_LAST) {
         strbuf_addf(&text, ", over the last %zu steps of %s",
                     objective_read_window(set->read), metric);
     }
@@ -204,6 +205,13 @@ void result_table_explain(struct result_table *table)
     note_bias(table);
     note_sweeps(table);
     note_steps(table);
+    if (table->set.objectives_differ && !table->set.uses_own_objectives) {
+        add_note(
+            table,
+            mem_printf("the cells have different objectives, but all are judged by "
+                       "that of the first (%s); add all keys of the matrix to --by",
+                       table->set.choice.metric));
+    }
     if (table->set.counts_running && table->outcomes[OUTCOME_RESULT] > 0) {
         add_note(
             table,
