@@ -175,6 +175,13 @@ static enum err_code find_files(struct look *look,
         || look_query(look, "resolve", ref, run_out, err) != ERR_OK) {
         return err->code;
     }
+    if (json_array_size(files) == 0
+        && strcmp(json_text(*run_out, "kind"), "matrix") == 0) {
+        return err_set(
+            err, ERR_USAGE,
+            "'%s' is a matrix; specify one of the cells that winnow show lists",
+            opts->args[0]);
+    }
     return choose(files, opts, chosen, err);
 }
 

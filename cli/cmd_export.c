@@ -14,7 +14,7 @@
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/run_scope.h"
-#include "cli/tables/tables.h"
+#include "cli/tables/matrix_report.h"
 #include "client/mlflow/export/export_mlflow.h"
 #include "client/postgres/postgres.h"
 #include "client/reports/export.h"
@@ -30,6 +30,9 @@ struct export
     struct export_columns columns;
     struct strbuf out;
     json_t *objectives; /* metric by sweep */
+    json_t *sources;    /* {id} for each argument; of a matrix its cells, with their
+                           `params` */
+    json_t *params;     /* of the source that is being written; borrowed */
 };
 
 static void export_fini(struct export *export)
@@ -37,6 +40,7 @@ static void export_fini(struct export *export)
     export_columns_fini(&export->columns);
     strbuf_fini(&export->out);
     json_decref(export->objectives);
+    json_decref(export->sources);
     look_close(export->look);
 }
 
@@ -62,13 +66,34 @@ static void add_line(struct export *export, const json_t *row)
 
 static enum err_code write_rows(void *ctx, const json_t *rows, struct err *err)
 {
+    struct export *export = ctx;
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        add_line(ctx, json_array_get(rows, i));
+        json_t *row = json_array_get(rows, i);
+        if (export->params != NULL
+            && json_object_update(json_object_get(row, "params"), export->params)
+                   != 0) {
+            json_put(row, "params", json_incref(export->params)); /* a point has none */
+        }
+        add_line(export, row);
     }
-    return flush(ctx, err);
+    return flush(export, err);
 }
 
 /* ---- runs ---- */
+
+static json_t *find_sources(struct look *look, const struct opts *opts)
+{
+    json_t *sources = json_array();
+    for (size_t i = 0; i < opts->args_len; i++) {
+        AUTO_JSON json_t *cells = matrix_report_cells(look, opts->args[i]);
+        if (cells != NULL) {
+            IGNORE_ERR(json_array_extend(sources, cells), "both are arrays");
+        } else {
+            json_push(sources, json_object_with("id", opts->args[i]));
+        }
+    }
+    return sources;
+}
 
 /* A logged parent looks like a sweep, but unlike a sweep it stands for itself. */
 static void hint_at_children(const struct export *export, const char *of)
@@ -143,11 +168,11 @@ static enum err_code add_named_columns(struct export *export, struct err *err)
     } else if (opts->args_len == 0) {
         return export_add_columns(export->look, NULL, &export->columns, err);
     }
-    for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
+    for (size_t i = 0; i < json_array_size(export->sources) && code == ERR_OK; i++) {
+        const char *of = json_text(json_array_get(export->sources, i), "id");
         code = descendants_wanted(opts)
-                   ? collect_names(export, opts->args[i], names, err)
-                   : export_add_columns(export->look, opts->args[i], &export->columns,
-                                        err);
+                   ? collect_names(export, of, names, err)
+                   : export_add_columns(export->look, of, &export->columns, err);
     }
     export_add_collected(names, &export->columns);
     return code;
@@ -161,6 +186,9 @@ static enum err_code write_heading(struct export *export, bool points, struct er
     export_base_columns(points, &export->columns);
     if (descendants_wanted(export->opts)) {
         export_parent_columns(&export->columns);
+    }
+    for (size_t i = 0; i < json_array_size(export->sources); i++) {
+        export_add_collected(json_array_get(export->sources, i), &export->columns);
     }
     enum err_code code = points ? ERR_OK : add_named_columns(export, err);
     column_order_fix_export(export->columns.names.ptr, export->columns.names.len,
@@ -346,13 +374,16 @@ static int cmd_export(const struct opts *opts)
         code = look_open(&where, &export.look, &err);
     }
     if (code == ERR_OK) {
+        export.sources = find_sources(export.look, opts);
         code = write_heading(&export, points, &err);
     }
     if (code == ERR_OK && opts->args_len == 0) {
         code = write_runs(&export, NULL, points, &err);
     }
-    for (size_t i = 0; i < opts->args_len && code == ERR_OK; i++) {
-        code = write_runs(&export, opts->args[i], points, &err);
+    for (size_t i = 0; i < json_array_size(export.sources) && code == ERR_OK; i++) {
+        const json_t *source = json_array_get(export.sources, i);
+        export.params = json_object_get(source, "params");
+        code = write_runs(&export, json_text(source, "id"), points, &err);
     }
     export_fini(&export);
     return code == ERR_OK ? 0 : output_fail(&err);

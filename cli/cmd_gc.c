@@ -119,6 +119,40 @@ say_removed(const json_t *what, const char *versions, bool dry_run, struct strbu
     }
 }
 
+/* Checks all cells first, so that a refusal does not leave half a matrix. */
+static enum err_code remove_cells(const struct where *where,
+                                  const json_t *matrix,
+                                  const char *versions,
+                                  struct err *err)
+{
+    const char *id = json_text(matrix, "run");
+    AUTO_JSON json_t *args = json_pack("{sssb}", "ref", id, "all", true);
+    AUTO_JSON json_t *cells = NULL;
+    if (versions != NULL) {
+        return err_set(err, ERR_STATE,
+                       "model versions depend on this matrix (%s): delete them first, "
+                       "or remove single cells",
+                       versions);
+    }
+    enum err_code code = check_permission(where, matrix, err);
+    code = code == ERR_OK ? where_call(where, "cells", args, &cells, err) : code;
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        const json_t *cell = json_array_get(cells, i);
+        if (json_object_get(cell, "end_time") == NULL) {
+            return err_set(
+                err, ERR_STATE,
+                "cell %s has not ended: stop the matrix first with winnow stop %.8s",
+                json_text(cell, "name"), id);
+        }
+    }
+    for (size_t i = 0; i < json_array_size(cells) && code == ERR_OK; i++) {
+        AUTO_JSON json_t *what =
+            json_object_with("run", json_text(json_array_get(cells, i), "id"));
+        code = remove_one(where, what, err);
+    }
+    return code;
+}
+
 static int cmd_rm(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -130,6 +164,9 @@ static int cmd_rm(const struct opts *opts)
         AUTO_JSON json_t *found = NULL;
         enum err_code code = find_run(&where, opts->args[i], &found, &err);
         AUTO_FREE char *versions = dependent_versions(&where, found);
+        if (!dry_run && strcmp(json_text(found, "kind"), "matrix") == 0) {
+            code = remove_cells(&where, found, versions, &err);
+        }
         if (code == ERR_OK) {
             code = dry_run ? check_permission(&where, found, &err)
                            : remove_one(&where, found, &err);

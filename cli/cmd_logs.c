@@ -278,7 +278,7 @@ static enum err_code show(struct logs *logs, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
-    if (kind == NULL || strcmp(kind, "sweep") != 0) {
+    if (kind == NULL || !str_list_has(STR_LIT("sweep matrix"), ' ', kind)) {
         return show_run(logs, err);
     }
     return logs->attempt == 0

@@ -17,7 +17,7 @@
 #include "cli/io/option_readers.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
-#include "cli/tables/tables.h"
+#include "cli/tables/matrix_report.h"
 #include "client/launch/launch.h"
 #include "core/spec/spec_facts.h"
 #include "core/states.h"
@@ -70,6 +70,7 @@ static const struct table_column unranked_columns[] = {
 };
 
 static const struct table_column best_columns[] = {
+    { "cell", "cell", OUTPUT_TEXT, TABLE_KEY },
     { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
     { "value", "value", OUTPUT_TEXT, TABLE_KEY },
     { "expected", "expected", OUTPUT_TEXT, TABLE_KEY },
@@ -268,6 +269,9 @@ static enum err_code ask(const struct opts *opts,
             complete_sweep(look, &where, format, answer);
         }
         print_object(answer, format, out);
+        if (format == OUTPUT_TABLE && json_int(answer, "cells") > 0) {
+            matrix_report_list(look, json_text(answer, "id"), out);
+        }
     }
     return ERR_OK;
 }
@@ -517,11 +521,12 @@ static int best_list(const struct opts *opts, json_t *args)
         return output_fail(&err);
     }
     AUTO_JSON json_t *subject = announce_ranking(opts, look);
-    if (look_query(look, "best", args, &trials, &err) != ERR_OK) {
+    if (matrix_report_best(look, args, &trials, &err) != ERR_OK) {
         return output_fail(&err);
     }
     warn_unless_modelled(opts, json_array_get(trials, 0));
-    if (json_object_get(json_array_get(trials, 0), "expected") == NULL) {
+    if (json_object_get(json_array_get(trials, 0), "expected") == NULL
+        && json_str(json_array_get(trials, 0), "cell") == NULL) {
         put_distances(trials); /* else they are not in the order of values */
     }
     int status =
@@ -571,11 +576,14 @@ static int best_found(const struct opts *opts, const json_t *args)
         return output_fail(&err);
     }
     AUTO_JSON json_t *subject = announce_ranking(opts, look);
-    if (look_query(look, "best", args, &best, &err) != ERR_OK) {
+    if (matrix_report_best(look, args, &best, &err) != ERR_OK) {
         return output_fail(&err);
     }
     const json_t *first = json_is_array(best) ? json_array_get(best, 0) : best;
     warn_unless_modelled(opts, first);
+    if (json_str(first, "cell") != NULL) {
+        return print_rows(opts, format, best, &best_view);
+    }
     if (json_object_get(first, "missed") != NULL) {
         output_say(
             "no trial meets all constraints; this one has the smallest violation");

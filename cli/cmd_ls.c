@@ -14,6 +14,7 @@ static const struct table_column ls_columns[] = {
     { "name", "name", OUTPUT_TEXT, TABLE_KEY },
     { "best", "best", OUTPUT_TEXT, TABLE_KEY },
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
+    { "cells", "cells", OUTPUT_TEXT, TABLE_PLAIN },
     { "owner", "owner", OUTPUT_TEXT, TABLE_PLAIN },
     { "experiment", "experiment", OUTPUT_TEXT, TABLE_PLAIN },
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
@@ -122,12 +123,21 @@ static int print_sweep_table(const struct opts *opts, json_t *sweeps)
 static int cmd_ls(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *args = json_pack("{si}", "matrices", 1);
     AUTO_JSON json_t *sweeps = NULL;
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
-    if (list_open(opts, &format, &look, &err) != ERR_OK
-        || look_query(look, "ls", args, &sweeps, &err) != ERR_OK) {
+    if (list_open(opts, &format, &look, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    /* An older coordinator rejects the argument. */
+    enum err_code code = format == OUTPUT_TABLE
+                             ? look_query(look, "ls", args, &sweeps, &err)
+                             : ERR_USAGE;
+    if (code == ERR_USAGE) {
+        code = look_query(look, "ls", NULL, &sweeps, &err);
+    }
+    if (code != ERR_OK) {
         return output_fail(&err);
     }
     return format == OUTPUT_TABLE ? print_sweep_table(opts, sweeps)

@@ -6,8 +6,8 @@
 #include "cli/cli.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
+#include "cli/tables/matrix_report.h"
 #include "cli/tables/table_text.h"
-#include "cli/tables/tables.h"
 #include "client/connection/where.h"
 #include "client/reports/live_warnings.h"
 #include "core/spec/spec_facts.h"
@@ -35,50 +35,13 @@ static bool has_only_failures(const json_t *sweep)
            && json_int(counts, "finished") + json_int(counts, "pruned") == 0;
 }
 
-static void add_commonest_error(const struct final_report *report, struct strbuf *out)
-{
-    AUTO_JSON json_t *failures = NULL;
-    IGNORE_ERR(look_ask(report->look, "failures", "sweep",
-                        json_text(report->sweep, "id"), &failures, NULL),
-               "then only their number is known");
-    const json_t *causes = json_object_get(failures, "causes");
-    size_t i = 0;
-    while (json_flag(json_array_get(causes, i), "diverged")) {
-        i++;
-    }
-    const json_t *cause = json_array_get(causes, i);
-    if (cause == NULL) {
-        return;
-    }
-    long long count = json_int(cause, "count");
-    if (count < json_int(json_object_get(report->sweep, "trials"), "failed")) {
-        strbuf_addf(out, ", %lld of them with", count);
-    }
-    strbuf_adds(out, ": ");
-    output_clean(json_text(cause, "cause"), out);
-    strbuf_adds(out, json_str(cause, "words") != NULL ? ": " : "");
-    output_clean(json_text(cause, "words"), out);
-}
-
-/* "3 of 9 trials failed: exit status 1: KeyError: 'momentum'" */
 static void say_failed_trials(const struct final_report *report)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-    const json_t *counts = json_object_get(report->sweep, "trials");
-    long long failed = json_int(counts, "failed");
-    long long ended =
-        failed + json_int(counts, "finished") + json_int(counts, "pruned");
-    const char *advice = json_text(json_object_get(report->sweep, "failure"), "advice");
-    if (failed == 0) {
-        return;
+    final_report_failures(report->look, report->sweep, &text);
+    if (text.len > 0) {
+        output_say("%s", strbuf_cstr(&text));
     }
-    add_commonest_error(report, &text);
-    if (failed == ended && advice[0] != '\0') {
-        strbuf_adds(&text, "; ");
-        output_clean(advice, &text);
-    }
-    output_say("%lld of %lld trial%s failed%s", failed, ended, ended == 1 ? "" : "s",
-               strbuf_cstr(&text));
 }
 
 /* Prints the sweep's state on one line, unless it is finished or running. */
@@ -157,6 +120,15 @@ adapt_notes(const struct where *where, const json_t *findings, const json_t *pri
     }
 }
 
+static int print_result(struct strbuf *text, bool to_stdout)
+{
+    if (to_stdout) {
+        return output_flush(text);
+    }
+    output_chatter(strbuf_cstr(text));
+    return 0;
+}
+
 int local_run_result_without(const struct where *where,
                              const char *sweep_id,
                              bool to_stdout,
@@ -171,11 +143,16 @@ int local_run_result_without(const struct where *where,
     struct err err = { 0 };
     const char *state = NULL;
     bool found = false;
-    int status = 0;
     if (look_open(where, &look, &err) != ERR_OK
         || look_ask(look, "show", "ref", sweep_id, &sweep, &err) != ERR_OK
         || json_get_str(sweep, "state", "", &state, &err) != ERR_OK) {
         return output_fail(&err);
+    }
+    if (json_object_get(sweep, "matrix") != NULL) {
+        const struct final_report matrix = { look, where, .sweep = sweep };
+        matrix_report_table(&matrix, &out);
+        int status = print_result(&out, to_stdout);
+        return matrix_report_warn(&matrix, printed) ? status : 1;
     }
     IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
                "an older coordinator has none");
@@ -210,11 +187,7 @@ int local_run_result_without(const struct where *where,
     if (!found && result == NULL) {
         output_say("no trial has a value yet");
     }
-    if (to_stdout) {
-        status = output_flush(&out);
-    } else {
-        output_chatter(strbuf_cstr(&out));
-    }
+    int status = print_result(&out, to_stdout);
     status = final_report_warn(&ending) ? 1 : status;
     if (!quiet) {
         final_report_next(&ending, &next);

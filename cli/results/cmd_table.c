@@ -98,7 +98,8 @@ const struct verb cli_table = {
     .summary = "Compare methods and datasets by their mean and spread",
     .text = "REF is a sweep, a logged parent or an experiment; the default is the last sweep.\n"
             "Seeds and folds are averaged. In each cell of --by, the other parameters are\n"
-            "selected by the objective's mean. Without --by, each configuration is a row.\n",
+            "selected by the objective's mean. Without --by, each configuration is a row.\n"
+            "For a matrix, --by defaults to its keys.\n",
     .example = "  winnow table last --by method,dataset\n"
                "  winnow table last --by method --show test_acc,lr -o latex\n",
 };

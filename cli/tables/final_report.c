@@ -286,6 +286,51 @@ void final_report_notes(const json_t *findings, size_t width, struct strbuf *out
 
 /* ---- warnings -------------------------------------------------------------------- */
 
+static void
+add_commonest_error(struct look *look, const json_t *sweep, struct strbuf *out)
+{
+    AUTO_JSON json_t *failures = NULL;
+    IGNORE_ERR(
+        look_ask(look, "failures", "sweep", json_text(sweep, "id"), &failures, NULL),
+        "then only their number is known");
+    const json_t *causes = json_object_get(failures, "causes");
+    size_t i = 0;
+    while (json_flag(json_array_get(causes, i), "diverged")) {
+        i++;
+    }
+    const json_t *cause = json_array_get(causes, i);
+    if (cause == NULL) {
+        return;
+    }
+    long long count = json_int(cause, "count");
+    if (count < json_int(json_object_get(sweep, "trials"), "failed")) {
+        strbuf_addf(out, ", %lld of them with", count);
+    }
+    strbuf_adds(out, ": ");
+    output_clean(json_text(cause, "cause"), out);
+    strbuf_adds(out, json_str(cause, "words") != NULL ? ": " : "");
+    output_clean(json_text(cause, "words"), out);
+}
+
+void final_report_failures(struct look *look, const json_t *sweep, struct strbuf *out)
+{
+    const json_t *counts = json_object_get(sweep, "trials");
+    long long failed = json_int(counts, "failed");
+    long long ended =
+        failed + json_int(counts, "finished") + json_int(counts, "pruned");
+    const char *advice = json_text(json_object_get(sweep, "failure"), "advice");
+    if (failed == 0) {
+        return;
+    }
+    strbuf_addf(out, "%lld of %lld trial%s failed", failed, ended,
+                ended == 1 ? "" : "s");
+    add_commonest_error(look, sweep, out);
+    if (failed == ended && advice[0] != '\0') {
+        strbuf_adds(out, "; ");
+        output_clean(advice, out);
+    }
+}
+
 bool final_report_warn(const struct final_report *report)
 {
     const char *id = json_text(report->sweep, "id");

@@ -67,6 +67,8 @@ enum err_code final_report_best(const struct final_report *report,
 void final_report_notes(const json_t *findings, size_t width, struct strbuf *out);
 /* Appends how to fetch the files that the best trial wrote in its working copy. */
 void final_report_files(const struct final_report *report, struct strbuf *out);
+/* Appends "3 of 9 trials failed: exit status 1: KeyError: 'momentum'", if any did. */
+void final_report_failures(struct look *look, const json_t *sweep, struct strbuf *out);
 /* Warns on stderr if files of the best trial are missing, or if the sweep's `model` was
  * not registered. Returns whether its registration was denied. */
 bool final_report_warn(const struct final_report *report);

@@ -211,6 +211,12 @@ find_sweep(const struct where *where, const char *name, char **id_out, struct er
     if (where_ask(where, "resolve", "ref", name, &found, err) != ERR_OK) {
         return err->code;
     }
+    AUTO_JSON json_t *matrix = NULL;
+    if (strcmp(json_text(found, "kind"), "matrix") == 0
+        && where_ask(where, "show", "ref", name, &matrix, err) == ERR_OK) {
+        *id_out = mem_strdup(json_text(matrix, "first_cell"));
+        return ERR_OK;
+    }
     if (strcmp(json_text(found, "kind"), "sweep") != 0) {
         return err_set(err, ERR_USAGE, "'%s' is a %s, expected a sweep", name,
                        json_text(found, "kind"));

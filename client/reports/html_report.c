@@ -36,6 +36,7 @@ struct page_data {
     json_t *args;      /* of each query about it */
     json_t *responses; /* by request path */
     json_t *trials;    /* best first */
+    bool is_matrix;    /* it has only its table and cells */
     bool is_guessed;   /* the metric in `args` */
 };
 
@@ -238,7 +239,14 @@ static enum err_code read_subject(struct page_data *report, struct err *err)
     AUTO_FREE char *path = mem_printf("%s/summary", page);
     json_put(report->responses, path, summary);
     add_response(report, page, "show", json_object_with("ref", report->sweep));
-    report->trials = read_trials(report, "", NULL, TRIALS_SHOWN_MAX, err);
+    if (json_object_get(summary, "matrix") != NULL) {
+        AUTO_FREE char *cells = mem_printf("%s/cells", page);
+        add_response(report, cells, "cells", json_object_with("ref", report->sweep));
+        report->is_matrix = true;
+    }
+    report->trials = report->is_matrix
+                         ? json_array()
+                         : read_trials(report, "", NULL, TRIALS_SHOWN_MAX, err);
     return report->trials != NULL ? ERR_OK : err->code;
 }
 
@@ -247,7 +255,7 @@ static enum err_code read_report(struct page_data *report, struct err *err)
     static const char *const parts[] = { "best", "results", "columns", "failures",
                                          "findings" };
     enum err_code code = read_subject(report, err);
-    if (code != ERR_OK) {
+    if (code != ERR_OK || report->is_matrix) {
         return code;
     }
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {

@@ -25,6 +25,9 @@ export interface Sweep {
   start_time?: number;
   end_time?: number;
   trials: Record<TrialState, number>;
+  /** Only of a matrix: the number of its cells, and the id of the first. */
+  cells?: number;
+  first_cell?: string;
   /** How many of the finished and pruned trials are. */
   excluded?: number;
   failure?: { trial: number; reason: string; advice?: string };
@@ -36,7 +39,7 @@ export type ChoiceSource = "file" | "given" | "remembered" | "guessed" | "unknow
 export interface Summary extends Omit<Sweep, "metric" | "goal">, FoldMean {
   /** Names the configuration with the best mean, if the best trial is one seed or fold. */
   best_mean?: string;
-  kind?: "sweep" | "run" | "experiment";
+  kind?: "sweep" | "matrix" | "run" | "experiment";
   experiment_id?: string;
   /** Absent if no run has a metric. */
   metric?: string;

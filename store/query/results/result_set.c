@@ -242,21 +242,25 @@ static void read_logged(const struct result_set *set)
 
 /* ---- matrices ---- */
 
-/* Returns whether all keys are compared. */
+/* Returns whether all keys are compared. By default datasets come last, since the best
+ * of each column is marked. */
 static bool compare_keys(struct result_set *set)
 {
     bool by_default = json_array_size(set->by) == 0;
     bool all = true;
+    AUTO_JSON json_t *datasets = json_array();
     for (size_t i = 0; i < json_array_size(set->keys); i++) {
         json_t *key = json_array_get(set->keys, i);
         struct result_param *param =
             run_table_param(&set->results, json_string_value(key));
         if (by_default && !param->is_averaged) {
             param->is_compared = true;
-            json_push(set->by, json_incref(key));
+            json_push(param_names_dataset(param->name) ? datasets : set->by,
+                      json_incref(key));
         }
         all &= param->is_compared;
     }
+    IGNORE_ERR(json_array_extend(set->by, datasets), "both are arrays");
     return all;
 }
 

@@ -20,6 +20,9 @@ run: {parallel: 2, resources: {cpus: 0}}
 before(async () => {
   writeFileSync(join(directory, "grid.yaml"), SWEEP);
   winnow("run", "-q", "--http", "none", "grid.yaml");
+  writeFileSync(join(directory, "paper.yaml"), SWEEP.replace("name: grid", "name: paper")
+    .replace(/space: .*lr:/, "matrix: {data: [3, 4], method: [1, 2]}\nspace: {lr:"));
+  winnow("run", "-q", "--http", "none", "paper.yaml");
   await setUp();
 });
 
@@ -84,5 +87,20 @@ test("a report has the table that its options choose", async () => {
   await assertGrid();
   await cell(2322).click();
   await page.getByRole("status").getByText(/^3 of 24/).waitFor();
+  assert.equal(await page.getByRole("alert").count(), 0);
+});
+
+test("a matrix is listed once, and has its table and cells, also in a report", async () => {
+  await open("sweeps");
+  await page.getByRole("link", { name: "paper" }).click();
+  await assertGrid();
+  await page.getByRole("img", { name: /^mean .* by lr$/ }).waitFor();
+  await assertAccessible();
+  await page.getByRole("link", { name: "paper.4.2" }).click();
+  await page.getByRole("heading", { name: "paper.4.2" }).waitFor();
+  winnow("report", "paper", "-o", "paper.html");
+  await page.goto(`file://${directory}/paper.html`);
+  await assertGrid();
+  await page.getByRole("rowheader", { name: "paper.4.2" }).waitFor();
   assert.equal(await page.getByRole("alert").count(), 0);
 });

@@ -111,7 +111,8 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
   const [edits, setEdits] = useState(false);
   const crumbs = useCrumbs(subject);
   const state = stateOf(subject);
-  const rights = useSweepRights(subject.logged ? undefined : subject.id);
+  const isMatrix = subject.kind === "matrix";
+  const rights = useSweepRights(subject.logged ? undefined : subject.first_cell ?? subject.id);
   const perform = ({ verb, question, command }: Action): Promise<void> =>
     (command !== undefined ? act("", () => offer(command)) : act(question, async () => {
       await post(`sweeps/${subject.id}/${verb}`);
@@ -123,9 +124,10 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
         <button key={action.verb} {...availability(action.verb)}
           onClick={() => void perform(action)}>{action.label}</button>
       ))}
-      {rights.run && <button aria-expanded={edits} {...availability("edit")} onClick={() => {
-        setEdits(!edits);
-      }}>Edit</button>}
+      {rights.run && !isMatrix && <button aria-expanded={edits} {...availability("edit")}
+        onClick={() => {
+          setEdits(!edits);
+        }}>Edit</button>}
     </>
   );
   return (
@@ -138,8 +140,9 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
       </>}
       actions={window.winnowReport !== undefined ? null
         : subject.logged ? <LoggedLinks subject={subject} /> : controls}>
-      <div class="sweep-facts"><Progress subject={subject} /><Objective subject={subject} /></div>
-      {subject.logged ? null : <Allocation subject={subject} />}
+      <div class="sweep-facts"><Progress subject={subject} />
+        {isMatrix ? null : <Objective subject={subject} />}</div>
+      {subject.logged || isMatrix ? null : <Allocation subject={subject} />}
       {said}
       {edits ? <Edit sweep={subject} onClose={() => {
         setEdits(false);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The table of `winnow table`. The server averages, selects and formats it.
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { field, itemsOf, linkTo, linkWith, toggle } from "../address";
 import { useAnswer } from "../answer";
@@ -17,6 +17,7 @@ const ROWS = 100;
 interface Table {
   caption: string;
   notes: string[];
+  by: string[];
   params: string[];
   metrics: string[];
   cells: { run_ids: string[] }[];
@@ -90,9 +91,11 @@ interface Props {
   filter: string;
   /** Offered while there is no table. */
   params: string[];
+  /** Between the table and its plots. */
+  children?: ComponentChildren;
 }
 
-export function Results({ subject, step, filter, params }: Props): JSX.Element {
+export function Results({ subject, step, filter, params, children }: Props): JSX.Element {
   const served = window.winnowReport === undefined;
   const [limit, setLimit] = useState(ROWS);
   const choices = Object.entries({ by: field("by"), show: field("show"), filter })
@@ -133,8 +136,10 @@ export function Results({ subject, step, filter, params }: Props): JSX.Element {
   return (
     <>
       {card}
+      {children}
       {!served || table === undefined ? null : <GroupPlots subject={subject} filter={filter}
-        by={itemsOf(field("by"))} {...(show === undefined ? {} : { show })} />}
+        by={subject.kind === "matrix" ? table.by : itemsOf(field("by"))}
+        {...(show === undefined ? {} : { show })} />}
     </>
   );
 }

@@ -27,7 +27,7 @@ export function requestedObjective(): Record<string, string> {
 /** `metric` is "" if no run has one. */
 export function subjectOf(summary: Summary): Subject {
   const { kind = "sweep", metric = "", goal = "min", state, trials } = summary;
-  const logged = kind !== "sweep";
+  const logged = kind !== "sweep" && kind !== "matrix";
   const ranked = metric !== "" && summary.goal_source !== "unknown";
   // Guesses are repeated in each request, or new runs could change them between two requests.
   const specified = (source: Summary["goal_source"]): boolean => (source ?? "file") !== "file";

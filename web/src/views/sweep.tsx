@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The analysis of a sweep, of a run with children or of an experiment.
+// The analysis of a sweep or matrix, of a run with children or of an experiment.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";
@@ -9,6 +9,7 @@ import { shortened } from "../format";
 import { Lineage } from "../lineage/trees";
 import { Analysis } from "../sweep/analysis";
 import { Header } from "../sweep/header";
+import { Matrix } from "../sweep/matrix";
 import { requestedObjective, subjectOf, trialCount } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import { useWaiting } from "../sweep/waiting";
@@ -17,7 +18,7 @@ import { Card, Empty, Loading, stateOf } from "../ui";
 
 /** Between two requests for the summary. That of logged runs costs the server more. */
 function pollMs(subject: Subject | undefined): number {
-  return subject?.live === false ? 5000 : subject?.logged === false ? 500 : 2000;
+  return subject?.live === false ? 5000 : subject?.kind === "sweep" ? 500 : 2000;
 }
 
 function NoTrials({ subject: { logged, live, name } }: { subject: Subject }): JSX.Element {
@@ -52,6 +53,9 @@ export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Elem
   );
   if (subject === undefined) {
     return failure ?? <Loading />;
+  }
+  if (subject.kind === "matrix") {
+    return <><Header subject={subject} />{failure}<Matrix subject={subject} /></>;
   }
   const { notes = [], metric, goal, ranked } = subject;
   return (

@@ -32,7 +32,7 @@ interface ListedSweep extends Sweep {
 interface Entry {
   id: string;
   name: string;
-  origin: "" | "logged" | "internal";
+  origin: "" | "logged" | "internal" | "matrix";
   state: string;
   experiment: string;
   children: number;
@@ -44,7 +44,8 @@ interface Entry {
 
 function sweepEntry(sweep: ListedSweep): Entry {
   const { id, name, trials, best } = sweep;
-  return { id, name, origin: sweep.internal === true ? "internal" : "",
+  return { id, name,
+    origin: sweep.internal === true ? "internal" : sweep.cells === undefined ? "" : "matrix",
     state: stateOf(sweep),
     experiment: sweep.experiment_id ?? "0", start: sweep.start_time, failed: trials.failed,
     children: Object.values(trials).reduce((sum, number) => sum + number, 0),
@@ -145,7 +146,7 @@ function Welcome(): JSX.Element {
 }
 
 export function Sweeps(): JSX.Element {
-  const sweeps = useAnswer<ListedSweep[]>("sweeps", {}, POLL_MS);
+  const sweeps = useAnswer<ListedSweep[]>("sweeps", { matrices: 1 }, POLL_MS);
   const withReason = useWaiting(sweeps.data ?? []);
   const parents = useAnswer<RunPage>("tree", { parents: 1, columns: "[]", limit: PARENTS_MAX },
     POLL_MS);
@@ -153,8 +154,9 @@ export function Sweeps(): JSX.Element {
   const error = sweeps.error ?? parents.error;
   const internal = sweeps.data?.filter((sweep) => sweep.internal === true).length ?? 0;
   const { rows = [], total = 0 } = parents.data ?? {};
+  const listed = new Set(sweeps.data?.map(({ id }) => id));
   const entries = byRelevance([...(sweeps.data ?? []).map(withReason).map(sweepEntry),
-    ...rows.filter(({ kind }) => kind !== "sweep").map(parentEntry)])
+    ...rows.filter(({ kind, run_id }) => kind !== "sweep" && !listed.has(run_id)).map(parentEntry)])
     .filter(({ origin }) => origin !== "internal" || field("internal") === "1");
   const loaded = sweeps.data !== undefined && (parents.data ?? parents.error) !== undefined;
   const empty = loaded && sweeps.data?.length === 0 && experiments?.every(({ runs }) => runs === 0);

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* matrix_report.c – queries a matrix cell by cell, and prints what they share once. */
+#include "cli/tables/matrix_report.h"
+
+#include "base/json_reader.h"
+#include "cli/io/interrupted.h"
+#include "cli/tables/table_text.h"
+#include "coordinator/engine/engine.h"
+#include "core/work_files.h"
+
+/* Findings fit a model, so they are computed only for this many cells. */
+#define FINDINGS_CELLS_MAX 50
+#define PROBLEMS_MAX       10
+
+json_t *matrix_report_cells(struct look *look, const char *ref)
+{
+    json_t *cells = NULL;
+    IGNORE_ERR(look_ask(look, "cells", "ref", ref, &cells, NULL),
+               "then it is no matrix");
+    for (size_t i = json_array_size(cells); i-- > 0;) {
+        if (json_flag(json_array_get(cells, i), "removed")) {
+            IGNORE_ERR(json_array_remove(cells, i), "it is there");
+        }
+    }
+    return cells;
+}
+
+void matrix_report_list(struct look *look, const char *ref, struct strbuf *out)
+{
+    static const struct output_column columns[] = {
+        { "name", "cell", OUTPUT_TEXT },
+        { "state", "state", OUTPUT_TEXT },
+        { "best", "best", OUTPUT_TEXT },
+        { "metric", "metric", OUTPUT_TEXT },
+        { "trials.finished", "finished", OUTPUT_TEXT },
+        { "trials.pruned", "pruned", OUTPUT_RARE },
+        { "trials.running", "running", OUTPUT_RARE },
+        { "trials.failed", "failed", OUTPUT_RARE },
+    };
+    AUTO_JSON json_t *cells = matrix_report_cells(look, ref);
+    interrupted_show(cells);
+    strbuf_addc(out, '\n');
+    output_rows(cells, columns, ARRAY_LEN(columns), OUTPUT_TABLE, output_width(), out);
+}
+
+/* ---- best trials ---- */
+
+static void push_best(const json_t *cell, json_t *best, json_t *rows)
+{
+    AUTO_JSON json_t *trials =
+        json_is_array(best) ? json_incref(best) : json_pack("[O*]", best);
+    if (json_array_size(trials) == 0) {
+        output_say("%s has no best trial", json_text(cell, "name"));
+    } else if (json_object_get(json_array_get(trials, 0), "missed") != NULL) {
+        output_say("no trial of %s meets all constraints", json_text(cell, "name"));
+    }
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        json_t *row = json_object_with("cell", json_text(cell, "name"));
+        IGNORE_ERR(json_object_update(row, json_array_get(trials, i)),
+                   "both are objects");
+        json_push(rows, row);
+    }
+}
+
+enum err_code
+matrix_report_best(struct look *look, const json_t *args, json_t **out, struct err *err)
+{
+    AUTO_JSON json_t *cells = matrix_report_cells(look, json_text(args, "sweep"));
+    if (cells == NULL) {
+        return look_query(look, "best", args, out, err);
+    }
+    AUTO_JSON json_t *of_cell = json_deep_copy(args);
+    enum err_code code = ERR_OK;
+    *out = json_array();
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        AUTO_JSON json_t *best = NULL;
+        json_copy_member(json_array_get(cells, i), "id", of_cell, "sweep");
+        code = look_query(look, "best", of_cell, &best, err);
+        if (code != ERR_OK && code != ERR_NOTFOUND) {
+            return code;
+        }
+        push_best(json_array_get(cells, i), best, *out);
+    }
+    return json_array_size(*out) > 0 ? ERR_OK : code;
+}
+
+/* ---- the final report ---- */
+
+static long long count_of(const json_t *sweep, const char *state)
+{
+    return json_int(json_object_get(sweep, "trials"), state);
+}
+
+void matrix_report_table(const struct final_report *report, struct strbuf *out)
+{
+    static const char *const others[] = { "pruned", "failed", "cancelled" };
+    AUTO_STRBUF struct strbuf name = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    long long cells = json_int(report->sweep, "cells");
+    long long finished = count_of(report->sweep, "finished");
+    strbuf_addf(out, "%lld cell%s: %lld trial%s finished", cells, cells == 1 ? "" : "s",
+                finished, finished == 1 ? "" : "s");
+    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
+        if (count_of(report->sweep, others[i]) > 0) {
+            strbuf_addf(out, ", %lld %s", count_of(report->sweep, others[i]),
+                        others[i]);
+        }
+    }
+    strbuf_addc(out, '\n');
+    final_report_name(report, &name);
+    final_table_add(report->look, report->where, strbuf_cstr(&name), out);
+}
+
+/* `notes` has the first text of each kind, and counts the cells. `text` may be NULL. */
+static void
+add_note(json_t *notes, const json_t *cell, const char *kind, const char *text)
+{
+    json_t *note = json_object_get(notes, kind);
+    if (text != NULL && note == NULL) {
+        json_put(notes, kind,
+                 json_pack("{ssso}", "cell", json_text(cell, "name"), "text",
+                           json_utf8(text)));
+    } else if (text != NULL) {
+        json_put_i64(note, "more", json_int(note, "more") + 1);
+    }
+}
+
+static void print_notes(json_t *notes, const json_t *printed, size_t limit)
+{
+    const char *kind = NULL;
+    json_t *note = NULL;
+    size_t count = 0;
+    json_object_foreach(notes, kind, note)
+    {
+        long long more = json_int(note, "more");
+        AUTO_FREE char *others = mem_printf(" (and %lld more)", more);
+        if (!json_flag(printed, kind) && count++ < limit) {
+            output_say("%s%s: %s", json_text(note, "cell"), more > 0 ? others : "",
+                       json_text(note, "text"));
+        }
+    }
+    if (count > limit) {
+        output_say("further cells have other problems; winnow show lists all cells");
+    }
+}
+
+static void add_warnings(struct look *look, const json_t *cell, json_t *notes)
+{
+    static const char *const tags[] = { TAG_FILES_DISCARDED, TAG_FILES_OUTDATED_AGENT,
+                                        TAG_OUTDATED_AGENT };
+    AUTO_JSON json_t *shown = NULL;
+    const char *kind = NULL;
+    json_t *text = NULL;
+    IGNORE_ERR(look_ask(look, "show", "ref", json_text(cell, "id"), &shown, NULL),
+               "then there are none");
+    json_object_foreach(json_object_get(shown, "warnings"), kind, text)
+    {
+        add_note(notes, cell, kind, json_string_value(text));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(tags); i++) {
+        add_note(notes, cell, tags[i],
+                 json_str(json_object_get(shown, "tags"), tags[i]));
+    }
+}
+
+static void add_findings(struct look *look, const json_t *cell, json_t *notes)
+{
+    AUTO_JSON json_t *findings = NULL;
+    IGNORE_ERR(
+        look_ask(look, "findings", "sweep", json_text(cell, "id"), &findings, NULL),
+        "then there are none");
+    const json_t *all = json_object_get(findings, "notes");
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const char *kind = json_text(json_array_get(all, i), "kind");
+        if (str_list_has(STR_LIT("edit code_change infinite"), ' ', kind)) {
+            add_note(notes, cell, kind, json_str(json_array_get(all, i), "text"));
+        }
+    }
+}
+
+/* Returns whether the cell has finished with a result. */
+static bool add_problem(struct look *look, const json_t *cell, json_t *notes)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    const char *state = json_text(cell, "state");
+    bool is_finished = strcmp(state, "finished") == 0;
+    bool has_result = count_of(cell, "finished") + count_of(cell, "pruned") > 0;
+    if (is_finished) {
+        strbuf_adds(&text, has_result ? "" : "no result");
+    } else if (strcmp(state, "running") != 0) {
+        strbuf_addf(&text, "%s: %s", state,
+                    text_or(json_str(cell, "cause"), "no cause given"));
+    }
+    if (count_of(cell, "failed") > 0) {
+        strbuf_adds(&text, text.len > 0 ? "; " : "");
+        final_report_failures(look, cell, &text);
+    }
+    add_note(notes, cell, strbuf_cstr(&text), text.len > 0 ? strbuf_cstr(&text) : NULL);
+    return is_finished && has_result;
+}
+
+static void say_next(const struct final_report *report)
+{
+    if (json_str(report->sweep, "next") != NULL) {
+        AUTO_FREE char *next = interrupted_next(report->where, report->sweep);
+        output_say("continue with %s", next);
+    } else if (count_of(report->sweep, "failed") > 0) {
+        AUTO_STRBUF struct strbuf args = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        final_report_name(report, &args);
+        where_add_options(report->where, &args);
+        output_say("rerun the failed trials with winnow retry %s", strbuf_cstr(&args));
+    }
+}
+
+bool matrix_report_warn(const struct final_report *report, const json_t *printed)
+{
+    AUTO_JSON json_t *cells =
+        matrix_report_cells(report->look, json_text(report->sweep, "id"));
+    AUTO_JSON json_t *warnings = json_object();
+    AUTO_JSON json_t *problems = json_object();
+    bool is_complete = json_array_size(cells) > 0;
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        const json_t *cell = json_array_get(cells, i);
+        add_warnings(report->look, cell, warnings);
+        if (i < FINDINGS_CELLS_MAX) {
+            add_findings(report->look, cell, warnings);
+        }
+        is_complete &= add_problem(report->look, cell, problems);
+    }
+    print_notes(warnings, printed, SIZE_MAX);
+    print_notes(problems, NULL, PROBLEMS_MAX);
+    say_next(report);
+    return is_complete;
+}

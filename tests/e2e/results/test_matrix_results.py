@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The reading commands and the MLflow API on a matrix."""
+
+import csv
+import io
+import itertools
+import json
+import urllib.request
+from typing import Any
+
+from lab import Lab, equal, main
+
+# `acc` is best at x = peak, and `loss` at x = 1. The method is only a label.
+PROGRAM = """[ $1 != 0 ] || { echo no such data >&2; exit 1; }
+echo val_acc=$(($1 - ($2 - $3) * ($2 - $3))) test_acc=$(($1 + $3)) loss=$3
+"""
+METHODS = "{wide: {params: {peak: 3}}, deep: {params: {peak: 2}%s}}"
+PEAKS = {"wide": 3, "deep": 2}
+
+
+def write(lab: Lab, sizes: list[int], override: str = "") -> str:
+    lab.write("t.sh", PROGRAM)
+    return lab.write("m.yaml", f"""sweep: 1
+name: m
+command: sh t.sh {{size}} {{peak}} {{x}}
+objective: {{metric: val_acc, goal: max}}
+matrix: {{method: {METHODS % override}, size: {sizes}}}
+space: {{x: {{choice: [1, 2, 3]}}}}
+search: {{sampler: grid}}
+run: {{retry: {{failed: 0}}}}
+""")
+
+
+def table(lab: Lab, *options: str) -> list[tuple[str, int, float | None]]:
+    return [(row["params"]["method"], row["params"]["size"],
+             row["metrics"].get("test_acc", {}).get("mean"))
+            for row in lab.json("table", "m", *options)]
+
+
+def expected(*sizes: int) -> list[tuple[str, int, float | None]]:
+    return [(method, size, size + peak if size else None)
+            for method, peak in PEAKS.items() for size in sizes]
+
+
+def search(url: str, condition: str) -> list[dict[str, Any]]:
+    body = json.dumps({"experiment_ids": ["0"], "filter": condition}).encode()
+    return json.load(urllib.request.urlopen(urllib.request.Request(
+        f"{url}/api/2.0/mlflow/runs/search", body, {"Content-Type": "application/json"})))["runs"]
+
+
+def reading(lab: Lab) -> None:
+    ended = lab.winnow("run", write(lab, [20, 10]), "--http", "none").out
+    assert ended.startswith("4 cells: 12 trials finished\n"), ended
+    assert lab.winnow("table").out in ended, ended
+    equal(table(lab), expected(20, 10))
+    equal(table(lab, "--filter", "params.method = 'deep'"), expected(20, 10)[2:])
+    assert "sweep" not in lab.json("table", "m")[0]["params"]
+    equal(len(lab.json("plot", "slice", "m", "x", "--by", "method,size")), 12)
+    cells = {f"m.{method}.{size}": PEAKS[method] for method in PEAKS for size in (20, 10)}
+    equal({row["cell"]: row["params"]["x"] for row in lab.json("best", "m")}, cells)
+    equal({row["name"] for row in lab.json("ls")}, set(cells))
+    assert "m.wide" not in lab.winnow("ls").out
+    assert "m.deep.10" in lab.winnow("show").out
+    rows = csv.DictReader(io.StringIO(lab.winnow("export", "m").out))
+    equal(sorted((row["params.method"], row["params.size"], row["params.x"]) for row in rows),
+          sorted(itertools.product(PEAKS, ("10", "20"), "123")))
+    for command in ("trials m", "importance m", "explain m", "logs m", "show m/best"):
+        lab.fails(*command.split(), says="m.wide.20")
+
+    url = lab.tracking()[-1]
+    [parent] = [run["info"] for run in search(url, "run_name = 'm'")]
+    children = [run["info"] for run in search(url, f"tags.mlflow.parentRunId = '{parent['run_id']}'")]
+    equal({cell["run_name"] for cell in children}, set(cells))
+    equal((parent["status"], parent["end_time"]),
+          ("FINISHED", max(cell["end_time"] for cell in children)))
+    for cell in children:
+        equal(len(search(url, f"tags.mlflow.parentRunId = '{cell['run_id']}'")), 3)
+
+
+def failed_and_removed_cells(lab: Lab) -> None:
+    ended = lab.winnow("run", write(lab, [10, 0]), "--http", "none", status=1)
+    assert "m.wide.0 (and 1 more)" in ended.err and "no such data" in ended.err, ended
+    equal(table(lab), expected(10, 0))
+    lab.winnow("run", write(lab, [10, 30]), "--http", "none")
+    equal(table(lab), expected(10, 30))
+    equal(lab.counts("m")["failed"], 0)
+    lab.winnow("rm", "m")
+    equal(lab.json("runs"), [])
+
+
+def cells_without_trials(lab: Lab) -> None:
+    url = lab.tracking()[-1]
+    lab.winnow("submit", write(lab, [10]))
+    equal(table(lab), [(method, 10, None) for method in PEAKS])
+    lab.winnow("stop", "m.wide.10")
+    equal(search(url, "run_name = 'm'")[0]["info"]["status"], "RUNNING")
+    lab.fails("rm", "m", status=1, says="m.deep.10 has not ended")
+    equal(len(lab.json("ls")), 2)
+    lab.winnow("stop", "m.deep.10")
+    equal(search(url, "run_name = 'm'")[0]["info"]["status"], "KILLED")
+
+
+def own_objectives_and_confirmation(lab: Lab) -> None:
+    lab.winnow("run", write(lab, [10], ", objective: {metric: loss, goal: min}"), "--http", "none")
+    equal(table(lab), [("wide", 10, 13), ("deep", 10, 11)])
+    equal(table(lab, "--metric", "val_acc"), expected(10))
+    assert "different objectives" in lab.winnow("table", "m", "--by", "size").out
+    lab.winnow("confirm", "m", "-k", "1", "--repeats", "5")
+    equal([row["metrics"]["test_acc"] for row in lab.json("table", "m")],
+          [{"mean": mean, "std": 0, "runs": 5} for mean in (13, 11)])
+
+
+main(reading, failed_and_removed_cells, cells_without_trials, own_objectives_and_confirmation)
