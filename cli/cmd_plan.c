@@ -13,6 +13,7 @@
 #include "cli/offer.h"
 #include "cli/plan_simulate.h"
 #include "cli/workflow/workflow.h"
+#include "client/plan/matrix_plan.h"
 #include "client/plan/plan.h"
 #include "client/plan/rungs.h"
 #include "client/project/inputs.h"
@@ -22,6 +23,8 @@
 #include "core/suggest/suggest.h"
 #include "samplers/fresh.h"
 #include "workflow/workflow.h"
+
+#define CELLS_SHOWN 50
 
 static void add_guess_line(const struct sweep_spec *spec, struct strbuf *out)
 {
@@ -166,6 +169,16 @@ static void add_budget_lines(const struct sweep_spec *spec,
     }
 }
 
+static void add_command(const json_t *sample, struct strbuf *out)
+{
+    const json_t *words = json_object_get(sample, "argv");
+    for (size_t w = 0; w < json_array_size(words); w++) {
+        strbuf_addc(out, ' ');
+        shell_word_add(json_string_value(json_array_get(words, w)), "\n#    ", out);
+    }
+    strbuf_addc(out, '\n');
+}
+
 /* A sweep file again: what is not part of it stands in comments. */
 static void print_plan(const struct spec_file *file,
                        const struct sweep_spec *spec,
@@ -197,13 +210,8 @@ static void print_plan(const struct spec_file *file,
     plan_print_rungs(rungs, out);
     strbuf_adds(out, "# the first commands:\n");
     for (size_t i = 0; i < json_array_size(samples); i++) {
-        const json_t *words = json_object_get(json_array_get(samples, i), "argv");
         strbuf_addf(out, "# %zu:", i);
-        for (size_t w = 0; w < json_array_size(words); w++) {
-            strbuf_addc(out, ' ');
-            shell_word_add(json_string_value(json_array_get(words, w)), "\n#    ", out);
-        }
-        strbuf_addc(out, '\n');
+        add_command(json_array_get(samples, i), out);
     }
 }
 
@@ -299,6 +307,54 @@ static enum err_code plan_spec(const struct spec_file *file,
     return code;
 }
 
+static void print_matrix(const json_t *plan, struct strbuf *out)
+{
+    const json_t *cells = json_object_get(plan, "cells");
+    size_t len = json_array_size(cells);
+    long long trials = json_int(plan, "trials");
+    long long runs = json_int(plan, "runs");
+    strbuf_addf(out, "# matrix: %zu cell%s, ", len, len == 1 ? "" : "s");
+    if (trials > 0) {
+        strbuf_addf(out, "%lld trial%s in total", trials, trials == 1 ? "" : "s");
+    } else {
+        strbuf_adds(out, "no fixed number of trials");
+    }
+    if (runs > trials) {
+        strbuf_addf(out, ", up to %lld runs with repeats", runs);
+    }
+    strbuf_adds(out, "\n# the first command of each cell:\n");
+    for (size_t i = 0; i < len && i < CELLS_SHOWN; i++) {
+        const json_t *cell = json_array_get(cells, i);
+        strbuf_addf(out, "# %s:", json_text(cell, "name"));
+        add_command(json_array_get(json_object_get(cell, "samples"), 0), out);
+    }
+    if (len > CELLS_SHOWN) {
+        strbuf_addf(out, "# and %zu more; -o json lists all cells\n",
+                    len - CELLS_SHOWN);
+    }
+}
+
+static enum err_code plan_matrix(const struct spec_file *file,
+                                 const struct matrix *matrix,
+                                 const struct where *where,
+                                 enum output_format format,
+                                 struct strbuf *out,
+                                 struct err *err)
+{
+    AUTO_JSON json_t *plan = json_object();
+    AUTO_JSON json_t *hashes = json_object();
+    if (hash_inputs(file, where, hashes, err) != ERR_OK
+        || matrix_preview(file, matrix, plan, err) != ERR_OK) {
+        return err->code;
+    }
+    if (format == OUTPUT_TABLE) {
+        print_matrix(plan, out);
+    } else {
+        output_object(plan, format, out);
+    }
+    return ERR_OK;
+}
+
 static bool simulates(const struct opts *opts)
 {
     return opt_given(opts, OPT_SIMULATE) || opt_given(opts, OPT_FROM);
@@ -344,6 +400,16 @@ static enum err_code plan(const struct opts *opts,
         return err_set(err, ERR_USAGE,
                        "--again and --reuse need a workflow, a file with 'steps'");
     }
+    AUTO_MATRIX struct matrix matrix = { .len = 0 };
+    struct where where;
+    where_resolve(opts, &where);
+    if ((simulates(opts) && matrix_file_use_first(&file, output_say, err) != ERR_OK)
+        || matrix_file_check(&file, true, output_say, &matrix, err) != ERR_OK) {
+        return err->code;
+    }
+    if (matrix.len > 0) {
+        return plan_matrix(&file, &matrix, &where, format, out, err);
+    }
     if (spec_file_parse(&file, output_say, &spec, err) != ERR_OK
         || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK) {
         return err->code;
@@ -353,15 +419,14 @@ static enum err_code plan(const struct opts *opts,
     }
     parallel_warn(spec, parallel_pool_slots(spec, NULL), output_say);
     offer_warn_hidden_gpus(spec, spec->pools_len == 0 ? offer_count_gpus() : 0);
-    struct where where;
-    where_resolve(opts, &where);
+    matrix_suggest(spec, output_say);
     enum err_code code = spec_file_read_imports(&file, spec, &where, true, err);
     return code == ERR_OK ? plan_spec(&file, spec, &where, format, out, err) : code;
 }
 
 static int cmd_plan(const struct opts *opts)
 {
-    AUTO_STRBUF struct strbuf out = STRBUF_INIT(YAML_BYTES_MAX * 4);
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     if (opt_given(opts, OPT_TRY) && !simulates(opts)) {

@@ -13,6 +13,7 @@
 #include "cli/try/try_run.h"
 #include "cli/try/try_text.h"
 #include "client/project/inputs.h"
+#include "client/project/matrix_file.h"
 #include "client/project/project_send.h"
 #include "client/project/spec_load.h"
 
@@ -21,6 +22,7 @@ read_file(struct try_sweep *sweep, const struct opts *opts, struct err *err)
 {
     where_resolve(opts, &sweep->where);
     if (sweep_option_read(opts, &sweep->file, err) != ERR_OK
+        || matrix_file_use_first(&sweep->file, output_say, err) != ERR_OK
         || spec_file_parse(&sweep->file, output_say, &sweep->spec, err) != ERR_OK
         || spec_file_warn(&sweep->file, sweep->spec, true, output_say, err) != ERR_OK
         || inputs_pin(&sweep->file, &sweep->spec, &sweep->where, err) != ERR_OK) {

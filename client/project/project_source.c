@@ -170,7 +170,8 @@ enum err_code project_source_open(const struct project *project,
 
 void project_source_close(struct project_source *source)
 {
-    if (source->scratch != NULL) {
+    /* An empty name stands for a directory that another source owns. */
+    if (source->scratch != NULL && source->scratch[0] != '\0') {
         IGNORE_ERR(fsx_remove_tree(source->scratch, NULL), "it is only left over");
     }
     mem_free(source->root);

@@ -6,6 +6,7 @@
 
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
+#include "client/project/matrix_file.h"
 #include "core/spec/next_command.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/spec_set.h"
@@ -65,6 +66,57 @@ set_input(char **text, const char *key, const char *value, struct err *err)
     return spec_text_replace(text, key, strbuf_cstr(&printed), err);
 }
 
+static bool list_has(const struct yaml_node *list, const struct yaml_node *value)
+{
+    for (size_t i = 0; i < list->len; i++) {
+        if (yaml_equal(list->items[i], value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Selects existing values of a matrix key by forbidding the others, so that labels keep
+ * their overrides and expressions stay valid. False if `value` is no such selection. */
+static bool select_cells(char **text, const char *name, const char *value)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    AUTO_YAML struct yaml_node *given = NULL;
+    AUTO_STRBUF struct strbuf rule = STRBUF_INIT(EXPR_BYTES_MAX);
+    AUTO_STRBUF struct strbuf rules = STRBUF_INIT(SIZE_MAX / 2);
+    if (yaml_parse(*text, strlen(*text), "", &root, NULL) != ERR_OK
+        || yaml_parse(value, strlen(value), "", &given, NULL) != ERR_OK) {
+        return false;
+    }
+    const struct yaml_node *axis = yaml_get(yaml_get(root, "matrix"), name);
+    const struct yaml_node *forbid = yaml_get(root, "forbid");
+    bool is_list = given->kind == YAML_SEQ && given->len > 0;
+    strbuf_addf(&rule, "%s not in [", name);
+    for (size_t i = 0; i < (is_list ? given->len : 1); i++) {
+        const struct yaml_node *item = is_list ? given->items[i] : given;
+        if (axis == NULL || item->kind != YAML_SCALAR
+            || (axis->kind != YAML_MAP && !list_has(axis, item))) {
+            return false;
+        }
+        bool truth = false;
+        const char *word = yaml_as_bool(item, &truth) != ERR_OK ? item->text
+                           : truth                              ? "true"
+                                                                : "false";
+        const char *quote = yaml_scalar_kind(item) == YAML_STR ? "\"" : "";
+        strbuf_addf(&rule, "%s%s%s%s", i > 0 ? ", " : "", quote, word, quote);
+    }
+    strbuf_addc(&rule, ']');
+    strbuf_addc(&rules, '[');
+    json_emit_str(strbuf_str(&rule), &rules);
+    for (size_t i = 0; forbid != NULL && i < forbid->len; i++) {
+        strbuf_adds(&rules, ", ");
+        spec_print_flow(forbid->items[i], &rules);
+    }
+    strbuf_addc(&rules, ']');
+    return (forbid == NULL || forbid->kind == YAML_SEQ)
+           && spec_text_replace(text, "forbid", rules.ptr, NULL) == ERR_OK;
+}
+
 /* `section` is put in front of the key. */
 static enum err_code
 apply_override(char **text, const char *section, const char *item, struct err *err)
@@ -76,6 +128,10 @@ apply_override(char **text, const char *section, const char *item, struct err *e
                        "--set '%s': expected KEY=VALUE, such as budget.trials=6", key);
     }
     AUTO_FREE char *path = mem_printf("%s%s", section, key + (key[0] == '.'));
+    if (text_has_head(path, "matrix", '.')
+        && select_cells(text, path + strlen("matrix."), equals + 1)) {
+        return ERR_OK;
+    }
     enum err_code code = str_starts(str_from(path), STR_LIT("inputs."))
                              ? set_input(text, path, equals + 1, err)
                              : spec_text_replace(text, path, equals + 1, err);
@@ -96,7 +152,10 @@ check_text(const struct spec_file *file, const char *text, struct err *err)
     struct spec_file view = *file;
     view.text = copy;
     view.text_len = strlen(copy);
-    return spec_file_parse(&view, NULL, &spec, err);
+    AUTO_MATRIX struct matrix matrix = { .len = 0 };
+    enum err_code code = matrix_file_read(&view, NULL, &matrix, err);
+    return code != ERR_OK || matrix.len > 0 ? code
+                                            : spec_file_parse(&view, NULL, &spec, err);
 }
 
 /* The message without "SOURCE:LINE:COLUMN: ". */
@@ -166,7 +225,7 @@ static char *suggest_key(const struct spec_file *file,
     if (param != NULL && strcmp(param, key) == 0) {
         return mem_printf("did you mean 'space.%s'?", key);
     }
-    if (!str_starts(str_from(message), STR_LIT("unknown key"))) {
+    if (strstr(message, "unknown key") == NULL) {
         return NULL;
     }
     const char *section = find_section(file, text, item);

@@ -107,6 +107,13 @@ static void put_section(const struct yaml_node *key,
     }
 }
 
+void spec_print_sections(const struct yaml_node *root, struct strbuf *out)
+{
+    for (size_t i = 0; i < root->len; i++) {
+        put_section(root->keys[i], root->items[i], out);
+    }
+}
+
 /* ---- one entry changed ---- */
 
 /* A map with other entries; keys and values are shared with the parsed trees. */
@@ -358,9 +365,7 @@ static void write_back(const struct change *change, struct str text, struct strb
         strbuf_adds(out, strbuf_cstr(&spliced));
         return;
     }
-    for (size_t i = 0; i < now->len; i++) {
-        put_section(now->keys[i], now->items[i], out);
-    }
+    spec_print_sections(now, out);
 }
 
 enum err_code spec_text_set(const char *text,

@@ -35,5 +35,7 @@ enum err_code spec_text_replace(char **text,
 struct yaml_node;
 /* Appends the node as YAML on one line. */
 void spec_print_flow(const struct yaml_node *root, struct strbuf *out);
+/* Appends a map as the lines of a sweep file. */
+void spec_print_sections(const struct yaml_node *root, struct strbuf *out);
 
 #endif

@@ -229,6 +229,12 @@ static void read_all(struct spec_item root,
                   spec_describe(root.node, found));
         return;
     }
+    if (yaml_get(root.node, "matrix") != NULL) {
+        spec_fail(spec_get(root, "matrix"),
+                  "'matrix' defines several sweeps, but this command needs a single "
+                  "one; a matrix file works with winnow run, submit and plan");
+        return;
+    }
     struct spec_map file = spec_map(root);
     spec->once = spec_runs_once(root);
     spec->no_objective = spec_lacks_objective(root);

@@ -231,6 +231,11 @@ static void read_file(struct spec_item root, struct workflow *workflow)
 {
     const struct spec_key_names step_only = step_only_keys();
     const struct spec_key_names shared = shared_keys(STEP_SWEEP);
+    if (yaml_get(root.node, "matrix") != NULL) {
+        spec_fail(spec_get(root, "matrix"), "'matrix' cannot be combined with 'steps'; "
+                                            "move it to a sweep file of its own");
+        return;
+    }
     for (size_t i = 0; i < step_only.len; i++) {
         size_t at = yaml_find(root.node, step_only.ptr[i]);
         if (at < root.node->len) {

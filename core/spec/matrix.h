@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* matrix.h – expands a file with `matrix` into one ordinary sweep file per cell. */
+#ifndef CORE_SPEC_MATRIX_H
+#define CORE_SPEC_MATRIX_H
+
+#include "base/json.h"
+#include "core/spec/spec_read.h"
+
+#define MATRIX_CELLS_MAX 10000
+
+struct matrix_cell {
+    char *name;
+    char *values;                 /* TAG_CELL */
+    char *text;                   /* a complete sweep file with that name */
+    const struct yaml_node *tree; /* of `text`, with positions in the user's file */
+    size_t variant;               /* equal for cells with the same overrides */
+};
+
+struct matrix {
+    char *name;
+    json_t *keys;              /* array, in file order */
+    struct matrix_cell *cells; /* the last key changes fastest */
+    size_t len;                /* 0: the file has no matrix */
+    json_t *must_pass; /* object of the keys that have no effect unless the program gets
+                          them */
+    struct yaml_node *root;
+    VEC(struct yaml_node *)
+    nodes; /* of the cells' trees, which share the rest with `root` */
+};
+
+struct matrix_input {
+    const char *text, *source;
+    /* These decide whether the program uses a label. Both may be empty. */
+    struct str mlproject;
+    struct str config_names; /* as config_file_names writes them */
+};
+
+/* Does not validate the cells as sweeps. Call matrix_fini also after an error. */
+enum err_code matrix_expand(const struct matrix_input *input,
+                            struct matrix *out,
+                            struct err *err) MUST_USE;
+void matrix_fini(struct matrix *matrix);
+#define AUTO_MATRIX CLEANUP(matrix_fini)
+
+#endif
