@@ -342,6 +342,33 @@ static void adapt_search(struct expansion *e, struct yaml_node **tree)
            seed != NULL ? seed : new_scalar(e, shared, NULL));
 }
 
+/* Enqueued points must list fixed parameters too. One with another value is meant for
+ * other cells. */
+static void adapt_enqueued(struct expansion *e, struct yaml_node **tree)
+{
+    const struct yaml_node *list = yaml_get(*tree, "enqueue");
+    const struct yaml_node *fixed = yaml_get(*tree, "params");
+    if (list == NULL || list->kind != YAML_SEQ) {
+        return;
+    }
+    struct yaml_node *own = new_node(e, YAML_SEQ, list);
+    for (size_t i = 0; i < list->len && yaml_get(*tree, "space") != NULL; i++) {
+        struct yaml_node *point = list->items[i];
+        for (size_t k = 0; k < count_keys(fixed) && point != NULL; k++) {
+            const char *name = fixed->keys[k]->text;
+            const struct yaml_node *given = yaml_get(point, name);
+            if (!is_map(fixed->items[k]) && !has_in(*tree, "space", name)) {
+                bool fits = given == NULL || yaml_equal(given, fixed->items[k]);
+                point = fits ? with_key(e, point, name, fixed->items[k]) : NULL;
+            }
+        }
+        if (point != NULL) {
+            append_entry(own, NULL, point);
+        }
+    }
+    *tree = with_key(e, *tree, "enqueue", own->len > 0 ? own : NULL);
+}
+
 /* Appends a value to a cell's name. False if other values could give the same name. */
 static bool add_name_part(const char *value, bool is_last, struct strbuf *name)
 {
@@ -432,6 +459,7 @@ static void add_cell(struct expansion *e, struct yaml_node *tree, size_t number)
     add_labels(e, &tree, strbuf_str(&uses));
     add_inactive(e, &tree, strbuf_str(&uses));
     adapt_search(e, &tree);
+    adapt_enqueued(e, &tree);
     cell->tree = tree;
     cell->text = print_cell(e, tree);
 }

@@ -157,6 +157,8 @@ def run_search(loader: Any, config: Any, settings: Settings, arguments: list[str
         out.write(_sweep_file.file_text(file))
     results_path = os.path.join(directory, RESULTS_FILE)
     log.info(f"Sweep output dir: {directory}")
+    if note := _sweep_file.partial_grid_note(file):
+        log.info(note)
     options = ["--new", *options] if is_new else options
     if detaches(options):
         sweep_id = run_detached(file_path, file["name"], options)

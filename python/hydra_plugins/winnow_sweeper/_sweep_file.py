@@ -2,8 +2,10 @@
 """Converts the sweeper's settings to a sweep file and the options of `winnow run`."""
 from __future__ import annotations
 
+import contextlib
 import json
 import logging
+import math
 import os
 import re
 from typing import Any
@@ -26,7 +28,7 @@ OPTUNA_OPTIONS = {
 RESERVED_KEYS = {
     "sweep": "remove it", "command": "remove it", "config": "remove it", "open": "remove it",
     "name": "use hydra.sweeper.study_name", "objectives": "use hydra.sweeper.direction",
-    "pools": "use hydra.sweeper.pool",
+    "pools": "use hydra.sweeper.pool", "matrix": "use a sweep file and `winnow run`",
     "objective.metric": "return the objective from the main function",
     "objective.goal": "use hydra.sweeper.direction",
 }
@@ -181,6 +183,28 @@ def sweep_file(settings: Settings, parameters: dict[str, Any], search: dict[str,
     file.update(search=search, stop=_stop_section(settings),
                 budget=_budget_section(settings, search["sampler"] == "grid"))
     return {key: value for key, value in file.items() if value != {}}
+
+
+def _count_values(parameter: Any) -> int:
+    """0 for an interval or a conditional parameter."""
+    if not isinstance(parameter, dict) or "when" in parameter:
+        return 0
+    if "step" in parameter:
+        with contextlib.suppress(TypeError, ValueError, KeyError, ZeroDivisionError):
+            low, high = parameter.get("int") or parameter["float"]
+            return int(round((high - low) / parameter["step"])) + 1
+    return len(parameter.get("choice", ()))
+
+
+def partial_grid_note(file: dict[str, Any]) -> str | None:
+    """Hydra's own sweeper runs every combination, so users may expect that here too."""
+    points = math.prod(map(_count_values, file.get("space", {}).values()))
+    trials = file.get("budget", {}).get("trials")
+    if not isinstance(trials, int) or trials >= points or file.keys() & {"forbid", "order", "sum"}:
+        return None
+    return (f"only {trials} of the {points} combinations will run; set hydra.sweeper.n_trials="
+            f"{points} for all of them, or use `matrix` in a sweep file to tune each method or "
+            "dataset separately")
 
 
 def run_options(settings: Settings) -> list[str]:

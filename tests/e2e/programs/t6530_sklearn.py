@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """examples/sklearn-digits: metrics after each iteration of an unmodified script, and early
-stopping acting on them."""
+stopping acting on them. examples/compare-models: its table has what the script prints."""
 
 import shutil
 import subprocess
 import sys
 
-from lab import equal, main, repo
+from lab import Lab, equal, main, repo
 
 if subprocess.run(["python3", "-c", "import sklearn"], capture_output=True).returncode:
     print("skipped: python3-sklearn is not installed")
@@ -30,4 +30,18 @@ def example(lab):
         assert trial["state"] != "finished" or len(steps) == 60, trial
 
 
-main(example)
+def comparison(lab: Lab) -> None:
+    shutil.copytree(repo("examples", "compare-models"), lab.path("compare"))
+    file = lab.path("compare/sweep.yaml")
+    plan = lab.json("plan", file)
+    equal((len(plan["cells"]), plan["trials"], plan["runs"]), (9, 72, 216))
+    lab.winnow("run", file, "--set", "matrix.dataset=wine", "--set", "budget.trials=1",
+               "--set", "repeats.seeds=[1]")
+    rows = lab.json("table", "models")
+    equal([row["params"]["model"] for row in rows], ["svm", "knn", "tree"])
+    printed = subprocess.check_output(plan["cells"][0]["samples"][0]["argv"],
+                                      cwd=lab.path("compare"), text=True)
+    equal(rows[0]["metrics"]["test_acc"]["mean"], float(printed.rpartition("=")[2]))
+
+
+main(example, comparison)

@@ -5,7 +5,7 @@ import json
 import os
 import sys
 
-from lab import WINNOW, equal, main, repo
+from lab import WINNOW, Lab, equal, main, repo
 
 sys.path.insert(0, repo("python"))
 os.environ["WINNOW_PROGRAM"] = WINNOW
@@ -149,6 +149,14 @@ def test_imports_are_relative_to_the_application(lab):
     equal([source["file"] for source in file["import"]], [lab.path("a.db")] * 2 + files[2:])
 
 
+def test_partial_grid(lab: Lab) -> None:
+    grid = {"data": {"choice": ["a", "b", "c"]}, "seed": _values.steps(0, 10, 1, False)}
+    assert "only 20 of the 30 " in _sweep_file.partial_grid_note(build(lab, grid))
+    for file in (build(lab, grid, n_trials=30), build(lab, grid, sampler="grid"),
+                 build(lab, {**grid, **SPACE})):
+        equal(_sweep_file.partial_grid_note(file), None)
+
+
 main(test_choices_keep_their_types, test_ranges_equal_those_of_convert, test_return_values,
      test_settings, test_trial_command, test_only_the_same_search_continues,
-     test_files_that_trials_used, test_imports_are_relative_to_the_application)
+     test_files_that_trials_used, test_imports_are_relative_to_the_application, test_partial_grid)

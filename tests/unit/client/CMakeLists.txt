@@ -7,5 +7,6 @@ target_compile_definitions(test_help_text PRIVATE
   "FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/fixtures/help\"")
 add_unit_test(source test_source.c LIBS infer)
 add_unit_test(metric_source test_metric_source.c LIBS plan)
+add_unit_test(matrix_file test_matrix_file.c LIBS plan)
 add_unit_test(mlflow_meta test_meta.c LIBS mlflow base)
 add_unit_test(mlflow_target test_target.c LIBS mlflow base base_sys)
