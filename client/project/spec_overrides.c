@@ -78,14 +78,15 @@ static bool list_has(const struct yaml_node *list, const struct yaml_node *value
 
 /* Selects existing values of a matrix key by forbidding the others, so that labels keep
  * their overrides and expressions stay valid. False if `value` is no such selection. */
-static bool select_cells(char **text, const char *name, const char *value)
+static bool select_cells(char **text,
+                         const struct yaml_node *root,
+                         const char *name,
+                         const char *value)
 {
-    AUTO_YAML struct yaml_node *root = NULL;
     AUTO_YAML struct yaml_node *given = NULL;
     AUTO_STRBUF struct strbuf rule = STRBUF_INIT(EXPR_BYTES_MAX);
     AUTO_STRBUF struct strbuf rules = STRBUF_INIT(SIZE_MAX / 2);
-    if (yaml_parse(*text, strlen(*text), "", &root, NULL) != ERR_OK
-        || yaml_parse(value, strlen(value), "", &given, NULL) != ERR_OK) {
+    if (yaml_parse(value, strlen(value), "", &given, NULL) != ERR_OK) {
         return false;
     }
     const struct yaml_node *axis = yaml_get(yaml_get(root, "matrix"), name);
@@ -117,6 +118,27 @@ static bool select_cells(char **text, const char *name, const char *value)
            && spec_text_replace(text, "forbid", rules.ptr, NULL) == ERR_OK;
 }
 
+/* A misspelled key would add an axis, and so replace every cell. */
+static enum err_code
+set_matrix(char **text, const char *key, const char *value, struct err *err)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    const char *name = key + strlen("matrix.");
+    if (yaml_parse(*text, strlen(*text), "sweep.yaml", &root, err) != ERR_OK) {
+        return err->code;
+    }
+    const struct yaml_node *matrix = yaml_get(root, "matrix");
+    if (matrix != NULL && yaml_get(matrix, name) == NULL && strchr(name, '.') == NULL) {
+        return err_set(
+            err, ERR_INVALID,
+            "'matrix' has no key '%s'; correct the name, or add the key to the file",
+            name);
+    }
+    return select_cells(text, root, name, value)
+               ? ERR_OK
+               : spec_text_replace(text, key, value, err);
+}
+
 /* `section` is put in front of the key. */
 static enum err_code
 apply_override(char **text, const char *section, const char *item, struct err *err)
@@ -128,12 +150,10 @@ apply_override(char **text, const char *section, const char *item, struct err *e
                        "--set '%s': expected KEY=VALUE, such as budget.trials=6", key);
     }
     AUTO_FREE char *path = mem_printf("%s%s", section, key + (key[0] == '.'));
-    if (text_has_head(path, "matrix", '.')
-        && select_cells(text, path + strlen("matrix."), equals + 1)) {
-        return ERR_OK;
-    }
     enum err_code code = str_starts(str_from(path), STR_LIT("inputs."))
                              ? set_input(text, path, equals + 1, err)
+                         : text_has_head(path, "matrix", '.')
+                             ? set_matrix(text, path, equals + 1, err)
                              : spec_text_replace(text, path, equals + 1, err);
     return code == ERR_OK ? code : err_wrap(err, "--set");
 }

@@ -212,6 +212,18 @@ fold_node(struct expansion *e, struct yaml_node *node, struct strbuf *uses)
     return strcmp(text, node->text) == 0 ? node : new_scalar(e, text, node);
 }
 
+static struct yaml_node *
+with_condition(struct expansion *e, struct yaml_node *param, struct yaml_node *when)
+{
+    /* An unused range would make a finite space look infinite, and its points repeat.
+     */
+    if (spec_is(spec_at(e->item, when), "false") && yaml_get(param, "float") != NULL) {
+        param = with_key(e, NULL, "choice", get_key(param, "float"));
+    }
+    return with_key(e, param, "when",
+                    spec_is(spec_at(e->item, when), "true") ? NULL : when);
+}
+
 /* False if the whole cell is forbidden. */
 static bool
 fold_forbids(struct expansion *e, struct yaml_node **tree, struct strbuf *uses)
@@ -248,10 +260,8 @@ fold_conditions(struct expansion *e, struct yaml_node **tree, struct strbuf *use
                 json_object_del(e->matrix->must_pass, e->axes.ptr[k].name);
             }
         }
-        when = fold_node(e, when, uses);
-        when = spec_is(spec_at(e->item, when), "true") ? NULL : when;
         set_in(e, tree, "space", space->keys[i]->text,
-               with_key(e, space->items[i], "when", when));
+               with_condition(e, space->items[i], fold_node(e, when, uses)));
     }
 }
 

@@ -77,6 +77,8 @@ static const struct {
       NULL, "p.a 1 t x/y 7|p.b 1 t b 7|" },
     { "command: t {d} {n}\nmatrix: {d: [a, b]}\nspace: {n: [1, 2, 3]}\n"
       "enqueue: [{d: b, n: 3}, {n: 2}]" GRID, NULL, "p.a 3 t a 2|p.b 3 t b 3|" },
+    { "command: t [ {h} ]\nmatrix: {m: [a, b]}\n"
+      "space: {h: {float: [0, 1], guess: 0.5, when: m == a}}" TUNE, NULL, "p.a 5 t 0.5|p.b 1 t|" },
     { "project: {entry: t.sh}\nmatrix: {m: {a: {}, b: {params: {n: 1}}}}", NULL,
       "p.a 1 bash t.sh|p.b 1 bash t.sh --n 1|" },
     { "command: t {d}\nmatrix: {d: [a, b, c]}\nforbid: [d == c]", "matrix.d=[a]", "p.a 1 t a|" },
@@ -127,6 +129,9 @@ static void test_mistakes(void **state)
             assert_string_equal(found, invalid[i].start);
         }
     }
+    AUTO_FREE char *text = mem_strdup("matrix: {data: [a]}");
+    struct err err = { 0 };
+    assert_code(spec_override_apply(&text, "matrix.dta=[a]", &err), ERR_INVALID);
 }
 
 static void test_stable_texts(void **state)
