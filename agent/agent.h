@@ -75,7 +75,7 @@ struct agent_config {
     enum agent_results *results_out; /* set when the agent has closed; may be NULL */
     const char *key_name;            /* of the key that it connects with; NULL: none */
     const char *host;                /* NULL: the machine's name */
-    /* The id of a sweep that runs its stored package despite `in_place`; may be NULL.
+    /* Ids of sweeps that run their stored packages despite `in_place`; may be NULL.
      * Borrowed for the agent's life. */
     const char *packaged_sweep;
     const char *program;     /* "winnow 0.1.0", for people; NULL: "winnow" */

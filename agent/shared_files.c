@@ -82,7 +82,7 @@ static void read_shared(const struct trial *trial, struct trial_writes *writes)
           trial->project != NULL ? work_copy_ancestors(trial->project)->top : NULL }
     };
     write_log_read(trial->scratch->dir, &scope, &writes->log);
-    for (size_t i = 0; i < writes->log.files.len; i++) {
+    for (size_t i = 0; !is_as_by_hand(trial) && i < writes->log.files.len; i++) {
         const struct shared_write *file = &writes->log.files.ptr[i];
         if (file->kind == WRITE_CREATED || file->kind == WRITE_REPLACED) {
             file_versions_add(&writes->shared, file->real, file->real);
@@ -114,9 +114,7 @@ void shared_files_read(const struct trial *trial, struct trial_writes *writes)
     if (!trial->watched) {
         return;
     }
-    if (may_collide) {
-        read_shared(trial, writes);
-    }
+    read_shared(trial, writes);
     write_log_end(trial->scratch->dir);
     if (trial->project != NULL && !work_copy_is_unchanged(trial->project)) {
         read_created(trial, &writes->created);
@@ -236,6 +234,24 @@ static void warn_of_repeat(struct trial *trial,
     trial_set_tag(trial, can_fetch ? TAG_FILES_REUSABLE : TAG_FILES_REPEATED, text);
 }
 
+/* The cells of a matrix run at once, even if each has one trial at a time. */
+static void warn_of_other_sweep(struct trial *trial, const struct write_log *log)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME_COARSE, &now);
+    const char *real = write_watches_overlap(&trial->agent->write_watches,
+                                             trial->key.sweep, log, trial->since, now);
+    struct write_watch *watch = watch_of(trial);
+    if (real != NULL && !watch->has_reported && trial->agent->slots > 1) {
+        AUTO_FREE char *text = mem_printf(
+            "'%s' was written by concurrent trials of different cells or sweeps, so "
+            "they may have read each other's; write to {artifacts}, or pass --slots 1",
+            show_path(real).text);
+        watch->has_reported = true;
+        trial_set_tag(trial, TAG_FILES_SHARED, text);
+    }
+}
+
 void shared_files_report(struct trial *trial,
                          struct trial_writes *writes,
                          const struct capture *capture)
@@ -257,6 +273,7 @@ void shared_files_report(struct trial *trial,
     if (logged != NULL || scanned != NULL) {
         warn_of_collision(trial, text_or(logged, scanned), &writes->log);
     }
+    warn_of_other_sweep(trial, &writes->log);
     if (repeats) {
         warn_of_repeat(trial, &repeated, capture);
     }

@@ -335,7 +335,7 @@ static void print_matrix(const json_t *plan, struct strbuf *out)
 }
 
 static enum err_code plan_matrix(const struct spec_file *file,
-                                 const struct matrix *matrix,
+                                 const struct sweep_matrix *matrix,
                                  const struct where *where,
                                  enum output_format format,
                                  struct strbuf *out,
@@ -400,7 +400,7 @@ static enum err_code plan(const struct opts *opts,
         return err_set(err, ERR_USAGE,
                        "--again and --reuse need a workflow, a file with 'steps'");
     }
-    AUTO_MATRIX struct matrix matrix = { .len = 0 };
+    AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     struct where where;
     where_resolve(opts, &where);
     if ((simulates(opts) && matrix_file_use_first(&file, output_say, err) != ERR_OK)

@@ -144,7 +144,7 @@ enum err_code command_workers_start_agent(struct command_workers *self,
     }
     uint64_t capacity =
         spec != NULL ? offer_capacity(&status, &spec->run.resources) : 0;
-    if (!config->quiet && capacity > 0) {
+    if (!config->quiet && capacity > 0 && config->request.matrix == NULL) {
         parallel_warn(spec, capacity, output_say);
     } else if (spec != NULL && capacity == 0
                && config->workers.attachment.is_detached) {

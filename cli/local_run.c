@@ -191,7 +191,11 @@ say_begin(const struct local_run_config *config, const json_t *sweep, const char
     const char *id = json_text(sweep, "id");
     long long done = json_int(sweep, "finished") + json_int(sweep, "pruned");
     long long total = json_int(sweep, "total");
-    if (done > 0 && total == 0) {
+    if (json_int(sweep, "cells") > 0) {
+        output_say("matrix %s (%.8s), %lld of %lld cells done, home %s", name, id,
+                   json_int(sweep, "cells_done"), json_int(sweep, "cells"),
+                   config->home);
+    } else if (done > 0 && total == 0) {
         output_say("resuming sweep %s (%.8s) at %lld trials, home %s", name, id, done,
                    config->home);
     } else if (done > 0) {
@@ -267,7 +271,8 @@ static enum err_code begin(struct local *local, struct err *err)
         return err->code;
     }
     struct attachment_state state = attachment_state(workers->attachment);
-    local->is_keep_due = strcmp(json_text(sweep, "status"), "created") == 0
+    local->is_keep_due = (strcmp(json_text(sweep, "status"), "created") == 0
+                          || json_flag(sweep, "added"))
                          && config->request.origin == NULL && !state.is_older;
     bool has_work = announce(
         local, sweep,

@@ -12,6 +12,7 @@
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "client/connection/parent_run.h"
 #include "core/entry.h"
 
 #define TAG_CALL_STEPS "winnow.workflow.steps"
@@ -83,26 +84,6 @@ static void take_claim(struct call_run *self)
     json_put_str(self->tags, TAG_CALL_CLAIM, token);
 }
 
-static enum err_code put_experiment(struct call_run *self,
-                                    const char *name,
-                                    json_t *request,
-                                    struct err *err)
-{
-    AUTO_LOOK struct look *look = NULL;
-    AUTO_JSON json_t *query = json_object_with("experiment_name", name);
-    AUTO_JSON json_t *found = NULL;
-    enum err_code code =
-        track(self, EP_EXPERIMENT_CREATE, json_object_with("name", name), NULL, err);
-    if ((code != ERR_OK && code != ERR_EXISTS)
-        || look_open(self->where, &look, err) != ERR_OK
-        || look_track(look, EP_EXPERIMENT_GET_BY_NAME, query, &found, err) != ERR_OK) {
-        return err_wrap(err, "experiment '%s'", name);
-    }
-    json_copy_member(json_object_get(found, "experiment"), "experiment_id", request,
-                     "experiment_id");
-    return ERR_OK;
-}
-
 static enum err_code reopen_run(struct call_run *self, struct err *err)
 {
     json_t *request = json_object_with("run_id", self->continued);
@@ -115,13 +96,6 @@ static enum err_code reopen_run(struct call_run *self, struct err *err)
 static enum err_code create_run(struct call_run *self, struct err *err)
 {
     const struct workflow *workflow = resolver_file(self->resolver)->workflow;
-    AUTO_JSON json_t *request = json_object_with("experiment_id", "0");
-    AUTO_JSON json_t *response = NULL;
-    AUTO_FREE char *user = where_user();
-    if (workflow->experiment != NULL
-        && put_experiment(self, workflow->experiment, request, err) != ERR_OK) {
-        return err->code;
-    }
     if (self->where->connect == NULL && self->claim == NULL) {
         end_killed_calls(self, workflow->name);
         take_claim(self);
@@ -129,16 +103,13 @@ static enum err_code create_run(struct call_run *self, struct err *err)
     if (self->continued != NULL) {
         return reopen_run(self, err);
     }
-    json_put_str(self->tags, "mlflow.user", user);
-    json_put_str(request, "user_id", user);
-    json_put_str(request, "run_name", workflow->name);
-    json_put_i64(request, "start_time", self->start_ms);
-    json_put(request, "tags", json_pairs(self->tags, "key", "value"));
-    if (track(self, EP_RUN_CREATE, mem_take(&request), &response, err) != ERR_OK) {
+    const struct parent_run run = { .name = workflow->name,
+                                    .experiment = workflow->experiment,
+                                    .start_ms = self->start_ms,
+                                    .tags = self->tags };
+    if (parent_run_create(self->where, &run, &self->id, err) != ERR_OK) {
         return err->code;
     }
-    const json_t *info = json_object_get(json_object_get(response, "run"), "info");
-    self->id = mem_strdup(json_text(info, "run_id"));
     json_object_clear(self->tags);
     return ERR_OK;
 }

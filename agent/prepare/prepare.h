@@ -163,7 +163,7 @@ struct preparer {
     char *cache_dir; /* shared with other agents of this machine */
     uint64_t cache_bytes_max;
     bool in_place; /* projects are used where they lie, if they are there */
-    const char *packaged_sweep; /* except by the sweep with this id; may be NULL */
+    const char *packaged_sweep; /* except by the sweeps with these ids; may be NULL */
     const struct preparer_ops *ops;
     void *ctx; /* for ops */
     /* private: */

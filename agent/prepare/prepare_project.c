@@ -141,7 +141,7 @@ bool prepare_is_in_place(const struct preparation *prep)
     bool is_folder =
         project->git == NULL && project->archive == NULL && sweep->spec->code_len == 0;
     bool is_packaged =
-        strcmp(text_or(prep->preparer->packaged_sweep, ""), sweep->sweep_id) == 0;
+        strstr(text_or(prep->preparer->packaged_sweep, ""), sweep->sweep_id) != NULL;
     return prep->preparer->in_place && is_folder && !is_packaged
            && fsx_is_dir(sweep->directory);
 }

@@ -189,8 +189,37 @@ struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep
     return watch;
 }
 
+struct last_writer {
+    uint32_t sweep;
+    struct timespec ended;
+};
+
+const char *write_watches_overlap(struct write_watches *watches,
+                                  uint32_t sweep,
+                                  const struct write_log *log,
+                                  struct timespec since,
+                                  struct timespec now)
+{
+    const char *found = NULL;
+    for (size_t i = 0;
+         i < log->files.len && map_str_len(&watches->last_writers) < ENTRIES_MAX; i++) {
+        const struct shared_write *file = &log->files.ptr[i];
+        const struct last_writer writer = { sweep, now };
+        if (file->kind == WRITE_CREATED || file->kind == WRITE_REPLACED) {
+            AUTO_FREE struct last_writer *last =
+                map_str_set(&watches->last_writers, str_from(file->real),
+                            mem_dup(&writer, sizeof writer));
+            if (last != NULL && last->sweep != sweep && is_before(since, last->ended)) {
+                found = file->real;
+            }
+        }
+    }
+    return found;
+}
+
 void write_watches_fini(struct write_watches *watches)
 {
+    map_str_destroy_all(&watches->last_writers, mem_free);
     void *item = NULL;
     for (size_t at = 0; map_u64_next(&watches->by_sweep, &at, NULL, &item);) {
         struct write_watch *watch = item;

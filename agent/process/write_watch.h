@@ -114,6 +114,7 @@ struct write_watch {
 /* One for each sweep, whatever its revision. Starts zeroed. */
 struct write_watches {
     struct map_u64 by_sweep;
+    struct map_str last_writers; /* by real path */
 };
 
 /* What one attempt wrote. Starts zeroed. */
@@ -130,6 +131,13 @@ struct write_watch *write_watch_of(struct write_watches *watches, uint32_t sweep
 bool write_watch_trial_started(struct write_watch *watch, struct timespec now);
 /* True if the caller is to run the scan and pass it to write_watch_compare. */
 bool write_watch_trial_finished(struct write_watch *watch, struct write_scan *scan_out);
+/* Records the files of a trial that ran from `since` to `now`. Returns one that a trial
+ * of another sweep wrote during that time, borrowed from the log; NULL: none. */
+const char *write_watches_overlap(struct write_watches *watches,
+                                  uint32_t sweep,
+                                  const struct write_log *log,
+                                  struct timespec since,
+                                  struct timespec now);
 /* Reads a bounded number of entries, nearest to the top. Blocking; any thread. */
 void write_scan_run(struct write_scan *scan, const char *path);
 /* Empties the scan. Returns the relative path of the largest shared file, at most once

@@ -19,11 +19,18 @@
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
+#define IDENTICAL_RUNS                                                                 \
+    "all runs of each trial gave the same value. If the program uses random "          \
+    "numbers, its seed is fixed and this does not test luck: pass it "                 \
+    "$WINNOW_SEED, or {seed} if no parameter has that name"
+
+/* Only a matrix has the first one. */
 static const struct output_column columns[] = {
-    { "trial", "trial", OUTPUT_TEXT },     { "value", "value", OUTPUT_TEXT },
-    { "interval", "±", OUTPUT_TEXT },      { "runs", "runs", OUTPUT_TEXT },
-    { "first", "first run", OUTPUT_TEXT }, { "params.*", "", OUTPUT_TEXT },
-    { "verdict", "", OUTPUT_TEXT },        { "failed", "failed", OUTPUT_RARE },
+    { "cell", "cell", OUTPUT_TEXT },     { "trial", "trial", OUTPUT_TEXT },
+    { "value", "value", OUTPUT_TEXT },   { "interval", "±", OUTPUT_TEXT },
+    { "runs", "runs", OUTPUT_TEXT },     { "first", "first run", OUTPUT_TEXT },
+    { "params.*", "", OUTPUT_TEXT },     { "verdict", "", OUTPUT_TEXT },
+    { "failed", "failed", OUTPUT_RARE },
 };
 
 static const char *verdict_of(const struct confirm *confirm, size_t i)
@@ -142,10 +149,7 @@ static void print_warnings(const struct confirm *confirm)
         output_say("the trials are compared in the first objective only");
     }
     if (identical > 0 && identical == repeated) {
-        output_say(
-            "all runs of each trial gave the same value. If the program uses random "
-            "numbers, its seed is fixed and this does not test luck: pass it "
-            "$WINNOW_SEED, or {seed} if no parameter has that name");
+        output_say(IDENTICAL_RUNS);
     } else if (confirm->leaderboard.len > 0
                && finalist_has_identical_runs(&confirm->leaderboard.finalists[0])) {
         output_say(
@@ -242,7 +246,7 @@ static int print(struct confirm *confirm, enum output_format format)
     for (size_t i = 0; i < confirm->leaderboard.len; i++) {
         json_push(rows, make_row(confirm, i));
     }
-    output_rows(rows, columns, ARRAY_LEN(columns), format, 0, &out);
+    output_rows(rows, columns + 1, ARRAY_LEN(columns) - 1, format, 0, &out);
     int status = output_flush_as(&out, format);
     print_warnings(confirm);
     warn_of_pruned(confirm);
@@ -343,73 +347,189 @@ static enum err_code queue_repeats(const struct where *where,
     return code;
 }
 
-static int cmd_confirm(const struct opts *opts)
-{
+/* A sweep, or a cell of a matrix. */
+struct target {
+    struct ev_steer steer;
     uint32_t numbers[RUNS_MAX];
-    AUTO_JSON json_t *response = NULL;
+    struct confirm confirm;
+    json_t *response;
+};
+
+struct confirmation {
+    const struct opts *opts;
     struct where where;
-    struct err err = { 0 };
-    struct confirm confirm = { .spec = NULL };
-    enum output_format format = OUTPUT_TABLE;
-    struct ev_steer steer = { .verb = STEER_CONFIRM,
-                              .sweep = opts->args[0],
-                              .cause = "confirmed from the command line",
-                              .confirm = { .trials = numbers, .best = 5, .runs = 5 } };
-    bool held = true;
-    bool runs_package = false;
-    int status = 0;
-    struct opt_reader r = { .opts = opts, .err = &err };
-    opt_u32(&r, OPT_TOP, 1, &steer.confirm.best);
-    opt_u32(&r, OPT_REPEATS, 2, &steer.confirm.runs);
-    enum err_code code = r.code == ERR_OK ? place_check_options(opts, &err) : r.code;
-    if (code == ERR_OK
-        && (steer.confirm.best > RUNS_MAX || steer.confirm.runs >= RUNS_MAX)) {
-        code =
-            err_set(&err, ERR_USAGE, "-k can be at most %u, and --repeats at most %u",
-                    RUNS_MAX, RUNS_MAX - 1);
+    json_t *cells; /* NULL: it is one sweep */
+    VEC(struct target) targets;
+    bool runs_package, runs_here;
+};
+
+static void confirmation_fini(struct confirmation *self)
+{
+    for (size_t i = 0; i < self->targets.len; i++) {
+        confirm_fini(&self->targets.ptr[i].confirm);
+        json_decref(self->targets.ptr[i].response);
     }
-    if (code == ERR_OK) {
-        code = output_format_get(opts, &format, &err);
+    vec_fini(&self->targets);
+    json_decref(self->cells);
+}
+
+static enum err_code find_targets(struct confirmation *self, struct err *err)
+{
+    const struct opts *opts = self->opts;
+    struct target target = { .steer = { .verb = STEER_CONFIRM,
+                                        .sweep = opts->args[0],
+                                        .cause = "confirmed from the command line",
+                                        .confirm = { .best = 5, .runs = 5 } } };
+    struct opt_reader r = { .opts = opts, .err = err };
+    opt_u32(&r, OPT_TOP, 1, &target.steer.confirm.best);
+    opt_u32(&r, OPT_REPEATS, 2, &target.steer.confirm.runs);
+    if (r.code != ERR_OK || place_check_options(opts, err) != ERR_OK) {
+        return err->code;
     }
-    if (code == ERR_OK) {
-        where_resolve(opts, &where);
-        json_decref(attach_find_service(&where, steer.sweep));
-        confirm.wanted = steer.confirm.best;
-        steer.confirm.trials_len = confirm_choose(&where, &steer, numbers);
+    if (target.steer.confirm.best > RUNS_MAX || target.steer.confirm.runs >= RUNS_MAX) {
+        return err_set(err, ERR_USAGE, "-k can be at most %u, and --repeats at most %u",
+                       RUNS_MAX, RUNS_MAX - 1);
     }
-    if (code == ERR_OK && opt_given(opts, OPT_GUESS)) {
-        code = confirm_add_guess(&where, &steer, numbers, &confirm, &err);
+    target.confirm.wanted = target.steer.confirm.best;
+    json_decref(attach_find_service(&self->where, opts->args[0]));
+    self->cells = matrix_current_cells(&self->where, opts->args[0]);
+    if (self->cells == NULL) {
+        vec_push(&self->targets, target);
     }
-    if (code == ERR_OK) {
-        code = check_project(opts, &where, &steer, &runs_package, &err);
-    }
-    if (code == ERR_OK) {
-        held = !where_needs_workers(&where, steer.sweep);
-        code = queue_repeats(&where, steer, !held, &response, &err);
-    }
-    if (code == ERR_OK && held) {
-        place_warn_unused(opts);
-    }
-    if (code == ERR_OK && !held
-        && strcmp(json_text(response, "state"), "running") == 0) {
-        AUTO_FREE char *id = NULL;
-        status =
-            resume_sweep(opts, &where, json_text(response, "id"), runs_package, &id);
-        if (status == 0 && opt_given(opts, OPT_DETACH)) {
-            output_say(
-                "once the repeats have finished, the same command prints the result");
-            return 0;
+    for (size_t i = 0; i < json_array_size(self->cells); i++) {
+        const json_t *cell = json_array_get(self->cells, i);
+        if (strcmp(json_text(cell, "state"), "running") == 0
+            && json_int(json_object_get(cell, "trials"), "finished") == 0) {
+            return err_set(err, ERR_STATE,
+                           "cell %s has no result yet; let the matrix finish first",
+                           json_text(cell, "name"));
+        }
+        if (json_int(json_object_get(cell, "trials"), "finished") > 0) {
+            target.steer.sweep = json_text(cell, "id");
+            vec_push(&self->targets, target);
         }
     }
-    if (code == ERR_OK && status == 0) {
-        code = confirm_read(&where, response, &confirm, &err);
+    return self->targets.len > 0
+               ? ERR_OK
+               : err_set(err, ERR_STATE, "no cell has a finished trial");
+}
+
+static enum err_code choose_trials(struct confirmation *self, struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < self->targets.len && code == ERR_OK; i++) {
+        struct target *target = &self->targets.ptr[i];
+        struct ev_steer *steer = &target->steer;
+        steer->confirm.trials = target->numbers;
+        steer->confirm.trials_len =
+            confirm_choose(&self->where, steer, target->numbers);
+        if (opt_given(self->opts, OPT_GUESS)) {
+            code = confirm_add_guess(&self->where, steer, target->numbers,
+                                     &target->confirm, err);
+        }
+        if (code == ERR_OK && !self->runs_package) {
+            code = check_project(self->opts, &self->where, steer, &self->runs_package,
+                                 err);
+        }
     }
-    if (code == ERR_OK && status == 0) {
-        status = print(&confirm, format);
-        report_files(&where, steer.sweep, json_array_get(confirm.best, 0));
+    return code;
+}
+
+/* Returns an exit status. Leaves runs_here set if it has started the repeats. */
+static int run_repeats(struct confirmation *self)
+{
+    AUTO_STRBUF struct strbuf ids = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_FREE char *unused = NULL;
+    struct err err = { 0 };
+    bool needs_workers = where_needs_workers(&self->where, self->opts->args[0]);
+    for (size_t i = 0; i < self->targets.len; i++) {
+        struct target *target = &self->targets.ptr[i];
+        if (queue_repeats(&self->where, target->steer, needs_workers, &target->response,
+                          &err)
+            != ERR_OK) {
+            return output_fail(&err);
+        }
+        strbuf_addf(&ids, "%s%s", i > 0 ? " " : "", json_text(target->response, "id"));
+        self->runs_here |=
+            needs_workers
+            && strcmp(json_text(target->response, "state"), "running") == 0;
     }
-    confirm_fini(&confirm);
-    return code == ERR_OK ? status : output_fail(&err);
+    if (!needs_workers) {
+        place_warn_unused(self->opts);
+    }
+    const char *ref = self->cells != NULL ? self->opts->args[0] : strbuf_cstr(&ids);
+    return self->runs_here
+               ? resume_sweep(self->opts, &self->where, ref,
+                              self->runs_package ? strbuf_cstr(&ids) : NULL, &unused)
+               : 0;
+}
+
+/* People get the matrix's table, and programs the trials of each cell. */
+static int print_cells(struct confirmation *self, enum output_format format)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_JSON json_t *rows = json_array();
+    const char *unfinished = NULL;
+    bool are_identical = true;
+    for (size_t i = 0; i < self->targets.len; i++) {
+        struct confirm *confirm = &self->targets.ptr[i].confirm;
+        leaderboard_sort(&confirm->leaderboard);
+        unfinished = text_or(unfinished, confirm->unfinished);
+        for (size_t k = 0; k < confirm->leaderboard.len; k++) {
+            json_t *row = make_row(confirm, k);
+            json_copy_member(self->targets.ptr[i].response, "name", row, "cell");
+            json_push(rows, row);
+            are_identical &=
+                finalist_has_identical_runs(&confirm->leaderboard.finalists[k]);
+        }
+    }
+    output_rows(rows, columns, ARRAY_LEN(columns), format, 0, &out);
+    int status = format == OUTPUT_TABLE
+                     ? local_run_result(&self->where, self->opts->args[0], true, true)
+                     : output_flush_as(&out, format);
+    if (are_identical) {
+        output_say(IDENTICAL_RUNS);
+    }
+    if (unfinished != NULL) {
+        output_say("some repeats have not run: %s", unfinished);
+    }
+    return unfinished != NULL ? 1 : status;
+}
+
+static int cmd_confirm(const struct opts *opts)
+{
+    CLEANUP(confirmation_fini) struct confirmation self = { .opts = opts };
+    enum output_format format = OUTPUT_TABLE;
+    struct err err = { 0 };
+    where_resolve(opts, &self.where);
+    if (output_format_get(opts, &format, &err) != ERR_OK
+        || find_targets(&self, &err) != ERR_OK
+        || choose_trials(&self, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    int status = run_repeats(&self);
+    if (status != 0) {
+        return status;
+    }
+    if (self.runs_here && opt_given(opts, OPT_DETACH)) {
+        output_say(
+            "once the repeats have finished, the same command prints the result");
+        return 0;
+    }
+    for (size_t i = 0; i < self.targets.len; i++) {
+        struct target *target = &self.targets.ptr[i];
+        if (confirm_read(&self.where, target->response, &target->confirm, &err)
+            != ERR_OK) {
+            return output_fail(&err);
+        }
+    }
+    if (self.cells != NULL) {
+        return print_cells(&self, format);
+    }
+    struct confirm *confirm = &self.targets.ptr[0].confirm;
+    status = print(confirm, format);
+    report_files(&self.where, opts->args[0], json_array_get(confirm->best, 0));
+    return status;
 }
 
 /* clang-format off */
@@ -425,7 +545,8 @@ const struct verb cli_confirm = {
     .summary = "Repeat the best trials to test whether the winner is significant",
     .text = "Runs each of the best trials with new seeds until it has --repeats additional\n"
             "runs. Trials are ranked by these runs only, because the first run may have been\n"
-            "lucky. Unless another process runs the sweep, they run as with `winnow resume`.\n\n"
+            "lucky. Unless another process runs the sweep, they run as with `winnow resume`.\n"
+            "For a matrix, this is done in each cell.\n\n"
             REF_TEXT,
     .example = "  winnow confirm last -k 5 --repeats 5\n",
 };

@@ -51,8 +51,7 @@ static json_t *find_sweep(const struct local_run_config *config,
                           const struct where *where)
 {
     AUTO_JSON json_t *sweep = NULL;
-    const char *ref = config->request.file != NULL ? config->request.spec->name
-                                                   : config->request.sweep;
+    const char *ref = start_request_ref(&config->request);
     if (config->request.wish == WISH_NEW
         || where_ask(where, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
         return NULL;
@@ -166,8 +165,7 @@ static int follow_to_end(const struct local_run_config *config,
                          const char *id)
 {
     struct err err = { 0 };
-    uint64_t total =
-        config->request.spec != NULL ? sweep_spec_trials(config->request.spec) : 0;
+    uint64_t total = start_request_trials(&config->request);
     driver_pipe_report(config->driver, id, 0);
     output_say("following it; Ctrl-C exits this command and leaves the sweep running");
     return follow_sweep(where, id, total, config->quiet, &err) == ERR_OK

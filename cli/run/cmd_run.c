@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cmd_run.c – `winnow run FILE`: reads the options, the sweep file and its
  * project. */
+#include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "cli/cli.h"
 #include "cli/offer.h"
 #include "cli/pool/pool_options.h"
+#include "cli/run/earlier_sweep.h"
 #include "cli/run/internal.h"
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
@@ -52,10 +54,43 @@ static void warn_shared_model_path(const struct sweep_spec *spec,
     }
 }
 
+static int run_sweep(const struct opts *opts,
+                     const struct where *where,
+                     struct local_run_config config)
+{
+    AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
+    const struct sweep_spec *spec = config.request.spec;
+    const struct matrix_start *matrix = config.request.matrix;
+    const char *pool = config.workers.pool;
+    struct err err = { 0 };
+    bool has_pool = pool != NULL || spec->pools_len > 0;
+    /* New cells may join a matrix that runs elsewhere. */
+    const char *earlier = matrix != NULL ? json_str(matrix->parent, "id") : NULL;
+    bool elsewhere =
+        has_pool || (earlier != NULL && place_is_pool(opts, where->home, earlier));
+    if (where_prepare_home(where, &err) != ERR_OK
+        || inputs_send(where, config.request.file, spec, &err) != ERR_OK
+        || pack_first(config.request.file, spec, elsewhere, where->home, &sent, &err)
+               != ERR_OK) {
+        return output_fail(&err);
+    }
+    pool_warn_idle_gpus(spec, pool, output_say);
+    config.request.origin = sent.origin.package != NULL ? &sent.origin : NULL;
+    if (config.request.origin == NULL) {
+        warn_shared_model_path(spec, &config.workers.offer);
+    }
+    config.workers.attachment.has_pool = has_pool;
+    /* Local slots are known once the agent has started. */
+    if (has_pool && matrix == NULL) {
+        parallel_warn(spec, parallel_pool_slots(spec, pool), output_say);
+    }
+    return resume_or_start(opts, &config);
+}
+
 static int cmd_run(const struct opts *opts)
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
-    AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
+    AUTO_MATRIX_START struct matrix_start matrix = { .cells = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     struct where where;
     struct err err = { 0 };
@@ -69,10 +104,7 @@ static int cmd_run(const struct opts *opts)
         .workers.attachment.http = opts->values[OPT_HTTP],
         .workers.attachment.options.artifacts = opts->values[OPT_ARTIFACTS],
         .quiet = opt_given(opts, OPT_QUIET),
-        .request.file = &file,
-        .request.wish = opt_given(opts, OPT_NEW)        ? WISH_NEW
-                        : opt_given(opts, OPT_CONTINUE) ? WISH_CONTINUE
-                                                        : WISH_NONE,
+
     };
     if (opt_given(opts, OPT_NEW) && opt_given(opts, OPT_CONTINUE)) {
         err_set(&err, ERR_USAGE, "run: give --continue or --new, not both");
@@ -98,30 +130,12 @@ static int cmd_run(const struct opts *opts)
     }
     file.is_local = pool_text_shares_files(pool);
     if (workflow_refuse_options(opts, &err) != ERR_OK
-        || spec_file_parse(&file, output_say, &spec, &err) != ERR_OK
-        || spec_file_warn(&file, spec, false, output_say, &err) != ERR_OK
-        || inputs_pin(&file, &spec, &where, &err) != ERR_OK
-        || spec_file_read_imports(&file, spec, &where, opt_given(opts, OPT_NEW), &err)
-               != ERR_OK
-        || where_prepare_home(&where, &err) != ERR_OK
-        || inputs_send(&where, &file, spec, &err) != ERR_OK
-        || pack_first(&file, spec, pool != NULL || spec->pools_len > 0, where.home,
-                      &sent, &err)
-               != ERR_OK) {
+        || sweep_file_load(opts, &where, &file, &spec, &matrix, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    pool_warn_idle_gpus(spec, pool, output_say);
-    config.request.spec = spec;
-    config.request.origin = sent.origin.package != NULL ? &sent.origin : NULL;
-    if (config.request.origin == NULL) {
-        warn_shared_model_path(spec, &config.workers.offer);
-    }
-    config.workers.attachment.has_pool = pool != NULL || spec->pools_len > 0;
-    /* Local slots are known once the agent has started. */
-    if (config.workers.attachment.has_pool) {
-        parallel_warn(spec, parallel_pool_slots(spec, pool), output_say);
-    }
-    return resume_or_start(opts, &config);
+    config.request = start_request_of(&file, spec, &matrix);
+    config.request.wish = sweep_file_wish(opts);
+    return run_sweep(opts, &where, config);
 }
 
 /* clang-format off */
@@ -162,6 +176,8 @@ const struct verb cli_run = {
             "PBS or LSF pool, the coordinator runs as a one-CPU job that resubmits itself\n"
             "before its time limit and after a crash. Otherwise it runs in the background on\n"
             "this machine. Run the same command again to attach to it.\n\n"
+            "A FILE with `matrix` runs a sweep for each cell, and prints their table. Running\n"
+            "it again runs only what is missing. --slots and --max-jobs are totals.\n\n"
             "A FILE with `steps` is a workflow. Each step that has changed runs as soon as\n"
             "the steps that it refers to have finished, and a failure stops only the steps\n"
             "that depend on it. Without --pool, the agents of `winnow coordinator` are used\n"

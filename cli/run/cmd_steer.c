@@ -264,7 +264,7 @@ static int cmd_resume(const struct opts *opts)
         opt_warn_unused(
             opts, OPTS(OPT_OUTPUT),
             "when resume runs the sweep itself; use winnow best -o afterwards");
-        return resume_sweep(opts, &where, opts->args[0], false, NULL);
+        return resume_sweep(opts, &where, opts->args[0], NULL, NULL);
     }
     if (code == ERR_NOTFOUND) {
         code = where_explain_not_found(&where, opts->args[0], &err);

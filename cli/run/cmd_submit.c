@@ -14,6 +14,7 @@
 #include "cli/io/output.h"
 #include "cli/local_run.h"
 #include "cli/pool/pool_options.h"
+#include "cli/run/earlier_sweep.h"
 #include "cli/run/internal.h"
 #include "cli/run/resume.h"
 #include "client/launch/launch.h"
@@ -42,12 +43,13 @@ static void say_outside(const struct sweep_spec *spec,
 /* Packs and sends the project, then asks for the sweep. */
 static enum err_code submit_file(struct ev_submit submit,
                                  const struct where *where,
-                                 const struct spec_file *file,
-                                 const struct sweep_spec *spec,
+                                 const struct start_request *request,
                                  json_t **answer_out,
                                  struct err *err)
 {
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
+    const struct spec_file *file = request->file;
+    const struct sweep_spec *spec = request->spec;
     /* Packing may take its time: first a look whether anybody is there. */
     enum err_code code = where_request(where, "ping", NULL, NULL, err);
     if (code == ERR_OK) {
@@ -61,7 +63,9 @@ static enum err_code submit_file(struct ev_submit submit,
     }
     submit.text = spec->text; /* without the password of its project */
     submit.origin = sent.origin;
-    return where_submit(where, &submit, answer_out, err);
+    return request->matrix != NULL
+               ? matrix_start_submit(request->matrix, where, &submit, answer_out, err)
+               : where_submit(where, &submit, answer_out, err);
 }
 
 /* The coordinator that a command has started has no agents to offer. The sweep runs as
@@ -122,7 +126,7 @@ static int run_beside(const struct opts *opts,
     detached.values[OPT_COORDINATOR] =
         launch->job_pool != NULL && launch->pool != NULL ? "job" : "here";
     AUTO_FREE char *unused = NULL;
-    return needs_workers ? resume_sweep(&detached, where, id, false, &unused) : 0;
+    return needs_workers ? resume_sweep(&detached, where, id, NULL, &unused) : 0;
 }
 
 /* total_out: trials of the sweep, 0 when only time bounds it. */
@@ -135,28 +139,27 @@ static enum err_code submit(const struct opts *opts,
 {
     AUTO_SPEC_FILE struct spec_file file = { .text = NULL };
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    AUTO_MATRIX_START struct matrix_start matrix = { .cells = NULL };
     if (sweep_option_read(opts, &file, err) != ERR_OK) {
         return err->code;
     }
     file.is_local = neighbour->exists && pool_text_shares_files(neighbour->launch.pool);
     if (workflow_refuse_options(opts, err) != ERR_OK
-        || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
-        || spec_file_warn(&file, spec, false, output_say, err) != ERR_OK
-        || inputs_pin(&file, &spec, where, err) != ERR_OK
-        || spec_file_read_imports(&file, spec, where, opt_given(opts, OPT_NEW), err)
-               != ERR_OK) {
+        || sweep_file_load(opts, where, &file, &spec, &matrix, err) != ERR_OK) {
         return err->code;
     }
-    pool_warn_idle_gpus(spec, NULL, output_say);
-    *total_out = sweep_spec_trials(spec);
+    const struct start_request request = start_request_of(&file, spec, &matrix);
+    pool_warn_idle_gpus(request.spec, NULL, output_say);
+    *total_out = start_request_trials(&request);
     struct ev_submit event = spec_file_submit(&file, opt_given(opts, OPT_NEW));
     event.reserve = neighbour->exists && !neighbour->is_joined;
-    enum err_code code = submit_file(event, where, &file, spec, answer_out, err);
+    enum err_code code = submit_file(event, where, &request, answer_out, err);
     if (code == ERR_OK) {
         spec_file_report_imports(&file, json_str(*answer_out, "status"), output_say);
     }
     if (code == ERR_OK && where->connect == NULL) { /* for a later `winnow resume` */
-        shell_environment_record(where->home, json_text(*answer_out, "id"), spec, NULL);
+        shell_environment_record(where->home, json_text(*answer_out, "id"),
+                                 request.spec, NULL);
     }
     if (code == ERR_CLOSED && where->connect == NULL) {
         return err_set(err, code,
@@ -172,7 +175,8 @@ static enum err_code submit(const struct opts *opts,
 static void say_changed(const struct opts *opts, const char *home, const json_t *answer)
 {
     const char *name = json_str(answer, "name");
-    if (json_str(answer, "kept_edit") != NULL) {
+    if (json_str(answer, "kept_edit") != NULL
+        || json_str(answer, "changed_cells") != NULL) {
         local_sweep_say_changes(home, answer);
     }
     if (json_flag(answer, "project_changed") && !opt_given(opts, OPT_QUIET)) {

@@ -9,6 +9,8 @@
 #include "base/shell_word.h"
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
+#include "client/project/inputs.h"
+#include "client/project/spec_load.h"
 #include "client/start/decide.h"
 
 #define QUESTION    "Continue it and keep its results, or start a new sweep?"
@@ -102,6 +104,57 @@ static void say_why_new(const struct opts *opts,
     output_say("this is a new sweep, because the last one %s%s; %s",
                keys[0] == '\0' ? "was stopped" : "has ended and differs in ", keys,
                strbuf_cstr(&next));
+}
+
+static enum err_code
+choose_for_cells(const struct opts *opts, struct matrix_start *start, struct err *err)
+{
+    if (start->outdated == 0 || start->keeps_outdated) {
+        return ERR_OK;
+    }
+    output_say(
+        "the earlier results of %zu cell%s may not be comparable with new ones: %s",
+        start->outdated, start->outdated == 1 ? "" : "s", start->difference);
+    if (!may_ask(opts)) {
+        output_say("such cells start anew; winnow run --continue would have kept their "
+                   "results in the table");
+        return ERR_OK;
+    }
+    int answer =
+        ask("Continue those cells and keep their results, or start them anew? [c/N] ",
+            "new", "continue");
+    start->keeps_outdated = answer == 1;
+    return answer < 0 ? err_set(err, ERR_USAGE, "no answer") : ERR_OK;
+}
+
+enum file_wish sweep_file_wish(const struct opts *opts)
+{
+    return opt_given(opts, OPT_NEW)        ? WISH_NEW
+           : opt_given(opts, OPT_CONTINUE) ? WISH_CONTINUE
+                                           : WISH_NONE;
+}
+
+enum err_code sweep_file_load(const struct opts *opts,
+                              const struct where *where,
+                              struct spec_file *file,
+                              struct sweep_spec **spec_out,
+                              struct matrix_start *matrix_out,
+                              struct err *err)
+{
+    if (matrix_start_load(file, where, sweep_file_wish(opts), matrix_out, err)
+        != ERR_OK) {
+        return err->code;
+    }
+    if (matrix_out->matrix.len > 0) {
+        return choose_for_cells(opts, matrix_out, err);
+    }
+    if (spec_file_parse(file, output_say, spec_out, err) != ERR_OK
+        || spec_file_warn(file, *spec_out, false, output_say, err) != ERR_OK
+        || inputs_pin(file, spec_out, where, err) != ERR_OK) {
+        return err->code;
+    }
+    return spec_file_read_imports(file, *spec_out, where, opt_given(opts, OPT_NEW),
+                                  err);
 }
 
 enum err_code earlier_sweep_choose(const struct opts *opts,

@@ -5,7 +5,19 @@
 
 #include "cli/io/io.h"
 #include "client/project/spec_file.h"
+#include "client/start/matrix_start.h"
 #include "core/spec/file_decision.h"
+
+enum file_wish sweep_file_wish(const struct opts *opts);
+
+/* Validates the file of `run` or `submit`, and reads its inputs and imports. For a
+ * matrix, *spec_out stays NULL, and the user is asked about outdated cells. */
+enum err_code sweep_file_load(const struct opts *opts,
+                              const struct where *where,
+                              struct spec_file *file,
+                              struct sweep_spec **spec_out,
+                              struct matrix_start *matrix_out,
+                              struct err *err) MUST_USE;
 
 /* Decides what the file means for `sweep`, from `show`, in any state. Asks the user if
  * need be, and updates `wish`, which the submission must carry. `out` is never FILE_ASK

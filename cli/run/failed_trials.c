@@ -12,9 +12,8 @@
 
 #define TRIALS_EXAMINED 100
 
-void failed_trials_update_snapshot(const struct opts *opts,
-                                   const struct where *where,
-                                   const char *sweep)
+static void
+update_snapshot(const struct opts *opts, const struct where *where, const char *sweep)
 {
     bool runs_snapshot =
         where->connect == NULL
@@ -30,6 +29,22 @@ void failed_trials_update_snapshot(const struct opts *opts,
         output_say("the sweep keeps its old snapshot: %s", err.msg);
     } else if (is_updated) {
         output_say("updated the sweep's snapshot with the changed files (%s)", files);
+    }
+}
+
+void failed_trials_update_snapshot(const struct opts *opts,
+                                   const struct where *where,
+                                   const char *sweep)
+{
+    AUTO_JSON json_t *cells = matrix_current_cells(where, sweep);
+    if (cells == NULL) {
+        update_snapshot(opts, where, sweep);
+    }
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        const json_t *cell = json_array_get(cells, i);
+        if (json_int(json_object_get(cell, "trials"), "queued") > 0) {
+            update_snapshot(opts, where, json_text(cell, "id"));
+        }
     }
 }
 

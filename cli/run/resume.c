@@ -72,7 +72,7 @@ void resume_warn_of_changes(const struct opts *opts,
 int resume_sweep(const struct opts *opts,
                  const struct where *where,
                  const char *sweep,
-                 bool runs_package,
+                 const char *packaged,
                  char **sweep_id_out)
 {
     AUTO_FREE char *cache_dir = NULL;
@@ -82,8 +82,7 @@ int resume_sweep(const struct opts *opts,
                                        .workers.attachment.http =
                                            opts->values[OPT_HTTP],
                                        .request.sweep = sweep,
-                                       .workers.packaged_sweep =
-                                           runs_package ? sweep : NULL,
+                                       .workers.packaged_sweep = packaged,
                                        .sweep_id_out = sweep_id_out };
     AUTO_JSON json_t *shown = NULL;
     struct err err = { 0 };
@@ -97,7 +96,7 @@ int resume_sweep(const struct opts *opts,
         || inputs_check_resume(where, sweep, &err) != ERR_OK
         || project_check_config(where->home, sweep, PROJECT_LAST_REVISION, &err)
                != ERR_OK
-        || (sweep_id_out == NULL && !runs_package
+        || (sweep_id_out == NULL && packaged == NULL
             && failed_trials_offer(opts, &config, &shown, &err) != ERR_OK)) {
         return output_fail(&err);
     }
@@ -133,14 +132,31 @@ static void warn_of_other_home(const struct opts *opts,
     }
 }
 
+static int start_matrix(const struct opts *opts, struct local_run_config *config)
+{
+    const char *id = json_str(config->request.matrix->parent, "id");
+    if (id != NULL) {
+        restore_environment(config->home, id, true);
+    } else {
+        config->request.wish = WISH_NEW; /* a sweep may have its name */
+    }
+    return place_start(opts, id, config);
+}
+
 int resume_or_start(const struct opts *opts, struct local_run_config *config)
 {
+    if (config->request.matrix != NULL) {
+        return start_matrix(opts, config);
+    }
     const struct where where = { .home = config->home };
     const char *name = config->request.spec->name;
     AUTO_JSON json_t *sweep = NULL;
     if (where_ask(&where, "show", "ref", name, &sweep, NULL) != ERR_OK) {
         warn_of_other_home(opts, config);
         return place_start(opts, NULL, config);
+    }
+    if (json_object_get(sweep, "matrix") != NULL) { /* which the file no longer is */
+        config->request.wish = WISH_NEW;
     }
     struct err err = { 0 };
     if (failed_trials_offer(opts, config, &sweep, &err) != ERR_OK) {

@@ -8,12 +8,12 @@
 #include "cli/local_run.h"
 #include "client/launch/launch.h"
 
-/* For a sweep that needs workers: in the sweep's place. runs_package: `sweep` is an id,
- * and its trials run its stored files. sweep_id_out as in struct local_run_config. */
+/* For a sweep that needs workers: in the sweep's place. `packaged` is packaged_sweep of
+ * struct agent_config, and sweep_id_out as in struct local_run_config. */
 int resume_sweep(const struct opts *opts,
                  const struct where *where,
                  const char *sweep,
-                 bool runs_package,
+                 const char *packaged,
                  char **sweep_id_out);
 
 /* Whether winnow can run the trials of this row of the `revisions` query. It cannot for

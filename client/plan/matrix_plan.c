@@ -47,7 +47,7 @@ static void add_total(json_t *plan, const json_t *cells, const char *key)
 }
 
 enum err_code matrix_preview(const struct spec_file *file,
-                             const struct matrix *matrix,
+                             const struct sweep_matrix *matrix,
                              json_t *plan,
                              struct err *err)
 {

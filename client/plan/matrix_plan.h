@@ -7,7 +7,7 @@
 
 /* Fills the object `plan` as in docs/reference/json.md. */
 enum err_code matrix_preview(const struct spec_file *file,
-                             const struct matrix *matrix,
+                             const struct sweep_matrix *matrix,
                              json_t *plan,
                              struct err *err) MUST_USE;
 

@@ -126,7 +126,10 @@ static json_t *show_sweep(const struct where *where, const char *ref)
 enum err_code
 inputs_check_resume(const struct where *where, const char *sweep, struct err *err)
 {
-    AUTO_JSON json_t *shown = show_sweep(where, sweep);
+    AUTO_JSON json_t *named = show_sweep(where, sweep);
+    const char *cell = json_str(named, "first_cell");
+    AUTO_JSON json_t *shown =
+        cell != NULL ? show_sweep(where, cell) : json_incref(named);
     if (json_str(shown, "text") == NULL) {
         return ERR_OK;
     }

@@ -11,7 +11,7 @@
 
 struct validation {
     const struct spec_file *file;
-    struct matrix *matrix;
+    struct sweep_matrix *matrix;
     const struct matrix_cell *cell;
     bool strict;
     warn_fn *warn;
@@ -109,7 +109,7 @@ static void read_config_names(const struct spec_file *file, struct strbuf *names
 enum err_code matrix_file_check(const struct spec_file *file,
                                 bool strict,
                                 warn_fn *warn,
-                                struct matrix *out,
+                                struct sweep_matrix *out,
                                 struct err *err)
 {
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
@@ -142,7 +142,7 @@ enum err_code matrix_file_check(const struct spec_file *file,
 
 enum err_code matrix_file_read(const struct spec_file *file,
                                warn_fn *warn,
-                               struct matrix *out,
+                               struct sweep_matrix *out,
                                struct err *err)
 {
     return matrix_file_check(file, false, warn, out, err);
@@ -188,7 +188,7 @@ enum err_code matrix_file_cell(const struct spec_file *file,
 enum err_code
 matrix_file_use_first(struct spec_file *file, warn_fn *warn, struct err *err)
 {
-    AUTO_MATRIX struct matrix matrix = { .len = 0 };
+    AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     enum err_code code = matrix_file_read(file, NULL, &matrix, err);
     if (code != ERR_OK || matrix.len == 0) {
         return code;

@@ -11,13 +11,13 @@
  * matrix_fini also after an error. */
 enum err_code matrix_file_read(const struct spec_file *file,
                                warn_fn *warn,
-                               struct matrix *out,
+                               struct sweep_matrix *out,
                                struct err *err) MUST_USE;
 /* The same, with `strict` as in spec_file_warn. */
 enum err_code matrix_file_check(const struct spec_file *file,
                                 bool strict,
                                 warn_fn *warn,
-                                struct matrix *out,
+                                struct sweep_matrix *out,
                                 struct err *err) MUST_USE;
 
 /* One cell, renamed unless `name` is NULL. *out uses the project directory of `file`,

@@ -24,6 +24,7 @@ struct stored {
     json_t *sweep, *revisions;
     json_t *changed;   /* its keys are paths */
     int64_t change_ms; /* of the one that changed last */
+    bool is_matrix;    /* its oldest cell stands for it */
     bool only_command; /* compare only the scripts that the command names */
     bool lacks_files;  /* a compared revision's package omits files, or it has none */
 };
@@ -50,9 +51,19 @@ static bool stored_read(const char *home, const char *sweep, struct stored *stor
     AUTO_LOOK struct look *look = NULL;
     struct err err = { 0 };
     stored->changed = json_object();
-    return look_open(&where, &look, &err) == ERR_OK
-           && look_ask(look, "show", "ref", sweep, &stored->sweep, &err) == ERR_OK
-           && look_ask(look, "revisions", "sweep", sweep, &stored->revisions, &err)
+    if (look_open(&where, &look, &err) != ERR_OK
+        || look_ask(look, "show", "ref", sweep, &stored->sweep, &err) != ERR_OK) {
+        return false;
+    }
+    AUTO_FREE char *cell = mem_strdup(json_str(stored->sweep, "first_cell"));
+    stored->is_matrix = cell != NULL;
+    if (stored->is_matrix) {
+        json_decref(mem_take(&stored->sweep));
+    }
+    return (cell == NULL
+            || look_ask(look, "show", "ref", cell, &stored->sweep, &err) == ERR_OK)
+           && look_ask(look, "revisions", "sweep", text_or(cell, sweep),
+                       &stored->revisions, &err)
                   == ERR_OK;
 }
 
@@ -358,6 +369,17 @@ char *project_change_warning(const char *home,
     if (use == PROJECT_SNAPSHOT && json_str(stored.sweep, "project") == NULL) {
         use = PROJECT_IN_PLACE; /* package: false */
     }
+    if (affects_trials_out != NULL) {
+        *affects_trials_out = use == PROJECT_IN_PLACE;
+    }
+    if (stored.is_matrix) {
+        return mem_printf("the project has changed since the matrix started (%s); "
+                          "finished results stay, and %s the changed files; to run "
+                          "everything again, use winnow run FILE --new",
+                          files,
+                          use == PROJECT_SNAPSHOT ? "only new and retried cells use"
+                                                  : "later runs use");
+    }
     strbuf_addf(&text, "the project has changed since the sweep started (%s), %s; ",
                 files, consequence(use));
     if (use == PROJECT_SNAPSHOT) {
@@ -369,9 +391,6 @@ char *project_change_warning(const char *home,
                                                  : "to keep their results apart, ");
     }
     strbuf_adds(&text, "start a new sweep with winnow run FILE --new");
-    if (affects_trials_out != NULL) {
-        *affects_trials_out = use == PROJECT_IN_PLACE;
-    }
     return strbuf_take(&text);
 }
 

@@ -172,7 +172,7 @@ check_text(const struct spec_file *file, const char *text, struct err *err)
     struct spec_file view = *file;
     view.text = copy;
     view.text_len = strlen(copy);
-    AUTO_MATRIX struct matrix matrix = { .len = 0 };
+    AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     enum err_code code = matrix_file_read(&view, NULL, &matrix, err);
     return code != ERR_OK || matrix.len > 0 ? code
                                             : spec_file_parse(&view, NULL, &spec, err);

@@ -13,15 +13,38 @@
 
 #define CAUSE_RESUMED "resumed from the command line"
 
+struct start_request start_request_of(const struct spec_file *file,
+                                      const struct sweep_spec *spec,
+                                      const struct matrix_start *matrix)
+{
+    if (matrix->matrix.len == 0) {
+        return (struct start_request){ .file = file, .spec = spec };
+    }
+    return (struct start_request){ .file = &matrix->cells[0].file,
+                                   .spec = matrix->cells[0].spec,
+                                   .matrix = matrix };
+}
+
+uint64_t start_request_trials(const struct start_request *request)
+{
+    return request->matrix != NULL ? request->matrix->trials
+           : request->spec != NULL ? sweep_spec_trials(request->spec)
+                                   : 0;
+}
+
+const char *start_request_ref(const struct start_request *request)
+{
+    return request->matrix != NULL ? request->matrix->matrix.name
+           : request->file != NULL ? request->spec->name
+                                   : text_or(request->sweep, request->launch_id);
+}
+
 /* Queries who runs the sweep that the command would continue; NULL: no such sweep. */
 static json_t *find_earlier(const struct start_request *request,
                             struct attachment *attachment,
                             struct err *err)
 {
-    const char *ref = request->file != NULL
-                          ? request->spec->name
-                          : text_or(request->sweep, request->launch_id);
-    AUTO_JSON json_t *args = json_object_with("sweep", ref);
+    AUTO_JSON json_t *args = json_object_with("sweep", start_request_ref(request));
     json_t *sweep = NULL;
     return request->wish != WISH_NEW
                    && attachment_request(attachment, "guest", args, &sweep, err)
@@ -75,6 +98,10 @@ static enum err_code submit(const struct start_request *request,
     struct ev_submit event = spec_file_submit(request->file, request->wish == WISH_NEW);
     event.origin = request->origin != NULL ? *request->origin : sent.origin;
     event.reserve = reserve;
+    if (request->matrix != NULL) {
+        const struct where where = { .home = setup->home, .warn = setup->warn };
+        return matrix_start_submit(request->matrix, &where, &event, out, err);
+    }
     event.edits = !attachment_state(attachment).is_older;
     event.continues = request->wish == WISH_CONTINUE;
     AUTO_JSON json_t *args = where_submit_args(&event);

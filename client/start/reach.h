@@ -7,6 +7,7 @@
 #include "client/connection/launch_file.h"
 #include "client/local_cluster/local_cluster.h"
 #include "client/project/spec_file.h"
+#include "client/start/matrix_start.h"
 #include "core/spec/file_decision.h"
 
 /* All borrowed. */
@@ -14,6 +15,8 @@ struct start_request {
     const struct spec_file *file;  /* to submit; NULL: resume `sweep` */
     const struct sweep_spec *spec; /* parsed from it */
     const struct origin *origin;   /* of its project; NULL: found out while it runs */
+    /* NULL: it is one sweep. Else `file` and `spec` are those of its first cell. */
+    const struct matrix_start *matrix;
     enum file_wish wish;
     const char *sweep;
     bool was_running; /* `sweep` was interrupted, so late results may finish it */
@@ -22,6 +25,15 @@ struct start_request {
     const char *launch_id;
     const struct launch *place; /* NULL: the stored one stays */
 };
+
+/* For the matrix if it has cells, and else for the file. */
+struct start_request start_request_of(const struct spec_file *file,
+                                      const struct sweep_spec *spec,
+                                      const struct matrix_start *matrix);
+/* 0: not known. */
+uint64_t start_request_trials(const struct start_request *request);
+/* The name or id of the sweep or matrix that it may continue. */
+const char *start_request_ref(const struct start_request *request);
 
 /* Before the workers' agent starts: finds the sweep that the request may continue, if
  * any, and checks that they may run it. Free *earlier_out after an error too. */

@@ -453,6 +453,7 @@ static enum err_code describe(const struct request *request, struct json_reader 
     }
     json_put_bool(value, "users", policy_has_users(coordinator_policy(c)));
     json_put_bool(value, "on_demand", c->holds.is_on_demand);
+    json_put_bool(value, "runs_matrices", true);
     json_put_optional(value, "primary", holds_primary_name(c));
     json_put_optional(value, "http", coordinator_http_address(c));
     struct pending pending = request_pending(request);

@@ -25,7 +25,7 @@ struct axis {
 struct expansion {
     const struct matrix_input *input;
     struct spec_item item; /* `matrix` */
-    struct matrix *matrix;
+    struct sweep_matrix *matrix;
     VEC(struct axis) axes;
     struct space *space;     /* a parameter for each axis */
     double *x;               /* the current cell in that space */
@@ -557,7 +557,7 @@ static size_t read_axes(struct expansion *e)
 
 static void expand_cells(struct expansion *e)
 {
-    struct matrix *matrix = e->matrix;
+    struct sweep_matrix *matrix = e->matrix;
     struct spec_map file = spec_map(spec_item(e->item.r, matrix->root, NULL));
     struct sweep_spec named = { .name = NULL };
     spec_read_name(&(struct spec_context){ .map = &file }, &named);
@@ -578,15 +578,16 @@ static void expand_cells(struct expansion *e)
     }
 }
 
-enum err_code
-matrix_expand(const struct matrix_input *input, struct matrix *out, struct err *err)
+enum err_code matrix_expand(const struct matrix_input *input,
+                            struct sweep_matrix *out,
+                            struct err *err)
 {
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader r = { .source = input->source,
                                    .text = str_from(input->text),
                                    .faults = &faults,
                                    .rules = SWEEP_RULES };
-    *out = (struct matrix){ .len = 0 };
+    *out = (struct sweep_matrix){ .len = 0 };
     enum err_code code = yaml_parse(r.text.ptr, r.text.len, r.source, &out->root, err);
     struct expansion e = { .input = input,
                            .item =
@@ -612,7 +613,7 @@ static void free_node(struct yaml_node *node)
     mem_free(node);
 }
 
-void matrix_fini(struct matrix *matrix)
+void matrix_fini(struct sweep_matrix *matrix)
 {
     for (size_t i = 0; i < matrix->len; i++) {
         mem_free(matrix->cells[i].name);

@@ -16,7 +16,7 @@ struct matrix_cell {
     size_t variant;               /* equal for cells with the same overrides */
 };
 
-struct matrix {
+struct sweep_matrix {
     char *name;
     json_t *keys;              /* array, in file order */
     struct matrix_cell *cells; /* the last key changes fastest */
@@ -37,9 +37,9 @@ struct matrix_input {
 
 /* Does not validate the cells as sweeps. Call matrix_fini also after an error. */
 enum err_code matrix_expand(const struct matrix_input *input,
-                            struct matrix *out,
+                            struct sweep_matrix *out,
                             struct err *err) MUST_USE;
-void matrix_fini(struct matrix *matrix);
+void matrix_fini(struct sweep_matrix *matrix);
 #define AUTO_MATRIX CLEANUP(matrix_fini)
 
 #endif

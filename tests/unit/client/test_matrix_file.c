@@ -36,7 +36,7 @@ static struct spec_file file_of(const char *body, const char *set)
 static char *describe_file(const char *body, const char *set)
 {
     AUTO_SPEC_FILE struct spec_file file = file_of(body, set);
-    AUTO_MATRIX struct matrix matrix = { .len = 0 };
+    AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     AUTO_JSON json_t *plan = json_object();
     struct err err = { 0 };
     if (matrix_file_read(&file, note_warning, &matrix, &err) != ERR_OK
@@ -143,8 +143,8 @@ static void test_stable_texts(void **state)
         file_of("matrix: {b: [z, y.z], a: [x, x.y, x/y, x-y, é, ü, " LONG LONG
                 "a, " LONG LONG "b]}\ncommand: t {a} {b}",
                 NULL);
-    AUTO_MATRIX struct matrix before = { .len = 0 };
-    AUTO_MATRIX struct matrix after = { .len = 0 };
+    AUTO_MATRIX struct sweep_matrix before = { .len = 0 };
+    AUTO_MATRIX struct sweep_matrix after = { .len = 0 };
     struct err err = { 0 };
     assert_code(matrix_file_read(&small, NULL, &before, &err), ERR_OK);
     assert_code(matrix_file_read(&large, NULL, &after, &err), ERR_OK);
@@ -161,7 +161,7 @@ static void test_labels_in_config(void **state)
     const struct matrix_input input = { .text = HEAD "matrix: {m: {a: {}}, v: {b: {}}}",
                                         .source = "f",
                                         .config_names = STR_LIT("v.x\0m\0") };
-    AUTO_MATRIX struct matrix matrix = { .len = 0 };
+    AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
     assert_code(matrix_expand(&input, &matrix, NULL), ERR_OK);
     assert_non_null(strstr(matrix.cells[0].text, "params: {m: a}\n"));
 }

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A matrix starts, continues and ends like one sweep, and runs only what is missing."""
+
+import os
+
+from lab import Lab, equal, main, wait_for
+from mock_pool import pool_program
+
+TRIAL = """echo "$1 $2 $3 $4 ${{PLACE:-here}}" >>{top}/ran
+while [ -e {top}/block ]; do sleep 0.05; done
+[ ! -e {top}/broken-$1 ] && echo loss=$(($2 * 100 + $3 * 10 + $4))
+"""
+GRID = """sweep: 1
+name: paper
+command: sh t.sh {{dataset}} {{depth}} {{x}} {{seed}}
+objective: {{metric: loss}}
+space: {{x: {{choice: [1, 2]}}}}
+search: {{sampler: grid}}
+repeats: {{seeds: {seeds}}}
+matrix:
+  dataset: [{datasets}]
+  method: {{flat: {{params: {{depth: 1}}}}, deep: {{params: {{depth: {depth}}}}}}}
+"""
+NO_PAGE = ("--http", "none")
+
+
+def write(lab: Lab, datasets="a", seeds=(0,), depth=2, more="") -> str:
+    if not os.path.exists(lab.path("p/t.sh")):
+        lab.write("p/t.sh", TRIAL.format(top=lab.folder))
+    text = GRID.format(datasets=datasets, seeds=list(seeds), depth=depth)
+    return lab.write("p/s.yaml", text + more)
+
+
+def runs(datasets="a", depths=(1, 2), xs=(1, 2), seeds=(0,), place="here") -> list[str]:
+    return sorted(f"{dataset} {depth} {x} {seed} {place}"
+                  for dataset in datasets for depth in depths for x in xs for seed in seeds)
+
+
+def ran_by(lab: Lab, *args, status=0) -> list[str]:
+    lab.write("ran", "")
+    lab.winnow(*args, *NO_PAGE, status=status)
+    return sorted(lab.lines("ran"))
+
+
+def table(lab: Lab) -> dict[str, float]:
+    return {"{dataset} {method}".format(**row["params"]): row["metrics"]["loss"]["mean"]
+            for row in lab.json("table", "paper") if row["metrics"]}
+
+
+def only_what_is_missing_runs(lab: Lab) -> None:
+    equal(ran_by(lab, "run", write(lab)), runs())
+    equal(ran_by(lab, "run", write(lab)), [])
+    equal(ran_by(lab, "run", write(lab, "b, a")), runs("b"))
+    equal(ran_by(lab, "run", write(lab, "a", (0, 4))), runs(seeds=[4]))
+    equal(table(lab), {"a flat": 112, "a deep": 212})
+    equal(ran_by(lab, "run", write(lab, "a, b", (0, 4))), runs("b", seeds=[4]))
+    equal(ran_by(lab, "run", write(lab, "b", (0, 4), 3)), runs("b", [3], seeds=(0, 4)))
+    equal(table(lab), {"b flat": 112, "b deep": 312})
+    equal(ran_by(lab, "run", write(lab, "b", (0, 4), 5), "--continue"),
+          runs("b", [5], seeds=(0, 4)))
+    equal(table(lab), {"b flat": 112, "b deep": 312})
+    equal(ran_by(lab, "run", write(lab), "--new"), runs())
+    equal(ran_by(lab, "confirm", "paper", "-k", "1", "--repeats", "3"),
+          runs(xs=[1], seeds=(1, 2, 3)))
+    equal(table(lab), {"a flat": 112, "a deep": 212})
+
+
+def failed_cells_run_again(lab: Lab) -> None:
+    broken = lab.write("broken-a", "")
+    equal(ran_by(lab, "run", write(lab, "a, b"), status=1), runs("ab"))
+    equal(table(lab), {"b flat": 110, "b deep": 210})
+    os.remove(broken)
+    equal(ran_by(lab, "run", write(lab, "a, b")), runs("a"))
+    equal(len(table(lab)), 4)
+
+
+def cells_equal_single_sweeps(lab: Lab) -> None:
+    text = """sweep: 1
+command: [awk, 'BEGIN {{ for (i = 1; i < 4; i++) print "loss=" ({x} - {goal}) ^ 2 / i }}']
+objective: {metric: loss}
+space: {x: {float: [0, 1]}}
+search: {sampler: tpe, seed: 5}
+budget: {trials: 16}
+run: {parallel: 1}
+"""
+
+    def trials(name: str) -> list:
+        return [(trial["params"], trial["value"]) for trial in lab.json("trials", name)]
+
+    lab.winnow("run", lab.write("m.yaml", text + "name: m\nmatrix: {goal: [0, 1]}"), *NO_PAGE)
+    for goal in 0, 1:
+        alone = lab.write("s.yaml", text + f"name: s{goal}\nparams: {{goal: {goal}}}")
+        lab.winnow("run", alone, *NO_PAGE)
+        equal(trials(f"m.{goal}"), trials(f"s{goal}"))
+    assert trials("m.0")[-1][0]["x"] != trials("m.1")[-1][0]["x"]
+
+
+def a_detached_matrix_keeps_its_pool(lab: Lab) -> None:
+    site = lab.write("site", pool_program(idle_s=2, job="export PLACE=pool"))
+    os.chmod(site, 0o755)
+    block = lab.write("block", "")
+    notify = f"notify: {{on: finished, command: sh -c 'echo done >>{lab.folder}/notified'}}"
+    lab.winnow("run", write(lab, more=notify), "--pool", site, "--max-jobs", "1", "--detach",
+               "--listen", "tcp://127.0.0.1:*", *NO_PAGE)
+    wait_for("a trial", lambda: lab.lines("ran"))
+    lab.winnow("run", write(lab, "a, b", more=notify), "--detach", *NO_PAGE)
+    os.remove(block)
+    wait_for("the notification", lambda: lab.lines("notified"))
+    equal(sorted(lab.lines("ran")), runs("ab", place="pool"))
+    equal(lab.lines("notified"), ["done"])
+
+
+def a_submitted_matrix_is_stopped_and_resumed(lab: Lab) -> None:
+    coordinator, _ = lab.coordinator()
+    lab.winnow("submit", write(lab))
+    equal(lab.json("pause", "paper")["state"], "paused")
+    equal(lab.json("stop", "paper")["state"], "stopped")
+    coordinator.end()
+    equal(ran_by(lab, "resume", "paper"), runs())
+    equal(lab.state("paper"), "finished")
+
+
+def cells_that_share_a_file_get_a_warning(lab: Lab) -> None:
+    lab.write("p/t.sh", "echo $1 >model.pt; mkdir $1; until [ -e a -a -e b ]; do sleep 0.05; done\n"
+                        "sleep 0.05; echo loss=1")
+    path = lab.write("p/s.yaml", "sweep: 1\nname: m\ncommand: sh t.sh {dataset}\n"
+                                 "project: {copy: false}\nmatrix: {dataset: [a, b]}")
+    said = lab.winnow("run", path, "--slots", "2", "--cpus", "2", "--no-bind", *NO_PAGE).err
+    assert "model.pt' was written by concurrent trials" in said, said
+
+
+main(only_what_is_missing_runs, failed_cells_run_again, cells_equal_single_sweeps,
+     a_detached_matrix_keeps_its_pool, a_submitted_matrix_is_stopped_and_resumed,
+     cells_that_share_a_file_get_a_warning)
