@@ -532,6 +532,21 @@ static void steer_state(struct engine *engine,
     engine_reply_sweep(engine, effects, event, sweep, "ok", "");
 }
 
+/* Returns whether it was running or queued. */
+static bool stop_run(struct engine *engine,
+                     struct trial *run,
+                     const char *cause,
+                     struct effects *effects)
+{
+    bool is_open = run->live != NULL || run->state == TRIAL_QUEUED;
+    if (run->live != NULL && !run->live->suspect) {
+        engine_cancel_attempt(engine, run->live, cause, effects);
+    } else if (is_open) {
+        cancel_trial(engine, run, cause, effects);
+    }
+    return is_open;
+}
+
 /* Trials that have ended meanwhile are left out of the response. */
 static void stop_trials(struct engine *engine,
                         struct sweep *sweep,
@@ -548,14 +563,14 @@ static void stop_trials(struct engine *engine,
     }
     for (size_t i = 0; i < trials.len; i++) {
         struct trial *trial = trials.ptr[i];
-        if (trial->live != NULL && !trial->live->suspect) {
-            engine_cancel_attempt(engine, trial->live, steer->cause, effects);
-        } else if (trial->live != NULL || trial->state == TRIAL_QUEUED) {
-            cancel_trial(engine, trial, steer->cause, effects);
-        } else {
-            continue;
+        bool was_open = stop_run(engine, trial, steer->cause, effects);
+        for (size_t k = 0; trial->runs != NULL && k < trial->runs->more.len; k++) {
+            was_open |=
+                stop_run(engine, trial->runs->more.ptr[k], steer->cause, effects);
         }
-        trials.ptr[open++] = trial;
+        if (was_open) {
+            trials.ptr[open++] = trial;
+        }
     }
     trials.len = open;
     if (sweep->spec->once && open > 0) { /* it would only start its command again */

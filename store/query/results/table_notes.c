@@ -2,6 +2,7 @@
 /* table_notes.c – the caption of a table of results, and notes on what it lacks. */
 #include "store/query/results/results.h"
 
+#include "core/project_tags.h"
 #include "core/vocabulary.h"
 #include "store/query/budget.h"
 
@@ -104,6 +105,18 @@ static void note_left_out(struct result_table *table)
     }
 }
 
+/* Whether it went on with changed files after a finished trial had started. */
+static bool mixes_code(struct db *db, uint64_t sweep)
+{
+    struct stmt *tag = stmt_of(db, SQL_SWEEP_TAG_INTEGER, sweep);
+    bind_text(tag, TAG_PROJECT_CHANGED_AT);
+    int64_t changed_ms = stmt_i64(tag, 0);
+    struct stmt *earlier = stmt_of(db, SQL_RESULT_BEFORE, sweep);
+    bind_i64(earlier, TRIAL_FINISHED);
+    bind_i64(earlier, changed_ms);
+    return changed_ms > 0 && stmt_u64(earlier) != 0;
+}
+
 static void note_sweeps(struct result_table *table)
 {
     struct db *db = &table->set.reader->db;
@@ -121,7 +134,8 @@ static void note_sweeps(struct result_table *table)
         missing += planned > sweep->end - sweep->first
                        ? planned - (sweep->end - sweep->first)
                        : 0;
-        edited += program_edit_time(table->set.reader, sweep->run->key) > 0;
+        edited += program_edit_time(table->set.reader, sweep->run->key) > 0
+                  || mixes_code(db, sweep->run->key);
     }
     if (missing > 0) {
         add_note(table, mem_printf("%llu planned trial%s not started",
@@ -129,7 +143,7 @@ static void note_sweeps(struct result_table *table)
                                    missing == 1 ? " has" : "s have"));
     }
     if (edited > 0) {
-        add_note(table, mem_strdup("the command or project was edited between runs"));
+        add_note(table, mem_strdup("the code, command or params changed between runs"));
     }
 }
 
@@ -164,7 +178,8 @@ static void note_passed_over(struct result_table *table)
     }
     if (cells > 0) {
         add_note(table, mem_printf("in %zu cell%s, a configuration with a better mean "
-                                   "lacks runs, so it was not selected",
+                                   "lacks runs, so it was not selected; see winnow "
+                                   "failures and winnow retry",
                                    cells, cells == 1 ? "" : "s"));
     }
 }

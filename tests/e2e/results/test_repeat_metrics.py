@@ -5,7 +5,7 @@ import sqlite3
 from contextlib import closing
 from pathlib import Path
 
-from lab import Lab, equal, main
+from lab import Lab, equal, main, wait_for
 
 SWEEP = """sweep: 1
 name: %s
@@ -94,4 +94,22 @@ def a_crashed_seed_is_retried(lab: Lab) -> None:
     equal(lab.json("best", "crashing")["value"], 11)
 
 
-main(combined, earlier_release, listed_seeds, without_objective, a_crashed_seed_is_retried)
+def a_later_seed_is_stopped_and_fixed(lab: Lab) -> None:
+    script = f"[ $1 = 0 ] || {{ echo $1 >{lab.folder}/hangs; sleep 600; }}; echo loss=1"
+    lab.write("p/t.sh", script)
+    sweep = ("sweep: 1\nname: s\ncommand: sh t.sh {seed} {x}\nspace: {x: {choice: [1]}}\n"
+             "search: {sampler: grid}\nobjective: {metric: loss}\nrepeats: {seeds: [0, 1, 2]}")
+    run = lab.start("run", lab.write("p/s.yaml", sweep), "--slots", "1", "--http", "none")
+    wait_for("the second seed", lambda: lab.lines("hangs"))
+    lab.winnow("stop", "s/0")
+    run.wait()
+    equal(lab.json("show", "s/0")["state"], "cancelled")
+    lab.write("p/t.sh", "echo loss=4")
+    lab.winnow("retry", "s/0")
+    lab.winnow("resume", "s", "--http", "none")
+    equal(lab.json("best", "s")["value"], 3)
+    assert "changed between runs" in lab.winnow("table").out
+
+
+main(combined, earlier_release, listed_seeds, without_objective, a_crashed_seed_is_retried,
+     a_later_seed_is_stopped_and_fixed)
