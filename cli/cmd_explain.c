@@ -19,7 +19,8 @@
 
 /* The engine's answer about what the history is of. */
 static enum err_code ask_engine(const struct where *where,
-                                const json_t *history, bool is_table,
+                                const json_t *history,
+                                bool is_table,
                                 json_t **now_out,
                                 struct err *err)
 {
@@ -28,8 +29,10 @@ static enum err_code ask_engine(const struct where *where,
     const char *sweep = json_read_str(&r, is_trial ? "sweep_id" : "id");
     uint32_t trial = is_trial ? (uint32_t)json_read_i64(&r, "number") : 0;
     if (is_table && is_trial && json_int(history, "end_time") > 0) {
-        /* The other trials need not be read. A coordinator has them, and no such option. */
-        AUTO_JSON json_t *args = json_pack("{sssIsb}", "sweep", sweep, "trial", (json_int_t)trial, "alone", true);
+        /* The other trials need not be read. A coordinator has them, and no such
+         * option. */
+        AUTO_JSON json_t *args = json_pack("{sssIsb}", "sweep", sweep, "trial",
+                                           (json_int_t)trial, "alone", true);
         if (where_call(where, "explain", args, now_out, &(struct err){ 0 }) == ERR_OK) {
             return ERR_OK;
         }

@@ -240,7 +240,8 @@ enum err_code wiring_engine_of_few(struct store_reader *reader,
                                    struct err *err)
 {
     struct siblings of = { .trial = 0 };
-    enum err_code code = store_siblings(reader, sweep, trial, options->trial_alone, &of, err);
+    enum err_code code =
+        store_siblings(reader, sweep, trial, options->trial_alone, &of, err);
     if (code == ERR_OK && of.depends) {
         code = err_set(err, ERR_UNSUPPORTED, "other trials matter to it");
     }

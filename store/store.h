@@ -263,7 +263,8 @@ struct siblings {
 /* number NULL: the sweep itself is asked about, and to that none of them matters. */
 enum err_code store_siblings(struct store_reader *reader,
                              const char *sweep,
-                             const uint32_t *number, bool alone,
+                             const uint32_t *number,
+                             bool alone,
                              struct siblings *out,
                              struct err *err) MUST_USE;
 void siblings_fini(struct siblings *siblings);

@@ -85,7 +85,8 @@ static void find_best(struct store_reader *reader, struct siblings *out)
 
 static void look(struct store_reader *reader,
                  const char *sweep_text,
-                 const uint32_t *number, bool alone,
+                 const uint32_t *number,
+                 bool alone,
                  struct siblings *out)
 {
     AUTO_REF struct ref sweep = ref_find_sweep(reader, sweep_text);
@@ -98,7 +99,8 @@ static void look(struct store_reader *reader,
     bind_i64(last, stmt_i64(stmt_use(&reader->db, SQL_EVENT_LAST), 0));
     out->last_ms = stmt_i64(last, 0);
     struct stmt *row =
-alone ? stmt_of(&reader->db, SQL_SIBLING, out->trial) : trials_of(&reader->db, SQL_SIBLINGS, SQL_SIBLINGS_PASSED, sweep.run);
+        alone ? stmt_of(&reader->db, SQL_SIBLING, out->trial)
+              : trials_of(&reader->db, SQL_SIBLINGS, SQL_SIBLINGS_PASSED, sweep.run);
     while (stmt_next(row)) {
         note(reader, out, row);
         if (number != NULL && col_u32(row, COL_STATE) == TRIAL_QUEUED) {
@@ -107,9 +109,9 @@ alone ? stmt_of(&reader->db, SQL_SIBLING, out->trial) : trials_of(&reader->db, S
                 col_u32(row, COL_ATTEMPTS) > 0 && attempt_waits(reader, row);
         }
     }
-if (!alone) {
-find_best(reader, out);
-}
+    if (!alone) {
+        find_best(reader, out);
+    }
     if (number != NULL && out->state != TRIAL_QUEUED) {
         out->depends = false;
         vec_reset(&out->runs);
@@ -121,7 +123,8 @@ find_best(reader, out);
 
 enum err_code store_siblings(struct store_reader *reader,
                              const char *sweep,
-                             const uint32_t *number, bool alone,
+                             const uint32_t *number,
+                             bool alone,
                              struct siblings *out,
                              struct err *err)
 {
