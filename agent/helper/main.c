@@ -20,6 +20,7 @@
 #include "agent/helper/stale_copies.h"
 #include "agent/helper/verbs.h"
 
+#define AGENT_EXIT_MS 500
 /* More digits than any descriptor has, and no overflow. */
 #define MAIN_FD_DIGITS_MAX 6
 
@@ -67,6 +68,18 @@ static bool has_no_successor(const char *work_dir)
     return is_ours;
 }
 
+static pid_t agent_pid;
+
+/* An agent that ends in order removes its copies itself, and a killed one closes its
+ * socket just before it is gone. */
+static bool is_abandoned(const char *work_dir)
+{
+    for (int ms = 0; ms < AGENT_EXIT_MS && getppid() == agent_pid; ms++) {
+        usleep(1000);
+    }
+    return getppid() != agent_pid && has_no_successor(work_dir);
+}
+
 int main(int argc, char **argv)
 {
     const char *name = argc > 0 ? argv[0] : "";
@@ -76,9 +89,10 @@ int main(int argc, char **argv)
         return verbs_main(argc, argv);
     }
     if ((argc == 3 || argc == 4) && strcmp(argv[1], "--serve") == 0) {
+        agent_pid = getppid();
         int status = server_run(fd_parse(argv[2]));
         if (status == 0 && argc == 4) { /* the agent and all its trials are gone */
-            stale_copies_remove(dirname(argv[3]), has_no_successor);
+            stale_copies_remove(dirname(argv[3]), is_abandoned);
         }
         return status;
     }
