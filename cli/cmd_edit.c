@@ -54,6 +54,11 @@ show(const struct where *where, const char *ref, struct edited *edited, struct e
     if (where_call(where, "show", args, &edited->shown, err) != ERR_OK) {
         return err->code;
     }
+    if (json_object_get(edited->shown, "matrix") != NULL) {
+        return err_set(err, ERR_USAGE,
+                       "'%s' is a matrix: change its file and run that again",
+                       json_text(edited->shown, "name"));
+    }
     if (json_object_get(edited->shown, "revision") == NULL) {
         return err_set(err, ERR_INVALID, "'%s' is not a sweep", ref);
     }

@@ -85,6 +85,24 @@ static void put_wait_reason(struct look *look,
     json_put_optional(found, "waiting", reason);
 }
 
+/* A matrix is explained by the cell that the engine finds to determine its state. */
+static void choose_cell(struct look *look, const struct where *where, json_t *args)
+{
+    const char *ref = json_text(args, "ref");
+    AUTO_JSON json_t *cells = NULL;
+    AUTO_JSON json_t *now = NULL;
+    struct err err = { 0 };
+    if (look_ask(look, "cells", "ref", ref, &cells, &err) == ERR_OK
+        && json_array_size(cells) > 0
+        && where_explain(where, ref, NULL, &now, &err) == ERR_OK) {
+        const json_t *cell = json_object_get(now, "sweep");
+        output_say("'%s' is a matrix; this explains its cell %s, and `winnow show %s` "
+                   "lists all",
+                   ref, json_text(cell, "name"), ref);
+        json_put_str(args, "ref", json_text(cell, "id"));
+    }
+}
+
 static enum err_code
 explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *err)
 {
@@ -95,8 +113,11 @@ explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *
     struct where where;
     where_resolve(opts, &where);
     json_put_str(args, "ref", opts->args_len > 0 ? opts->args[0] : "last");
-    if (look_open(&where, &look, err) != ERR_OK
-        || look_query(look, "history", args, &found, err) != ERR_OK
+    if (look_open(&where, &look, err) != ERR_OK) {
+        return err->code;
+    }
+    choose_cell(look, &where, args);
+    if (look_query(look, "history", args, &found, err) != ERR_OK
         || ask_engine(&where, found, is_table, &now, err) != ERR_OK) {
         return err->code;
     }

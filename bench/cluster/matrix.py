@@ -40,7 +40,8 @@ def measure(winnow: Path, keys: Dict[str, Any], trials: int) -> Cost:
                     usages.append(os.wait3(0)[2])
             except ChildProcessError:
                 seconds = time.perf_counter() - begin
-        shown = json.loads(subprocess.check_output([winnow, "show", "bench", "-o", "json"], env=env))
+        shown = json.loads(subprocess.check_output([winnow, "show", "bench", "-o", "json"],
+                                                   env=env))
         if shown["trials"]["finished"] != trials:
             sys.exit(f"expected {trials} finished trials, but found {shown['trials']}")
     return Cost(seconds, sum(usage.ru_utime + usage.ru_stime for usage in usages),
@@ -65,7 +66,8 @@ def main() -> None:
         for label, keys in layouts.items():
             cost = measure(winnow, keys, total)
             print(f"| {total:,} | {label} | {cost.seconds:.1f} s "
-                  f"| {1000 * cost.cpu_seconds / total:.1f} ms | {cost.megabytes:.0f} MiB |", flush=True)
+                  f"| {1000 * cost.cpu_seconds / total:.1f} ms | {cost.megabytes:.0f} MiB |",
+                  flush=True)
 
 
 if __name__ == "__main__":
