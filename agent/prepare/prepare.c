@@ -71,7 +71,7 @@ void prepared_unref(struct prepared *prepared)
 static struct prepared *prepared_create(void)
 {
     struct prepared *prepared = mem_alloc(sizeof *prepared);
-    prepared->refs = 1;
+    prepared->refs = prepared->owners = 1;
     prepared->project.fd = -1;
     return prepared;
 }
@@ -210,7 +210,7 @@ static void timer_set(struct preparer *preparer)
     int64_t at = preparer->has_news ? 0 : NOT_DUE;
     size_t pos = 0;
     void *item = NULL;
-    while (map_u64_next(&preparer->table, &pos, NULL, &item)) {
+    while (at > 0 && map_u64_next(&preparer->table, &pos, NULL, &item)) {
         const struct preparation *prep = item;
         at = prep->wake_at < at ? prep->wake_at : at;
     }
@@ -244,10 +244,19 @@ void prepare_wake(struct preparation *prep,
 /* ---- life -------------------------------------------------------------------------
  */
 
+static void let_go(struct preparation *prep)
+{
+    prep->ready = false;
+    if (prep->made != NULL) {
+        prep->made->owners--;
+    }
+    prepared_unref(mem_take(&prep->made));
+}
+
 static void prep_free(struct preparation *prep)
 {
     ASSERT(!prep->busy && list_is_empty(&prep->waits));
-    prepared_unref(prep->made);
+    let_go(prep);
     sweep_file_unref(prep->sweep);
     strbuf_fini(&prep->log);
     secret_stream_fini(&prep->unmasked);
@@ -288,26 +297,10 @@ static void take_newest(struct preparation *prep)
     }
 }
 
-static void begin(struct preparation *prep)
-{
-    take_newest(prep);
-    prep->step = 0;
-    prep->made = prepared_create();
-    strbuf_reset(&prep->log);
-    step_begin(prep);
-}
-
-static void let_go(struct preparation *prep)
-{
-    prep->ready = false;
-    prepared_unref(prep->made);
-    prep->made = NULL;
-}
-
 /* Programs may come and go in quick succession: only what stays unused is let go. */
 static void look_at_use(struct preparation *prep)
 {
-    bool used = prep->made->refs > 1;
+    bool used = prep->made->refs > prep->made->owners;
     if (!used && prep->unused) {
         let_go(prep);
         prep->news = AGENT_PREPARATION_GONE;
@@ -324,6 +317,71 @@ static void become_ready(struct preparation *prep)
     prep->unused = false;
     prep->news = AGENT_PREPARATION_READY;
     wake_set(prep, PREPARE_KEEP_MS, look_at_use);
+}
+
+/* As most cells of a matrix do. Only a package is sure to be the same for both. */
+static bool needs_the_same(const struct preparation *a, const struct preparation *b)
+{
+    static const char *const keys[] = { "name",      "params", "space",
+                                        "objective", "stop",   "budget",
+                                        "tags",      "search", "experiment" };
+    return a->sweep->package.hex[0] != '\0'
+           && strcmp(a->sweep->package.hex, b->sweep->package.hex) == 0
+           && strcmp(a->sweep->root, b->sweep->root) == 0
+           && strcmp(a->sweep->spec->name, b->sweep->spec->name) != 0
+           && !prepare_is_in_place(a) && !prepare_is_in_place(b)
+           && sweep_spec_differs_only_in(a->sweep->spec, b->sweep->spec, keys,
+                                         ARRAY_LEN(keys));
+}
+
+/* Each result holds descriptors and working copies, which a thousand cells would
+ * exhaust. */
+static struct prepared *find_shared(const struct preparation *prep)
+{
+    struct preparer *preparer = prep->preparer;
+    for (size_t i = 1; i <= PREPARE_SHARED; i++) {
+        const struct preparation *other = map_u64_get(
+            &preparer->table,
+            preparer->recent[(preparer->recent_count - i) % PREPARE_RECENT]);
+        if (other != NULL && other->ready && needs_the_same(prep, other)
+            && prepare_is_there(preparer, other->sweep)) {
+            return other->made;
+        }
+    }
+    return NULL;
+}
+
+/* The one that it displaces gives up its descriptors now, unless it is in use. */
+static void add_recent(struct preparer *preparer, uint64_t key)
+{
+    uint64_t *slot = &preparer->recent[preparer->recent_count++ % PREPARE_RECENT];
+    struct preparation *oldest = map_u64_get(&preparer->table, *slot);
+    *slot = key;
+    if (oldest != NULL && oldest->ready && list_is_empty(&oldest->waits)
+        && (oldest->made->project.fd >= 0 || oldest->made->env != NULL
+            || oldest->made->inputs.len > 0)) {
+        oldest->unused = true;
+        wake_set(oldest, 0, look_at_use);
+    }
+}
+
+static void begin(struct preparation *prep)
+{
+    struct preparer *preparer = prep->preparer;
+    take_newest(prep);
+    strbuf_reset(&prep->log);
+    struct prepared *shared = find_shared(prep);
+    if (shared != NULL) {
+        prep->made = prepared_ref(shared);
+        shared->owners++;
+        become_ready(prep);
+        kick(preparer);
+        return;
+    }
+    add_recent(preparer, prep->key);
+    prep->step = 0;
+    prep->made = prepared_create();
+    step_begin(prep);
 }
 
 static void fail(struct preparation *prep, const struct err *err)

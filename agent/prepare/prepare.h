@@ -110,12 +110,17 @@ struct work_copies;
 
 /* Let go of when it was not used for so long, or twice that. */
 #define PREPARE_KEEP_MS 30000
+/* The latest preparations that are kept while idle, and those among them whose results
+ * other sweeps may share. */
+#define PREPARE_RECENT 128
+#define PREPARE_SHARED 8
 /* What late attempts get to read of a preparation; the beginning is cut off. */
 #define PREPARE_LOG_BYTES ((size_t)64 * 1024)
 
 /* What programs start with; held by the preparation and by each program. */
 struct prepared {
     size_t refs;
+    size_t owners;   /* the preparations among them */
     char *root;      /* absolute: the project's top, which they may get a copy of */
     char *directory; /* its `project.workdir` */
     struct cache_entry project; /* holds it, if it is in the cache */
@@ -171,6 +176,8 @@ struct preparer {
     unsigned open;        /* parts that must close: the timer, dropped preparations */
     bool has_news;        /* events for the core are pending */
     bool closing;
+    uint64_t recent[PREPARE_RECENT]; /* a ring of keys in the table */
+    size_t recent_count;
     uv_timer_t timer;
 };
 
