@@ -86,7 +86,7 @@ static json_t *find_sources(struct look *look, const struct opts *opts)
     json_t *sources = json_array();
     for (size_t i = 0; i < opts->args_len; i++) {
         AUTO_JSON json_t *cells = matrix_report_cells(look, opts->args[i]);
-        if (cells != NULL) {
+        if (json_array_size(cells) > 0) {
             IGNORE_ERR(json_array_extend(sources, cells), "both are arrays");
         } else {
             json_push(sources, json_object_with("id", opts->args[i]));

@@ -16,7 +16,7 @@ json_t *matrix_report_cells(struct look *look, const char *ref)
 {
     json_t *cells = NULL;
     IGNORE_ERR(look_ask(look, "cells", "ref", ref, &cells, NULL),
-               "then it is no matrix");
+               "the next query reports it");
     for (size_t i = json_array_size(cells); i-- > 0;) {
         if (json_flag(json_array_get(cells, i), "removed")) {
             IGNORE_ERR(json_array_remove(cells, i), "it is there");
@@ -66,7 +66,7 @@ enum err_code
 matrix_report_best(struct look *look, const json_t *args, json_t **out, struct err *err)
 {
     AUTO_JSON json_t *cells = matrix_report_cells(look, json_text(args, "sweep"));
-    if (cells == NULL) {
+    if (json_array_size(cells) == 0) {
         return look_query(look, "best", args, out, err);
     }
     AUTO_JSON json_t *of_cell = json_deep_copy(args);

@@ -5,7 +5,7 @@
 
 #include "cli/tables/tables.h"
 
-/* The current cells, as the query `cells` has them; owned. NULL: `ref` is no matrix. */
+/* The current cells, as the query `cells` has them; owned. Only a matrix has any. */
 json_t *matrix_report_cells(struct look *look, const char *ref) MUST_USE;
 /* Appends them as a table. */
 void matrix_report_list(struct look *look, const char *ref, struct strbuf *out);

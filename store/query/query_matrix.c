@@ -151,9 +151,6 @@ json_t *query_cells(struct store_reader *reader, struct json_reader *args)
     bool all = false; /* also deleted and replaced ones */
     json_read_opt_bool(args, "all", &all);
     uint64_t matrix = ref_find_matrix(reader, text);
-    if (matrix == 0) {
-        db_fail(&reader->db, ERR_INVALID, "'%s' is not a matrix", text);
-    }
     AUTO_JSON json_t *keys = matrix_keys(&reader->db, matrix);
     json_t *cells = json_array();
     struct stmt *row =

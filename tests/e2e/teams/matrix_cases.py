@@ -282,7 +282,7 @@ VERBS = {
     **{verb: case(READ, **S) for verb in """explain revisions trials best logs outputs progress
        summary search_trials order columns importance failures findings curves
        timeline subject warnings allocation""".split()},
-    **{verb: case(READ, ref="{sweep}") for verb in ("show", "resolve", "history")},
+    **{verb: case(READ, ref="{sweep}") for verb in ("show", "resolve", "history", "cells")},
     **{verb: case(READ, run="{trial}") for verb in ("descendants", "lineage", "metrics", "log",
                                                     "artifacts")},
     "results": case(READ, sweep="{pareto}"),

@@ -30,6 +30,7 @@ CASES = {
     "plot": [{**SWEEP, "kind": "history"}, {**SWEEP, "kind": "slice", "parameter": "x"}],
     "results": [{"sweep": "two"}],
     "groups": [{"group_by": "params.x"}],
+    "cells": [{"ref": "both"}],
     "resolve": [{"ref": "last"}],
     "events": [{"after": 0, **SWEEP}],
     "artifact_bytes": [{"hash": hashlib.sha256(f"{FILE}\n".encode()).hexdigest()}],
@@ -66,6 +67,7 @@ def test_reads_agree(lab):
     lab.winnow("run", lab.write("two.yaml", grid("two", 2, 2, SCRIPT).replace(
         "objective: {metric: value, goal: max}",
         "objectives: [{metric: value, goal: max}, {metric: size, goal: min}]")))
+    lab.winnow("run", lab.write("both.yaml", grid("both", 1, 1) + "\nmatrix: {m: {a: {}, b: {}}}"))
     trial = send("--home", lab.home, "resolve", {"ref": "one/2"})["run_id"]
     cases = json.loads(json.dumps(CASES).replace("{trial}", trial))
     process, url = lab.tracking()

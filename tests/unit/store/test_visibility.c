@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "core/matrix_tags.h"
 #include "store/internal_sweep.h"
 #include "store/query/query.h"
 #include "store/visibility.h"
