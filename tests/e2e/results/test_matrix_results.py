@@ -69,7 +69,8 @@ def reading(lab: Lab) -> None:
 
     url = lab.tracking()[-1]
     [parent] = [run["info"] for run in search(url, "run_name = 'm'")]
-    children = [run["info"] for run in search(url, f"tags.mlflow.parentRunId = '{parent['run_id']}'")]
+    children = [run["info"]
+                for run in search(url, f"tags.mlflow.parentRunId = '{parent['run_id']}'")]
     equal({cell["run_name"] for cell in children}, set(cells))
     equal((parent["status"], parent["end_time"]),
           ("FINISHED", max(cell["end_time"] for cell in children)))
