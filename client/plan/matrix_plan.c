@@ -27,7 +27,7 @@ static enum err_code preview_cell(const struct spec_file *file,
         json_put_i64(row, "trials", (int64_t)trials);
         json_put_i64(row, "runs", (int64_t)(trials * spec->repeats.most));
     }
-    json_put_str(row, "file", cell->text);
+    json_put_str(row, "file", spec->text);
     json_put(row, "samples", mem_take(&samples));
     return ERR_OK;
 }

@@ -48,7 +48,10 @@ static size_t count_keys(const struct yaml_node *node)
 
 static struct yaml_node *get_key(const struct yaml_node *map, const char *key)
 {
-    return yaml_get(map, key) != NULL ? map->items[yaml_find(map, key)] : NULL;
+    if (map == NULL || map->len == 0 || yaml_get(map, key) == NULL) {
+        return NULL;
+    }
+    return map->items[yaml_find(map, key)];
 }
 
 static struct yaml_node *
@@ -90,7 +93,7 @@ static struct yaml_node *with_key(struct expansion *e,
         return map;
     }
     struct yaml_node *copy = new_node(e, YAML_MAP, map);
-    for (size_t i = 0; i < count_keys(map); i++) {
+    for (size_t i = 0; map != NULL && i < map->len; i++) {
         struct yaml_node *item =
             strcmp(map->keys[i]->text, key) == 0 ? value : map->items[i];
         if (item != NULL) {
@@ -487,7 +490,7 @@ static void read_override(struct expansion *e, struct spec_item over)
                                        yaml_get(over.node, "params") };
     e->searches = e->searches || maps[0] != NULL;
     for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
-        for (size_t k = 0; k < count_keys(maps[i]); k++) {
+        for (size_t k = 0; maps[i] != NULL && k < count_keys(maps[i]); k++) {
             map_str_set(&e->optional, str_from(maps[i]->keys[k]->text), NULL);
         }
     }

@@ -32,7 +32,7 @@ def example(lab):
 
 def comparison(lab: Lab) -> None:
     shutil.copytree(repo("examples", "compare-models"), lab.path("compare"))
-    file = lab.path("compare/sweep.yaml")
+    file = lab.path("compare/matrix.yaml")
     plan = lab.json("plan", file)
     equal((len(plan["cells"]), plan["trials"], plan["runs"]), (9, 72, 216))
     lab.winnow("run", file, "--set", "matrix.dataset=wine", "--set", "budget.trials=1",

@@ -1,5 +1,5 @@
 # Tunes three scikit-learn models on three of its bundled datasets. Needs python3-sklearn.
-# winnow run examples/compare-models/sweep.yaml
+# winnow run examples/compare-models/matrix.yaml
 sweep: 1
 name: models
 command: >-
