@@ -392,8 +392,10 @@ static enum err_code find_targets(struct confirmation *self, struct err *err)
     }
     target.confirm.wanted = target.steer.confirm.best;
     json_decref(attach_find_service(&self->where, opts->args[0]));
-    self->cells = matrix_current_cells(&self->where, opts->args[0]);
-    if (self->cells == NULL) {
+    if (where_ask(&self->where, "cells", "ref", opts->args[0], &self->cells, NULL)
+            != ERR_OK
+        || json_array_size(self->cells) == 0) {
+        json_decref(mem_take(&self->cells));
         vec_push(&self->targets, target);
     }
     for (size_t i = 0; i < json_array_size(self->cells); i++) {
@@ -471,10 +473,12 @@ static int print_cells(struct confirmation *self, enum output_format format)
     AUTO_JSON json_t *rows = json_array();
     const char *unfinished = NULL;
     bool are_identical = true;
+    uint32_t reused = 0;
     for (size_t i = 0; i < self->targets.len; i++) {
         struct confirm *confirm = &self->targets.ptr[i].confirm;
         leaderboard_sort(&confirm->leaderboard);
         unfinished = text_or(unfinished, confirm->unfinished);
+        reused = confirm->repeats > reused ? confirm->repeats : reused;
         for (size_t k = 0; k < confirm->leaderboard.len; k++) {
             json_t *row = make_row(confirm, k);
             json_copy_member(self->targets.ptr[i].response, "name", row, "cell");
@@ -487,6 +491,11 @@ static int print_cells(struct confirmation *self, enum output_format format)
     int status = format == OUTPUT_TABLE
                      ? local_run_result(&self->where, self->opts->args[0], true, true)
                      : output_flush_as(&out, format);
+    if (reused > 0) {
+        output_say("--repeats includes %u run%s from the file's 'repeats', which also "
+                   "chose the winners; raise it for more new seeds",
+                   reused, reused == 1 ? "" : "s");
+    }
     if (are_identical) {
         output_say(IDENTICAL_RUNS);
     }

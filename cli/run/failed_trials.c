@@ -36,8 +36,9 @@ void failed_trials_update_snapshot(const struct opts *opts,
                                    const struct where *where,
                                    const char *sweep)
 {
-    AUTO_JSON json_t *cells = matrix_current_cells(where, sweep);
-    if (cells == NULL) {
+    AUTO_JSON json_t *cells = NULL;
+    if (where_ask(where, "cells", "ref", sweep, &cells, NULL) != ERR_OK
+        || json_array_size(cells) == 0) {
         update_snapshot(opts, where, sweep);
     }
     for (size_t i = 0; i < json_array_size(cells); i++) {

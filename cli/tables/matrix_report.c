@@ -17,11 +17,6 @@ json_t *matrix_report_cells(struct look *look, const char *ref)
     json_t *cells = NULL;
     IGNORE_ERR(look_ask(look, "cells", "ref", ref, &cells, NULL),
                "the next query reports it");
-    for (size_t i = json_array_size(cells); i-- > 0;) {
-        if (json_flag(json_array_get(cells, i), "removed")) {
-            IGNORE_ERR(json_array_remove(cells, i), "it is there");
-        }
-    }
     return cells;
 }
 

@@ -42,8 +42,9 @@ read_stored(struct matrix_start *start, struct look *look, struct err *err)
         || strcmp(json_text(parent, "name"), start->matrix.name) != 0) {
         return ERR_OK;
     }
-    enum err_code code =
-        look_ask(look, "cells", "ref", json_text(parent, "id"), &cells, err);
+    AUTO_JSON json_t *args =
+        json_pack("{sssb}", "ref", json_text(parent, "id"), "removed", true);
+    enum err_code code = look_query(look, "cells", args, &cells, err);
     for (size_t i = 0; i < json_array_size(cells); i++) {
         json_t *cell = json_array_get(cells, i);
         json_put(start->left_over, json_text(cell, "cell"), json_incref(cell));
@@ -171,22 +172,6 @@ void matrix_start_fini(struct matrix_start *start)
     json_decref(start->parent);
     json_decref(start->left_over);
     matrix_fini(&start->matrix);
-}
-
-json_t *matrix_current_cells(const struct where *where, const char *ref)
-{
-    AUTO_JSON json_t *cells = NULL;
-    if (where_ask(where, "cells", "ref", ref, &cells, NULL) != ERR_OK
-        || json_array_size(cells) == 0) {
-        return NULL;
-    }
-    json_t *current = json_array();
-    for (size_t i = 0; i < json_array_size(cells); i++) {
-        if (!json_flag(json_array_get(cells, i), "removed")) {
-            json_push(current, json_incref(json_array_get(cells, i)));
-        }
-    }
-    return current;
 }
 
 /* ---- submitting ---- */

@@ -48,7 +48,4 @@ enum err_code matrix_start_submit(const struct matrix_start *start,
 void matrix_start_fini(struct matrix_start *start);
 #define AUTO_MATRIX_START CLEANUP(matrix_start_fini)
 
-/* Rows of the query `cells`, without removed ones. NULL: `ref` names no matrix. */
-json_t *matrix_current_cells(const struct where *where, const char *ref) MUST_USE;
-
 #endif

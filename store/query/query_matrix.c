@@ -34,7 +34,7 @@ void matrix_refuse(struct db *db, const struct ref *ref)
         return;
     }
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(ERR_MSG_SIZE);
-    struct stmt *cell = stmt_of(db, SQL_CELLS_CURRENT, ref->run);
+    struct stmt *cell = stmt_of(db, SQL_CELLS_BY_FAILURES, ref->run);
     for (size_t i = 0; i <= CELLS_NAMED_MAX && stmt_next(cell); i++) {
         strbuf_addf(&names, "%s%s", i > 0 ? ", " : ": ",
                     i < CELLS_NAMED_MAX ? col_text(cell, CELL_NAME) : "…");
@@ -148,13 +148,18 @@ static json_t *cell_params(const json_t *keys, const char *text)
 json_t *query_cells(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "ref");
-    bool all = false; /* also deleted and replaced ones */
+    bool all = false;     /* also deleted and replaced ones */
+    bool removed = false; /* also those that the file no longer has */
     json_read_opt_bool(args, "all", &all);
+    json_read_opt_bool(args, "removed", &removed);
     uint64_t matrix = ref_find_matrix(reader, text);
     AUTO_JSON json_t *keys = matrix_keys(&reader->db, matrix);
     json_t *cells = json_array();
-    struct stmt *row =
-        stmt_of(&reader->db, all ? SQL_CELLS_ALL : SQL_CELLS_NEWEST, matrix);
+    struct stmt *row = stmt_of(&reader->db,
+                               all       ? SQL_CELLS_ALL
+                               : removed ? SQL_CELLS_NEWEST
+                                         : SQL_CELLS_CURRENT,
+                               matrix);
     while (stmt_next(row)) {
         json_t *cell = sweep_summary(reader, col_u64(row, CELL_RUN));
         put_col_text(cell, "cell", row, CELL_VALUES);

@@ -7,6 +7,7 @@
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/selection.h"
+#include "core/project_tags.h"
 
 static bool changes_state(enum steer_verb verb)
 {
@@ -27,6 +28,13 @@ check_request(const struct sweep *cell, const struct ev_steer *steer, struct err
     return suits_all && steer->trials.ranges_len + steer->confirm.trials_len == 0
                ? ERR_OK
                : cells_refuse(cell, err);
+}
+
+/* A cell that has ended never runs changed files, so its stored ones stay valid. */
+static bool concerns(const struct ev_steer *steer, const struct sweep *cell)
+{
+    return !sweep_state_is_final(cell->state) || steer->origin.tags_len == 0
+           || strcmp(steer->origin.tags[0].name, TAG_PROJECT_CHANGED) != 0;
 }
 
 /* Returns the cell's reply instead of sending it; NULL with the error set. */
@@ -98,8 +106,10 @@ void engine_steer_matrix(struct engine *engine,
         return;
     }
     for (size_t i = 0; i < matrix.keys.len; i++) {
-        AUTO_JSON json_t *reply = steer_cell(
-            engine, engine_sweep(engine, matrix.keys.ptr[i]), *event, effects, &err);
+        struct sweep *cell = engine_sweep(engine, matrix.keys.ptr[i]);
+        AUTO_JSON json_t *reply = concerns(steer, cell)
+                                      ? steer_cell(engine, cell, *event, effects, &err)
+                                      : json_object();
         is_accepted = is_accepted || reply != NULL;
         add_trials(reply, trials);
     }

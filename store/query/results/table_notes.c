@@ -71,6 +71,9 @@ static char *make_caption(const struct result_table *table, const struct survey 
     result_names_print(table->shown, &text);
     strbuf_adds(&text, text.len == 0 ? "no metrics" : "");
     print_runs(table, survey, &text);
+    if (survey->has_confirmed && !survey->has_unconfirmed) {
+        strbuf_adds(&text, ", without the first run");
+    }
     enum objective_read read = set->uses_own_objectives ? READ_LAST : set->read;
     if (read == READ_MIN || read == READ_MAX) {
         strbuf_addf(&text, ", at the step of the %s %s",

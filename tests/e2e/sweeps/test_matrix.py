@@ -66,12 +66,15 @@ def only_what_is_missing_runs(lab: Lab) -> None:
 
 
 def failed_cells_run_again(lab: Lab) -> None:
-    broken = lab.write("broken-a", "")
-    equal(ran_by(lab, "run", write(lab, "a, b"), status=1), runs("ab"))
+    lab.write("broken-a", "")
+    equal(ran_by(lab, "run", write(lab, "b, a"), status=1), runs("ab"))
     equal(table(lab), {"b flat": 110, "b deep": 210})
-    os.remove(broken)
-    equal(ran_by(lab, "run", write(lab, "a, b")), runs("a"))
+    assert "lists: paper.a.flat" in lab.winnow("failures", "paper", status=2).err
+    lab.write("p/t.sh", lab.read("p/t.sh").replace("broken", "fixed").replace("here", "new"))
+    equal(ran_by(lab, "run", write(lab, "b, a")), runs("a", place="new"))
     equal(len(table(lab)), 4)
+    equal(ran_by(lab, "confirm", "paper", "-k", "1", "--repeats", "2"),
+          runs("a", xs=[1], seeds=(1, 2), place="new") + runs("b", xs=[1], seeds=(1, 2)))
 
 
 def cells_equal_single_sweeps(lab: Lab) -> None:

@@ -33,10 +33,8 @@ function Line({ cell }: { cell: Sweep }): JSX.Element {
 
 export function Matrix({ subject }: { subject: Subject }): JSX.Element {
   const step = useVersions(subject).step + useChanges([stateOf(subject), subject.cells].join(), 0);
-  const { data = [], error } = useAnswer<(Sweep & { removed: boolean })[]>(
-    `sweeps/${subject.id}/cells`, {}, 0, step);
-  const { shown, search, footer } = useListing(data.filter(({ removed }) => !removed),
-    ({ name }) => name, "cells", ROWS);
+  const { data = [], error } = useAnswer<Sweep[]>(`sweeps/${subject.id}/cells`, {}, 0, step);
+  const { shown, search, footer } = useListing(data, ({ name }) => name, "cells", ROWS);
   return (
     <Results subject={subject} step={step} filter="" params={[]}>
       <Card flush title="Cells" actions={search}>
