@@ -190,7 +190,11 @@ static enum err_code add_run(struct compare *compare, const char *text, struct e
     }
     json_push(compare->answers, run);
     if (json_object_get(run, "params") == NULL) {
-        return err_set(err, ERR_INVALID, "'%s' is a sweep: compare its trials", text);
+        return err_set(err, ERR_INVALID,
+                       json_object_get(run, "matrix") != NULL
+                           ? "'%s' is a matrix: compare its cells, or use winnow table"
+                           : "'%s' is a sweep: compare its trials",
+                       text);
     }
     for (size_t i = 0; i < compare->len; i++) {
         if (strcmp(json_text(compare->runs[i], "run_id"), json_text(run, "run_id"))

@@ -49,6 +49,11 @@ find_package(struct viewer *viewer, const char *ref, char **path_out, struct err
     if (code != ERR_OK) {
         return code;
     }
+    if (json_object_get(shown, "matrix") != NULL) {
+        return err_set(
+            err, ERR_USAGE,
+            "'%s' is a matrix; specify one of the cells that winnow show lists", ref);
+    }
     const char *text = json_str(shown, "project");
     const char *why =
         json_str(json_object_get(shown, "tags"), "winnow.project.not_packed");

@@ -64,7 +64,10 @@ def reading(lab: Lab) -> None:
     rows = csv.DictReader(io.StringIO(lab.winnow("export", "m").out))
     equal(sorted((row["params.method"], row["params.size"], row["params.x"]) for row in rows),
           sorted(itertools.product(PEAKS, ("10", "20"), "123")))
-    for command in ("trials m", "importance m", "explain m", "logs m", "show m/best"):
+    for command in ("compare m m", "project m", "artifacts m"):
+        lab.fails(*command.split(), says=["is a matrix"])
+    assert "explains its cell m." in lab.winnow("explain", "m").err
+    for command in ("trials m", "importance m", "logs m", "show m/best"):
         lab.fails(*command.split(), says="m.wide.20")
 
     url = lab.tracking()[-1]
