@@ -180,10 +180,13 @@ static void note_passed_over(struct result_table *table)
         cells += passes_over_better_mean(table->set.results.cells.ptr[i]);
     }
     if (cells > 0) {
+        const char *remedy =
+            table->outcomes[OUTCOME_FAILED] > 0 && table->set.sweeps.len > 0
+                ? "; winnow retry reruns failed ones"
+                : "";
         add_note(table, mem_printf("in %zu cell%s, a configuration with a better mean "
-                                   "lacks runs, so it was not selected; see winnow "
-                                   "failures and winnow retry",
-                                   cells, cells == 1 ? "" : "s"));
+                                   "lacks runs, so it was not selected%s",
+                                   cells, cells == 1 ? "" : "s", remedy));
     }
 }
 
