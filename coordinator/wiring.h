@@ -40,8 +40,8 @@ enum err_code wiring_engine(struct store *store,
                             struct engine **out,
                             struct err *err) MUST_USE;
 
-/* As above from a reader: to be asked, not to go on with, so it is never started and
- * its run keys mean nothing. */
+/* As above from a reader: to be asked, not to go on with, so its effects are dropped
+ * and its run keys mean nothing. */
 enum err_code wiring_engine_to_ask(struct store_reader *reader,
                                    const struct wiring_options *options,
                                    struct engine **out,

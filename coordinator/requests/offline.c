@@ -60,22 +60,37 @@ static enum err_code commit_all(struct store *store,
     return ERR_OK;
 }
 
+static enum err_code no_reply(struct err *err)
+{
+    return err_set(err, ERR_INTERNAL,
+                   "internal error: the engine did not respond to the request");
+}
+
+/* Ignores other effects than the reply. */
+static void reply_read(const struct effect *effect,
+                       enum err_code *code,
+                       char **json_out,
+                       struct err *err)
+{
+    if (effect->kind != FX_REPLY || effect->as.reply.token != REPLY_TOKEN) {
+        return;
+    }
+    const char *text = effect->as.reply.text;
+    *code = effect->as.reply.code;
+    if (*code != ERR_OK) {
+        err_set(err, *code, "%s", text != NULL ? text : err_text(*code));
+    } else if (json_out != NULL) {
+        *json_out = mem_strdup(text != NULL ? text : "{}");
+    }
+}
+
 /* Takes the engine's answer out of what was released. */
 static enum err_code reply_find(struct outbox *outbox, char **json_out, struct err *err)
 {
-    enum err_code code = err_set(
-        err, ERR_INTERNAL, "internal error: the engine did not respond to the request");
+    enum err_code code = no_reply(err);
     struct effect effect;
     while (outbox_next(outbox, &effect)) {
-        if (effect.kind == FX_REPLY && effect.as.reply.token == REPLY_TOKEN) {
-            const char *text = effect.as.reply.text;
-            code = effect.as.reply.code;
-            if (code != ERR_OK) {
-                err_set(err, code, "%s", text != NULL ? text : err_text(code));
-            } else if (json_out != NULL) {
-                *json_out = mem_strdup(text != NULL ? text : "{}");
-            }
-        }
+        reply_read(&effect, &code, json_out, err);
         effect_fini(&effect);
     }
     return code;
@@ -142,11 +157,52 @@ open_for_removal(const char *home, bool dry_run, struct store **out, struct err 
     return code;
 }
 
+/* Only reads the home, as `winnow plan` must. */
+static enum err_code preview_edit(const char *home,
+                                  const struct ev_steer *steer,
+                                  char **json_out,
+                                  struct err *err)
+{
+    const struct wiring_options options = { .lease_ms = COORDINATOR_LEASE_MS_DEFAULT,
+                                            .no_jobs = true };
+    struct store_reader *reader = NULL;
+    struct engine *engine = NULL;
+    enum err_code code = store_reader_open(home, &reader, err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = wiring_engine_to_ask(reader, &options, &engine, err);
+    if (code == ERR_OK) {
+        struct effects effects = { 0 };
+        const struct event event = { .kind = EV_STEER,
+                                     .now = clock_mono(),
+                                     .wall = clock_wall(),
+                                     .token = REPLY_TOKEN,
+                                     .as.steer = *steer };
+        const struct event start = { .kind = EV_START,
+                                     .now = event.now,
+                                     .wall = event.wall };
+        engine_step(engine, &start, &effects);
+        engine_step(engine, &event, &effects);
+        code = no_reply(err);
+        for (size_t i = 0; i < effects.list.len; i++) {
+            reply_read(&effects.list.ptr[i], &code, json_out, err);
+        }
+        effects_fini(&effects);
+        engine_destroy(engine);
+    }
+    store_reader_close(reader);
+    return code;
+}
+
 enum err_code coordinator_offline_steer(const char *home,
                                         const struct ev_steer *steer,
                                         char **json_out,
                                         struct err *err)
 {
+    if (steer->edit.dry_run) {
+        return preview_edit(home, steer, json_out, err);
+    }
     struct store *store = NULL;
     struct engine *engine = NULL;
     /* The agents report to the original, so a copy's trials would never end. */
@@ -155,8 +211,7 @@ enum err_code coordinator_offline_steer(const char *home,
                                                       ? ABSENT_LEASE_MS
                                                       : COORDINATOR_LEASE_MS_DEFAULT,
                                       .no_jobs = true };
-    bool dry_run = steer->trials.dry_run || steer->edit.dry_run;
-    enum err_code code = open_existing(home, dry_run, &store, err);
+    enum err_code code = open_existing(home, steer->trials.dry_run, &store, err);
     if (code != ERR_OK) {
         return code;
     }
