@@ -12,6 +12,7 @@
 #include "store/migrated_copy.h"
 #include "store/query/browse/browse.h"
 #include "store/query/logged/logged.h"
+#include "store/shared_home.h"
 #include "store/store.h"
 
 static const struct verb {
@@ -49,6 +50,12 @@ store_reader_open(const char *home, struct store_reader **out, struct err *err)
     reader->home = mem_strdup(home);
     reader->logs_dir = fsx_path_join(home, "logs");
     enum err_code code = open_reader(reader, err);
+    if (code != ERR_OK && reader->source.journal == NULL && home_is_shared(home)) {
+        /* It was converted meanwhile, and store.db is now a placeholder. */
+        db_close(&reader->db);
+        source_close(&reader->source);
+        code = open_reader(reader, err);
+    }
     if (code != ERR_OK) {
         store_reader_close(reader);
         return code;
