@@ -152,6 +152,12 @@ static void look_at_command(struct spec_item slip, struct spec_item hint)
                       .text = text,
                       .at_start = true,
                       .has_shell = str_find(text, STR_LIT(" -c ")) < text.len };
+    size_t name_len = strspn(slip.node->text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
+    if (name_len > 0 && char_at(&s, name_len) == '=') {
+        add_warning(hint, 0, rest_of(&s, false),
+                    "is taken for the program, since no shell sets variables; put "
+                    "'env' in front");
+    }
     for (; s.at < text.len; s.at++) {
         look_at(&s);
     }

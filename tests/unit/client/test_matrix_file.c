@@ -84,6 +84,8 @@ static const struct {
     { "command: t {d}\nmatrix: {d: [a, b, c]}\nforbid: [d == c]", "matrix.d=[a]", "p.a 1 t a|" },
     { "command: t {d}\nmatrix: {d: [a, b]}", "matrix.d=[b, z]", "p.b 1 t b|p.z 1 t z|" },
     { "command: t\nmatrix: {m: {a: {}, b: {command: u}}}", "matrix.m=b", "p.b 1 u|" },
+    { "matrix: {m: [a]}\ncommand: GPU=0 t {m}", NULL,
+      "f:4:10: 'GPU=0' is taken for the program, since no shell sets variables; put 'env' in front|p.a 1 GPU=0 t a|" },
     { "matrix: {m: {a: {}, b: {}}}\ncommand: t {m} ~", NULL,
       "f:4:16: '~' is passed literally, since no shell expands ~; write the full path|"
       "p.a 1 t a ~|p.b 1 t b ~|" },
