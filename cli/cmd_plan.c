@@ -19,6 +19,7 @@
 #include "client/project/inputs.h"
 #include "client/project/spec_file.h"
 #include "client/start/decide.h"
+#include "client/start/matrix_start.h"
 #include "core/spec/input_spec.h"
 #include "core/suggest/suggest.h"
 #include "samplers/fresh.h"
@@ -325,7 +326,11 @@ static void print_matrix(const json_t *plan, struct strbuf *out)
     strbuf_adds(out, "\n# the first command of each cell:\n");
     for (size_t i = 0; i < len && i < CELLS_SHOWN; i++) {
         const json_t *cell = json_array_get(cells, i);
-        strbuf_addf(out, "# %s:", json_text(cell, "name"));
+        strbuf_addf(out, "# %s", json_text(cell, "name"));
+        if (json_str(cell, "decision") != NULL) {
+            strbuf_addf(out, " (to do: %s)", json_text(cell, "decision"));
+        }
+        strbuf_addc(out, ':');
         add_command(json_array_get(json_object_get(cell, "samples"), 0), out);
     }
     if (len > CELLS_SHOWN) {
@@ -334,7 +339,23 @@ static void print_matrix(const json_t *plan, struct strbuf *out)
     }
 }
 
-static enum err_code plan_matrix(const struct spec_file *file,
+/* If the home has this matrix, adds what `winnow run` would do to each cell. */
+static void decide_cells(struct spec_file *file, struct where where, json_t *plan)
+{
+    AUTO_MATRIX_START struct matrix_start start = { .cells = NULL };
+    struct err err = { 0 };
+    where.warn = NULL;
+    if (where.connect != NULL
+        || matrix_start_load(file, &where, WISH_NONE, &start, &err) != ERR_OK) {
+        return;
+    }
+    for (size_t i = 0; start.parent != NULL && i < start.matrix.len; i++) {
+        json_put_str(json_array_get(json_object_get(plan, "cells"), i), "decision",
+                     file_decision_name(matrix_start_decide(&start, i)));
+    }
+}
+
+static enum err_code plan_matrix(struct spec_file *file,
                                  const struct sweep_matrix *matrix,
                                  const struct where *where,
                                  enum output_format format,
@@ -347,6 +368,7 @@ static enum err_code plan_matrix(const struct spec_file *file,
         || matrix_preview(file, matrix, plan, err) != ERR_OK) {
         return err->code;
     }
+    decide_cells(file, *where, plan);
     if (format == OUTPUT_TABLE) {
         print_matrix(plan, out);
     } else {

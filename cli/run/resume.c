@@ -109,6 +109,8 @@ int resume_sweep(const struct opts *opts,
         where_add_options(where, &options);
         output_say("%s%s", edited, strbuf_cstr(&options));
     }
+    config.request.only_running =
+        sweep_id_out != NULL && json_object_get(shown, "matrix") != NULL;
     config.request.was_running = restore_environment(where->home, sweep, false);
     return place_start(opts, sweep, &config);
 }

@@ -160,6 +160,21 @@ enum err_code matrix_start_load(struct spec_file *file,
     return code;
 }
 
+enum file_decision matrix_start_decide(const struct matrix_start *start, size_t index)
+{
+    const struct cell_start *cell = &start->cells[index];
+    if (cell->stored == NULL) {
+        return FILE_NEW;
+    }
+    if (has_only_failed(cell->stored)
+        || (cell->change >= CHANGE_PROGRAM && !start->keeps_outdated)) {
+        return FILE_REPLACE;
+    }
+    return cell->change != CHANGE_NONE           ? FILE_EDIT
+           : has_state(cell->stored, "finished") ? FILE_NOTHING
+                                                 : FILE_RESUME;
+}
+
 void matrix_start_fini(struct matrix_start *start)
 {
     for (size_t i = 0; start->cells != NULL && i < start->matrix.len; i++) {
@@ -259,19 +274,15 @@ send_cell(struct submission *self, size_t index, bool is_new, struct err *err)
 static enum err_code submit_cell(struct submission *self, size_t index, struct err *err)
 {
     const struct cell_start *cell = &self->start->cells[index];
-    if (cell->stored == NULL) {
-        return send_cell(self, index, true, err);
+    enum file_decision decision = matrix_start_decide(self->start, index);
+    if (decision == FILE_NOTHING && !json_flag(cell->stored, "removed")) {
+        return ERR_OK;
     }
-    if (has_only_failed(cell->stored)
-        || (cell->change >= CHANGE_PROGRAM && !self->start->keeps_outdated)) {
-        return send_cell(self, index, true, err) == ERR_OK
-                   ? remove_cell(self->where, cell->stored, "its cell starts anew", err)
-                   : err->code;
-    }
-
-    bool is_done = cell->change == CHANGE_NONE && has_state(cell->stored, "finished")
-                   && !json_flag(cell->stored, "removed");
-    return is_done ? ERR_OK : send_cell(self, index, false, err);
+    enum err_code code =
+        send_cell(self, index, decision == FILE_NEW || decision == FILE_REPLACE, err);
+    return code == ERR_OK && decision == FILE_REPLACE
+               ? remove_cell(self->where, cell->stored, "its cell starts anew", err)
+               : code;
 }
 
 static enum err_code remove_left_over(struct submission *self, struct err *err)

@@ -37,6 +37,9 @@ enum err_code matrix_start_load(struct spec_file *file,
                                 struct matrix_start *out,
                                 struct err *err) MUST_USE;
 
+/* Never FILE_ASK or FILE_REFUSE, but the engine may still refuse an edit. */
+enum file_decision matrix_start_decide(const struct matrix_start *start, size_t index);
+
 /* Needs a running coordinator. `common` gives the cells their origin and holder. *out
  * is like the response to a sweep's submission, with "added": cells were created. */
 enum err_code matrix_start_submit(const struct matrix_start *start,

@@ -110,12 +110,17 @@ static enum err_code submit(const struct start_request *request,
                : attachment_request(attachment, "submit", args, out, err);
 }
 
-static enum err_code resume(struct attachment *attachment,
+static enum err_code resume(const struct start_request *request,
+                            struct attachment *attachment,
                             const char *sweep,
                             bool reserve,
                             json_t **out,
                             struct err *err)
 {
+    if (request->only_running) {
+        *out = find_earlier(request, attachment, err);
+        return *out != NULL ? ERR_OK : err->code;
+    }
     const struct ev_steer steer = {
         .verb = STEER_RESUME, .sweep = sweep, .reserve = reserve, .cause = CAUSE_RESUMED
     };
@@ -177,8 +182,9 @@ enum err_code start_reach(const struct start_request *request,
     if (hold(request, workers, id, err) != ERR_OK) {
         return err->code;
     }
-    enum err_code code =
-        request->sweep != NULL ? resume(attachment, id, false, out, err) : ERR_OK;
+    enum err_code code = request->sweep != NULL
+                             ? resume(request, attachment, id, false, out, err)
+                             : ERR_OK;
     bool delivers = code == ERR_STATE && workers->agent != NULL
                     && strcmp(json_text(earlier, "state"), "finished") == 0
                     && agent_undelivered(workers->agent).files > 0;
@@ -221,7 +227,7 @@ enum err_code start_record(const struct start_request *request,
     if (code == ERR_OK) {
         code = request->file != NULL
                    ? submit(request, &setup, attachment, reserve, out, err)
-                   : resume(attachment, request->sweep, reserve, out, err);
+                   : resume(request, attachment, request->sweep, reserve, out, err);
     }
     if (code == ERR_OK && workers->pool != NULL
         && strcmp(json_text(*out, "state"), "running") == 0) {

@@ -19,7 +19,8 @@ struct start_request {
     const struct matrix_start *matrix;
     enum file_wish wish;
     const char *sweep;
-    bool was_running; /* `sweep` was interrupted, so late results may finish it */
+    bool was_running;  /* `sweep` was interrupted, so late results may finish it */
+    bool only_running; /* of a matrix: its paused and stopped cells stay so */
     /* The detached launch that this command is part of; NULL: none. Without `file` and
      * `sweep`, it does what is left of that sweep and leaves its state alone. */
     const char *launch_id;

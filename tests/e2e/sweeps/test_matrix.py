@@ -50,6 +50,8 @@ def table(lab: Lab) -> dict[str, float]:
 def only_what_is_missing_runs(lab: Lab) -> None:
     equal(ran_by(lab, "run", write(lab)), runs())
     equal(ran_by(lab, "run", write(lab)), [])
+    equal([cell["decision"] for cell in lab.json("plan", write(lab, "b, a", depth=3))["cells"]],
+          ["new", "new", "nothing", "replace"])
     equal(ran_by(lab, "run", write(lab, "b, a")), runs("b"))
     equal(ran_by(lab, "run", write(lab, "a", (0, 4))), runs(seeds=[4]))
     equal(table(lab), {"a flat": 112, "a deep": 212})
@@ -119,7 +121,10 @@ def a_submitted_matrix_is_stopped_and_resumed(lab: Lab) -> None:
     equal(lab.json("pause", "paper")["state"], "paused")
     equal(lab.json("stop", "paper")["state"], "stopped")
     coordinator.end()
-    equal(ran_by(lab, "resume", "paper"), runs())
+    equal(ran_by(lab, "resume", "paper.a.flat"), runs(depths=[1]))
+    equal(ran_by(lab, "confirm", "paper", "-k", "1", "--repeats", "2", status=1),
+          runs(depths=[1], xs=[1], seeds=(1, 2)))
+    equal(ran_by(lab, "resume", "paper"), runs(depths=[2]))
     equal(lab.state("paper"), "finished")
 
 
