@@ -567,7 +567,7 @@ test("a report opens without a server", async () => {
   await page.goto(`file://${directory}/report.html#/sweeps/${id}/${failed.number}`);
   await page.locator("pre").getByText("ValueError: too deep").first().waitFor();
   await page.getByRole("link", { name: "winnow" }).click();
-  await page.getByLabel("best trial").getByRole("link", { name: /^trial/ }).click();
+  await page.getByLabel("best trial").getByRole("link", { name: /^trial/ }).first().click();
   await page.getByRole("img", { name: "acc over steps" }).locator("canvas").waitFor();
   assert.equal(await page.evaluate(() => window.broken), undefined);
 });
