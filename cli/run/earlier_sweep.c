@@ -159,13 +159,14 @@ enum err_code sweep_file_load(const struct opts *opts,
 
 enum err_code earlier_sweep_choose(const struct opts *opts,
                                    const struct where *where,
-                                   const struct spec_file *file,
-                                   const struct sweep_spec *spec,
+                                   struct start_request *request,
                                    const json_t *sweep,
-                                   enum file_wish *wish,
                                    enum file_decision *out,
                                    struct err *err)
 {
+    const struct spec_file *file = request->file;
+    const struct sweep_spec *spec = request->spec;
+    enum file_wish *wish = &request->wish;
     AUTO_JSON json_t *earlier = NULL;
     enum file_decision decision =
         *wish == WISH_NEW ? FILE_NEW : start_decide(where, file, spec, sweep, &earlier);
@@ -185,7 +186,8 @@ enum err_code earlier_sweep_choose(const struct opts *opts,
                        keys[0] != '\0' ? ", which differs in " : "", keys,
                        json_text(earlier, "refusal"));
     }
-    if (leaves_results && *wish == WISH_NONE) {
+    /* Without its imports, no new sweep is going to start. */
+    if (leaves_results && *wish == WISH_NONE && file->imports_error == NULL) {
         say_why_new(opts, where, file->source, sweep, earlier);
     }
     /* The submission reports refusals: only it knows who owns and runs the sweep. */

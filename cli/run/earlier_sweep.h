@@ -5,7 +5,7 @@
 
 #include "cli/io/io.h"
 #include "client/project/spec_file.h"
-#include "client/start/matrix_start.h"
+#include "client/start/reach.h"
 #include "core/spec/file_decision.h"
 
 enum file_wish sweep_file_wish(const struct opts *opts);
@@ -20,14 +20,12 @@ enum err_code sweep_file_load(const struct opts *opts,
                               struct err *err) MUST_USE;
 
 /* Decides what the file means for `sweep`, from `show`, in any state. Asks the user if
- * need be, and updates `wish`, which the submission must carry. `out` is never FILE_ASK
- * or FILE_REFUSE. */
+ * need be, and updates the request's wish, which the submission must carry. `out` is
+ * never FILE_ASK or FILE_REFUSE. */
 enum err_code earlier_sweep_choose(const struct opts *opts,
                                    const struct where *where,
-                                   const struct spec_file *file,
-                                   const struct sweep_spec *spec,
+                                   struct start_request *request,
                                    const json_t *sweep,
-                                   enum file_wish *wish,
                                    enum file_decision *out,
                                    struct err *err) MUST_USE;
 

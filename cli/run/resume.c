@@ -165,8 +165,7 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
         return output_fail(&err);
     }
     enum file_decision decision;
-    if (earlier_sweep_choose(opts, &where, config->request.file, config->request.spec,
-                             sweep, &config->request.wish, &decision, &err)
+    if (earlier_sweep_choose(opts, &where, &config->request, sweep, &decision, &err)
         != ERR_OK) {
         return output_fail(&err);
     }

@@ -53,7 +53,8 @@ static json_t *steer_cell(struct engine *engine,
         err_set(err, last.as.reply.code, "%s", text);
         return NULL;
     }
-    return json_loads(text, 0, NULL);
+    json_t *reply = NULL;
+    return json_parse(text, strlen(text), &reply, err) == ERR_OK ? reply : NULL;
 }
 
 /* As CELL/NUMBER. */
