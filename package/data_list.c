@@ -11,6 +11,7 @@
 
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/shared_fs.h"
 #include "package/show.h"
 #include "package/stat_many.h"
 
@@ -181,7 +182,7 @@ static int compare_paths(const void *a, const void *b)
 enum err_code data_list_read(struct data_list *list, struct err *err)
 {
     struct stat status;
-    if (stat(list->root, &status) != 0) {
+    if (shared_fs_stat(AT_FDCWD, list->root, &status, 0) != 0) {
         return fail_to_read(list, "", errno, err);
     }
     list->is_directory = S_ISDIR(status.st_mode);

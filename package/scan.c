@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/shared_fs.h"
 #include "base/text.h"
 #include "package/ignore.h"
 #include "package/link.h"
@@ -218,7 +219,7 @@ static enum err_code add_entry(struct scanner *s, char *path)
 {
     struct scan_entry entry = { .path = path };
     enum err_code code = ERR_OK;
-    if (fstatat(s->scan->root, path, &entry.stat, AT_SYMLINK_NOFOLLOW) != 0) {
+    if (shared_fs_stat(s->scan->root, path, &entry.stat, AT_SYMLINK_NOFOLLOW) != 0) {
         int why = errno;
         mem_free(path);
         return why == ENOENT ? ERR_OK

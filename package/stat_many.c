@@ -6,6 +6,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "base/sys/shared_fs.h"
+
 #define EXTRA_THREADS_MAX 3
 /* Fewer take about as long as starting a thread. */
 #define FILES_PER_THREAD_MIN 256
@@ -25,7 +27,8 @@ static void *work(void *ctx)
     while ((first = atomic_fetch_add(&job->next, FILES_PER_CLAIM)) < job->len) {
         for (size_t i = first; i < job->len && i < first + FILES_PER_CLAIM; i++) {
             struct stat_request *request = &job->requests[i];
-            int result = fstatat(job->dir_fd, request->name, &request->status, 0);
+            int result =
+                shared_fs_stat(job->dir_fd, request->name, &request->status, 0);
             request->error = result == 0 ? 0 : errno;
         }
     }

@@ -7,13 +7,13 @@
  * to an entry is opened from the one above it, never through a link (unpack_at.c).
  * Links are only looked at when all of them are there, because one may lead out through
  * another. */
-#define _GNU_SOURCE /* syncfs */
 #include "package/unpack.h"
 
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/shared_fs.h"
 #include "base/vec.h"
 #include "package/libarchive.h"
 #include "package/link.h"
@@ -295,7 +295,7 @@ static enum err_code seal(struct unpacker *u)
     for (size_t i = 0; done && i < u->folders.all.len; i++) {
         done = fchmodat(u->root, u->folders.all.ptr[i], 0555, 0) == 0;
     }
-    done = done && fchmod(u->root, 0555) == 0 && syncfs(u->root) == 0;
+    done = done && fchmod(u->root, 0555) == 0 && shared_fs_sync_tree(u->root) == 0;
     return done ? ERR_OK : err_set_errno(u->err, errno, "cannot finish the folder");
 }
 

@@ -11,10 +11,7 @@
  * ended. One that failed says so in the log's last line, and whoever waited for it
  * fails likewise; whoever comes later tries again.
  *
- * Owns: the work. Knows: the order above. Does not know: pip, conda.
- *
- * _GNU_SOURCE for syncfs. */
-#define _GNU_SOURCE
+ * Owns: the work. Knows: the order above. Does not know: pip, conda. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -30,6 +27,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/shared_fs.h"
 #include "core/spec/sweep_spec.h"
 
 /* How often a log that grows is looked at, and a lock that is taken. */
@@ -225,7 +223,7 @@ static void measure(struct env_work *work)
         return;
     }
     AUTO_FD int fd = open(work->entry.dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || syncfs(fd) != 0) {
+    if (fd < 0 || shared_fs_sync_tree(fd) != 0) {
         err_set_errno(&work->job_err, errno, "cannot write '%s'", work->entry.dir);
         return;
     }

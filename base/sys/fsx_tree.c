@@ -5,13 +5,14 @@
  * lead us outside. Does not know what the files mean. Both walks are loops: removal
  * holds one folder open whatever the depth, copying two per level up to a limit.
  *
- * _GNU_SOURCE for SEEK_DATA and syncfs. */
+ * _GNU_SOURCE for SEEK_DATA. */
 #define _GNU_SOURCE
 #include "base/owned.h"
 #include "base/sys/fsx.h"
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/sys/shared_fs.h"
 #include "base/vec.h"
 
 #include <dirent.h>
@@ -489,7 +490,7 @@ enum err_code fsx_copy_file(const char *from, const char *to, struct err *err)
 enum err_code fsx_publish_tree(const char *from, const char *to, struct err *err)
 {
     AUTO_FD int fd = open(from, OPEN_DIR);
-    if (fd < 0 || syncfs(fd) != 0 || rename(from, to) != 0) {
+    if (fd < 0 || shared_fs_sync_tree(fd) != 0 || rename(from, to) != 0) {
         return err_set_errno(err, errno, "cannot write '%s'", to);
     }
     return fsx_sync_parent(to, err);

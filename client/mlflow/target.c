@@ -23,6 +23,7 @@
 #include "base/strbuf.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/shared_fs.h"
 #include "base/vec.h"
 
 #define STATE_NAME ".winnow-export"
@@ -245,7 +246,7 @@ enum err_code target_finish(struct target *target, struct err *err)
     ASSERT(target->item.dir < 0);
     remove_stage(target);
     /* Millions of files: one by one takes hours. */
-    if (target->written && syncfs(target->root) != 0) {
+    if (target->written && shared_fs_sync_tree(target->root) != 0) {
         return err_set_errno(err, errno, "cannot write '%s'", target->path);
     }
     return write_state(target, "whole", err);
