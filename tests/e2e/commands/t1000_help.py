@@ -8,9 +8,9 @@ from lab import equal, main
 VERBS = """
 init convert run optuna plan coordinator agent submit ask-tell pause resume stop agents drain
 pool edit enqueue import retry exclude ls show top trials best plot importance failures runs
-artifacts metrics models table compare lineage export ui report logs explain project replay reproduce
-confirm log serve score suggest should-stop rm gc backup move-home offload keygen invite doctor
-chaos version users groups tokens grant revoke grants whoami audit webhooks
+artifacts metrics models table compare lineage export ui report logs explain project replay
+reproduce confirm log serve score suggest should-stop rm gc backup move-home offload keygen
+invite doctor chaos version users groups tokens grant revoke grants whoami audit webhooks
 """.split()
 SUBCOMMANDS = {
     "models": """ls show versions add alias tag describe stage check importance drift image protect

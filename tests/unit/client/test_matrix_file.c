@@ -184,7 +184,7 @@ static void test_suggestion(void **state)
         AUTO_FREE char *body = mem_printf("command: t\n%s" TUNE, cases[i].body);
         AUTO_SPEC_FILE struct spec_file file = file_of(body, NULL);
         AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-        assert_code(spec_file_parse(&file, NULL, &spec, NULL), ERR_OK);
+        assert_int_equal(spec_file_parse(&file, NULL, &spec, NULL), ERR_OK);
         matrix_suggest(spec, note_warning);
         AUTO_FREE char *found = strbuf_take(&seen);
         assert_int_equal(found[0] != '\0', cases[i].suggests);
