@@ -116,12 +116,12 @@ choose_for_cells(const struct opts *opts, struct matrix_start *start, struct err
         "the earlier results of %zu cell%s may not be comparable with new ones: %s",
         start->outdated, start->outdated == 1 ? "" : "s", start->difference);
     if (!may_ask(opts)) {
-        output_say("such cells start anew; winnow run --continue would have kept their "
+        output_say("such cells start over; winnow run --continue would have kept their "
                    "results in the table");
         return ERR_OK;
     }
     int answer =
-        ask("Continue those cells and keep their results, or start them anew? [c/N] ",
+        ask("Continue those cells and keep their results, or start new ones? [c/N] ",
             "new", "continue");
     start->keeps_outdated = answer == 1;
     return answer < 0 ? err_set(err, ERR_USAGE, "no answer") : ERR_OK;

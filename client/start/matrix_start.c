@@ -83,7 +83,7 @@ static enum err_code compare_cell(struct matrix_start *start,
         return err_set(
             err, ERR_STATE,
             "cell %s is running, and the file differs in %s; pass --continue to keep "
-            "its results, or stop it first to start it anew",
+            "its results, or stop it first to start over",
             cell->spec->name, strbuf_cstr(&keys));
     }
     return ERR_OK;
@@ -281,7 +281,7 @@ static enum err_code submit_cell(struct submission *self, size_t index, struct e
     enum err_code code =
         send_cell(self, index, decision == FILE_NEW || decision == FILE_REPLACE, err);
     return code == ERR_OK && decision == FILE_REPLACE
-               ? remove_cell(self->where, cell->stored, "its cell starts anew", err)
+               ? remove_cell(self->where, cell->stored, "its cell starts over", err)
                : code;
 }
 
@@ -310,7 +310,7 @@ static void put_changes(const struct submission *self, json_t *response)
         const char *what;
     } parts[] = { { self->added, "added" },
                   { self->edited, "edited" },
-                  { self->restarted, "started anew" },
+                  { self->restarted, "started over" },
                   { self->removed, "removed from the table, but still stored" } };
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
     for (size_t i = 0; i < ARRAY_LEN(parts) && self->start->parent != NULL; i++) {

@@ -24,7 +24,7 @@ struct matrix_start {
     json_t *parent;    /* as `show` gives it; NULL: the matrix is new */
     json_t *left_over; /* by their values, the stored cells that the file lacks */
     /* Cells with work that may not be comparable after the file's changes. They start
-     * anew, unless the user keeps them. */
+     * over, unless the user keeps them. */
     size_t outdated;
     char *difference; /* the first one's name and keys */
     bool keeps_outdated;

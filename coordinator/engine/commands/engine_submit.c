@@ -157,7 +157,7 @@ static char *describe_refusal(const struct ev_submit *submit,
     } else {
         shell_word_add(text_or(submit->source, "FILE"), " ", &file);
     }
-    return mem_printf("sweep '%s' is unfinished and its file differs in %s; start anew "
+    return mem_printf("sweep '%s' is unfinished and its file differs in %s; start over "
                       "with --new, apply the change with %swinnow edit %s %s, or "
                       "restore the old values and --set options",
                       name, strbuf_cstr(&keys), submit->edits ? "--continue or " : "",
