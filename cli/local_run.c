@@ -250,6 +250,10 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
         start_tag_change_time(config->home, local->sweep_id);
         start_tag_changed(config->home, local->sweep_id);
     }
+    if (local->warned_of_changes && json_flag(sweep, "added")) {
+        /* New cells run the changed files, also in a pool. */
+        start_tag_change_time(config->home, local->sweep_id);
+    }
     check_environment(config, local->sweep_id);
     return true;
 }

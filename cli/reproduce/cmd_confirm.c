@@ -400,13 +400,14 @@ static enum err_code find_targets(struct confirmation *self, struct err *err)
     }
     for (size_t i = 0; i < json_array_size(self->cells); i++) {
         const json_t *cell = json_array_get(self->cells, i);
-        if (strcmp(json_text(cell, "state"), "running") == 0
-            && json_int(json_object_get(cell, "trials"), "finished") == 0) {
+        bool has_result = json_int(json_object_get(cell, "trials"), "finished") > 0;
+        if (strcmp(json_text(cell, "state"), has_result ? "stopped" : "running") == 0) {
             return err_set(err, ERR_STATE,
-                           "cell %s has no result yet; let the matrix finish first",
-                           json_text(cell, "name"));
+                           "cell %s has not finished its search; let it finish first, "
+                           "if need be with winnow resume %s",
+                           json_text(cell, "name"), opts->args[0]);
         }
-        if (json_int(json_object_get(cell, "trials"), "finished") > 0) {
+        if (has_result) {
             target.steer.sweep = json_text(cell, "id");
             vec_push(&self->targets, target);
         }

@@ -115,9 +115,12 @@ choose_for_cells(const struct opts *opts, struct matrix_start *start, struct err
     output_say(
         "the earlier results of %zu cell%s may not be comparable with new ones: %s",
         start->outdated, start->outdated == 1 ? "" : "s", start->difference);
-    if (!may_ask(opts)) {
-        output_say("such cells start over; winnow run --continue would have kept their "
-                   "results in the table");
+    if (!may_ask(opts) || start->must_start_over) {
+        output_say(
+            "such cells start over, and their earlier sweeps stay stored%s",
+            start->must_start_over
+                ? ""
+                : "; pass --continue next time to keep their results in the table");
         return ERR_OK;
     }
     int answer =

@@ -13,6 +13,7 @@
 #include "client/project/project_send.h"
 #include "client/start/decide.h"
 #include "core/matrix_tags.h"
+#include "core/spec/input_spec.h"
 #include "core/step_tags.h"
 
 static bool has_state(const json_t *sweep, const char *state)
@@ -53,6 +54,19 @@ read_stored(struct matrix_start *start, struct look *look, struct err *err)
     return code;
 }
 
+static bool has_same_data(const struct input_list *was, const struct input_list *now)
+{
+    bool is_same = was->len == now->len;
+    for (size_t i = 0; is_same && i < was->len; i++) {
+        const struct input_spec *input =
+            input_list_find(now, str_from(was->ptr[i].name));
+        is_same =
+            input != NULL
+            && strcmp(text_or(input->hash, ""), text_or(was->ptr[i].hash, "")) == 0;
+    }
+    return is_same;
+}
+
 static enum err_code compare_cell(struct matrix_start *start,
                                   struct cell_start *cell,
                                   struct look *look,
@@ -66,14 +80,16 @@ static enum err_code compare_cell(struct matrix_start *start,
     }
     AUTO_SWEEP_SPEC struct sweep_spec *stored =
         edited_file_parse(&cell->file, json_text(sweep, "text"));
-    cell->change =
-        stored != NULL ? sweep_spec_change(stored, cell->spec).kind : CHANGE_PROGRAM;
+    cell->change = stored != NULL && has_same_data(&stored->inputs, &cell->spec->inputs)
+                       ? sweep_spec_change(stored, cell->spec).kind
+                       : CHANGE_FIXED;
     if (cell->change < CHANGE_PROGRAM || has_only_failed(cell->stored)) {
         return ERR_OK;
     }
     if (stored == NULL || sweep_spec_diff(stored, cell->spec, &keys) == 0) {
         strbuf_adds(&keys, "project");
     }
+    start->must_start_over |= cell->change == CHANGE_FIXED;
     if (start->outdated++ == 0) {
         start->difference =
             mem_printf("%s differs in %s", cell->spec->name, strbuf_cstr(&keys));

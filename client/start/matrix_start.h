@@ -26,7 +26,8 @@ struct matrix_start {
     /* Cells with work that may not be comparable after the file's changes. They start
      * over, unless the user keeps them. */
     size_t outdated;
-    char *difference; /* the first one's name and keys */
+    char *difference;     /* the first one's name and keys */
+    bool must_start_over; /* one of them cannot be kept */
     bool keeps_outdated;
 };
 

@@ -2,6 +2,7 @@
 /* table_notes.c – the caption of a table of results, and notes on what it lacks. */
 #include "store/query/results/results.h"
 
+#include "base/yaml.h"
 #include "core/project_tags.h"
 #include "core/vocabulary.h"
 #include "store/query/budget.h"
@@ -120,11 +121,30 @@ static bool mixes_code(struct db *db, uint64_t sweep)
     return changed_ms > 0 && stmt_u64(earlier) != 0;
 }
 
+/* Adds the commit that the sweep fetched, if its project is `git`. A local project's
+ * commit also changes with its sweep file. */
+static void add_commit(struct db *db, uint64_t sweep, json_t *commits)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, sweep);
+    const char *text = stmt_next(row) ? col_text(row, 1) : "";
+    bool is_fetched = yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
+                      && yaml_get(yaml_get(root, "project"), "git") != NULL;
+    stmt_end(row);
+    struct stmt *tag = stmt_of(db, SQL_TAG_ONE, sweep);
+    bind_text(tag, "mlflow.source.git.commit");
+    if (is_fetched && stmt_next(tag)) {
+        json_put_bool(commits, col_text(tag, 0), true);
+    }
+    stmt_end(tag);
+}
+
 static void note_sweeps(struct result_table *table)
 {
     struct db *db = &table->set.reader->db;
     uint64_t missing = 0;
     size_t edited = 0;
+    AUTO_JSON json_t *commits = json_object();
     for (size_t i = 0; i < table->set.sweeps.len; i++) {
         const struct result_sweep *sweep = &table->set.sweeps.ptr[i];
         struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, sweep->run->key);
@@ -139,13 +159,16 @@ static void note_sweeps(struct result_table *table)
                        : 0;
         edited += program_edit_time(table->set.reader, sweep->run->key) > 0
                   || mixes_code(db, sweep->run->key);
+        if (table->set.keys != NULL) {
+            add_commit(db, sweep->run->key, commits);
+        }
     }
     if (missing > 0) {
         add_note(table, mem_printf("%llu planned trial%s not started",
                                    (unsigned long long)missing,
                                    missing == 1 ? " has" : "s have"));
     }
-    if (edited > 0) {
+    if (edited > 0 || json_object_size(commits) > 1) {
         add_note(table, mem_strdup("the code, command or params changed between runs"));
     }
 }

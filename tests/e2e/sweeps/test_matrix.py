@@ -2,6 +2,7 @@
 """A matrix starts, continues and ends like one sweep, and runs only what is missing."""
 
 import os
+import subprocess
 
 from lab import Lab, equal, main, wait_for
 from mock_pool import pool_program
@@ -79,6 +80,27 @@ def failed_cells_run_again(lab: Lab) -> None:
           runs("a", xs=[1], seeds=(1, 2), place="new") + runs("b", xs=[1], seeds=(1, 2)))
 
 
+def changed_code_and_data(lab: Lab) -> None:
+    def commit() -> None:
+        subprocess.run("git init -q && echo : >>t.sh && git add t.sh && "
+                       "git -c user.name=a -c user.email=a@b commit -qm change",
+                       shell=True, check=True, cwd=lab.path("p"))
+
+    more = f"project: {{git: {lab.path('p')}}}\ninputs: {{data: {lab.write('data', '1')}}}"
+    path = write(lab, more=more)
+    commit()
+    assert "changed between" not in lab.winnow("run", path, *NO_PAGE).out
+    commit()
+    assert "changed between" in lab.winnow("run", write(lab, "a, b", more=more), *NO_PAGE).out
+    lab.write("data", "22")
+    equal(ran_by(lab, "run", path), runs("ab"))
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a")
+    lab.winnow("submit", write(lab), "--new", "--follow")
+    commit()
+    assert "changed between" in lab.winnow("submit", write(lab, "a, b"), "--follow").err
+
+
 def cells_equal_single_sweeps(lab: Lab) -> None:
     text = """sweep: 1
 command: [awk, 'BEGIN {{ for (i = 1; i < 4; i++) print "loss=" ({x} - {goal}) ^ 2 / i }}']
@@ -139,4 +161,4 @@ def cells_that_share_a_file_get_a_warning(lab: Lab) -> None:
 
 main(only_what_is_missing_runs, failed_cells_run_again, cells_equal_single_sweeps,
      a_detached_matrix_keeps_its_pool, a_submitted_matrix_is_stopped_and_resumed,
-     cells_that_share_a_file_get_a_warning)
+     cells_that_share_a_file_get_a_warning, changed_code_and_data)
