@@ -38,7 +38,9 @@ bool exit_grace_begin(struct agent_core *core,
         return false;
     }
     attempt->provisional = *ending;
-    if (ev->signalled && ending->ended.log_actions == 0) {
+    /* A rule of `on_log` can explain a failure, but not an early exit with status 0. */
+    bool explained = ending->ended.log_actions != 0 && ending->ended.end != END_EXITED;
+    if (ev->signalled && !explained) {
         ending_change(&attempt->provisional, END_PREEMPTED,
                       ev->preempted ? "its job was preempted"
                                     : "all processes of its job were signalled");

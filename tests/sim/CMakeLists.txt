@@ -16,10 +16,16 @@ set_target_properties(winnow-sim PROPERTIES
 add_test(NAME sim COMMAND winnow-sim --seeds 1..5000 --seconds 40)
 add_test(NAME sim_same COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/same.sh" $<TARGET_FILE:winnow-sim>)
-set_tests_properties(sim sim_same PROPERTIES
+# Seeds that found bugs, and that `sim` does not reach in its time.
+add_test(NAME sim_collected_end COMMAND winnow-sim --seed 3054)
+add_test(NAME sim_signalled_exit COMMAND winnow-sim --seed 3243)
+add_test(NAME sim_collected_start COMMAND winnow-sim --seed 1895 --commands)
+add_test(NAME sim_missing_step COMMAND winnow-sim --seed 2397 --commands)
+set(regressions sim_collected_end sim_signalled_exit sim_collected_start sim_missing_step)
+set_tests_properties(sim sim_same ${regressions} PROPERTIES
   TIMEOUT 180 LABELS sim ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
 label_tests(both_builds sim)
-label_tests(no_sanitizers sim_same)
+label_tests(no_sanitizers sim_same ${regressions})
 
 # The test of the test: the object of the changed file takes the place of the library's.
 # Sanitizers have nothing to find in programs that are wrong on purpose.

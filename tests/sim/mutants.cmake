@@ -374,9 +374,9 @@ mutant(assigned_while_collecting coordinator/engine/engine.c
 
 mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (attempt->suspect) {
-        adopt(engine, attempt, false,]==]
+        adopt(engine, attempt,]==]
   [==[    if (false) {
-        adopt(engine, attempt, false,]==]
+        adopt(engine, attempt,]==]
   --seeds 30..1029)
 
 mutant(held_twice coordinator/engine/schedule/holds.c

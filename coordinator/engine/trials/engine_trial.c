@@ -747,6 +747,11 @@ void engine_on_report(struct engine *engine,
     engine_posted_reported(engine, report, effects);
     ack.drop_checkpoint = checkpoint_is_over(trial, agent);
     send_ack(effects, event->peer, ack);
+    /* An end that was collected: until the agent hears of it, it would start a
+     * prefetched attempt in the slot that is now given to another. */
+    if (report->has_ended && agent->peer != 0 && agent->peer != event->peer) {
+        send_ack(effects, agent->peer, ack);
+    }
 }
 
 /* ---- logs ---- */

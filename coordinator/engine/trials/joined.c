@@ -496,7 +496,7 @@ static bool jumps(const struct joined *joined, struct seam seam)
 {
     const struct joined_part *after = seam.after;
     if (after == NULL || seam.before == NULL) {
-        return after == NULL;
+        return after == NULL || (after->resumed && after->first_step > 0);
     }
     uint64_t stride = distance(seam.before->below_top, seam.before->top_step);
     uint64_t next = distance(after->first_step, after->second_step);

@@ -102,12 +102,27 @@ static void another_stop_stays_the_reason(void **state)
     rig_fini(&rig);
 }
 
+static void no_retry_does_not_hide_a_preemption(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    uint64_t serial = run_one(&rig);
+    prints(&rig, serial, LOG_NO_RETRY, "bad x");
+    rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_EXITED,
+                                         .serial = serial,
+                                         .as.exited.signalled = true });
+    rig_sleep(&rig, AGENT_EXIT_GRACE_MS);
+    assert_int_equal(rig_report(&rig)->ended.end, END_PREEMPTED);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_bad_agent_or_sweep_stops_the_attempt),
         TEST(it_has_failed_however_it_ends),
         TEST(no_retry_lets_it_run),
+        TEST(no_retry_does_not_hide_a_preemption),
         TEST(the_gravest_line_is_told),
         TEST(another_stop_stays_the_reason),
     };

@@ -124,6 +124,45 @@ static void test_what_waited_and_began_takes_its_room(void **state)
     rig_fini(&rig);
 }
 
+#define COLLECTOR 9
+
+/* Trial 1 runs, and trial 2 is prefetched. */
+static void init_with_collector(struct rig *rig)
+{
+    rig_init(rig);
+    rig_step(rig, (struct event){ .kind = EV_COLLECTING, .peer = COLLECTOR });
+    rig_hello(rig, 1, "a", 1, 1);
+    rig_submit(rig, SWEEP_10 "search: {sampler: random}\n");
+    rig_whole(rig, 1, key(1, 0, 1), "acc", 1.0);
+    rig_clear(rig);
+}
+
+static void test_collected_start_takes_a_slot(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    init_with_collector(&rig);
+    rig_advance(&rig, RIG_LEASE_MS + 1);
+    rig_whole(&rig, COLLECTOR, key(1, 1, 1), "acc", 1.0);
+    assert_true(engine_trial(rig.engine, key(1, 2, 1))->live->prefetch);
+    rig_started(&rig, COLLECTOR, key(1, 2, 1), 1);
+    assert_false(engine_trial(rig.engine, key(1, 2, 1))->live->prefetch);
+    rig_fini(&rig);
+}
+
+static void test_collected_end_is_acknowledged_to_the_agent_too(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    init_with_collector(&rig);
+    rig_whole(&rig, 1, key(1, 1, 1), "acc", 1.0);
+    size_t direct = rig_count(&rig, TO_AGENT_ACK);
+    rig_clear(&rig);
+    rig_whole(&rig, COLLECTOR, key(1, 2, 1), "acc", 1.0);
+    assert_int_equal(rig_count(&rig, TO_AGENT_ACK), direct + 1);
+    rig_fini(&rig);
+}
+
 /* Attempts that never start cost no retry, but there is an end to them: agents know no
  * larger numbers. */
 static void test_attempts_are_bounded(void **state)
@@ -149,6 +188,8 @@ int main(void)
         TEST(test_restart_finishes_the_end_of_a_lease),
         TEST(test_no_prefetch_above_parallel),
         TEST(test_what_waited_and_began_takes_its_room),
+        TEST(test_collected_start_takes_a_slot),
+        TEST(test_collected_end_is_acknowledged_to_the_agent_too),
         TEST(test_attempts_are_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -462,6 +462,20 @@ static void test_rerun_is_judged_again(void **state)
     assert_stopped_again(&story);
 }
 
+/* The lost attempt saved a checkpoint after the second had started without one. */
+static void test_first_steps_are_missing(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    begin(&story, BEST);
+    lose(&story);
+    start(&story, false);
+    preempted(&story, false);
+    start(&story, true);
+    steps(&story, 1, 19, 1);
+    assert_rerun(&story, exits(&story), "'loss'");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -472,6 +486,7 @@ int main(void)
         TEST(test_rest_of_a_step),
         TEST(test_late_reports_close_the_gap),
         TEST(test_overtaken),
+        TEST(test_first_steps_are_missing),
         TEST(test_constraints),
         TEST(test_counted_steps),
         TEST(test_planned_ends_are_free),
