@@ -72,7 +72,7 @@ bool engine_reporter(struct engine *engine,
                      const struct event *event,
                      struct agent **agent_out,
                      struct effects *effects);
-/* When the collector reports an attempt's end, no agent gets the acknowledgement, so
+/* When the collector reports an attempt's end, its agent may be gone, so
  * the collector is asked to remove the trial's shared checkpoint. */
 void engine_after_report(const struct engine *engine,
                          const struct event *event,
