@@ -19,7 +19,6 @@
 #include "cli/run/resume.h"
 #include "client/launch/launch.h"
 #include "client/project/inputs.h"
-#include "client/project/project.h"
 #include "client/project/project_send.h"
 #include "client/project/shell_environment.h"
 
@@ -130,22 +129,6 @@ static int run_beside(const struct opts *opts,
     return needs_workers ? resume_sweep(&detached, where, id, NULL, &unused) : 0;
 }
 
-/* New cells get the project as it is now. Comparing it needs the home's packages. */
-static void warn_of_mixed_code(const struct where *where, const char *matrix)
-{
-    if (where->connect != NULL) {
-        output_say("the new cells use the project as it is now, and the others keep "
-                   "their snapshot");
-        return;
-    }
-    AUTO_FREE char *warning =
-        project_change_warning(where->home, matrix, PROJECT_SNAPSHOT, NULL);
-    if (warning != NULL) {
-        output_say("%s", warning);
-        start_tag_change_time(where->home, matrix);
-    }
-}
-
 /* total_out: trials of the sweep, 0 when only time bounds it. */
 static enum err_code submit(const struct opts *opts,
                             const struct where *where,
@@ -177,9 +160,6 @@ static enum err_code submit(const struct opts *opts,
     if (code == ERR_OK && where->connect == NULL) { /* for a later `winnow resume` */
         shell_environment_record(where->home, json_text(*answer_out, "id"),
                                  request.spec, NULL);
-    }
-    if (code == ERR_OK && matrix.parent != NULL && json_flag(*answer_out, "added")) {
-        warn_of_mixed_code(where, json_text(*answer_out, "id"));
     }
     if (code == ERR_CLOSED && where->connect == NULL) {
         return err_set(err, code,

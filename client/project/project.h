@@ -42,6 +42,11 @@ code_check_package(const char *tar, const char *hash, struct err *err) MUST_USE;
 /* ---- project_changes.c: what has changed in the directory of a stored sweep. Trials
  * that run there would mix the results of two programs. */
 
+/* Unlike the hash of a package, it stays the same when only the sweep file or results
+ * change. Owned; NULL: the project cannot be read. */
+char *project_scripts_hash(const struct spec_file *file,
+                           const struct sweep_spec *spec) MUST_USE;
+
 /* For `since_ms`: only changes after the sweep's last revision. */
 #define PROJECT_LAST_REVISION INT64_MAX
 

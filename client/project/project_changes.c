@@ -124,6 +124,23 @@ static bool is_code(const char *path)
     return ending != NULL && text_is_one_of(ending, endings, ARRAY_LEN(endings));
 }
 
+char *project_scripts_hash(const struct spec_file *file, const struct sweep_spec *spec)
+{
+    CLEANUP(code_version_fini) struct code_version version = { .files = NULL };
+    struct err err = { 0 };
+    const char *path = NULL;
+    json_t *hash = NULL;
+    uint64_t sum = 0;
+    if (code_version_read(file, spec, &version, &err) != ERR_OK) {
+        return NULL;
+    }
+    json_object_foreach(version.files, path, hash)
+    {
+        sum += is_code(path) ? str_hash64(str_from(json_string_value(hash))) : 0;
+    }
+    return mem_printf("%016llx", (unsigned long long)sum);
+}
+
 /* Sweep files are left out: their changes are compared key by key elsewhere. */
 static bool is_configuration(const char *path)
 {

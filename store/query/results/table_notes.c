@@ -2,7 +2,7 @@
 /* table_notes.c – the caption of a table of results, and notes on what it lacks. */
 #include "store/query/results/results.h"
 
-#include "base/yaml.h"
+#include "core/matrix_tags.h"
 #include "core/project_tags.h"
 #include "core/vocabulary.h"
 #include "store/query/budget.h"
@@ -121,22 +121,13 @@ static bool mixes_code(struct db *db, uint64_t sweep)
     return changed_ms > 0 && stmt_u64(earlier) != 0;
 }
 
-/* Adds the commit that the sweep fetched, if its project is `git`. A local project's
- * commit also changes with its sweep file. */
-static void add_commit(struct db *db, uint64_t sweep, json_t *commits)
+static void add_code_version(struct db *db, uint64_t cell, json_t *versions)
 {
-    AUTO_YAML struct yaml_node *root = NULL;
-    struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, sweep);
-    const char *text = stmt_next(row) ? col_text(row, 1) : "";
-    bool is_fetched = yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
-                      && yaml_get(yaml_get(root, "project"), "git") != NULL;
-    stmt_end(row);
-    struct stmt *tag = stmt_of(db, SQL_TAG_ONE, sweep);
-    bind_text(tag, "mlflow.source.git.commit");
-    if (is_fetched && stmt_next(tag)) {
-        json_put_bool(commits, col_text(tag, 0), true);
+    struct stmt *tag = stmt_of(db, SQL_TAG_ONE, cell);
+    bind_text(tag, TAG_CELL_CODE);
+    while (stmt_next(tag)) {
+        json_put_bool(versions, col_text(tag, 0), true);
     }
-    stmt_end(tag);
 }
 
 static void note_sweeps(struct result_table *table)
@@ -144,7 +135,7 @@ static void note_sweeps(struct result_table *table)
     struct db *db = &table->set.reader->db;
     uint64_t missing = 0;
     size_t edited = 0;
-    AUTO_JSON json_t *commits = json_object();
+    AUTO_JSON json_t *versions = json_object();
     for (size_t i = 0; i < table->set.sweeps.len; i++) {
         const struct result_sweep *sweep = &table->set.sweeps.ptr[i];
         struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, sweep->run->key);
@@ -160,7 +151,7 @@ static void note_sweeps(struct result_table *table)
         edited += program_edit_time(table->set.reader, sweep->run->key) > 0
                   || mixes_code(db, sweep->run->key);
         if (table->set.keys != NULL) {
-            add_commit(db, sweep->run->key, commits);
+            add_code_version(db, sweep->run->key, versions);
         }
     }
     if (missing > 0) {
@@ -168,7 +159,7 @@ static void note_sweeps(struct result_table *table)
                                    (unsigned long long)missing,
                                    missing == 1 ? " has" : "s have"));
     }
-    if (edited > 0 || json_object_size(commits) > 1) {
+    if (edited > 0 || json_object_size(versions) > 1) {
         add_note(table, mem_strdup("the code, command or params changed between runs"));
     }
 }

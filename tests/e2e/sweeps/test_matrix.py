@@ -97,8 +97,10 @@ def changed_code_and_data(lab: Lab) -> None:
     _, endpoint = lab.coordinator()
     lab.agent(endpoint, "a")
     lab.winnow("submit", write(lab), "--new", "--follow")
+    remote = ("--follow", "--connect", endpoint)
+    assert "changed between" not in lab.winnow("submit", write(lab, "a, b"), *remote).err
     commit()
-    assert "changed between" in lab.winnow("submit", write(lab, "a, b"), "--follow").err
+    assert "changed between" in lab.winnow("submit", write(lab, "a, b, c"), *remote).err
 
 
 def cells_equal_single_sweeps(lab: Lab) -> None:
