@@ -172,7 +172,8 @@ def keeps_capacity(lab):
         return f'trouble{{model="m/2"}} {value}' in request(port, "GET", "/metrics")[1]
 
     _, endpoint = lab.coordinator()
-    lab.agent(endpoint, "a", "--slots", "2", "--cpus", "2")
+    # A server that finds no agent brings its own, with more slots.
+    lab.agent(endpoint, "a", "--slots", "2", "--cpus", "2").wait_err("connected to")
     lab.winnow("models", "add", "m", model(lab, "one", 1))
     model(lab, "two", 2)
     lab.write("two/model.sh", f"echo $PPID >'{lab.path('worker')}'\n"
