@@ -70,7 +70,6 @@ static void agent_destroy(struct agent *agent)
     mem_free(agent->owner);
     mem_free(agent->variables);
     map_u64_fini(&agent->sweeps_sent);
-    vec_fini(&agent->failure_streak);
     mem_free(agent);
 }
 
@@ -101,6 +100,11 @@ void engine_destroy(struct engine *engine)
     map_u64_fini(&engine->agents);
     map_u64_fini(&engine->peers);
     map_str_fini(&engine->agents_by_id);
+    pos = 0;
+    while (map_str_next(&engine->nodes, &pos, NULL, &item)) {
+        node_destroy(item);
+    }
+    map_str_fini(&engine->nodes);
     map_u64_fini(&engine->job_agents);
     pools_fini(&engine->pools);
     for (size_t i = 0; i < engine->users.len; i++) {
@@ -261,7 +265,8 @@ static void on_start(struct engine *engine, struct effects *effects)
     engine_resume_holds(engine);
     engine_mark_all_dirty(engine);
     LIST_FOREACH (node, &engine->watched) {
-        agent_rest(engine, container_of(node, struct agent, watched_node));
+        node_schedule_probe(engine,
+                            container_of(node, struct compute_node, watched_node));
     }
     for (size_t i = 0; i < engine->active.len; i++) {
         struct sweep *sweep = engine->active.ptr[i];
@@ -427,7 +432,7 @@ void engine_step(struct engine *engine,
     take_event(engine, event, effects);
     engine_mark_due_dirty(engine);
     engine_release_holds(engine);
-    engine_watch_agents(engine, effects);
+    engine_watch_nodes(engine, effects);
     engine_reconcile_sweeps(engine, effects);
     engine_dispatch(engine, effects);
     if (engine->dispatch_ended_trial) {

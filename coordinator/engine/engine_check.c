@@ -169,12 +169,14 @@ static void check_agent(const struct engine *engine, const struct agent *agent)
     ASSERT(agent->prefetched == prefetched);
     ASSERT(agent->used_gpus == gpus);
     ASSERT(memcmp(agent->used_gpu_parts, parts, sizeof parts) == 0);
-    ASSERT(agent->failure_streak.len <= FAILURE_STREAK_MAX);
-    ASSERT(list_node_is_linked(&agent->watched_node) == agent_is_watched(agent));
-    for (size_t i = 0; i < agent->failure_streak.len; i++) {
-        const struct failed_attempt *failed_attempt = &agent->failure_streak.ptr[i];
-        ASSERT(failed_attempt->attempt <= failed_attempt->trial->attempts);
-        ASSERT(i == 0 || failed_attempt[-1].at < failed_attempt->at);
+    ASSERT(agent->node->failures.len <= NODE_FAILURES_MAX);
+    ASSERT(list_node_is_linked(&agent->node->watched_node)
+           || !(agent->drained || agent_is_avoided(agent)
+                || agent->node->failures.len > 0));
+    for (size_t i = 0; i < agent->node->failures.len; i++) {
+        const struct node_failure *failure = &agent->node->failures.ptr[i];
+        ASSERT(failure->attempt <= failure->trial->attempts);
+        ASSERT(failure->trial->failed_on == agent->node);
     }
     ASSERT(agent->expected == heap_node_is_queued(&agent->lease_node));
     ASSERT(agent->peer == 0 || map_u64_get(&engine->peers, agent->peer) == agent);
@@ -214,9 +216,9 @@ static void check_index(const struct engine *engine, const struct sweep *sweep)
     while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
         const struct agent *agent = item;
         uint64_t room = agent_room(engine, agent, sweep);
-        bool best_struck = best != NULL && agent_at_failure_limit(best);
-        bool better = agent_at_failure_limit(agent) == best_struck ? room > best_room
-                                                                   : best_struck;
+        bool best_struck = best != NULL && agent_is_avoided(best);
+        bool better =
+            agent_is_avoided(agent) == best_struck ? room > best_room : best_struck;
         if (room > 0 && (best == NULL || better)) {
             best = agent;
             best_room = room;

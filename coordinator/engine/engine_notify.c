@@ -177,11 +177,11 @@ void engine_notify_quarantine(const struct agent *agent,
                               const char *cause,
                               struct effects *effects)
 {
-    for (size_t i = 0; i < agent->failure_streak.len; i++) {
-        const struct sweep *sweep = agent->failure_streak.ptr[i].trial->sweep;
+    for (size_t i = 0; i < agent->node->failures.len; i++) {
+        const struct sweep *sweep = agent->node->failures.ptr[i].trial->sweep;
         bool told = false;
         for (size_t k = 0; k < i && !told; k++) {
-            told = sweep_representative(agent->failure_streak.ptr[k].trial->sweep)
+            told = sweep_representative(agent->node->failures.ptr[k].trial->sweep)
                    == sweep_representative(sweep);
         }
         if (!told && wants(sweep, NOTIFY_ASIDE)) {

@@ -71,6 +71,7 @@ struct attempt {
     bool started;
     bool suspect;          /* lease over: its trial is queued again */
     bool prefetch;         /* waits at the agent for one of its sweep to end */
+    bool follows_failure;  /* its agent was failing when it was assigned */
     bool fresh;            /* starts with an empty checkpoint directory */
     enum stop_reason stop; /* asked to stop, and why */
     int32_t stop_rung;     /* … at a rung from which it may be promoted; -1: no */
@@ -116,17 +117,43 @@ struct past {
     int64_t backoff_ms;        /* nor is the wait longer than this */
 };
 
-/* A failed attempt; see failure_streak.c. */
-struct failed_attempt {
-    struct trial *trial;
-    uint32_t attempt;
-    uint64_t at; /* engine.ends when it ended */
+/* What a failed trial waits for before it runs on a second node; see blame.c. */
+enum move_wait {
+    MOVE_NONE,
+    MOVE_AWAITS_SLOT,
+    MOVE_AWAITS_JOB
 };
 
-/* An attempt that ended well. */
-struct good_end {
-    const struct agent *agent; /* NULL: none */
-    uint64_t at;               /* engine.ends then */
+/* A failed attempt that its node may have caused. */
+struct node_failure {
+    struct trial *trial;
+    const struct agent *agent;
+    uint32_t attempt;
+    bool is_before_success; /* on the node … */
+    bool is_nodes_fault;    /* … which was faulty until then */
+    /* not recorded: */
+    bool has_reported; /* its objective */
+    enum move_wait wait;
+};
+
+/* The machine of a batch job. An agent outside a job is a node of its own, as it may
+ * have its own GPUs and environment. */
+struct compute_node {
+    char *name;
+    VEC(struct agent *) agents;
+    VEC(struct node_failure) failures;       /* oldest first, one per trial */
+    const struct compute_node *succeeded_on; /* one of those trials did; NULL: none */
+    bool is_faulty;
+    int64_t failed_ms; /* wall clock: its last failure or quarantine */
+    uint32_t pool;     /* whose newest job ran on this node alone; 0: none */
+    /* not recorded: */
+    struct list_node watched_node; /* in engine.watched */
+    struct mono probe_at;
+    bool is_suspected;
+    bool awaits_job;       /* one of its failures does */
+    uint32_t avoided_from; /* the first job that should start elsewhere; 0: none … */
+    struct mono submit_by; /* … which is expected by then */
+    bool is_unavoidable;   /* pools have not found another node */
 };
 
 /* An agent that could not prepare a sweep or was excluded from it (exclusion.c). */
@@ -142,13 +169,13 @@ struct unprepared {
 /* Else it gets nothing more of that sweep for so long, if others can run it. */
 #define UNPREPARED_REST_MS ((int64_t)10 * 60 * MS_PER_S)
 
-/* Consecutive failures, and distinct trials among them, that quarantine an agent. */
-#define QUARANTINE_FAILURES 5u
-#define QUARANTINE_TRIALS   3u
-/* Failures remembered per agent: the trials that can be requeued. */
-#define FAILURE_STREAK_MAX 64u
-/* Time until a quarantined agent gets a probe attempt. */
-#define QUARANTINE_REST_MS ((int64_t)10 * 60 * MS_PER_S)
+/* Failed trials in a row that put a node under suspicion; fewer if none ever succeeded
+ * there. */
+#define SUSPECT_FAILURES       5u
+#define SUSPECT_FIRST_FAILURES 3u
+#define NODE_FAILURES_MAX      512u
+/* Time until a suspected or faulty node gets a probe attempt. */
+#define PROBE_INTERVAL_MS ((int64_t)10 * 60 * MS_PER_S)
 
 /* Further runs of a trial's point, see repeats/runs.h. */
 struct runs {
@@ -183,11 +210,12 @@ struct trial {
     bool replaced;     /* it was cancelled when its grid was edited, so a new trial gets
                           its point */
     bool lacked_space; /* one of its attempts failed on a full disk */
-    bool stopped_alone; /* a user cancelled its newest attempt */
-    bool cut_by_stop;   /* it was cancelled because its sweep was stopped */
-    bool excluded;      /* a user said that its result is to be ignored … */
-    bool was_excluded;  /* … now or at any time before */
-    bool told;          /* not recorded: its joining the Pareto front was announced */
+    bool stopped_alone;  /* a user cancelled its newest attempt */
+    bool cut_by_stop;    /* it was cancelled because its sweep was stopped */
+    bool excluded;       /* a user said that its result is to be ignored … */
+    bool was_excluded;   /* … now or at any time before */
+    bool fails_anywhere; /* it failed on two nodes, or exceeded its limits */
+    bool told;           /* not recorded: its joining the Pareto front was announced */
     uint64_t run_key;
     int64_t assigned_ms; /* wall clock, of its newest attempt */
     uint64_t cursor;     /* its sampler's, after it; 0: it was enqueued */
@@ -197,13 +225,14 @@ struct trial {
     int64_t step;
     double
         *more; /* what else the sweep gathers, NaN: not known; owned, NULL: nothing */
-    struct joined *joined;       /* NULL unless attempts of it had checkpoints */
-    struct taken *taken;         /* see apply_taken.c; NULL: nothing */
-    struct attempt *live;        /* NULL: none */
-    struct curve *curve;         /* of stop.metric; NULL: none needed or reported */
-    bool curve_old;              /* the newest attempt has not reported yet */
-    int64_t curve_from;          /* steps below it are of attempts before */
-    struct past *past;           /* NULL: nothing counted yet, or it has ended */
+    struct joined *joined;          /* NULL unless attempts of it had checkpoints */
+    struct taken *taken;            /* see apply_taken.c; NULL: nothing */
+    struct attempt *live;           /* NULL: none */
+    struct compute_node *failed_on; /* first; NULL: none */
+    struct curve *curve;            /* of stop.metric; NULL: none needed or reported */
+    bool curve_old;                 /* the newest attempt has not reported yet */
+    int64_t curve_from;             /* steps below it are of attempts before */
+    struct past *past;              /* NULL: nothing counted yet, or it has ended */
     struct list_node queue_node; /* linked while queued, in sweep.queue or sweep.held */
     double x[];                  /* internal values in its revision's space */
 };
@@ -341,11 +370,11 @@ struct sweep {
     uint32_t retried_queued;            /* … and queued */
     uint32_t ended_since, failed_since; /* trials that ended since it was resumed */
     int64_t code_changed_ms;            /* TAG_PROJECT_CHANGED_AT; 0: never */
-    struct good_end good[2];            /* newest, and newest of another agent */
-    VEC(struct unprepared) unprepared;  /* agents that rest from it */
-    struct trial *best;                 /* of those that rank; NULL: none */
-    struct improvements improved;       /* how it got there */
-    VEC(struct trial *) leaders;        /* the best ones, see retention.c */
+    const struct agent *succeeded_at[2]; /* the last two agents where it did */
+    VEC(struct unprepared) unprepared;   /* agents that rest from it */
+    struct trial *best;                  /* of those that rank; NULL: none */
+    struct improvements improved;        /* how it got there */
+    VEC(struct trial *) leaders;         /* the best ones, see retention.c */
     VEC(struct trial *) pareto; /* with several objectives: the Pareto front … */
     VEC(struct trial *) left; /* … and the trials that the newest result displaced */
     struct run_noise noise;   /* of trials that ran several times */
@@ -366,6 +395,8 @@ struct sweep {
         char *cause;    /* the outcome as a message; NULL: unknown */
     } model;            /* see engine_model.c */
     /* not recorded: */
+    uint32_t moves_waiting; /* failed trials that wait for a second node */
+    bool is_pause_deferred; /* see engine_check_failures */
     bool registering;       /* FX_REGISTER is out */
     struct knowledge *lent; /* what FX_SUGGEST reads since `known` was rebuilt */
     bool suggesting;        /* FX_SUGGEST is out, the history is frozen */
@@ -423,18 +454,15 @@ struct agent {
     char *host;
     uint64_t boot;
     struct list attempts; /* live attempts given to it, also suspect ones */
-    VEC(struct failed_attempt)
-    failure_streak;                /* its newest attempts, all failed; oldest first */
-    bool proven;                   /* its process has run something well */
-    bool quarantined;              /* gets nothing that others can run */
-    char *quarantine_cause;        /* why it is quarantined; NULL: no cause */
-    int64_t quarantine_ms;         /* wall clock: when its rest began */
-    bool drained;                  /* by a user: gets nothing more */
-    uint32_t unprepared;           /* sweeps that have it in sweep.unprepared */
-    struct list_node watched_node; /* in engine.watched */
+    struct compute_node *node;
+    bool is_failing;        /* its last attempt that ran to its end failed */
+    bool proven;            /* its process has run something well */
+    bool quarantined;       /* gets nothing that others can run */
+    char *quarantine_cause; /* why it is quarantined; NULL: no cause */
+    bool drained;           /* by a user: gets nothing more */
+    uint32_t unprepared;    /* sweeps that have it in sweep.unprepared */
     /* not recorded: */
     uint64_t peer;                      /* its connection; 0: none */
-    struct mono probe_at;               /* while quarantined: time of the next probe */
     bool expected;                      /* lease is running */
     bool leaving;                       /* it is shutting down: gets nothing more */
     bool confined;                      /* see struct msg_hello */
@@ -537,9 +565,8 @@ struct engine {
     struct map_u64 peers; /* connection → struct agent */
     struct agent_index *index; /* the same agents by free capacity; owned */
     struct heap leases;
-    struct list watched; /* agents that are drained, quarantined or have
-                            QUARANTINE_FAILURES failures */
-    uint64_t ends;       /* attempts that ended */
+    struct map_str nodes; /* name → struct compute_node */
+    struct list watched;  /* nodes with failures or changed agents */
     uint64_t next_run_key;
     uint32_t next_sweep, next_agent;
     struct pools pools;
@@ -578,6 +605,9 @@ struct engine {
     uint32_t prefetch_sweep;      /* sched.c: VISIT_PREFETCH is about this sweep … */
     struct resources prefetch_needs; /* … and attempts with these needs */
     VEC(struct agent *) late;        /* job_time.c */
+    /* blame.c: */
+    struct mono review_at;  /* of the watched nodes */
+    uint32_t moves_waiting; /* of all sweeps */
     /* holds.c: */
     bool is_on_demand; /* as in engine_config */
     VEC(struct holder_link) holders;

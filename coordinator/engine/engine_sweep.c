@@ -347,7 +347,7 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
                && !sweep_goes_on(sweep)) {
         end = SWEEP_END_TRIED;
     }
-    if (end == SWEEP_END_NONE || sweep->live > 0
+    if (end == SWEEP_END_NONE || sweep->live > 0 || sweep->moves_waiting > 0
         || sweep->queue.len + sweep->held.len > 0) {
         return;
     }
@@ -369,6 +369,9 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
     if (sweep->queue_outside > 0) { /* an edited space does not allow their points */
         cancel_outside(engine, &sweep->queue, effects);
         cancel_outside(engine, &sweep->held, effects);
+    }
+    if (sweep->is_pause_deferred) {
+        engine_check_failures(engine, sweep, effects);
     }
     if (sweep->state == SWEEP_RUNNING) {
         reconcile_running(engine, sweep, effects);
@@ -415,6 +418,7 @@ void engine_reconcile_sweeps(struct engine *engine, struct effects *effects)
 
 /* ---- the failure breaker ---- */
 
+/* Bad points end first, so running trials count as not failed. */
 static bool fails_too_often(const struct sweep *sweep, uint32_t failed, uint32_t ended)
 {
     const struct budget *budget = &sweep->spec->budget;
@@ -422,7 +426,30 @@ static bool fails_too_often(const struct sweep *sweep, uint32_t failed, uint32_t
                           && failed >= budget->failures_first;
     return from_the_start
            || (ended >= FAILURES_SHARE_FROM
-               && (double)failed > budget->failures_share * (double)ended);
+               && (double)failed
+                      > budget->failures_share * (double)(ended + sweep->occupying));
+}
+
+/* " on n1, n2": the nodes of batch jobs on which the latest trials failed. */
+static void
+print_nodes(const struct engine *engine, const struct sweep *sweep, struct strbuf *out)
+{
+    const char *names[4];
+    size_t len = 0;
+    for (size_t i = sweep->trials.len; i-- > 0;) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        const struct agent *agent = map_u64_get(&engine->agents, trial->agent);
+        if (trial->state != TRIAL_FAILED || agent == NULL || !agent->in_job) {
+            continue;
+        }
+        const struct compute_node *nodes[] = { trial->failed_on, agent->node };
+        for (size_t k = 0; k < ARRAY_LEN(nodes) && len < ARRAY_LEN(names); k++) {
+            if (nodes[k] != NULL && !text_is_one_of(nodes[k]->name, names, len)) {
+                strbuf_addf(out, "%s%s", len > 0 ? ", " : " on ", nodes[k]->name);
+                names[len++] = nodes[k]->name;
+            }
+        }
+    }
 }
 
 void engine_check_failures(struct engine *engine,
@@ -431,18 +458,23 @@ void engine_check_failures(struct engine *engine,
 {
     uint32_t failed = sweep->failed_since;
     uint32_t ended = sweep->ended_since;
-    if (sweep->state != SWEEP_RUNNING || !fails_too_often(sweep, failed, ended)) {
+    uint32_t moving = sweep->moves_waiting < failed ? sweep->moves_waiting : failed;
+    sweep->is_pause_deferred =
+        sweep->state == SWEEP_RUNNING && fails_too_often(sweep, failed, ended);
+    if (!sweep->is_pause_deferred
+        || !fails_too_often(sweep, failed - moving, ended - moving)
+        || (ended - moving < FAILURES_SHARE_FROM + sweep->occupying
+            && sweep_runs_first_trials(engine, sweep))) {
         return;
     }
-    /* Those that may be the fault of a machine wait until others have shown it. */
-    uint32_t doubted = failures_on_suspected_agents(engine, sweep);
-    doubted = doubted < failed ? doubted : failed; /* some are from before a resume */
-    if (fails_too_often(sweep, failed - doubted, ended - doubted)) {
-        AUTO_FREE char *cause =
-            failed == ended ? mem_printf("the first %u trials all failed", failed)
-                            : mem_printf("%u of %u trials failed", failed, ended);
-        engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
+    AUTO_STRBUF struct strbuf cause = STRBUF_INIT(CAUSE_BYTES_MAX);
+    if (failed == ended) {
+        strbuf_addf(&cause, "the first %u trials all failed", failed);
+        print_nodes(engine, sweep, &cause);
+    } else {
+        strbuf_addf(&cause, "%u of %u trials failed", failed, ended);
     }
+    engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, strbuf_cstr(&cause), effects);
 }
 
 void engine_on_trial_failed(struct engine *engine,

@@ -21,7 +21,6 @@ static void job_destroy(struct pool_job *job)
 {
     mem_free(job->id);
     mem_free(job->words);
-    mem_free(job->node);
     mem_free(job);
 }
 
@@ -29,6 +28,7 @@ static void pool_destroy(struct pool *pool)
 {
     vec_destroy_all(&pool->jobs, job_destroy);
     vec_destroy_all(&pool->excluded, mem_free);
+    vec_fini(&pool->suspected);
     pool_spec_destroy(pool->spec);
     mem_free(pool->text);
     mem_free(pool->stopped);

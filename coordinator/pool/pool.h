@@ -82,7 +82,6 @@ struct pool_job {
     struct mono silent_since; /* it has been running without an agent since then */
     bool awaited;     /* set by the caller: its silent agent still has its trials */
     bool unreachable; /* `look` cannot reach its host */
-    char *node;       /* where its agent runs; NULL: not known */
 };
 
 struct pool {
@@ -116,6 +115,7 @@ struct pool {
     int64_t limit_ms;     /* the current wait at that limit */
     bool limit_warned;    /* set by the caller */
     VEC(char *) excluded; /* nodes that new jobs avoid; see pool_exclude.c */
+    VEC(const char *) suspected; /* set by the caller: they avoid these for now */
 };
 
 struct pools {
@@ -249,14 +249,10 @@ uint32_t pool_job_number(const char *name, const char *home_id);
 /* ---- pool_exclude.c: keeps a pool's new jobs off nodes on which trials keep failing.
  * The list is not recorded, and any change to the pool empties it. Pure. */
 
-/* Notes the node that the job's agent reports. job may be NULL. */
-void pool_job_set_node(struct pool_job *job, const char *node);
-
-/* Excludes the node of `failing` and cancels that job, given that trials succeed in
- * `working`. False: nothing was done, because the pool program cannot exclude nodes,
- * the faulty node is not known, or no other node is known to work. */
-bool pool_exclude(struct pool *pool,
-                  struct pool_job *failing,
-                  const struct pool_job *working);
+bool pool_excludes(const struct pool *pool, const char *node);
+/* The pool program can exclude nodes, and does not exclude this one yet. */
+bool pool_can_exclude(const struct pool *pool, const char *node);
+/* Whether a job has yet to start, perhaps on another node. */
+bool pool_has_pending_job(const struct pool *pool);
 
 #endif

@@ -81,7 +81,10 @@ static void put_excluded(struct pool_call *call, const struct pool *pool)
     for (size_t i = 0; i < pool->excluded.len; i++) {
         strbuf_addf(&nodes, "%s%s", i > 0 ? "," : "", pool->excluded.ptr[i]);
     }
-    if (pool->excluded.len > 0) {
+    for (size_t i = 0; i < pool->suspected.len; i++) {
+        strbuf_addf(&nodes, "%s%s", nodes.len > 0 ? "," : "", pool->suspected.ptr[i]);
+    }
+    if (nodes.len > 0) {
         vec_push(&call->env, mem_printf("WINNOW_EXCLUDE=%s", strbuf_cstr(&nodes)));
     }
 }

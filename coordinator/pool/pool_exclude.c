@@ -15,34 +15,26 @@ static bool is_node_name(const char *text)
     return good;
 }
 
-void pool_job_set_node(struct pool_job *job, const char *node)
-{
-    if (job != NULL) {
-        mem_free(job->node);
-        job->node = is_node_name(node) ? mem_strdup(node) : NULL;
-    }
-}
-
-static bool is_excluded(const struct pool *pool, const char *node)
+bool pool_excludes(const struct pool *pool, const char *node)
 {
     return text_is_one_of(node, (const char *const *)pool->excluded.ptr,
                           pool->excluded.len);
 }
 
-bool pool_exclude(struct pool *pool,
-                  struct pool_job *failing,
-                  const struct pool_job *working)
+bool pool_can_exclude(const struct pool *pool, const char *node)
 {
-    static const char *const kinds[] = { "slurm", "lsf" };
-    if (!text_is_one_of(text_base_name(pool->spec->kind), kinds, ARRAY_LEN(kinds))
-        || failing->size.nodes > 1 || failing->node == NULL || working->node == NULL
-        || strcmp(failing->node, working->node) == 0
-        || is_excluded(pool, working->node)) {
-        return false;
+    static const char *const kinds[] = { "slurm", "srun", "lsf" };
+    return text_is_one_of(text_base_name(pool->spec->kind), kinds, ARRAY_LEN(kinds))
+           && is_node_name(node) && !pool_excludes(pool, node);
+}
+
+bool pool_has_pending_job(const struct pool *pool)
+{
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        const struct pool_job *job = pool->jobs.ptr[i];
+        if (!job->spoke && !job->refused && !job->leaving) {
+            return true;
+        }
     }
-    if (!is_excluded(pool, failing->node)) {
-        vec_push(&pool->excluded, mem_strdup(failing->node));
-    }
-    failing->leaving = true;
-    return true;
+    return false;
 }

@@ -552,7 +552,7 @@ event_hello(const struct sim *sim, size_t node, const struct packet *packet)
     const struct plan_agent *agent = &sim->plan.agents[node];
     struct event event = event_now(sim, EV_HELLO);
     event.as.hello = (struct msg_hello){ .agent_id = node_name(sim, node),
-                                         .host = "node",
+                                         .host = node_name(sim, node),
                                          .boot = packet->as.hello.boot,
                                          .pid = 1,
                                          .job = packet->as.hello.job,

@@ -323,11 +323,12 @@ compare_agents(struct compare *compare, const struct agent *a, const struct agen
     expect(compare, "agent's prefetched", a->prefetched, b->prefetched);
     expect(compare, "agent's gpus in use", (int64_t)a->used_gpus,
            (int64_t)b->used_gpus);
-    expect(compare, "agent's strikes", (int64_t)a->failure_streak.len,
-           (int64_t)b->failure_streak.len);
+    expect(compare, "node's failures", (int64_t)a->node->failures.len,
+           (int64_t)b->node->failures.len);
+    expect(compare, "node is faulty", a->node->is_faulty, b->node->is_faulty);
     expect(compare, "agent aside", a->quarantined, b->quarantined);
     expect(compare, "agent drained", a->drained, b->drained);
-    expect(compare, "agent's rest", a->quarantine_ms, b->quarantine_ms);
+    expect(compare, "agent's rest", a->node->failed_ms, b->node->failed_ms);
     expect(compare, "agent's attempts", (int64_t)a->attempts.len,
            (int64_t)b->attempts.len);
 }

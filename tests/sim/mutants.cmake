@@ -106,7 +106,7 @@ mutant(backoff_ignored coordinator/engine/schedule/backoff.c
   [==[if (base_ms == 0 || !backs_off(end) || sweep->key == 1) {]==])
 
 mutant(aside_ignored coordinator/engine/agents/quarantine.c
-  [==[(((agent->quarantined && !probe) || lacks != NULL)]==]
+  [==[(((agent_is_avoided(agent) && !probe) || lacks != NULL)]==]
   [==[((lacks != NULL)]==])
 
 mutant(points_not_replayed coordinator/engine/apply/apply_points.c
@@ -313,7 +313,7 @@ mutant(copy_takes_over coordinator/engine/agents/engine_agent.c
 # Failures cost no try at an agent that is quarantined, and only there.
 mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
   [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]
-  [==[    if (failed && attempt->agent->failure_streak.len > 2 && ran_undisturbed(attempt->stop)]==])
+  [==[    if (failed && attempt->agent->node->failures.len > 2 && ran_undisturbed(attempt->stop)]==])
 
 mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
   [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]

@@ -562,7 +562,7 @@ struct agent_core_config node_identity(const struct sim *sim, size_t index)
     const struct node *node = sim->nodes.ptr[index];
     const struct plan_agent *plan = &sim->plan.agents[index];
     return (struct agent_core_config){ .agent_id = node->name,
-                                       .host = "node",
+                                       .host = node->name,
                                        .program = "sim",
                                        .home_id = node->home_id,
                                        .boot = node->boot,

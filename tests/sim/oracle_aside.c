@@ -51,6 +51,36 @@ void oracle_check_taker(struct sim *sim, const struct record *record)
     SIM_CHECK(sim, health == NULL || !health->drained,
               "drain: %llx is given to an agent that is drained", named(record->key));
     check_rest(sim, health, record);
+    struct o_trial *trial = oracle_trial(sim, record->key);
+    SIM_CHECK(sim, trial->moves_from != record->as.assigned.agent,
+              "blame: %llx moves to where it failed", named(record->key));
+    trial->moves_from = 0;
+}
+
+static uint64_t bit_of(uint32_t agent)
+{
+    return (uint64_t)1 << agent % 64;
+}
+
+bool oracle_moves(struct sim *sim, const struct record *record)
+{
+    struct o_trial *trial = oracle_trial(sim, record->key);
+    struct attempt_key last = record->key;
+    last.attempt = trial->attempts;
+    const struct o_attempt *attempt = oracle_attempt_known(sim->oracle, last);
+    if (record->as.trial_state.state == TRIAL_RUNNING) {
+        return !trial->blames; /* it failed by its repeats, one of which moves next */
+    }
+    trial->moves_from = attempt != NULL ? attempt->agent : 0;
+    return trial->blames && trial->failed_at == bit_of(trial->moves_from);
+}
+
+static void blame_others(struct sim *sim, const struct o_trial *trial)
+{
+    for (size_t node = 0; node < sim->plan.agents_len; node++) {
+        sim->oracle->health[node].is_shown_faulty |=
+            (trial->failed_at & bit_of(sim->oracle->agents[node])) != 0;
+    }
 }
 
 /* Another agent that surely could run what fails at this one, for it is at work on the
@@ -91,6 +121,10 @@ void oracle_learn(struct sim *sim,
                   && (failed || (ended->end == END_EXITED && !well));
     trial->ended_at = sim->oracle->records;
     trial->blames = blames && ended->log_actions == 0;
+    trial->failed_at |= trial->blames ? bit_of(attempt->agent) : 0;
+    if (well || ended->end == END_PRUNED) {
+        blame_others(sim, trial);
+    }
     SIM_CHECK(
         sim,
         health == NULL || !health->aside || !blames || !failed || !ended->counts
@@ -110,6 +144,7 @@ void oracle_learn(struct sim *sim,
     } else if (well || ended->end == END_PRUNED) {
         health->failed = 0;
         health->proven = true;
+        health->is_shown_faulty = false;
         health->since = sim->oracle->records;
     }
 }
@@ -142,23 +177,13 @@ static uint32_t blamed_alone(struct sim *sim, uint32_t key)
 void oracle_paused(struct sim *sim, const struct record *record)
 {
     const char *cause = record->cause != NULL ? record->cause : "";
-    size_t len = strlen(cause);
-    bool by_failures = len > 7 && strcmp(cause + len - 7, " failed") == 0;
+    bool by_failures = strstr(cause, " trials failed") != NULL
+                       || strstr(cause, " trials all failed") != NULL;
     uint32_t agent = by_failures ? blamed_alone(sim, record->key.sweep) : 0;
     SIM_CHECK(sim,
               agent == 0 || !is_shown_by_another(sim, record->key.sweep, agent, true),
               "aside: sweep %u pauses for what failed at agent %u alone",
               record->key.sweep, agent);
-}
-
-static bool others_fail(const struct sim *sim, const struct o_agent *health)
-{
-    bool any = false;
-    for (size_t node = 0; node < sim->plan.agents_len; node++) {
-        const struct o_agent *other = &sim->oracle->health[node];
-        any = any || (other != health && other->failed > 0);
-    }
-    return any;
 }
 
 void oracle_agent_state(struct sim *sim, const struct record *record)
@@ -176,7 +201,9 @@ void oracle_agent_state(struct sim *sim, const struct record *record)
     }
     SIM_CHECK(sim, !to->aside || health->failed >= (health->proven ? 5 : 3),
               "aside: agent %u after %u failures in a row", to->agent, health->failed);
-    SIM_CHECK(sim, to->aside || health->failed == 0 || others_fail(sim, health),
+    SIM_CHECK(sim, !to->aside || health->is_shown_faulty,
+              "blame: no trial of agent %u has succeeded elsewhere", to->agent);
+    SIM_CHECK(sim, to->aside || health->failed == 0,
               "aside: agent %u is released and did nothing well", to->agent);
     health->aside = to->aside;
     health->rests_ms = sim_now_ms(sim);
@@ -188,9 +215,13 @@ void oracle_agent(struct sim *sim, const struct record *record)
     for (size_t node = 0; node < sim->plan.agents_len; node++) {
         if (strcmp(record->as.agent.id, node_name(sim, node)) == 0) {
             sim->oracle->agents[node] = record->as.agent.agent;
-            sim->oracle->health[node] =
-                (struct o_agent){ .since = sim->oracle->records,
-                                  .drained = sim->oracle->health[node].drained };
+            struct o_agent *health = &sim->oracle->health[node];
+            bool is_job = record->as.agent.node != NULL; /* which repairs no node */
+            *health = (struct o_agent){ .since = sim->oracle->records,
+                                        .drained = health->drained,
+                                        .failed = is_job ? health->failed : 0,
+                                        .is_shown_faulty =
+                                            is_job && health->is_shown_faulty };
         }
     }
 }

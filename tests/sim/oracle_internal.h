@@ -72,6 +72,8 @@ struct o_trial {
     bool dropped;              /* its files are not kept */
     uint64_t ended_at;         /* number of the record of its newest attempt's end */
     bool blames;               /* … which failed as if it was the agent's fault */
+    uint64_t failed_at;        /* bits of the agents at which it failed so */
+    uint32_t moves_from;       /* the agent that its next attempt must avoid; 0: none */
     double value;
     double results[RESULTS_MAX]; /* by the file then */
     int32_t standby_rung;        /* pruned there, and may go on; -1: not */
@@ -107,10 +109,11 @@ struct o_sweep {
 
 /* What the attempts of an agent came to. */
 struct o_agent {
-    uint64_t lacks;  /* bits of sweeps that it could not prepare once */
-    uint32_t failed; /* in a row, up to now */
-    bool proven;     /* something ended well since it was started */
-    uint64_t since;  /* number of the record before the first of these failures */
+    uint64_t lacks;       /* bits of sweeps that it could not prepare once */
+    uint32_t failed;      /* in a row, up to now */
+    bool is_shown_faulty; /* a trial that failed there has succeeded elsewhere */
+    bool proven;          /* something ended well since it was started */
+    uint64_t since;       /* number of the record before the first of these failures */
     bool aside;
     bool drained;     /* by a user */
     bool leaving;     /* it said so, perhaps unheard */
@@ -180,6 +183,8 @@ void oracle_learn(struct sim *sim,
                   const struct o_attempt *attempt,
                   const struct rec_ended *ended);
 void oracle_paused(struct sim *sim, const struct record *record);
+/* Whether the failed trial may be requeued to try a second node. */
+bool oracle_moves(struct sim *sim, const struct record *record);
 /* oracle_stop.c: a stop or a rung of an attempt that runs, and how it ended. */
 void oracle_stop(struct sim *sim,
                  struct o_attempt *attempt,

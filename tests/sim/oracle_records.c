@@ -218,14 +218,9 @@ static void trial_again(struct sim *sim, const struct record *record)
               record->key.trial, trial_state_name(trial->state));
     SIM_CHECK(sim, !sweep_state_is_final(sweep->state),
               "ends: sweep %u gets a trial back after its end", record->key.sweep);
-    struct attempt_key last = record->key;
-    last.attempt = trial->attempts;
-    const struct o_attempt *attempt = oracle_attempt_known(sim->oracle, last);
-    const struct o_agent *health =
-        attempt != NULL ? oracle_health(sim, attempt->agent) : NULL;
     /* An edit takes back what the end of a sweep cancelled. */
     bool allowed = record->as.trial_state.by_user || was == TRIAL_CANCELLED;
-    SIM_CHECK(sim, allowed || (health != NULL && health->aside),
+    SIM_CHECK(sim, allowed || oracle_moves(sim, record),
               "ends: trial %u/%u runs again though nobody said so", record->key.sweep,
               record->key.trial);
     uint32_t one = record->key.trial < RUN_NUMBERS ? 1 : 0;
@@ -235,6 +230,7 @@ static void trial_again(struct sim *sim, const struct record *record)
     sweep->counts[trial->state] += one;
     trial->awaits = trial->state == TRIAL_RUNNING;
     trial->again = record->as.trial_state.by_user;
+    trial->failed_at = trial->again ? 0 : trial->failed_at;
     if (sweep->most > 0 && begun(sweep) > sweep->most) {
         sweep->most = begun(sweep);
     }

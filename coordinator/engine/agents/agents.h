@@ -102,34 +102,48 @@ const struct unprepared *agent_lacks(const struct engine *engine,
                                      const struct agent *agent,
                                      const struct sweep *sweep);
 
-/* ---- failure_streak.c: tracks the consecutive failed attempts of each agent. */
+/* ---- blame.c: runs failed trials on a second node. */
 
-/* Records the end of an attempt; call while it is still live. */
-void failure_streak_note(struct engine *engine,
-                         struct attempt *attempt,
-                         const struct rec_ended *ended,
-                         struct wall time);
-/* Clears the streak and the quarantine, because the agent has restarted. */
-void failure_streak_forget(struct engine *engine, struct agent *agent);
-/* The sweep is about to be destroyed. */
-void failure_streak_forget_sweep(struct engine *engine,
-                                 struct agent *agent,
-                                 const struct sweep *sweep);
+bool node_fails_often(const struct compute_node *node);
+void failure_set_wait(struct engine *engine,
+                      struct node_failure *failure,
+                      enum move_wait wait);
+/* Decides which of its failed trials are to move, and whether it is suspected. */
+void node_review(struct engine *engine, struct compute_node *node);
+/* Starts those for which a slot is free. */
+void node_move_trials(struct engine *engine,
+                      struct compute_node *node,
+                      struct effects *effects);
+/* Whether its failed trials wait for a job that a pool should submit. */
+bool sweep_needs_second_node(const struct engine *engine, const struct sweep *sweep);
+/* Whether the sweep has several agents, and one still runs a trial that it got before
+ * anything failed there. */
+bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep);
+
+/* ---- node_failures.c: tracks which trials failed on each node. */
+
+/* A new process of the agent has started. */
+void node_add_agent(struct engine *engine,
+                    struct agent *agent,
+                    const struct rec_agent *started);
+void node_destroy(struct compute_node *node);
+/* Has the node reviewed in this step. */
+void node_watch(struct engine *engine, struct compute_node *node);
+/* Call while the attempt is still live. */
+void node_note_end(struct engine *engine,
+                   const struct attempt *attempt,
+                   const struct rec_ended *ended,
+                   struct wall time);
+/* Forget earlier failures, whose cause the user may have fixed. */
+void nodes_forget_trial(struct engine *engine, struct trial *trial);
+void nodes_forget_sweep(struct engine *engine, const struct sweep *sweep);
+/* Sets probe_at from failed_ms; also called after a restart. */
+void node_schedule_probe(const struct engine *engine, struct compute_node *node);
 void agent_set_quarantined(struct engine *engine,
                            struct agent *agent,
                            bool quarantined,
                            const char *cause,
                            struct wall time);
-void agent_set_drained(struct engine *engine, struct agent *agent, bool drained);
-/* The number of consecutive failures that quarantines the agent; lower if it has never
- * succeeded. */
-size_t agent_failure_limit(const struct agent *agent);
-/* True if it has reached that number, or is quarantined. */
-bool agent_at_failure_limit(const struct agent *agent);
-/* True if every step must check it. */
-bool agent_is_watched(const struct agent *agent);
-/* Sets probe_at from quarantine_ms; also called after a restart. */
-void agent_rest(const struct engine *engine, struct agent *agent);
 
 /* Whether an attempt that started was left to run: a recall stops only unstarted ones.
  */
@@ -160,15 +174,21 @@ void outdated_warn_unused(struct engine *engine,
                           struct sweep *sweep,
                           struct effects *effects);
 
-/* ---- quarantine.c: quarantines agents on which every attempt fails. */
+/* ---- quarantine.c: keeps trials off suspected and faulty nodes. */
 
-/* Quarantines and releases agents, and requeues the trials that failed on them.
- * Idempotent. */
-void engine_watch_agents(struct engine *engine, struct effects *effects);
-/* Some other agent, connected or within its lease, may run attempts of the sweep. */
+/* Reviews the nodes, moves their failed trials, and quarantines or releases their
+ * agents. Idempotent. */
+void engine_watch_nodes(struct engine *engine, struct effects *effects);
+/* The agent, connected or within its lease, may run attempts of the sweep. */
+bool agent_can_run(const struct engine *engine,
+                   const struct agent *agent,
+                   const struct sweep *sweep);
+/* Some other agent can. */
 bool others_can(const struct engine *engine,
                 const struct agent *agent,
                 const struct sweep *sweep);
+/* It is quarantined, or its node is suspected. */
+bool agent_is_avoided(const struct agent *agent);
 /* Recalls the agent's waiting attempts of `sweep`, or of all sweeps if that is NULL. */
 void engine_recall_waiting(struct engine *engine,
                            const struct agent *agent,
@@ -182,22 +202,13 @@ bool others_work(const struct engine *engine,
 /* Whether a trial is requeued after its preparation failed: to run on another agent, or
  * after the user has restored an input with `package: false`. */
 bool unprepared_requeues(const struct engine *engine, const struct attempt *attempt);
-/* True if the agent gets no attempt of the sweep now, because it is quarantined or
+/* True if the agent gets no attempt of the sweep now, because it is avoided or
  * could not prepare the sweep. */
 bool agent_rests(const struct engine *engine,
                  const struct agent *agent,
                  const struct sweep *sweep);
-/* The next time at which a quarantined agent is probed; false: there is none. */
+/* The time of the next probe or review; false: there is none. */
 bool engine_next_probe(const struct engine *engine, struct mono *at_out);
-
-/* Whether the agent's latest attempts failed, and another agent can show whether the
- * machine is at fault. */
-bool agent_is_suspected(const struct engine *engine,
-                        const struct agent *agent,
-                        const struct sweep *sweep);
-/* The number of the sweep's trials that failed on suspected agents. */
-uint32_t failures_on_suspected_agents(const struct engine *engine,
-                                      const struct sweep *sweep);
 
 /* ---- on_demand.c: moves trials between the clients of an ask-and-tell study. */
 

@@ -636,8 +636,7 @@ void engine_on_hello(struct engine *engine,
     note_job(engine, agent, hello->job);
     agent->holder = hello->holder != NULL ? holder_id(hello->holder) : 0;
     agent_find_group(engine, agent);
-    pool_job_set_node(pools_job(&engine->pools, agent->job, NULL),
-                      hello->job_node != NULL ? hello->job_node : hello->host);
+    node_watch(engine, agent->node);
     agent->in_job = agent->job != 0 || hello->job_id != NULL;
     agent->job_ms = hello->job_ms;
     agent->deadline = mono_add_ms(engine->now, hello->left_ms);

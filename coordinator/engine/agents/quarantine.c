@@ -1,20 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* quarantine.c – agents on which everything fails, while it works elsewhere.
- * Owns the decision to set an agent aside and to release it, and gives back what was
- * spoiled there. Knows strikes (failure_streak.c) and who else could do the work. Does
- * not know why programs fail.
+/* quarantine.c – keeps trials off suspected and faulty nodes.
  *
- * An agent is quarantined when its last attempts failed (agent_failure_limit, of at
- * least QUARANTINE_TRIALS trials) while another agent did well in the same sweep, or
- * works on it without failures. It is released when an attempt ends well there, when
- * the others fail too, or when its process restarts (REC_AGENT).
- *
- * An agent that is aside gets nothing of a sweep that another agent can run, but for
- * one attempt at a time, the probe, when it has rested for QUARANTINE_REST_MS. Trials
- * that finally failed there are queued again, with fresh limits, and others get
- * back the tries that it cost them (apply.c). Before it is known whose fault they are,
- * its failures do not speak against the sweep.
- */
+ * A node is faulty if it fails often and one of those trials has succeeded elsewhere
+ * (blame.c). Its agents are quarantined until a trial succeeds there. They get nothing
+ * that another agent can run, except for one probe attempt after PROBE_INTERVAL_MS. */
 #include "coordinator/engine/agents/agents.h"
 
 #include "base/assert.h"
@@ -30,6 +19,8 @@
 #include "core/spec/input_spec.h"
 
 #define NAME_BYTES_SHOWN 40
+/* For changes other than the end of an attempt, such as a job that was refused. */
+#define REVIEW_INTERVAL_MS 1000
 
 /* ---- who else could ---- */
 
@@ -43,6 +34,16 @@ static bool could_run(const struct agent *agent, const struct sweep *sweep)
                && agent->nodes >= need->nodes);
 }
 
+bool agent_can_run(const struct engine *engine,
+                   const struct agent *agent,
+                   const struct sweep *sweep)
+{
+    return !agent->quarantined && !agent_is_leaving(agent) && agent->only_sweep == 0
+           && could_run(agent, sweep)
+           && (agent->slots == 0 || agent_is_eligible(agent, sweep))
+           && agent_lacks(engine, agent, sweep) == NULL;
+}
+
 bool others_can(const struct engine *engine,
                 const struct agent *agent,
                 const struct sweep *sweep)
@@ -50,10 +51,7 @@ bool others_can(const struct engine *engine,
     for (size_t i = 0; i < engine->leases.len; i++) {
         const struct agent *other =
             container_of(engine->leases.nodes[i], struct agent, lease_node);
-        if (other != agent && !other->quarantined && !agent_is_leaving(other)
-            && other->only_sweep == 0 && could_run(other, sweep)
-            && (other->slots == 0 || agent_is_eligible(other, sweep))
-            && agent_lacks(engine, other, sweep) == NULL) {
+        if (other != agent && agent_can_run(engine, other, sweep)) {
             return true;
         }
     }
@@ -73,8 +71,8 @@ static bool has_attempt(const struct agent *agent, const struct sweep *sweep)
 
 static bool is_at_work(const struct agent *agent, const struct sweep *sweep)
 {
-    return has_attempt(agent, sweep) || sweep->good[0].agent == agent
-           || sweep->good[1].agent == agent;
+    return has_attempt(agent, sweep) || sweep->succeeded_at[0] == agent
+           || sweep->succeeded_at[1] == agent;
 }
 
 bool others_work(const struct engine *engine,
@@ -103,202 +101,23 @@ bool unprepared_requeues(const struct engine *engine, const struct attempt *atte
     return others_work(engine, attempt->agent, sweep);
 }
 
+bool agent_is_avoided(const struct agent *agent)
+{
+    return agent->quarantined || agent->node->is_suspected;
+}
+
 bool agent_rests(const struct engine *engine,
                  const struct agent *agent,
                  const struct sweep *sweep)
 {
     bool probe =
-        engine->now.ns >= agent->probe_at.ns && list_is_empty(&agent->attempts);
+        engine->now.ns >= agent->node->probe_at.ns && list_is_empty(&agent->attempts);
     const struct unprepared *lacks = agent_lacks(engine, agent, sweep);
     return !agent_is_eligible(agent, sweep) || (lacks != NULL && lacks->excluded)
            || (agent->is_late && !agent_has_time(engine, agent, sweep, 1))
-           || (((agent->quarantined && !probe) || lacks != NULL)
+           || (agent->node->is_suspected && agent->node->awaits_job && !probe)
+           || (((agent_is_avoided(agent) && !probe) || lacks != NULL)
                && others_can(engine, agent, sweep));
-}
-
-/* ---- setting aside ---- */
-
-/* Another agent that succeeded in the sweep since the first strike, or NULL. */
-static const struct agent *who_did_well(const struct agent *agent,
-                                        const struct sweep *sweep)
-{
-    const struct good_end *good =
-        sweep->good[0].agent != agent ? &sweep->good[0] : &sweep->good[1];
-    return good->agent != NULL && good->at > agent->failure_streak.ptr[0].at
-               ? good->agent
-               : NULL;
-}
-
-/* Another agent works on the sweep, and nothing failed there lately: it will show whose
- * fault the agent's failures are. NULL: none does. */
-static const struct agent *who_will_tell(const struct engine *engine,
-                                         const struct agent *agent,
-                                         const struct sweep *sweep)
-{
-    for (size_t i = 0; i < engine->leases.len; i++) {
-        const struct agent *other =
-            container_of(engine->leases.nodes[i], struct agent, lease_node);
-        if (other != agent && !other->quarantined && !agent_is_leaving(other)
-            && other->only_sweep == 0 && other->failure_streak.len == 0
-            && has_attempt(other, sweep)) {
-            return other;
-        }
-    }
-    return NULL;
-}
-
-static const struct agent *who_tells(const struct engine *engine,
-                                     const struct agent *agent,
-                                     const struct sweep *sweep)
-{
-    const struct agent *other = who_did_well(agent, sweep);
-    other = other != NULL ? other : who_will_tell(engine, agent, sweep);
-    return other != NULL && others_can(engine, agent, sweep) ? other : NULL;
-}
-
-bool agent_is_suspected(const struct engine *engine,
-                        const struct agent *agent,
-                        const struct sweep *sweep)
-{
-    return agent->failure_streak.len > 0 && who_tells(engine, agent, sweep) != NULL;
-}
-
-/* The trial failed by that attempt, and nothing came after it. */
-static bool failed_by(const struct failed_attempt *failed_attempt)
-{
-    return failed_attempt->trial->state == TRIAL_FAILED
-           && failed_attempt->trial->of == NULL
-           && failed_attempt->trial->attempts == failed_attempt->attempt;
-}
-
-uint32_t failures_on_suspected_agents(const struct engine *engine,
-                                      const struct sweep *sweep)
-{
-    uint32_t doubted = 0;
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_u64_next(&engine->agents, &pos, NULL, &value)) {
-        const struct agent *agent = value;
-        uint32_t failed = 0;
-        for (size_t i = 0; i < agent->failure_streak.len; i++) {
-            const struct failed_attempt *failed_attempt = &agent->failure_streak.ptr[i];
-            failed += failed_attempt->trial->sweep == sweep && failed_by(failed_attempt)
-                          ? 1u
-                          : 0u;
-        }
-        doubted += failed > 0 && agent_is_suspected(engine, agent, sweep) ? failed : 0;
-    }
-    return doubted;
-}
-
-/* The strikes that other agents' good ends tell against. */
-struct evidence {
-    const struct failed_attempt
-        *last[QUARANTINE_FAILURES]; /* the newest, newest first */
-    size_t len;                     /* of last */
-    size_t trials;                  /* different ones among all of them */
-    const struct agent *other;      /* who did well, or works on it */
-};
-
-static bool is_first_of_trial(const struct agent *agent, size_t i)
-{
-    for (size_t j = i + 1; j < agent->failure_streak.len; j++) {
-        if (agent->failure_streak.ptr[j].trial == agent->failure_streak.ptr[i].trial) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static struct evidence gather(const struct engine *engine, const struct agent *agent)
-{
-    struct evidence found = { .len = 0 };
-    for (size_t i = agent->failure_streak.len; i > 0; i--) {
-        const struct failed_attempt *failed_attempt = &agent->failure_streak.ptr[i - 1];
-        const struct sweep *sweep = failed_attempt->trial->sweep;
-        const struct agent *other = who_tells(engine, agent, sweep);
-        if (other == NULL) {
-            continue;
-        }
-        found.other = other;
-        found.trials += is_first_of_trial(agent, i - 1) ? 1u : 0u;
-        if (found.len < QUARANTINE_FAILURES) {
-            found.last[found.len++] = failed_attempt;
-        }
-    }
-    return found;
-}
-
-/* "the last 5 attempts failed (svm/3, svm/4, …) while none did at agent 'b'" */
-static char *print_evidence(const struct engine *engine,
-                            const struct agent *agent,
-                            const struct evidence *found)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CAUSE_BYTES_MAX);
-    ASSERT(found->len > 0 && found->other != NULL);
-    strbuf_addf(&text, "its last %zu attempts failed", found->len);
-    /* All users see an agent's state, but not each other's sweeps. */
-    for (size_t i = engine->has_users ? 0 : found->len; i > 0; i--) {
-        const struct trial *trial = found->last[i - 1]->trial;
-        strbuf_addf(&text, "%s%.*s/%u%s", i < found->len ? ", " : " (",
-                    NAME_BYTES_SHOWN, trial->sweep->spec->name, trial->number,
-                    i == 1 ? ")" : "");
-    }
-    bool well = who_did_well(agent, found->last[0]->trial->sweep) == found->other;
-    strbuf_addf(&text, " while %s at agent '%.*s'",
-                well ? "trials ended well" : "none failed", NAME_BYTES_SHOWN,
-                found->other->id);
-    return strbuf_take(&text);
-}
-
-static void set_aside(struct engine *engine,
-                      struct agent *agent,
-                      bool quarantined,
-                      const char *cause,
-                      struct effects *effects)
-{
-    struct record record = { .kind = REC_AGENT_STATE,
-                             .cause = cause,
-                             .as.agent_state = { .agent = agent->key,
-                                                 .aside = quarantined,
-                                                 .drained = agent->drained } };
-    engine_emit(engine, effects, &record);
-    if (quarantined) {
-        engine_notify_quarantine(agent, cause, effects);
-    }
-    engine_warn(effects, agent->holder,
-                mem_printf("agent %s id=%s cause=\"%s\"",
-                           quarantined ? "quarantined" : "released", agent->id, cause));
-}
-
-static void judge(struct engine *engine, struct agent *agent, struct effects *effects)
-{
-    struct evidence found = gather(engine, agent);
-    if (found.len >= agent_failure_limit(agent) && found.trials >= QUARANTINE_TRIALS) {
-        AUTO_FREE char *cause = print_evidence(engine, agent, &found);
-        set_aside(engine, agent, true, cause, effects);
-    }
-}
-
-/* ---- while it is aside ---- */
-
-/* Requeues trials whose final failure was on this agent, if others can run them. */
-static void
-give_back(struct engine *engine, const struct agent *agent, struct effects *effects)
-{
-    for (size_t i = 0; i < agent->failure_streak.len; i++) {
-        const struct trial *trial = agent->failure_streak.ptr[i].trial;
-        const struct sweep *sweep = trial->sweep;
-        if (!failed_by(&agent->failure_streak.ptr[i]) || trial->attempts >= ATTEMPTS_MAX
-            || sweep_is_over(engine, sweep, NULL)
-            || !others_can(engine, agent, sweep)) {
-            continue;
-        }
-        AUTO_FREE char *cause =
-            mem_printf("it failed at agent '%.*s', which was set aside",
-                       NAME_BYTES_SHOWN, agent->id);
-        engine_queue_again(engine, trial, false, cause, effects);
-    }
 }
 
 void engine_recall_waiting(struct engine *engine,
@@ -317,76 +136,106 @@ void engine_recall_waiting(struct engine *engine,
     }
 }
 
-static bool fails_elsewhere(const struct engine *engine,
-                            const struct agent *agent,
-                            const struct sweep *sweep)
+/* ---- verdicts ---- */
+
+/* Names no sweep, as all users see an agent's state. */
+static char *print_evidence(const struct compute_node *node)
 {
-    for (size_t i = 0; i < engine->leases.len; i++) {
-        const struct agent *other =
-            container_of(engine->leases.nodes[i], struct agent, lease_node);
-        for (size_t k = 0; other != agent && k < other->failure_streak.len; k++) {
-            if (other->failure_streak.ptr[k].trial->sweep == sweep) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return mem_printf("trials keep failing on %.*s, and one of them succeeded on %.*s",
+                      NAME_BYTES_SHOWN, node->name, NAME_BYTES_SHOWN,
+                      node->succeeded_on->name);
 }
 
-/* The agent is not to blame: the same sweeps fail on other agents too. */
-static bool is_cleared(const struct engine *engine, const struct agent *agent)
+static void
+record_verdict(struct engine *engine, struct agent *agent, struct effects *effects)
 {
-    const struct sweep *last = NULL;
-    bool elsewhere = false;
-    for (size_t i = 0; i < agent->failure_streak.len; i++) {
-        const struct sweep *sweep = agent->failure_streak.ptr[i].trial->sweep;
-        if (sweep != last && who_did_well(agent, sweep) != NULL) {
-            return false;
-        }
-        if (sweep != last && who_will_tell(engine, agent, sweep) != NULL) {
-            return false;
-        }
-        elsewhere =
-            elsewhere || (sweep != last && fails_elsewhere(engine, agent, sweep));
-        last = sweep;
+    bool is_faulty = agent->node->is_faulty;
+    AUTO_FREE char *cause = is_faulty ? print_evidence(agent->node)
+                                      : mem_strdup("its node is no longer at fault");
+    struct record record = { .kind = REC_AGENT_STATE,
+                             .cause = cause,
+                             .as.agent_state = { .agent = agent->key,
+                                                 .aside = is_faulty,
+                                                 .drained = agent->drained } };
+    engine_emit(engine, effects, &record);
+    if (agent->job == 0) { /* a pool warns once for the whole node */
+        engine_warn(effects, agent->holder,
+                    mem_printf("agent %s id=%s cause=\"%s\"",
+                               is_faulty ? "quarantined" : "released", agent->id,
+                               cause));
     }
-    return elsewhere;
 }
 
-void engine_watch_agents(struct engine *engine, struct effects *effects)
+static void
+judge_node(struct engine *engine, struct compute_node *node, struct effects *effects)
 {
-    LIST_FOREACH_SAFE (node, next, &engine->watched) {
-        struct agent *agent = container_of(node, struct agent, watched_node);
-        if (agent->quarantined && agent->failure_streak.len == 0) {
-            set_aside(engine, agent, false, "an attempt ended well there", effects);
-            continue;
+    bool is_new = !node->is_faulty && node->succeeded_on != NULL && node->agents.len > 0
+                  && node->agents.ptr[0]->only_sweep == 0 && node_fails_often(node);
+    if (is_new) {
+        AUTO_FREE char *cause = print_evidence(node);
+        struct agent *newest = node->agents.ptr[node->agents.len - 1];
+        node->is_faulty = true;
+        record_verdict(engine, newest, effects);
+        engine_notify_quarantine(newest, cause, effects);
+    }
+    for (size_t i = 0; i < node->agents.len; i++) {
+        struct agent *agent = node->agents.ptr[i];
+        /* A job that starts when a probe is due is that probe. */
+        bool applies = agent->expected && mono_before(engine->now, node->probe_at);
+        if (agent->quarantined ? !node->is_faulty : node->is_faulty && applies) {
+            record_verdict(engine, agent, effects);
         }
-        if (agent->quarantined && is_cleared(engine, agent)) {
-            set_aside(engine, agent, false, "trials fail at other agents too", effects);
-            continue;
-        }
-        if (!agent->quarantined && agent->only_sweep == 0) {
-            judge(engine, agent, effects);
-        }
-        if (agent->quarantined) {
-            give_back(engine, agent, effects);
-            engine_recall_waiting(engine, agent, NULL, "its agent was set aside",
+    }
+}
+
+/* Returns whether one of the node's agents is avoided or drained. */
+static bool recall_from_node(struct engine *engine,
+                             const struct compute_node *node,
+                             struct effects *effects)
+{
+    bool found = false;
+    for (size_t i = 0; i < node->agents.len; i++) {
+        const struct agent *agent = node->agents.ptr[i];
+        if (agent->drained || agent_is_avoided(agent)) {
+            engine_recall_waiting(engine, agent, NULL,
+                                  agent->drained ? "its agent is drained"
+                                                 : "trials keep failing on its node",
                                   effects);
-        } else if (agent->drained) {
-            engine_recall_waiting(engine, agent, NULL, "its agent is drained", effects);
+            found = true;
         }
     }
+    return found;
+}
+
+void engine_watch_nodes(struct engine *engine, struct effects *effects)
+{
+    if (mono_before(engine->now, engine->review_at)) {
+        return;
+    }
+    LIST_FOREACH_SAFE (link, next, &engine->watched) {
+        struct compute_node *node =
+            container_of(link, struct compute_node, watched_node);
+        judge_node(engine, node, effects);
+        node_review(engine, node);
+        node_move_trials(engine, node, effects);
+        if (!recall_from_node(engine, node, effects) && node->failures.len == 0) {
+            list_remove(&engine->watched, link);
+        }
+    }
+    engine->review_at = mono_add_ms(engine->now, REVIEW_INTERVAL_MS);
 }
 
 bool engine_next_probe(const struct engine *engine, struct mono *at_out)
 {
-    bool any = false;
-    LIST_FOREACH (node, &engine->watched) {
-        const struct agent *agent = container_of(node, struct agent, watched_node);
-        if (agent->quarantined && agent->peer != 0 && list_is_empty(&agent->attempts)
-            && mono_before(engine->now, agent->probe_at)
-            && (!any || mono_before(agent->probe_at, *at_out))) {
-            *at_out = agent->probe_at;
+    bool any = engine->moves_waiting > 0;
+    *at_out = engine->review_at;
+    LIST_FOREACH (link, &engine->watched) {
+        const struct compute_node *node =
+            container_of(link, struct compute_node, watched_node);
+        if ((node->is_faulty || node->is_suspected)
+            && mono_before(engine->now, node->probe_at)
+            && (!any || mono_before(node->probe_at, *at_out))) {
+            *at_out = node->probe_at;
             any = true;
         }
     }

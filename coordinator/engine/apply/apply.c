@@ -193,9 +193,9 @@ static void shift_backoffs(const struct list *trials, int64_t shift_ms)
 static void shift_waits(struct engine *engine, int64_t shift_ms)
 {
     size_t pos = 0;
-    void *agent = NULL;
-    while (map_u64_next(&engine->agents, &pos, NULL, &agent)) {
-        ((struct agent *)agent)->quarantine_ms += shift_ms;
+    void *node = NULL;
+    while (map_str_next(&engine->nodes, &pos, NULL, &node)) {
+        ((struct compute_node *)node)->failed_ms += shift_ms;
     }
     for (size_t i = 0; i < engine->active.len; i++) {
         struct sweep *sweep = engine->active.ptr[i];
@@ -314,6 +314,9 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
     }
     if (to == SWEEP_RUNNING) {
         unprepared_forget(sweep);
+        if (!sweep->paused_by_user) {
+            nodes_forget_sweep(engine, sweep);
+        }
         sweep->running_since_ms = record->time.ms;
         if (ended) {
             engine_notify_nothing_old(sweep);
@@ -364,7 +367,7 @@ static void apply_agent(struct engine *engine, const struct record *record)
     agent->host = mem_strdup(said->host);
     agent->boot = said->boot;
     agent->pid = said->pid; /* an agent that missed its welcome is recognised by it */
-    failure_streak_forget(engine, agent);
+    node_add_agent(engine, agent, said);
 }
 
 static enum err_code
@@ -376,13 +379,15 @@ apply_agent_state(struct engine *engine, const struct record *record, struct err
         return err_set(err, ERR_CORRUPT, "no agent with key %u", said->agent);
     }
     engine_mark_all_dirty(engine);
-    agent_set_drained(engine, agent, said->drained);
+    agent->drained = said->drained;
+    agent_reindex(agent);
+    node_watch(engine, agent->node);
     if (said->aside == agent->quarantined) {
         return ERR_OK;
     }
     agent_set_quarantined(engine, agent, said->aside, record->cause, record->time);
-    for (size_t i = 0; said->aside && i < agent->failure_streak.len; i++) {
-        past_forgive(agent->failure_streak.ptr[i].trial, agent);
+    for (size_t i = 0; said->aside && i < agent->node->failures.len; i++) {
+        past_forgive(agent->node->failures.ptr[i].trial, agent);
     }
     return ERR_OK;
 }
@@ -497,6 +502,9 @@ apply_trial_state(struct engine *engine, const struct record *record, struct err
         trial->has_value = false; /* what its own run had */
     } else {
         code = trial_retry(trial, to, err);
+        if (to->by_user) {
+            nodes_forget_trial(engine, trial);
+        }
     }
     if (code == ERR_OK) {
         sweep_learn(trial->sweep, trial);

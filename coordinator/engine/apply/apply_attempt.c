@@ -134,6 +134,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     attempt->gpu_mask = assigned->gpu_mask;
     attempt->prefetch = assigned->prefetch;
     attempt->fresh = assigned->fresh;
+    attempt->follows_failure = attempt->agent->is_failing;
     attempt->stop_rung = -1;
     attempt->since = engine->now;
     size_t more = results_len(trial->sweep->gathers->spec) - 1;
@@ -306,7 +307,7 @@ static enum err_code apply_ended(struct engine *engine,
     int32_t rung = ended->standby ? attempt->stop_rung : -1;
     enum retry_cause cause = retry_cause_of(ended->end);
     bool counts = ended->counts && cause != RETRY_CAUSE_NR;
-    failure_streak_note(engine, attempt, ended, record->time);
+    node_note_end(engine, attempt, ended, record->time);
     if (trial->joined != NULL) {
         joined_take_end(attempt, record);
     }

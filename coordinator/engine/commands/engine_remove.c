@@ -58,16 +58,12 @@ static struct sweep *find_leaving(const struct engine *engine, const char *run_i
 void engine_remove_end(struct engine *engine, const char *run_id, bool removed)
 {
     struct sweep *sweep = find_leaving(engine, run_id);
-    size_t pos = 0;
-    void *item = NULL;
     ASSERT(sweep != NULL);
     if (!removed) {
         sweep->leaving = false;
         return;
     }
-    while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
-        failure_streak_forget_sweep(engine, item, sweep);
-    }
+    nodes_forget_sweep(engine, sweep);
     if (sweep->matrix != NULL) {
         cell_leave(engine, sweep);
     }

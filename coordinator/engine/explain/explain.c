@@ -403,7 +403,7 @@ static void list_agents(const struct asking *ask)
             .quarantine_cause = agent->quarantine_cause,
         };
         if (agent->quarantined) {
-            int64_t left_ms = mono_until_ms(agent->probe_at, ask->engine->now);
+            int64_t left_ms = mono_until_ms(agent->node->probe_at, ask->engine->now);
             row.probe_left_ms = left_ms > 0 ? left_ms : 0;
         }
         vec_push(&ask->out->agents, row);

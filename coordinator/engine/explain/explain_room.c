@@ -518,7 +518,7 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
         const struct agent *agent = item;
         if (agent_could(agent, need) && agent_rests(ask->engine, agent, ask->sweep)
             && agent_lacks(ask->engine, agent, ask->sweep) == NULL
-            && agent_is_eligible(agent, ask->sweep) && agent->quarantined) {
+            && agent_is_eligible(agent, ask->sweep) && agent_is_avoided(agent)) {
             first = first == NULL ? agent : first;
             n++;
         }
@@ -531,14 +531,15 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
     if (n > 1) {
         strbuf_addf(&text, " (and %zu more)", n - 1);
     }
-    int64_t left_ms = mono_until_ms(first->probe_at, ask->engine->now);
+    int64_t left_ms = mono_until_ms(first->node->probe_at, ask->engine->now);
     char left[NUM_TEXT_SIZE];
     times_format_span(left_ms > 0 ? left_ms : 0, left);
     strbuf_addf(&text,
-                " is quarantined: %s; it receives only trials that no other agent can "
+                " is %s: %s; it receives only trials that no other agent can "
                 "run, and %s%s",
-                first->quarantine_cause != NULL ? first->quarantine_cause
-                                                : "all of its attempts failed",
+                first->quarantined ? "quarantined" : "suspected",
+                text_or(first->quarantine_cause,
+                        "its failed trials are to be tried on a second node"),
                 left_ms > 0 ? "one test attempt in " : "one test attempt at a time",
                 left_ms > 0 ? left : "");
     because(ask, EXPLAIN_ASIDE, strbuf_take(&text),

@@ -5,6 +5,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 
 #include "base/base.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
@@ -42,7 +43,8 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     uint64_t wants = sweep_wants(engine, sweep);
     uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
     wants = wants < untried ? wants : untried;
-    uint64_t waiting = sweep->queue.len;
+    uint64_t waiting =
+        sweep->queue.len + (sweep_needs_second_node(engine, sweep) ? 1 : 0);
     waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
     uint64_t left = sweep_slots_left(engine, sweep);
     waiting = waiting < left ? waiting : left;
@@ -213,30 +215,51 @@ static void let_go_of_unused(struct engine *engine, struct effects *effects)
 
 /* ---- actions ---- */
 
-/* For a job whose agent is quarantined. */
-static void exclude_node(const struct engine *engine,
-                         struct pool *pool,
-                         struct pool_job *job,
-                         struct effects *effects)
+/* A node is excluded for good only if the pool has another that works. */
+static void
+exclude_nodes(const struct engine *engine, struct pool *pool, struct effects *effects)
 {
-    for (size_t i = 0; i < pool->jobs.len && !job->leaving; i++) {
-        const struct pool_job *other = pool->jobs.ptr[i];
-        const struct agent *agent = map_u64_get(&engine->job_agents, other->number);
-        if (agent != NULL && agent->proven && agent->failure_streak.len == 0
-            && pool_exclude(pool, job, other)) {
+    vec_reset(&pool->suspected);
+    LIST_FOREACH (link, &engine->watched) {
+        const struct compute_node *node =
+            container_of(link, struct compute_node, watched_node);
+        if (node->pool != pool->key || !mono_before(engine->now, node->probe_at)
+            || !pool_can_exclude(pool, node->name)) {
+            continue;
+        }
+        const struct compute_node *working = node->succeeded_on;
+        if (node->is_faulty && working->pool == pool->key
+            && !pool_excludes(pool, working->name)) {
+            vec_push(&pool->excluded, mem_strdup(node->name));
             engine_warn(
                 effects, pool->holder,
-                mem_printf("pool '%s': trials keep failing on node %s; cancelling "
-                           "its job and excluding the node from new jobs",
-                           pool->spec->name, job->node));
+                mem_printf(
+                    "pool '%s': trials keep failing on node %s and succeed on %s; "
+                    "excluding %s from new jobs",
+                    pool->spec->name, node->name, working->name, node->name));
+        } else if (node->is_suspected) {
+            vec_push(&pool->suspected, node->name);
         }
     }
+}
+
+/* An idle job on a suspected node is kept, unless a second node needs its place. */
+static bool is_in_the_way(const struct pool *pool, const struct agent *agent)
+{
+    const struct compute_node *node = agent->node;
+    return list_is_empty(&agent->attempts)
+           && (pool_excludes(pool, node->name)
+               || (node->is_suspected && node->awaits_job
+                   && pool_can_exclude(pool, node->name)
+                   && pool->jobs.len >= pool->spec->max_jobs
+                   && !pool_has_pending_job(pool)));
 }
 
 static void see_agents(struct engine *engine, struct effects *effects)
 {
     for (size_t i = 0; i < engine->pools.list.len; i++) {
         struct pool *pool = engine->pools.list.ptr[i];
+        exclude_nodes(engine, pool, effects);
         for (size_t k = 0; k < pool->jobs.len; k++) {
             struct pool_job *job = pool->jobs.ptr[k];
             const struct agent *agent = map_u64_get(&engine->job_agents, job->number);
@@ -245,9 +268,7 @@ static void see_agents(struct engine *engine, struct effects *effects)
                 connected && (!list_is_empty(&agent->attempts) || agent->proven);
             job->awaited = agent != NULL && agent->expected && agent->used_slots > 0;
             pool_job_seen(pool, job, connected, busy, engine->now);
-            if (connected && agent->quarantined) {
-                exclude_node(engine, pool, job, effects);
-            }
+            job->leaving = job->leaving || (connected && is_in_the_way(pool, agent));
             if (connected && !job->spoke) {
                 struct rec_job changed = { .pool = pool->key,
                                            .job = job->number,

@@ -190,6 +190,15 @@ static uint64_t room_beside(const struct agent *agent,
     return room;
 }
 
+uint64_t agent_room_for(const struct agent *agent,
+                        const struct sweep *sweep,
+                        const struct resources *need)
+{
+    bool shares = agent->keeps_for != NULL && agent->keeps_for != sweep
+                  && agent->keeps_for->spec->run.priority >= sweep->spec->run.priority;
+    return room_beside(agent, need, shares ? sweep_next_needs(agent->keeps_for) : NULL);
+}
+
 uint64_t agent_room(const struct engine *engine,
                     const struct agent *agent,
                     const struct sweep *sweep)
@@ -204,10 +213,7 @@ uint64_t agent_room(const struct engine *engine,
         || agent_rests(engine, agent, sweep)) {
         return 0;
     }
-    bool shares = agent->keeps_for != NULL && agent->keeps_for != sweep
-                  && agent->keeps_for->spec->run.priority >= sweep->spec->run.priority;
-    return room_beside(agent, sweep_next_needs(sweep),
-                       shares ? sweep_next_needs(agent->keeps_for) : NULL);
+    return agent_room_for(agent, sweep, sweep_next_needs(sweep));
 }
 
 void agent_take_room(struct agent *agent, const struct attempt *attempt)
@@ -282,15 +288,15 @@ struct agent_index {
 static bool agent_is_special(const struct agent *agent)
 {
     return agent->only_sweep == 0
-           && (agent->quarantined || agent->keeps_for != NULL || agent->unprepared > 0
-               || agent->rules < SWEEP_RULES || agent->owner != NULL
-               || agent->group != 0 || agent->is_late);
+           && (agent_is_avoided(agent) || agent->keeps_for != NULL
+               || agent->unprepared > 0 || agent->rules < SWEEP_RULES
+               || agent->owner != NULL || agent->group != 0 || agent->is_late);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */
 static int64_t room_key(const struct agent *agent, uint64_t room)
 {
-    return (agent_at_failure_limit(agent) ? (int64_t)1 << 32 : 0) - (int64_t)room;
+    return (agent_is_avoided(agent) ? (int64_t)1 << 32 : 0) - (int64_t)room;
 }
 
 static void rank_agent(struct ranked_agents *ranked, struct agent *agent)

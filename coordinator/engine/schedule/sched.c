@@ -396,6 +396,33 @@ static bool user_may_begin(const struct engine *engine,
                   <= user_slots_left(engine, sweep->user);
 }
 
+static bool may_dispatch(const struct engine *engine)
+{
+    return !engine->disk_full && !engine->draining && !engine->collecting;
+}
+
+bool engine_may_assign(const struct engine *engine,
+                       const struct trial *trial,
+                       const struct agent *agent)
+{
+    const struct sweep *sweep = trial->sweep;
+    bool reopens = trial->of != NULL && trial->of->state == TRIAL_FAILED;
+    return may_dispatch(engine) && agent_is_usable(agent)
+           && agent_room_for(agent, sweep, &trial_file(trial)->spec->run.resources) > 0
+           && agent_has_time(engine, agent, sweep, 1) && sweep_below_parallel(sweep)
+           && user_may_begin(engine, sweep, agent)
+           && trial_is_in_budget(reopens ? trial->of : trial);
+}
+
+void engine_assign(struct engine *engine,
+                   struct trial *trial,
+                   struct agent *agent,
+                   struct effects *effects)
+{
+    assign(engine, trial, agent, false, effects);
+    sweep_refresh(engine, trial->sweep);
+}
+
 /* Has the agent keep room for a trial that the sweep is to make. False: it makes none.
  */
 static bool promise(struct engine *engine,
@@ -518,13 +545,14 @@ place_servers(struct engine *engine, held_slots *held, struct effects *effects)
 /* Not where the next trial depends on results, and not before one has finished: a sweep
  * that cannot work should stop with few begun.
  * Not above `parallel` either, where adopted attempts can bring it: prefetching hands
- * places on, so it would stay there. */
+ * places on, so it would stay there. For that reason a trial that is to move to a
+ * second node would never get a slot. */
 static bool may_prefetch(const struct engine *engine, const struct sweep *sweep)
 {
     uint32_t parallel = sweep->spec->run.parallel;
     return sweep->counts[TRIAL_FINISHED] > 0 && sweep->server == NULL
-           && !sweep->spec->sampler->learns && !sweep_promotes(sweep)
-           && sweep->spec->run.resources.gpus == 0
+           && engine->moves_waiting == 0 && !sweep->spec->sampler->learns
+           && !sweep_promotes(sweep) && sweep->spec->run.resources.gpus == 0
            && sweep->spec->run.resources.nodes == 1
            && (parallel == 0 || sweep->occupying <= parallel)
            && !user_is_above(engine, sweep->user);
@@ -577,7 +605,7 @@ static bool prefetch_at(struct engine *engine,
                         struct agent *agent,
                         struct effects *effects)
 {
-    if (!agent_is_usable(agent) || agent_at_failure_limit(agent)
+    if (!agent_is_usable(agent) || agent_is_avoided(agent)
         || agent->prefetched >= agent->slots || agent->used_slots > agent->slots) {
         return true;
     }
@@ -716,8 +744,7 @@ each_wanting(struct engine *engine, bool asking, sweep_fn fn, struct effects *ef
 void engine_dispatch(struct engine *engine, struct effects *effects)
 {
     engine->waits = false;
-    if (engine->disk_full || engine->draining || engine->collecting
-        || map_u64_len(&engine->peers) == 0) {
+    if (!may_dispatch(engine) || map_u64_len(&engine->peers) == 0) {
         return;
     }
     engine_refresh_dirty(engine);

@@ -209,6 +209,10 @@ uint32_t agent_slots_for(const struct agent *agent, const struct resources *need
 uint64_t agent_room(const struct engine *engine,
                     const struct agent *agent,
                     const struct sweep *sweep);
+/* By resources alone, whether or not the agent may run the sweep. */
+uint64_t agent_room_for(const struct agent *agent,
+                        const struct sweep *sweep,
+                        const struct resources *need);
 
 /* Devices for an attempt that the agent has room for: the fullest that fit, and of
  * those the lowest, so that fractions leave as many devices idle as possible. */
@@ -216,8 +220,8 @@ uint64_t agent_pick_gpus(const struct agent *agent, const struct resources *need
 
 /* The sum of agent_room over all connected agents. */
 uint64_t engine_room(const struct engine *engine, const struct sweep *sweep);
-/* The connected agent with the most capacity for the sweep, or NULL. An agent whose
- * recent attempts all failed comes last, so that others show whether it is to blame. */
+/* The connected agent with the most capacity for the sweep, or NULL. An avoided agent
+ * comes last. */
 struct agent *engine_emptiest(const struct engine *engine, const struct sweep *sweep);
 /* A connected agent whose SWEEP_RULES version is below `rules`, or NULL. */
 const struct agent *engine_agent_before(const struct engine *engine, uint32_t rules);
@@ -232,7 +236,7 @@ void agent_index_destroy(struct agent_index *index);
 /* The agent connected, or disconnected. */
 void agent_index_add(struct agent_index *index, struct agent *agent);
 void agent_index_remove(struct agent *agent);
-/* Must follow every change of a field that agent_room or agent_at_failure_limit reads.
+/* Must follow every change of a field that agent_room or agent_is_avoided reads.
  */
 void agent_reindex(struct agent *agent);
 /* Takes the earliest connected agent that is due for such a visit; NULL: none. */
@@ -282,6 +286,15 @@ void engine_assign_claimed(struct engine *engine,
                            struct trial *trial,
                            struct agent *agent,
                            struct effects *effects);
+/* Whether the agent's capacity and all limits let the trial start there now. */
+bool engine_may_assign(const struct engine *engine,
+                       const struct trial *trial,
+                       const struct agent *agent);
+/* Starts such a queued trial out of turn. */
+void engine_assign(struct engine *engine,
+                   struct trial *trial,
+                   struct agent *agent,
+                   struct effects *effects);
 /* Recalls the attempts that were prefetched by agents and have not started. */
 void engine_recall_prefetched(struct engine *engine,
                               const char *cause,

@@ -422,6 +422,14 @@ static void pause_without_result(struct engine *engine,
     engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
 }
 
+static bool may_be_the_nodes_fault(const struct engine *engine,
+                                   const struct trial *trial)
+{
+    return !trial->fails_anywhere
+           && (trial->sweep->moves_waiting > 0
+               || sweep_runs_first_trials(engine, trial->sweep));
+}
+
 /* Its programs cannot run at that agent, and nobody else is at work on it. */
 static void pause_unprepared(struct engine *engine,
                              struct sweep *sweep,
@@ -531,6 +539,7 @@ static void end_attempt(struct engine *engine,
         record.as.ended.results_len = list_results(attempt, results);
     }
     engine_emit(engine, effects, &record); /* attempt is gone now */
+    node_review(engine, agent->node);
     keep_decide(engine, trial, effects);
     engine_run_over(engine, trial, retried, effects);
 
@@ -538,7 +547,7 @@ static void end_attempt(struct engine *engine,
         trial->of == NULL
         && sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] == 0;
     if (missing != NULL && isfinite(value) && first_try && sweep->state == SWEEP_RUNNING
-        && !agent_is_suspected(engine, agent, sweep)) {
+        && !may_be_the_nodes_fault(engine, trial)) {
         pause_without_result(engine, sweep, trial->number, missing, effects);
     }
     if (unprepared && sweep->state == SWEEP_RUNNING) {

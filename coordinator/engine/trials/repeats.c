@@ -362,6 +362,17 @@ static void queue(struct engine *engine,
     engine_emit(engine, effects, &record);
 }
 
+void engine_requeue_run(struct engine *engine,
+                        const struct trial *run,
+                        const char *cause,
+                        struct effects *effects)
+{
+    if (run->of != NULL && run->of->state == TRIAL_FAILED) {
+        queue(engine, run->of, TRIAL_RUNNING, false, cause, effects);
+    }
+    queue(engine, run, TRIAL_QUEUED, false, cause, effects);
+}
+
 bool trial_has_lost_runs(const struct trial *trial, unsigned states)
 {
     bool found = false;

@@ -132,7 +132,7 @@ def bad_agent(lab):
     assert len(again) >= 3, again
     told = next(c for c in lab.json("doctor") if c["check"] == "agents")
     equal(told["status"], "warn")
-    assert "is quarantined: its last 3 attempts failed (g/" in told["detail"], told
+    assert "is quarantined: trials keep failing on " in told["detail"], told
 
 
 def one_trial_is_stopped(lab):

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_engine_quarantine.c – an agent on which everything fails, while it works
- * elsewhere.
- */
+/* test_engine_quarantine.c – a node is at fault only if a trial that failed there
+ * succeeds elsewhere. */
 #include "tests/lib/engine_rig.h"
 
 #include <string.h>
@@ -14,53 +13,63 @@
 
 #define SWEEP                                                                          \
     "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: max}\n"    \
-    "space:\n  n: {int: [0, 100000]}\n"                                                \
-    "budget: {trials: 40, failures: {first: 0, max: 100%}}\n"                          \
-    "run: {retry: {backoff: 0s}}\n"
+    "space:\n  n: {int: [0, 100000]}\nbudget: {trials: 40}\n"
 
-static struct agent *agent(const struct rig *rig, const char *id)
+static struct agent *agent(const struct rig *rig, uint64_t peer)
 {
-    struct agent *found = map_str_get(&rig->engine->agents_by_id, str_from(id));
-    assert_non_null(found);
-    return found;
+    return map_u64_get(&rig->engine->peers, peer);
 }
 
-/* The key of the attempt that runs there, its slot's; it has one. */
-static struct attempt_key running_at(const struct rig *rig, const char *id)
+static bool is_idle(const struct rig *rig, uint64_t peer)
 {
-    LIST_FOREACH (node, &agent(rig, id)->attempts) {
-        const struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        if (!attempt->prefetch) {
-            return attempt_key_of(attempt);
-        }
+    return list_is_empty(&agent(rig, peer)->attempts);
+}
+
+static struct attempt *oldest(const struct rig *rig, uint64_t peer)
+{
+    assert_false(is_idle(rig, peer));
+    return container_of(list_first(&agent(rig, peer)->attempts), struct attempt,
+                        agent_node);
+}
+
+static void end(struct rig *rig, uint64_t peer, enum attempt_end how)
+{
+    struct attempt_key key = attempt_key_of(oldest(rig, peer));
+    if (how == END_EXITED) {
+        rig_whole(rig, peer, key, "acc", 1);
+    } else {
+        rig_ended(rig, peer, key, 1, how);
     }
-    fail_msg("nothing runs at '%s'", id);
-    return (struct attempt_key){ 0, 0, 0 };
 }
 
-static bool is_idle(const struct rig *rig, const char *id)
+static unsigned end_all(struct rig *rig, uint64_t peer, enum attempt_end how)
 {
-    return list_is_empty(&agent(rig, id)->attempts);
+    unsigned count = 0;
+    for (; !is_idle(rig, peer); count++) {
+        end(rig, peer, how);
+    }
+    return count;
 }
 
-static void begin(struct rig *rig)
+static void begin(struct rig *rig, const char *text)
 {
     rig_init(rig);
     rig_hello(rig, BAD, "bad", 1, 1);
     rig_hello(rig, GOOD, "good", 1, 1);
-    rig_submit(rig, SWEEP);
+    rig_submit(rig, text);
     assert_int_equal(rig->reply_code, ERR_OK);
-    rig_whole(rig, BAD, running_at(rig, "bad"), "acc", 1); /* it was in order once */
 }
 
-static void fail_once(struct rig *rig)
+static void start_job(struct rig *rig, uint64_t peer, const char *node, uint32_t slots)
 {
-    rig_ended(rig, BAD, running_at(rig, "bad"), 1, END_FAILED);
-}
-
-static void succeed_once(struct rig *rig)
-{
-    rig_whole(rig, GOOD, running_at(rig, "good"), "acc", 1);
+    const char id[] = { (char)('a' + peer), '\0' };
+    struct msg_hello hello = { .agent_id = id,
+                               .host = node,
+                               .job_id = id,
+                               .boot = 1,
+                               .slots = slots,
+                               .cpus = slots };
+    rig_step(rig, (struct event){ .kind = EV_HELLO, .peer = peer, .as.hello = hello });
 }
 
 /* Time passes, and both are heard every now and then. */
@@ -73,265 +82,216 @@ static void pass(struct rig *rig, int64_t ms)
     }
 }
 
-/* Five failures beside a success. */
-static void fail_until_quarantined(struct rig *rig)
+static void quarantine(struct rig *rig)
 {
-    begin(rig);
-    fail_once(rig);
-    succeed_once(rig);
-    for (unsigned i = 1; i < QUARANTINE_FAILURES; i++) {
-        assert_false(agent(rig, "bad")->quarantined);
-        fail_once(rig);
-    }
-    assert_true(agent(rig, "bad")->quarantined);
+    begin(rig, SWEEP);
+    assert_int_equal(end_all(rig, BAD, END_FAILED), SUSPECT_FIRST_FAILURES);
+    end(rig, GOOD, END_EXITED); /* another trial's success shows nothing */
+    assert_false(agent(rig, BAD)->quarantined);
+    end(rig, GOOD, END_EXITED);
+    assert_true(agent(rig, BAD)->quarantined);
 }
 
-static void set_aside(struct rig *rig)
+static void finish_without_failures(struct rig *rig)
 {
-    fail_until_quarantined(rig);
-    while (!is_idle(rig, "bad")) { /* what it had taken in advance comes back */
-        rig_ended(rig, BAD, running_at(rig, "bad"), 1, END_CANCELLED);
-    }
-}
-
-/* The last word on an agent. */
-static struct rec_agent_state last_state(const struct rig *rig, const char **cause_out)
-{
-    struct rec_agent_state state = { 0 };
-    for (size_t i = 0; i < rig->records.len; i++) {
-        if (rig->records.ptr[i]->kind == REC_AGENT_STATE) {
-            state = rig->records.ptr[i]->as.agent_state;
-            *cause_out = rig->records.ptr[i]->cause;
-        }
-    }
-    return state;
-}
-
-static void test_it_is_set_aside_and_its_trials_run_elsewhere(void **state)
-{
-    UNUSED(state);
-    struct rig rig;
-    set_aside(&rig);
-    assert_true(is_idle(&rig, "bad"));
-    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
-    assert_int_equal(rig_records(&rig, REC_TRIAL_STATE), QUARANTINE_FAILURES);
-    const char *cause = "";
-    assert_true(last_state(&rig, &cause).aside);
-    assert_non_null(strstr(cause, "its last 5 attempts failed (s/"));
-    assert_non_null(strstr(cause, "ended well at agent 'good'"));
-    for (unsigned i = 0; i < 38; i++) {
-        succeed_once(&rig);
-    }
-    struct sweep_summary summary = rig_summary(&rig, "s");
+    end_all(rig, GOOD, END_EXITED);
+    struct sweep_summary summary = rig_summary(rig, "s");
     assert_int_equal(summary.state, SWEEP_FINISHED);
     assert_int_equal(summary.counts[TRIAL_FINISHED], 40);
     assert_int_equal(summary.counts[TRIAL_FAILED], 0);
-    rig_fini(&rig);
 }
 
-/* The agent starts its prefetched attempt before the recall arrives. */
-static void test_a_late_recall_loses_no_trial(void **state)
+static void test_a_faulty_node_loses_no_trial(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    fail_until_quarantined(&rig);
-    assert_false(is_idle(&rig, "bad"));
-    LIST_FOREACH (node, &agent(&rig, "bad")->attempts) {
-        container_of(node, struct attempt, agent_node)->stop = STOP_RECALLED;
-    }
-    fail_once(&rig);
-    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
+    quarantine(&rig);
+    assert_string_equal(
+        agent(&rig, BAD)->quarantine_cause,
+        "trials keep failing on bad, and one of them succeeded on good");
+    finish_without_failures(&rig);
     rig_fini(&rig);
 }
 
-static void test_a_success_wipes_its_failures_out(void **state)
+/* Its prefetched attempt starts before the recall arrives, too. */
+static void test_a_node_that_breaks_later(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    begin(&rig);
-    succeed_once(&rig);
-    for (unsigned i = 0; i < 3 * QUARANTINE_FAILURES; i++) {
-        if (i % QUARANTINE_FAILURES == QUARANTINE_FAILURES - 1) {
-            rig_whole(&rig, BAD, running_at(&rig, "bad"), "acc", 0);
-        } else {
-            fail_once(&rig);
-        }
-        succeed_once(&rig);
-    }
-    assert_false(agent(&rig, "bad")->quarantined);
+    begin(&rig, SWEEP);
+    end(&rig, BAD, END_EXITED);
+    assert_in_range(end_all(&rig, BAD, END_FAILED), SUSPECT_FAILURES,
+                    SUSPECT_FAILURES + 2);
+    finish_without_failures(&rig);
+    assert_true(agent(&rig, BAD)->quarantined);
     rig_fini(&rig);
 }
 
-static void fail_elsewhere(struct rig *rig)
-{
-    rig_ended(rig, GOOD, running_at(rig, "good"), 1, END_FAILED);
-}
-
-/* When nobody does better the sweep's own breaker decides. */
-static void test_not_without_evidence(void **state)
+static void test_a_faulty_node_loses_no_repeat(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    begin(&rig);
-    fail_elsewhere(&rig);
-    for (unsigned i = 0; i < QUARANTINE_FAILURES; i++) {
-        fail_once(&rig);
+    begin(&rig, SWEEP "repeats: 3\n");
+    end(&rig, BAD, END_EXITED);
+    end_all(&rig, BAD, END_FAILED);
+    finish_without_failures(&rig);
+    const struct runs *runs = engine_sweep(rig.engine, 1)->trials.ptr[0]->runs;
+    assert_int_equal(runs->more.len, 2);
+    for (size_t i = 0; i < runs->more.len; i++) {
+        assert_int_equal(runs->more.ptr[i]->state, TRIAL_FINISHED);
     }
-    assert_false(agent(&rig, "bad")->quarantined);
-    succeed_once(&rig); /* now somebody did */
-    assert_true(agent(&rig, "bad")->quarantined);
     rig_fini(&rig);
 }
 
-#define STRICT                                                                         \
-    "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: max}\n"    \
-    "space:\n  n: {int: [0, 100000]}\nbudget: {trials: 40}\n"                          \
-    "run: {retry: {failed: 1, backoff: 0s}}\n"
-
-/* One trial runs for long elsewhere; until it has ended nobody knows whose fault it is.
- */
-static void test_new_ones_are_trusted_less(void **state)
+static void test_occasional_failures_do_not_move(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    begin(&rig);
-    rig_hello(&rig, BAD, "bad", 2, 1); /* its node came back without its GPU */
-    succeed_once(&rig);
-    for (unsigned i = 0; i < QUARANTINE_TRIALS; i++) {
-        assert_false(agent(&rig, "bad")->quarantined);
-        fail_once(&rig);
+    begin(&rig, SWEEP);
+    for (unsigned i = 0; i < 3 * SUSPECT_FAILURES; i++) {
+        end(&rig, BAD, i % SUSPECT_FAILURES == 0 ? END_EXITED : END_FAILED);
+        end(&rig, GOOD, END_EXITED);
     }
-    assert_true(agent(&rig, "bad")->quarantined);
-    rig_fini(&rig);
-}
-
-static void test_failures_wait_for_who_will_tell(void **state)
-{
-    UNUSED(state);
-    struct rig rig;
-    rig_init(&rig);
-    rig_hello(&rig, BAD, "bad", 1, 1);
-    rig_hello(&rig, GOOD, "good", 1, 1);
-    rig_submit(&rig, STRICT);
-    while (!agent(&rig, "bad")->quarantined) {
-        fail_once(&rig);
-        assert_int_equal(rig_summary(&rig, "s").state, SWEEP_RUNNING);
-    }
-    const char *cause = "";
-    assert_true(last_state(&rig, &cause).aside);
-    assert_non_null(strstr(cause, "none failed at agent 'good'"));
-    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
-    const struct sweep *sweep = engine_sweep(rig.engine, 1);
-    for (size_t i = 0; i < sweep->trials.len; i++) { /* their tries are given back */
-        assert_int_equal(sweep->trials.ptr[i]->retries[RETRY_FAILED], 0);
-    }
-    succeed_once(&rig);
-    assert_true(agent(&rig, "bad")->quarantined);
-    rig_fini(&rig);
-}
-
-static void test_the_sweep_is_at_fault_when_all_fail(void **state)
-{
-    UNUSED(state);
-    struct rig rig;
-    rig_init(&rig);
-    rig_hello(&rig, BAD, "bad", 1, 1);
-    rig_hello(&rig, GOOD, "good", 1, 1);
-    rig_submit(&rig, STRICT);
-    while (!agent(&rig, "bad")->quarantined) {
-        fail_once(&rig);
-    }
-    fail_elsewhere(&rig);
-    assert_false(agent(&rig, "bad")->quarantined); /* it was not its fault */
-    for (unsigned i = 0; i < 20 && rig_summary(&rig, "s").state == SWEEP_RUNNING; i++) {
-        if (is_idle(&rig, "good")) {
-            fail_once(&rig);
-        } else {
-            fail_elsewhere(&rig);
-        }
-    }
-    assert_int_equal(rig_summary(&rig, "s").state, SWEEP_PAUSED);
-    rig_fini(&rig);
-}
-
-static void test_not_the_only_one(void **state)
-{
-    UNUSED(state);
-    struct rig rig;
-    begin(&rig);
-    fail_once(&rig);
-    succeed_once(&rig);
-    rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = GOOD });
-    for (unsigned i = 0; i < 2 * QUARANTINE_FAILURES; i++) {
-        fail_once(&rig);
-    }
-    assert_false(agent(&rig, "bad")->quarantined);
-    rig_hello(&rig, GOOD, "good", 2, 1);
-    assert_true(agent(&rig, "bad")->quarantined);
-    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
-    rig_fini(&rig);
-}
-
-static void test_not_for_one_trial(void **state)
-{
-    UNUSED(state);
-    struct rig rig;
-    rig_init(&rig);
-    rig_hello(&rig, BAD, "bad", 1, 1);
-    rig_submit(&rig, "sweep: 1\nname: s\ncommand: 'true {n}'\n"
-                     "objective: {metric: acc}\nspace:\n  n: {int: [0, 9]}\n"
-                     "budget: {trials: 2}\nrun: {retry: {failed: 9, backoff: 0s}}\n");
-    rig_hello(&rig, GOOD, "good", 1, 1);
-    fail_once(&rig);
-    succeed_once(&rig);
-    for (unsigned i = 1; i < QUARANTINE_FAILURES + 1; i++) {
-        const char *where = is_idle(&rig, "bad") ? "good" : "bad";
-        if (strcmp(where, "good") == 0) {
-            break; /* it is taken last once it has failed so often */
-        }
-        fail_once(&rig);
-    }
-    assert_false(agent(&rig, "bad")->quarantined);
+    assert_int_equal(rig_records(&rig, REC_TRIAL_STATE), 0);
     assert_int_equal(rig_records(&rig, REC_AGENT_STATE), 0);
     rig_fini(&rig);
 }
 
-static void test_lost_and_cancelled_say_nothing(void **state)
+static void test_a_pending_verdict_spares_the_queue(void **state)
 {
     UNUSED(state);
-    static const enum attempt_end ends[] = { END_PREEMPTED, END_TIMEOUT,
+    struct rig rig;
+    begin(&rig, SWEEP);
+    end_all(&rig, BAD, END_FAILED);
+    for (unsigned i = 0; i < 6; i++) {
+        pass(&rig, PROBE_INTERVAL_MS);
+        assert_int_equal(end_all(&rig, BAD, END_FAILED), 1);
+    }
+    assert_false(agent(&rig, BAD)->quarantined);
+    finish_without_failures(&rig);
+    rig_fini(&rig);
+}
+
+static void test_a_bug_pauses_and_names_the_nodes(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    start_job(&rig, BAD, "n1", 1);
+    start_job(&rig, GOOD, "n2", 1);
+    rig_submit(&rig, SWEEP);
+    unsigned runs = end_all(&rig, BAD, END_FAILED) + end_all(&rig, GOOD, END_FAILED);
+    assert_in_range(runs, 6, 8);
+    const struct sweep *sweep = engine_sweep(rig.engine, 1);
+    assert_int_equal(sweep->state, SWEEP_PAUSED);
+    assert_non_null(strstr(sweep->cause, "trials all failed on n1, n2"));
+    assert_int_equal(rig_records(&rig, REC_AGENT_STATE), 0);
+    rig_fini(&rig);
+}
+
+static void test_a_job_on_the_same_node_is_no_second_node(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    start_job(&rig, BAD, "n1", 1);
+    start_job(&rig, GOOD, "n1", 1);
+    rig_submit(&rig, SWEEP);
+    for (unsigned i = 0; i < 3; i++) {
+        end(&rig, i % 2 == 0 ? BAD : GOOD, END_FAILED);
+    }
+    assert_int_equal(rig_summary(&rig, "s").state, SWEEP_PAUSED);
+    assert_int_equal(rig_records(&rig, REC_TRIAL_STATE), 0);
+    rig_fini(&rig);
+}
+
+static void test_limits_and_interruptions_say_nothing(void **state)
+{
+    UNUSED(state);
+    static const enum attempt_end ends[] = { END_OOM, END_PREEMPTED, END_TIMEOUT,
                                              END_CANCELLED };
     struct rig rig;
-    begin(&rig);
-    succeed_once(&rig);
+    begin(&rig, SWEEP);
     for (size_t i = 0; i < 4 * ARRAY_LEN(ends); i++) {
-        rig_ended(&rig, BAD, running_at(&rig, "bad"), 1, ends[i % ARRAY_LEN(ends)]);
-        succeed_once(&rig);
+        end(&rig, BAD, ends[i % ARRAY_LEN(ends)]);
+        end(&rig, GOOD, END_EXITED);
+        assert_int_equal(agent(&rig, BAD)->node->failures.len, 0);
     }
-    assert_int_equal(agent(&rig, "bad")->failure_streak.len, 0);
     rig_fini(&rig);
+}
+
+/* Every third point fails on any node. Failures end before successes do. */
+static bool end_next(struct rig *rig, uint64_t jobs, uint64_t turn)
+{
+    for (uint64_t peer = 1; peer <= jobs; peer++) {
+        LIST_FOREACH (link, &agent(rig, peer)->attempts) {
+            const struct attempt *attempt =
+                container_of(link, struct attempt, agent_node);
+            if (!attempt->prefetch
+                && (peer % 4 == 1 || attempt->trial->number % 3 == 0)) {
+                rig_ended(rig, peer, attempt_key_of(attempt), 1, END_FAILED);
+                return true;
+            }
+        }
+    }
+    for (uint64_t i = 0; i < jobs; i++) {
+        if (!is_idle(rig, 1 + (turn + i) % jobs)) {
+            end(rig, 1 + (turn + i) % jobs, END_EXITED);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_cluster(uint64_t jobs, uint32_t slots)
+{
+    static const char *const nodes[] = { "n4", "n1", "n2", "n3" };
+    struct rig rig;
+    rig_init(&rig);
+    rig.points = 54;
+    for (uint64_t peer = 1; peer <= jobs; peer++) {
+        start_job(&rig, peer, nodes[peer % 4], slots);
+    }
+    rig_submit(&rig, SWEEP);
+    uint64_t turn = 0;
+    while (end_next(&rig, jobs, turn)) {
+        turn++;
+    }
+    const struct sweep *sweep = engine_sweep(rig.engine, 1);
+    assert_int_equal(sweep->state, SWEEP_FINISHED);
+    assert_int_equal(sweep->counts[TRIAL_FINISHED], 36);
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        assert_in_range(sweep->trials.ptr[i]->attempts, 1, 2);
+    }
+    for (uint64_t peer = 1; peer <= jobs; peer++) {
+        assert_int_equal(agent(&rig, peer)->quarantined, peer % 4 == 1);
+    }
+    rig_fini(&rig);
+}
+
+static void test_bad_points_and_a_faulty_node(void **state)
+{
+    UNUSED(state);
+    check_cluster(4, 1);
+    check_cluster(4, 4);
+    check_cluster(12, 1);
 }
 
 static void test_a_probe_after_its_rest(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    set_aside(&rig);
-    pass(&rig, QUARANTINE_REST_MS - 1);
-    assert_true(is_idle(&rig, "bad"));
-    succeed_once(&rig);
-    assert_true(is_idle(&rig, "bad"));
+    quarantine(&rig);
+    pass(&rig, PROBE_INTERVAL_MS - 1);
+    assert_true(is_idle(&rig, BAD));
     pass(&rig, 1);
-    assert_int_equal(agent(&rig, "bad")->attempts.len, 1);
-    fail_once(&rig); /* it rests again, and the trial is not hurt */
-    assert_true(is_idle(&rig, "bad"));
-    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 0);
-    pass(&rig, QUARANTINE_REST_MS);
-    rig_whole(&rig, BAD, running_at(&rig, "bad"), "acc", 1);
-    assert_false(agent(&rig, "bad")->quarantined);
-    const char *cause = "";
-    assert_false(last_state(&rig, &cause).aside);
-    assert_false(is_idle(&rig, "bad"));
+    const struct trial *probe = oldest(&rig, BAD)->trial;
+    assert_int_equal(end_all(&rig, BAD, END_FAILED), 1);
+    assert_int_equal(probe->state, TRIAL_QUEUED);
+    pass(&rig, PROBE_INTERVAL_MS);
+    end(&rig, BAD, END_EXITED);
+    assert_false(agent(&rig, BAD)->quarantined);
+    assert_false(is_idle(&rig, BAD));
     rig_fini(&rig);
 }
 
@@ -339,10 +299,10 @@ static void test_a_new_process_is_in_use_at_once(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    set_aside(&rig);
+    quarantine(&rig);
     rig_hello(&rig, BAD, "bad", 2, 1);
-    assert_false(agent(&rig, "bad")->quarantined);
-    assert_false(is_idle(&rig, "bad"));
+    assert_false(agent(&rig, BAD)->quarantined);
+    assert_false(is_idle(&rig, BAD));
     rig_fini(&rig);
 }
 
@@ -350,45 +310,42 @@ static void test_a_restart_keeps_it(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    set_aside(&rig);
-    rig.now_ms += QUARANTINE_REST_MS / 2;
+    quarantine(&rig);
+    rig.now_ms += PROBE_INTERVAL_MS / 2;
     rig_restart(&rig);
     rig_hello(&rig, GOOD, "good", 1, 1);
     rig_hello(&rig, BAD, "bad", 1, 1);
-    assert_true(agent(&rig, "bad")->quarantined);
-    assert_true(is_idle(&rig, "bad"));
-    pass(&rig, QUARANTINE_REST_MS / 2 - 1);
-    assert_true(is_idle(&rig, "bad"));
+    assert_true(agent(&rig, BAD)->quarantined);
+    pass(&rig, PROBE_INTERVAL_MS / 2 - 1);
+    assert_true(is_idle(&rig, BAD));
     pass(&rig, 1);
-    assert_false(is_idle(&rig, "bad"));
+    assert_false(is_idle(&rig, BAD));
     rig_fini(&rig);
 }
 
-/* What only it could run it does run, come what may. */
 static void test_it_works_when_nobody_else_can(void **state)
 {
     UNUSED(state);
     struct rig rig;
-    set_aside(&rig);
+    quarantine(&rig);
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = GOOD });
-    assert_true(agent(&rig, "bad")->quarantined);
-    assert_false(is_idle(&rig, "bad"));
+    assert_true(agent(&rig, BAD)->quarantined);
+    assert_false(is_idle(&rig, BAD));
     rig_fini(&rig);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_it_is_set_aside_and_its_trials_run_elsewhere),
-        cmocka_unit_test(test_a_late_recall_loses_no_trial),
-        cmocka_unit_test(test_a_success_wipes_its_failures_out),
-        cmocka_unit_test(test_not_without_evidence),
-        cmocka_unit_test(test_new_ones_are_trusted_less),
-        cmocka_unit_test(test_failures_wait_for_who_will_tell),
-        cmocka_unit_test(test_the_sweep_is_at_fault_when_all_fail),
-        cmocka_unit_test(test_not_the_only_one),
-        cmocka_unit_test(test_not_for_one_trial),
-        cmocka_unit_test(test_lost_and_cancelled_say_nothing),
+        cmocka_unit_test(test_a_faulty_node_loses_no_trial),
+        cmocka_unit_test(test_a_node_that_breaks_later),
+        cmocka_unit_test(test_a_faulty_node_loses_no_repeat),
+        cmocka_unit_test(test_occasional_failures_do_not_move),
+        cmocka_unit_test(test_a_pending_verdict_spares_the_queue),
+        cmocka_unit_test(test_a_bug_pauses_and_names_the_nodes),
+        cmocka_unit_test(test_a_job_on_the_same_node_is_no_second_node),
+        cmocka_unit_test(test_limits_and_interruptions_say_nothing),
+        cmocka_unit_test(test_bad_points_and_a_faulty_node),
         cmocka_unit_test(test_a_probe_after_its_rest),
         cmocka_unit_test(test_a_new_process_is_in_use_at_once),
         cmocka_unit_test(test_a_restart_keeps_it),

@@ -309,11 +309,11 @@ static void set_aside(struct rig *rig)
     rig_hello(rig, 1, "bad", 1, 1);
     rig_hello(rig, 2, "good", 1, 1);
     rig_submit(rig, HEAD BUDGET "run: {retry: {backoff: 0s}}\n");
-    for (unsigned i = 0; i < QUARANTINE_TRIALS; i++) {
+    for (unsigned i = 0; i < SUSPECT_FIRST_FAILURES; i++) {
         rig_ended(rig, 1, key(running_at(rig, "bad"), 1), 1, END_FAILED);
-        if (i == 0) {
-            rig_whole(rig, 2, key(running_at(rig, "good"), 1), "acc", 1);
-        }
+    }
+    for (unsigned i = 0; i < SUSPECT_FIRST_FAILURES; i++) {
+        rig_whole(rig, 2, key(running_at(rig, "good"), i == 0 ? 1 : 2), "acc", 1);
     }
 }
 
@@ -327,19 +327,18 @@ static void test_agents_set_aside(void **state)
     const struct explain_agent *bad = &found.agents.ptr[0];
     assert_string_equal(bad->id, "bad");
     assert_true(bad->quarantined);
-    assert_non_null(strstr(bad->quarantine_cause, "its last 3 attempts failed (s/0, "));
-    assert_int_equal(bad->probe_left_ms, QUARANTINE_REST_MS);
+    assert_non_null(strstr(bad->quarantine_cause, "trials keep failing on bad"));
+    assert_int_equal(bad->probe_left_ms, PROBE_INTERVAL_MS);
     assert_null(found.agents.ptr[1].quarantine_cause);
     explanation_fini(&found);
-    /* Trial 0 was given back and waits; only the agent that is aside has room. */
-    EXPECT(&rig, "s", 0,
+    /* Only the agent that is aside has room. */
+    EXPECT(&rig, "s", 4,
            { EXPLAIN_AGENTS_FULL, "1 of 1 slot on 1 agent is in use", "winnow agent" },
-           { EXPLAIN_ASIDE,
-             "agent 'bad' is quarantined: its last 3 attempts failed (s/0, ",
+           { EXPLAIN_ASIDE, "agent 'bad' is quarantined: trials keep failing on bad",
              "restart that agent" });
     /* Who did well may still come back: until then there is nobody else. */
     rig_step(&rig, (struct event){ .kind = EV_PEER_LOST, .peer = 2 });
-    EXPECT(&rig, "s", 0,
+    EXPECT(&rig, "s", 4,
            { EXPLAIN_ASIDE, "one test attempt in 10m00s", "restart that agent" });
     rig_fini(&rig);
 }
@@ -402,7 +401,7 @@ static void test_evidence_survives_a_restart(void **state)
     struct explanation found;
     explain(rig.engine, "s", OF_SWEEP, &found);
     assert_non_null(
-        strstr(found.agents.ptr[0].quarantine_cause, "its last 3 attempts"));
+        strstr(found.agents.ptr[0].quarantine_cause, "trials keep failing"));
     explanation_fini(&found);
     rig_hello(&rig, 1, "bad", 2, 1); /* a new process of it */
     explain(rig.engine, "s", OF_SWEEP, &found);

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* blame.c – finds out whether a trial or its node caused a failure, by running the
+ * trial on a second node.
+ *
+ * The trial stays failed until a slot is free there, so nothing has to be undone if no
+ * second node turns up. Meanwhile it does not pause its sweep, and the sweep does not
+ * end. A node with many such failures is suspected, and gets no new trials until the
+ * result is known. None of this is recorded: each review derives it from the failures.
+ */
+#include "coordinator/engine/agents/agents.h"
+
+#include "base/base.h"
+#include "base/minmax.h"
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
+
+/* The time that pools have to submit a job once a node is suspected. */
+#define SUBMIT_WAIT_MS (4 * POOL_TICK_MS)
+
+static size_t failures_in_a_row(const struct compute_node *node)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < node->failures.len; i++) {
+        const struct node_failure *failure = &node->failures.ptr[i];
+        count +=
+            failure->is_before_success || trial_ran_old_program(failure->trial) ? 0 : 1;
+    }
+    return count;
+}
+
+/* Bad points fail long before good ones finish, so each running trial offsets one. */
+bool node_fails_often(const struct compute_node *node)
+{
+    size_t running = 0;
+    bool proven = false;
+    for (size_t i = 0; i < node->agents.len; i++) {
+        running += node->agents.ptr[i]->used_slots;
+        proven = proven || node->agents.ptr[i]->proven;
+    }
+    size_t limit = running + (proven ? SUSPECT_FAILURES : SUSPECT_FIRST_FAILURES);
+    return failures_in_a_row(node) >= min_u64(limit, NODE_FAILURES_MAX);
+}
+
+/* ---- a second node ---- */
+
+/* How much a failure on an agent would say about the trial. */
+enum trust {
+    TRUST_NONE,
+    TRUST_FAILING,
+    TRUST_UNTRIED,
+    TRUST_PROVEN
+};
+
+struct target {
+    enum trust trust;   /* the highest among the agents that could run the trial */
+    struct agent *free; /* one of those with a free slot; NULL: none */
+};
+
+static struct target find_target(const struct engine *engine, const struct trial *trial)
+{
+    struct target best = { .trust = TRUST_NONE };
+    for (size_t i = 0; i < engine->leases.len; i++) {
+        struct agent *agent =
+            container_of(engine->leases.nodes[i], struct agent, lease_node);
+        enum trust trust = agent->proven                    ? TRUST_PROVEN
+                           : agent->node->failures.len == 0 ? TRUST_UNTRIED
+                                                            : TRUST_FAILING;
+        if (trust < best.trust || agent->node == trial->failed_on
+            || !agent_can_run(engine, agent, trial->sweep)) {
+            continue;
+        }
+        if (trust > best.trust || best.free == NULL) {
+            best.trust = trust;
+            best.free = engine_may_assign(engine, trial, agent) ? agent : NULL;
+        }
+    }
+    return best;
+}
+
+static bool job_is_expected(const struct engine *engine,
+                            const struct compute_node *node,
+                            const struct sweep *sweep)
+{
+    for (size_t i = 0; !node->is_unavoidable && i < engine->pools.list.len; i++) {
+        const struct pool *pool = engine->pools.list.ptr[i];
+        bool may_submit = node->avoided_from > 0
+                          && (pool->busy || mono_before(engine->now, node->submit_by));
+        if (pool->stopped == NULL && engine_pool_serves(engine, pool, sweep->key)
+            && (may_submit || pool_has_pending_job(pool))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- reviews ---- */
+
+/* A single command may not be safe to repeat, and servers replace their workers. */
+static bool may_move(const struct engine *engine, const struct node_failure *failure)
+{
+    const struct trial *trial = failure->trial;
+    const struct sweep *sweep = trial->sweep;
+    return trial->state == TRIAL_FAILED && trial->attempts == failure->attempt
+           && trial->attempts < ATTEMPTS_MAX && trial->outside == 0
+           && (trial->of == NULL || trial->of->state != TRIAL_CANCELLED)
+           && !trial_ran_old_program(trial) && !sweep->spec->once
+           && sweep->server == NULL && sweep->spec->command != NULL
+           && same_needs(&trial_file(trial)->spec->run.resources,
+                         &sweep->spec->run.resources)
+           && sweep_may_run(engine, sweep) && !sweep_is_over(engine, sweep, NULL);
+}
+
+/* Nothing shows yet that the program can run there at all. */
+static bool is_first_failure(const struct node_failure *failure)
+{
+    const uint32_t *counts = failure->trial->sweep->counts;
+    return !failure->has_reported
+           && (!failure->agent->proven
+               || counts[TRIAL_FINISHED] + counts[TRIAL_PRUNED] == 0);
+}
+
+void failure_set_wait(struct engine *engine,
+                      struct node_failure *failure,
+                      enum move_wait wait)
+{
+    if (wait != failure->wait) {
+        struct sweep *sweep = failure->trial->sweep;
+        uint32_t change =
+            (uint32_t)((wait != MOVE_NONE) - (failure->wait != MOVE_NONE));
+        sweep->moves_waiting += change;
+        engine->moves_waiting += change;
+        failure->wait = wait;
+        sweep_mark_dirty(engine, sweep);
+    }
+}
+
+/* Returns whether one of the node's failed trials runs, or will run, elsewhere. */
+static bool review_failures(struct engine *engine, struct compute_node *node, bool all)
+{
+    const struct sweep *last = NULL;
+    enum move_wait wait = MOVE_NONE; /* of the trials of `last` */
+    bool is_pending = false;
+    node->awaits_job = false;
+    for (size_t i = 0; i < node->failures.len; i++) {
+        struct node_failure *failure = &node->failures.ptr[i];
+        const struct trial *trial = failure->trial;
+        bool moves = (all || failure->is_nodes_fault || is_first_failure(failure))
+                     && may_move(engine, failure);
+        if (moves && trial->sweep != last) {
+            last = trial->sweep;
+            wait = find_target(engine, trial).trust != TRUST_NONE ? MOVE_AWAITS_SLOT
+                   : job_is_expected(engine, node, last)          ? MOVE_AWAITS_JOB
+                                                                  : MOVE_NONE;
+            node->awaits_job |= wait == MOVE_AWAITS_JOB;
+            node->is_unavoidable |= all && wait == MOVE_NONE;
+        }
+        failure_set_wait(engine, failure, moves ? wait : MOVE_NONE);
+        is_pending = is_pending || failure->wait != MOVE_NONE
+                     || (trial->live != NULL && trial->live->agent->node != node);
+    }
+    return is_pending;
+}
+
+void node_review(struct engine *engine, struct compute_node *node)
+{
+    bool fails_often = node->is_faulty || node_fails_often(node);
+    if (!fails_often) {
+        node->avoided_from = 0;
+        node->is_unavoidable = node->is_unavoidable && node->failures.len > 0;
+    } else if (node->avoided_from == 0) {
+        node->avoided_from = engine->pools.next_job;
+        node->submit_by = mono_add_ms(engine->now, SUBMIT_WAIT_MS);
+    }
+    bool is_suspected = review_failures(engine, node, fails_often) && fails_often;
+    if (is_suspected != node->is_suspected) {
+        node->is_suspected = is_suspected;
+        for (size_t i = 0; i < node->agents.len; i++) {
+            agent_reindex(node->agents.ptr[i]);
+        }
+        engine_mark_all_dirty(engine);
+    }
+}
+
+void node_move_trials(struct engine *engine,
+                      struct compute_node *node,
+                      struct effects *effects)
+{
+    const struct sweep *full = NULL;
+    for (size_t i = 0; i < node->failures.len; i++) {
+        struct node_failure *failure = &node->failures.ptr[i];
+        struct trial *trial = failure->trial;
+        if (failure->wait != MOVE_AWAITS_SLOT || trial->sweep == full) {
+            continue;
+        }
+        struct agent *agent = find_target(engine, trial).free;
+        if (agent == NULL) {
+            full = trial->sweep;
+            continue;
+        }
+        AUTO_FREE char *cause =
+            mem_printf("it failed on %s, which may be faulty", node->name);
+        failure_set_wait(engine, failure, MOVE_NONE);
+        engine_requeue_run(engine, trial, cause, effects);
+        engine_assign(engine, trial, agent, effects);
+    }
+}
+
+bool sweep_needs_second_node(const struct engine *engine, const struct sweep *sweep)
+{
+    LIST_FOREACH (link, &engine->watched) {
+        const struct compute_node *node =
+            container_of(link, struct compute_node, watched_node);
+        if (sweep->moves_waiting > 0 && node->is_suspected && node->awaits_job) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep)
+{
+    size_t agents = 0;
+    bool found = false;
+    for (size_t i = 0; i < engine->leases.len; i++) {
+        const struct agent *agent =
+            container_of(engine->leases.nodes[i], struct agent, lease_node);
+        agents += agent->only_sweep == 0 && agent_is_eligible(agent, sweep) ? 1 : 0;
+        LIST_FOREACH (link, &agent->attempts) {
+            const struct attempt *attempt =
+                container_of(link, struct attempt, agent_node);
+            found = found
+                    || (attempt->trial->sweep == sweep && !attempt->suspect
+                        && !attempt->follows_failure);
+        }
+    }
+    return found && agents > 1;
+}
