@@ -44,7 +44,8 @@ static bool is_named(const char *path, const char *by)
     return str_eq(whole, name) || below || glob_match(name, whole);
 }
 
-/* The files named on the command line, in their order; all without names. */
+/* The files named on the command line, in their order; without names, all that
+ * the command applies to. */
 static enum err_code
 choose(const json_t *files, const struct opts *opts, json_t *chosen, struct err *err)
 {
@@ -64,7 +65,10 @@ choose(const json_t *files, const struct opts *opts, json_t *chosen, struct err 
     }
     for (size_t i = 0; i < len; i++) {
         json_t *file = json_array_get(files, i);
-        bool wanted = opts->args_len == 1;
+        bool wanted =
+            opts->args_len == 1
+            && (!opt_given(opts, OPT_INTO)
+                || text_has_head(json_text(file, "path"), WORK_FILES_DIR, '/'));
         for (size_t k = 1; k < opts->args_len && !wanted; k++) {
             wanted = is_named(json_text(file, "path"), opts->args[k]);
         }
@@ -234,8 +238,8 @@ static int cmd_artifacts(const struct opts *opts)
         return output_fail(&err);
     }
     if (dir != NULL && json_array_size(files) == 0) {
-        output_say("'%s' has no artifacts; nothing was written to '%s'", opts->args[0],
-                   dir);
+        output_say("'%s' has no artifacts%s; nothing was written to '%s'",
+                   opts->args[0], into != NULL ? " in " WORK_FILES_DIR : "", dir);
     }
     if (dir != NULL) {
         return fetch(look, files, dir,

@@ -72,6 +72,11 @@ test -d 'my data' || { mkdir 'my data'; for i in 1 2 3; do truncate -s 3M "my da
     equal(lab.winnow(*shlex.split(command), status=1).err.count("exists"), 3)
     equal(lab.read("a/src/my data/1"), "mine")
     assert "the same" not in run(lab, script, "keep_files: true")
+    lab.write("a/src/c.yaml", "x: 1\n")
+    run(lab, script, "keep_files: true\nconfig: c.yaml")
+    equal(len(lab.json("artifacts", "s/best")), 2)
+    lab.winnow("artifacts", "s/best", "--into", lab.path("b"))
+    equal(os.listdir(lab.path("b")), ["m.pt"])
 
 
 main(test_collisions, test_advice_for_a_sibling, test_large_file_is_not_truncated_through_its_link,
