@@ -77,12 +77,13 @@ static void say_why_new(const struct opts *opts,
     const char *id = json_text(sweep, "id");
     const char *state = json_text(sweep, "state");
     const char *keys = json_text(earlier, "differs");
+    const char *refusal = json_text(earlier, "refusal");
     AUTO_STRBUF struct strbuf next = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     if (opt_given(opts, OPT_QUIET) || strcmp(state, "failed") == 0
         || json_flag(earlier, "is_guess")) {
         return; /* running a failed command again needs no comment */
     }
-    if (json_text(earlier, "refusal")[0] == '\0') {
+    if (refusal[0] == '\0') {
         strbuf_adds(&next, "pass --continue next time to keep its results; ");
     }
     if (keys[0] == '\0') {
@@ -104,6 +105,11 @@ static void say_why_new(const struct opts *opts,
     output_say("this is a new sweep, because the last one %s%s; %s",
                keys[0] == '\0' ? "was stopped" : "has ended and differs in ", keys,
                strbuf_cstr(&next));
+    if (refusal[0] != '\0') {
+        output_say(
+            "that one can continue only with another file (winnow edit %.8s FILE): %s",
+            id, refusal);
+    }
 }
 
 static enum err_code

@@ -295,7 +295,8 @@ static enum err_code check_seeds(const struct trial *trial,
             return err_set(
                 err, ERR_STATE,
                 "'repeats' cannot give seed %u to run %u of trial %u, which already "
-                "has seed %u; keep that seed, or submit the file with --new",
+                "has seed %u; list the used seeds first and in order, also those of "
+                "winnow confirm, or submit the file with --new",
                 seed, run, trial->number, spec_run_seed(was, number));
         }
         bool is_pending =
