@@ -180,6 +180,16 @@ static void print_peak(const json_t *findings, const json_t *peak, struct strbuf
                 number_at(findings, "trial"));
 }
 
+static void
+print_repeated(const json_t *findings, const json_t *other, struct strbuf *out)
+{
+    strbuf_addf(out,
+                "trial %.0f was pruned, and its single run is not comparable with "
+                "repeated ones; the best finished trial is %.0f (%g)",
+                number_at(findings, "trial"), number_at(other, "trial"),
+                number_at(other, "value"));
+}
+
 static void print_gain(const json_t *findings, const json_t *guess, struct strbuf *out)
 {
     double value = number_at(guess, "value");
@@ -280,6 +290,8 @@ void findings_put_notes(json_t *findings)
     }
     add_note(findings, "infinite", json_object_get(findings, "infinite"),
              print_infinite);
+    add_note(findings, "repeated", json_object_get(findings, "repeated"),
+             print_repeated);
     add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);
     add_note(findings, "read", json_object_get(findings, "read"), print_read);
     add_note(findings, "edit", json_object_get(findings, "edit"), print_edit);

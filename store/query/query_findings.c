@@ -374,6 +374,24 @@ static void put_runs(const struct inquiry *inquiry, json_t *result)
     }
 }
 
+/* With `read: best`, the only run of a pruned trial can beat the means of the others.
+ */
+static void put_repeated(const struct inquiry *inquiry, json_t *result)
+{
+    const struct columns *columns = inquiry->columns;
+    size_t i = 0;
+    while (i < inquiry->best_len && columns->states[inquiry->best[i]] == TRIAL_PRUNED) {
+        i++;
+    }
+    if (i > 0 && i < inquiry->best_len
+        && read_repeats(inquiry, inquiry->best[i]).runs.len > 1) {
+        json_t *other = json_object();
+        json_put_i64(other, "trial", columns->numbers[inquiry->best[i]]);
+        json_put_f64(other, "value", columns->values[inquiry->best[i]]);
+        json_put(result, "repeated", other);
+    }
+}
+
 /* Only sweeps with earlier search rules have such trials; in others they fail. */
 static void put_infinite(const struct inquiry *inquiry, json_t *result)
 {
@@ -706,6 +724,7 @@ static void put_findings(struct inquiry *inquiry, json_t *result)
         put_noise(inquiry, result);
         put_lead(inquiry, result);
         put_runs(inquiry, result);
+        put_repeated(inquiry, result);
     }
     put_edit(inquiry, result);
     if (as_in_file && inquiry->ranking->spec == NULL) {

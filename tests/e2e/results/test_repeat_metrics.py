@@ -58,6 +58,27 @@ def listed_seeds(lab: Lab) -> None:
     ran = sorted(Path(lab.folder, "ran").read_text().split())
     equal(ran, [f"{x}:{seed}:{seed}" for x in (1, 2) for seed in (5, 6, 7, 8)])
     lab.fails("edit", "seeded", write([7, 5, 9]), status=None, says="already has seed 6")
+    first = lab.json("show", "seeded")["id"][:8]
+    said = lab.winnow("run", write([7, 5, 8])).err
+    assert "already has seed 6" in said and f"winnow edit {first}" in said, said
+    lab.winnow("edit", first, write([7, 5, 6, 8]))
+
+
+def a_pruned_run_beats_the_means(lab: Lab) -> None:
+    lab.write("t.sh", "echo loss=$1; [ $1 != 1 ] || while echo loss=99; do sleep 0.1; done")
+    lab.winnow("run", lab.write("s.yaml", """sweep: 1
+name: s
+command: sh t.sh {x}
+space: {x: {choice: [1, 3, 2]}}
+search: {sampler: grid}
+objective: {metric: loss, read: best}
+stop: {pruner: threshold, upper: 50}
+repeats: 2
+"""))
+    [other] = lab.json("trials", "s", "--filter", "params.x = 2")
+    assert f"best finished trial is {other['number']} (2)" in lab.winnow("best").err
+    lab.winnow("exclude", "s", "best")
+    assert "was pruned" not in lab.winnow("best").err
 
 
 def without_objective(lab: Lab) -> None:
@@ -112,4 +133,4 @@ def a_later_seed_is_stopped_and_fixed(lab: Lab) -> None:
 
 
 main(combined, earlier_release, listed_seeds, without_objective, a_crashed_seed_is_retried,
-     a_later_seed_is_stopped_and_fixed)
+     a_later_seed_is_stopped_and_fixed, a_pruned_run_beats_the_means)
