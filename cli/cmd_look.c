@@ -387,16 +387,21 @@ static enum err_code check_state(const char *text, struct err *err)
         nearest != NULL ? "'?" : "");
 }
 
-static enum err_code
-find_trials(const struct opts *opts, struct pages *pages, struct err *err)
+static enum err_code find_trials(const struct sweep_listing *self,
+                                 const char *sweep,
+                                 struct pages *pages,
+                                 struct err *err)
 {
+    const struct opts *opts = self->opts;
+    *pages = (struct pages){ .look = self->list.look,
+                             .verb = "search_trials",
+                             .member = "trials" };
     const char *state = opts->values[OPT_STATE];
     AUTO_FREE char *also = state != NULL ? mem_printf("state = '%s'", state) : NULL;
-    if ((state != NULL && check_state(state, err) != ERR_OK)
-        || pages_init(pages, opts, also, err) != ERR_OK) {
+    if (pages_init(pages, opts, also, err) != ERR_OK) {
         return err->code;
     }
-    AUTO_JSON json_t *subject = objective_args(opts, arg_or_last(opts));
+    AUTO_JSON json_t *subject = objective_args(opts, sweep);
     IGNORE_ERR(json_object_update(pages->args, subject), "both are objects");
     if (opt_given(opts, OPT_COLUMNS) || opt_given(opts, OPT_ALL_METRICS)) {
         json_put_bool(pages->args, "metrics", true);
@@ -411,40 +416,56 @@ static bool lacks_objective(struct look *look, const char *sweep)
            && !sweep_facts_of(json_str(json_array_get(files, 0), "text")).has_objective;
 }
 
+static enum err_code read_trials(const struct sweep_listing *self,
+                                 const char *sweep,
+                                 json_t **rows_out,
+                                 struct err *err)
+{
+    AUTO_PAGES struct pages pages = { .look = NULL };
+    enum err_code code = find_trials(self, sweep, &pages, err);
+    return code == ERR_OK ? pages_all(&pages, rows_out, err) : code;
+}
+
+static int print_trials(const struct sweep_listing *self, const char *sweep)
+{
+    AUTO_PAGES struct pages pages = { .look = NULL };
+    struct list list = self->list;
+    struct err err = { 0 };
+    if (find_trials(self, sweep, &pages, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    list.next = list_next_page;
+    list.ctx = &pages;
+    list.of = list.trials ? sweep : list.of;
+    if (list.trials && !opt_given(self->opts, OPT_COLUMNS)
+        && !opt_given(self->opts, OPT_METRIC) && lacks_objective(list.look, sweep)) {
+        list.columns = unranked_columns;
+        list.columns_len = ARRAY_LEN(unranked_columns);
+        json_put_bool(pages.args, "metrics", true);
+    }
+    return list_print(&list, self->opts);
+}
+
 static int cmd_trials(const struct opts *opts)
 {
     AUTO_LOOK struct look *look = NULL;
-    AUTO_PAGES struct pages pages = { .verb = "search_trials", .member = "trials" };
-    AUTO_JSON json_t *trials = NULL;
+    const char *state = opts->values[OPT_STATE];
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
-    if (find_trials(opts, &pages, &err) != ERR_OK
+    if ((state != NULL && check_state(state, &err) != ERR_OK)
         || list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    pages.look = look;
     AUTO_JSON json_t *subject =
         objective_announce(opts, look, arg_or_last(opts), OBJECTIVE_VALUES);
     bool logged = objective_is_of_logged_runs(subject);
     bool experiment = strcmp(json_text(subject, "kind"), "experiment") == 0;
     struct list list = list_of(logged ? &logged_view : &trial_view);
-    list.next = list_next_page;
-    list.ctx = &pages;
     list.look = look;
     list.trials = !logged;
     list.of = experiment ? NULL : arg_or_last(opts);
-    if (format == OUTPUT_TABLE) {
-        if (!logged && !opt_given(opts, OPT_COLUMNS) && !opt_given(opts, OPT_METRIC)
-            && lacks_objective(look, list.of)) {
-            list.columns = unranked_columns;
-            list.columns_len = ARRAY_LEN(unranked_columns);
-            json_put_bool(pages.args, "metrics", true);
-        }
-        return list_print(&list, opts);
-    }
-    return pages_all(&pages, &trials, &err) != ERR_OK
-               ? output_fail(&err)
-               : list_export(&list, opts, trials, format);
+    const struct sweep_listing listing = { opts, list, read_trials, print_trials };
+    return sweep_listing_run(&listing, arg_or_last(opts), format);
 }
 
 /* `distance` of each from the first; NaN has none. */
@@ -470,8 +491,11 @@ say_findings(struct look *look, const struct opts *opts, enum output_format form
     AUTO_JSON json_t *args = objective_args(opts, arg_or_last(opts));
     AUTO_JSON json_t *findings = NULL;
     if (format != OUTPUT_TABLE || opt_given(opts, OPT_PREFER)
-        || opt_given(opts, OPT_READ)
-        || look_query(look, "findings", args, &findings, NULL) != ERR_OK) {
+        || opt_given(opts, OPT_READ)) {
+        return;
+    }
+    if (look_query(look, "findings", args, &findings, NULL) != ERR_OK) {
+        matrix_report_caveats(look, args); /* a matrix has only those of its cells */
         return;
     }
     AUTO_STRBUF struct strbuf notes = STRBUF_INIT(ANSWER_BYTES_MAX);
@@ -581,14 +605,13 @@ static int best_found(const struct opts *opts, const json_t *args)
     }
     const json_t *first = json_is_array(best) ? json_array_get(best, 0) : best;
     warn_unless_modelled(opts, first);
-    if (json_str(first, "cell") != NULL) {
-        return print_rows(opts, format, best, &best_view);
+    if (json_str(first, "cell") == NULL) {
+        if (json_object_get(first, "missed") != NULL) {
+            output_say(
+                "no trial meets all constraints; this one has the smallest violation");
+        }
+        kept_files_warn_gone(look, first, arg_or_last(opts));
     }
-    if (json_object_get(first, "missed") != NULL) {
-        output_say(
-            "no trial meets all constraints; this one has the smallest violation");
-    }
-    kept_files_warn_gone(look, first, arg_or_last(opts));
     if (json_is_array(best)) {
         int status = print_rows(opts, format, best, &best_view);
         say_findings(look, opts, format);

@@ -7,6 +7,7 @@
 #include "cli/io/io.h"
 #include "cli/io/option_readers.h"
 #include "cli/results/query.h"
+#include "cli/tables/matrix_report.h"
 
 static const struct output_column cause_columns[] = {
     { "count", "trials", OUTPUT_TEXT },
@@ -58,20 +59,25 @@ static void print_cause(const json_t *cause, struct strbuf *out)
     strbuf_adds(out, more ? ", …\n" : "\n");
 }
 
-static int cmd_failures(const struct opts *opts)
+static enum err_code read_causes(const struct sweep_listing *self,
+                                 const char *sweep,
+                                 json_t **rows_out,
+                                 struct err *err)
+{
+    AUTO_JSON json_t *args = objective_args(self->opts, sweep);
+    AUTO_JSON json_t *response = NULL;
+    enum err_code code = look_query(self->list.look, "failures", args, &response, err);
+    *rows_out = json_incref(json_object_get(response, "causes"));
+    return code;
+}
+
+static int print_causes(const struct sweep_listing *self, const char *sweep)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(RESULT_BYTES_MAX);
-    AUTO_JSON json_t *response = NULL;
-    enum output_format format = OUTPUT_TABLE;
+    AUTO_JSON json_t *causes = NULL;
     struct err err = { 0 };
-    json_t *args = objective_args(opts, results_sweep_arg(opts));
-    if (results_query(opts, "failures", args, &format, &response, &err) != ERR_OK) {
+    if (read_causes(self, sweep, &causes, &err) != ERR_OK) {
         return output_fail(&err);
-    }
-    const json_t *causes = json_object_get(response, "causes");
-    if (format != OUTPUT_TABLE) {
-        output_rows(causes, cause_columns, ARRAY_LEN(cause_columns), format, 0, &out);
-        return output_flush_as(&out, format);
     }
     for (size_t i = 0; i < json_array_size(causes); i++) {
         print_cause(json_array_get(causes, i), &out);
@@ -80,6 +86,23 @@ static int cmd_failures(const struct opts *opts)
         strbuf_adds(&out, "no trial failed\n");
     }
     return output_flush(&out);
+}
+
+static int cmd_failures(const struct opts *opts)
+{
+    AUTO_LOOK struct look *look = NULL;
+    const char *ref = results_sweep_arg(opts);
+    enum output_format format = OUTPUT_TABLE;
+    struct err err = { 0 };
+    if (list_open(opts, &format, &look, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    json_decref(objective_announce(opts, look, ref, OBJECTIVE_VALUES));
+    const struct list list = { .look = look,
+                               .members = cause_columns,
+                               .members_len = ARRAY_LEN(cause_columns) };
+    const struct sweep_listing listing = { opts, list, read_causes, print_causes };
+    return sweep_listing_run(&listing, ref, format);
 }
 
 /* clang-format off */

@@ -2,8 +2,6 @@
 /* query.c – runs one query for a command and reads its output format. */
 #include "cli/results/query.h"
 
-#include <string.h>
-
 #include "base/json_reader.h"
 #include "cli/io/option_readers.h"
 
@@ -30,9 +28,8 @@ enum err_code results_query(const struct opts *opts,
     if (code != ERR_OK) {
         return code;
     }
-    enum objective_use use = strcmp(query, "failures") == 0 ? OBJECTIVE_VALUES
-                             : opt_given(opts, OPT_FAST)    ? OBJECTIVE_RANKING
-                                                            : OBJECTIVE_PARAMETERS;
+    enum objective_use use =
+        opt_given(opts, OPT_FAST) ? OBJECTIVE_RANKING : OBJECTIVE_PARAMETERS;
     json_decref(objective_announce(opts, look, results_sweep_arg(opts), use));
     return look_query(look, query, owned, response_out, err);
 }

@@ -38,6 +38,72 @@ void matrix_report_list(struct look *look, const char *ref, struct strbuf *out)
     output_rows(cells, columns, ARRAY_LEN(columns), OUTPUT_TABLE, output_width(), out);
 }
 
+/* ---- lists ---- */
+
+static void push_rows(const json_t *cell, const json_t *own, json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(own); i++) {
+        json_t *row = json_object_with("cell", json_text(cell, "name"));
+        IGNORE_ERR(json_object_update(row, json_array_get(own, i)), "both are objects");
+        json_push(rows, row);
+    }
+}
+
+static int print_cells(struct sweep_listing listing, const json_t *cells)
+{
+    struct opts unpaged = *listing.opts; /* or each cell would start a pager */
+    unpaged.values[OPT_QUIET] = "";
+    listing.opts = &unpaged;
+    int status = 0;
+    bool goes_on = opt_given(&unpaged, OPT_COLUMNS); /* only some cells may have them */
+    for (size_t i = 0; i < json_array_size(cells) && (status == 0 || goes_on); i++) {
+        AUTO_STRBUF struct strbuf heading = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        const json_t *cell = json_array_get(cells, i);
+        strbuf_addf(&heading, "%s%s:\n", i > 0 ? "\n" : "", json_text(cell, "name"));
+        int own = output_flush(&heading);
+        own = own == 0 ? listing.print(&listing, json_text(cell, "id")) : own;
+        status = own != 0 ? own : status;
+    }
+    return status;
+}
+
+static int export_cells(struct sweep_listing listing,
+                        const json_t *cells,
+                        enum output_format format)
+{
+    AUTO_JSON json_t *rows = json_array();
+    struct err err = { 0 };
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        AUTO_JSON json_t *own = NULL;
+        listing.list.of = json_text(json_array_get(cells, i), "id");
+        if (listing.read(&listing, listing.list.of, &own, &err) != ERR_OK) {
+            return output_fail(&err);
+        }
+        push_rows(json_array_get(cells, i), own, rows);
+    }
+    return list_export(&listing.list, listing.opts, rows, format);
+}
+
+int sweep_listing_run(const struct sweep_listing *listing,
+                      const char *ref,
+                      enum output_format format)
+{
+    AUTO_JSON json_t *cells = matrix_report_cells(listing->list.look, ref);
+    AUTO_JSON json_t *rows = NULL;
+    struct err err = { 0 };
+    /* A page belongs to one cell, and the query will ask for its name. */
+    if (json_array_size(cells) > 0 && !opt_given(listing->opts, OPT_PAGE)) {
+        return format == OUTPUT_TABLE ? print_cells(*listing, cells)
+                                      : export_cells(*listing, cells, format);
+    }
+    if (format == OUTPUT_TABLE) {
+        return listing->print(listing, ref);
+    }
+    return listing->read(listing, ref, &rows, &err) == ERR_OK
+               ? list_export(&listing->list, listing->opts, rows, format)
+               : output_fail(&err);
+}
+
 /* ---- best trials ---- */
 
 static void push_best(const json_t *cell, json_t *best, json_t *rows)
@@ -49,12 +115,7 @@ static void push_best(const json_t *cell, json_t *best, json_t *rows)
     } else if (json_object_get(json_array_get(trials, 0), "missed") != NULL) {
         output_say("no trial of %s meets all constraints", json_text(cell, "name"));
     }
-    for (size_t i = 0; i < json_array_size(trials); i++) {
-        json_t *row = json_object_with("cell", json_text(cell, "name"));
-        IGNORE_ERR(json_object_update(row, json_array_get(trials, i)),
-                   "both are objects");
-        json_push(rows, row);
-    }
+    push_rows(cell, trials, rows);
 }
 
 enum err_code
@@ -157,19 +218,31 @@ static void add_warnings(struct look *look, const json_t *cell, json_t *notes)
     }
 }
 
-static void add_findings(struct look *look, const json_t *cell, json_t *notes)
+static void
+add_findings(struct look *look, const json_t *cell, json_t *args, json_t *notes)
 {
     AUTO_JSON json_t *findings = NULL;
-    IGNORE_ERR(
-        look_ask(look, "findings", "sweep", json_text(cell, "id"), &findings, NULL),
-        "then there are none");
+    json_copy_member(cell, "id", args, "sweep");
+    IGNORE_ERR(look_query(look, "findings", args, &findings, NULL),
+               "then there are none");
     const json_t *all = json_object_get(findings, "notes");
     for (size_t i = 0; i < json_array_size(all); i++) {
         const char *kind = json_text(json_array_get(all, i), "kind");
-        if (str_list_has(STR_LIT("edit code_change infinite"), ' ', kind)) {
+        if (str_list_has(STR_LIT("edit code_change infinite repeated"), ' ', kind)) {
             add_note(notes, cell, kind, json_str(json_array_get(all, i), "text"));
         }
     }
+}
+
+void matrix_report_caveats(struct look *look, const json_t *args)
+{
+    AUTO_JSON json_t *cells = matrix_report_cells(look, json_text(args, "sweep"));
+    AUTO_JSON json_t *of_cell = json_deep_copy(args);
+    AUTO_JSON json_t *notes = json_object();
+    for (size_t i = 0; i < json_array_size(cells) && i < FINDINGS_CELLS_MAX; i++) {
+        add_findings(look, json_array_get(cells, i), of_cell, notes);
+    }
+    print_notes(notes, NULL, SIZE_MAX);
 }
 
 /* Returns whether the cell has finished with a result. */
@@ -217,7 +290,8 @@ bool matrix_report_warn(const struct final_report *report, const json_t *printed
         const json_t *cell = json_array_get(cells, i);
         add_warnings(report->look, cell, warnings);
         if (i < FINDINGS_CELLS_MAX) {
-            add_findings(report->look, cell, warnings);
+            AUTO_JSON json_t *args = json_object();
+            add_findings(report->look, cell, args, warnings);
         }
         is_complete &= add_problem(report->look, cell, problems);
     }

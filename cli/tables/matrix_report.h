@@ -15,6 +15,25 @@ enum err_code matrix_report_best(struct look *look,
                                  const json_t *args,
                                  json_t **out,
                                  struct err *err) MUST_USE;
+/* Prints on stderr why those may be misleading. `args` are as for `findings`. */
+void matrix_report_caveats(struct look *look, const json_t *args);
+
+/* A command that lists something of one sweep. */
+struct sweep_listing {
+    const struct opts *opts;
+    struct list list;
+    enum err_code (*read)(const struct sweep_listing *self,
+                          const char *sweep,
+                          json_t **rows_out,
+                          struct err *err);
+    /* For people; returns the exit status. */
+    int (*print)(const struct sweep_listing *self, const char *sweep);
+};
+/* Runs it and returns the exit status. The cells of a matrix are printed under
+ * headings, or exported as one list with their names in `cell`. */
+int sweep_listing_run(const struct sweep_listing *listing,
+                      const char *ref,
+                      enum output_format format);
 
 /* The final report, in which `sweep` is the matrix. Appends its counts and table. */
 void matrix_report_table(const struct final_report *report, struct strbuf *out);

@@ -67,7 +67,11 @@ def reading(lab: Lab) -> None:
     for command in ("compare m m", "project m", "artifacts m"):
         lab.fails(*command.split(), says=["is a matrix"])
     assert "explains its cell m." in lab.winnow("explain", "m").err
-    for command in ("trials m", "importance m", "logs m", "show m/best"):
+    rows = csv.DictReader(io.StringIO(lab.winnow("trials", "m", "-o", "csv").out))
+    equal(sorted((row["cell"], row["params.x"]) for row in rows),
+          sorted(itertools.product(cells, "123")))
+    equal([part.split(":")[0] for part in lab.winnow("trials", "m").out.split("\n\n")], list(cells))
+    for command in ("trials m --page 1", "importance m", "logs m", "show m/best"):
         lab.fails(*command.split(), says="m.wide.20")
 
     url = lab.tracking()[-1]
@@ -85,9 +89,16 @@ def failed_and_removed_cells(lab: Lab) -> None:
     ended = lab.winnow("run", write(lab, [10, 0]), "--http", "none", status=1)
     assert "m.wide.0 (and 1 more)" in ended.err and "no such data" in ended.err, ended
     equal(table(lab), expected(10, 0))
+    equal([(row["cell"], row["words"]) for row in lab.json("failures", "m")],
+          [(f"m.{method}.0", "no such data") for method in PEAKS])
+    assert "m.deep.10:\nno trial failed\n\nm.deep.0:\n" in lab.winnow("failures", "m").out
     lab.winnow("run", write(lab, [10, 30]), "--http", "none")
     equal(table(lab), expected(10, 30))
     equal(lab.counts("m")["failed"], 0)
+    assert "before an edit" not in lab.winnow("best", "m").err
+    edited = lab.read("m.yaml").replace("{x}", "{x} more").replace("2, 3]", "2, 3, 4]")
+    lab.winnow("run", lab.write("m.yaml", edited), "--continue", "--http", "none")
+    assert "including the best, ran before an edit" in lab.winnow("best", "m").err
     lab.winnow("rm", "m")
     equal(lab.json("runs"), [])
 
