@@ -8,6 +8,7 @@
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
+#include "cli/pool/pool_options.h"
 #include "client/plan/plan.h"
 
 static void on_signal(void *ctx, enum end_level level)
@@ -16,12 +17,14 @@ static void on_signal(void *ctx, enum end_level level)
     const struct local_run_config *config = self->config;
     struct local_workers *workers = &self->workers;
     bool has_pool = workers->config.attachment.has_pool;
+    const struct launch *place = config->request.place;
+    const char *pool = place != NULL ? place->first_pool : config->workers.pool;
     bool was_active = workers->end < LOCAL_END_FINISH;
     self->is_interrupted = self->is_interrupted || was_active || level == END_LEVEL_NOW;
     progress_clear(self->progress);
     /* Only Ctrl-C comes from a person: the others mean that a terminal was lost, or
      * that a watchdog or a time limit ends this process. In a job, LSF sends INT. */
-    if (has_pool
+    if (has_pool && !pool_text_runs_steps(pool)
         && (self->signals.signum != SIGINT
             || config->workers.attachment.job_lines != NULL)) {
         if (was_active) {
@@ -137,6 +140,9 @@ enum err_code command_workers_start_agent(struct command_workers *self,
     agent_status(self->workers.agent, &status);
     if (config->request.file != NULL && spec != NULL && !config->once) {
         offer_warn_hidden_gpus(spec, status.resources->gpus.len);
+    }
+    if (spec != NULL && !config->once) {
+        offer_warn_idle_nodes(spec, &status);
     }
     if (!config->quiet) {
         offer_say_shortage(&config->workers.offer, &status,

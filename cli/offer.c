@@ -138,6 +138,18 @@ void offer_warn_hidden_gpus(const struct sweep_spec *spec, size_t gpus)
     }
 }
 
+void offer_warn_idle_nodes(const struct sweep_spec *spec,
+                           const struct agent_status *status)
+{
+    /* If winnow runs in a step, other steps may use the other nodes. */
+    if (status->nodes != NULL && spec->run.resources.nodes <= 1
+        && environ_nonempty("SLURM_JOB_ID") != NULL
+        && environ_nonempty("SLURM_STEP_NUM_TASKS") == NULL) {
+        output_say("trials run on this machine only, so the Slurm job's other nodes "
+                   "stay idle; pass --pool srun to use them all");
+    }
+}
+
 uint64_t offer_capacity(const struct agent_status *status, const struct resources *need)
 {
     const struct resources_found *has = status->resources;

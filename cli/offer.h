@@ -35,6 +35,9 @@ size_t offer_count_gpus(void); /* of this machine */
 /* Warns if the sweep's trials will not see the `gpus` that are there, and its file does
  * not say that they should not. */
 void offer_warn_hidden_gpus(const struct sweep_spec *spec, size_t gpus);
+/* Warns if the agent has several nodes of a Slurm job, and the trials use only one. */
+void offer_warn_idle_nodes(const struct sweep_spec *spec,
+                           const struct agent_status *status);
 
 /* Trials with these needs that the agent can run concurrently. */
 uint64_t offer_capacity(const struct agent_status *status,

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "base/json_reader.h"
+#include "base/sys/environ.h"
 #include "cli/term/term.h"
 #include "core/spec/pool_spec.h"
 
@@ -140,4 +141,21 @@ bool pool_text_shares_files(const char *text)
     return text == NULL
            || (pool_spec_parse(text, "--pool", &spec, NULL) == ERR_OK
                && pool_spec_shares_files(spec));
+}
+
+bool pool_text_runs_steps(const char *text)
+{
+    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    return text != NULL && pool_spec_parse(text, "--pool", &spec, NULL) == ERR_OK
+           && pool_spec_runs_steps(spec);
+}
+
+enum err_code pool_text_check_allocation(const char *text, struct err *err)
+{
+    if (!pool_text_runs_steps(text) || environ_nonempty("SLURM_JOB_ID") != NULL) {
+        return ERR_OK;
+    }
+    return err_set(err, ERR_USAGE,
+                   "the pool srun works only inside a Slurm job: run this command with "
+                   "sbatch or salloc, or submit jobs with --pool slurm");
 }

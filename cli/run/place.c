@@ -37,8 +37,9 @@ void place_warn_unused(const struct opts *opts)
 enum err_code place_read_pool(const struct opts *opts, char **out, struct err *err)
 {
     if (opt_given(opts, OPT_POOL)) {
-        return pool_text(opts, opts->values[OPT_POOL], opts->args + 1,
-                         opts->args_len - 1, out, err);
+        enum err_code code = pool_text(opts, opts->values[OPT_POOL], opts->args + 1,
+                                       opts->args_len - 1, out, err);
+        return code == ERR_OK ? pool_text_check_allocation(*out, err) : code;
     }
     return opts->args_len == 1
                ? ERR_OK

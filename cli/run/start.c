@@ -9,9 +9,11 @@
 #include "base/json_reader.h"
 #include "base/shell_word.h"
 #include "base/sys/clock.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/sys/process.h"
 #include "cli/io/output.h"
+#include "cli/pool/pool_options.h"
 #include "client/local_cluster/local_cluster.h"
 #include "core/spec/pool_spec.h"
 #include "store/move_home.h"
@@ -83,6 +85,10 @@ static enum err_code choose_job_pool(struct start *start, struct err *err)
     if ((place != NULL || args != NULL) && !detach) {
         return err_set(err, ERR_USAGE,
                        "--coordinator and --coordinator-args need --detach");
+    }
+    if (detach && pool_text_runs_steps(start->first_pool)
+        && strcmp(environ_or("ENVIRONMENT", ""), "BATCH") == 0) { /* set by sbatch */
+        output_say("trials stop when this batch script ends; omit --detach to wait");
     }
     if (!is_job) {
         return args == NULL
@@ -444,6 +450,9 @@ int start_sweep(const struct opts *opts, struct local_run_config *config)
     }
     if (attach(opts, config, &status)) {
         return status;
+    }
+    if (pool_text_check_allocation(start.first_pool, &err) != ERR_OK) {
+        return output_fail(&err);
     }
     offer_warn_of_pool(opts, config->workers.attachment.has_pool);
     start.place = start_describe(&start);

@@ -3,6 +3,7 @@
 #include "client/plan/plan.h"
 
 #include "base/minmax.h"
+#include "base/sys/environ.h"
 #include "core/parallel.h"
 #include "core/spec/pool_spec.h"
 
@@ -36,7 +37,15 @@ void parallel_warn(const struct sweep_spec *spec, uint64_t slots, warn_fn *warn)
 /* A job that fills a machine of unknown size has at least one slot. */
 static uint64_t slots_of(const struct pool_spec *pool)
 {
-    return (uint64_t)pool->max_jobs * (pool->slots > 0 ? pool->slots : 1);
+    uint64_t jobs = pool->max_jobs;
+    if (pool_spec_runs_steps(pool)) {
+        uint64_t nodes = 1;
+        IGNORE_ERR(
+            num_parse_u64(str_from(environ_or("SLURM_JOB_NUM_NODES", "1")), &nodes),
+            "there is at least one");
+        jobs = min_u64(jobs, nodes);
+    }
+    return jobs * (pool->slots > 0 ? pool->slots : 1);
 }
 
 uint64_t parallel_pool_slots(const struct sweep_spec *spec, const char *pool_text)

@@ -4,6 +4,7 @@
 #include "coordinator/pool/pool.h"
 
 #include "core/cause.h"
+#include "core/spec/pool_spec.h"
 
 #include <stdio.h>
 
@@ -40,6 +41,8 @@ static void wait_at_limit(struct pool *pool, const char *text, struct mono now)
     pool->not_before = mono_add_ms(now, pool->limit_ms);
     mem_free(pool->limit);
     pool->limit = mem_strdup(text);
+    /* Steps are meant to fill their allocation. */
+    pool->limit_warned = pool->limit_warned || pool_spec_runs_steps(pool->spec);
 }
 
 /* A job has left the queue, which may have made room under a submit limit. */

@@ -25,7 +25,8 @@ static const struct {
               { "ssh", true, { "hosts" } },
               { "ray", false, { "address" } },
               { "pbs", false, { "queue" } },
-              { "lsf", false, { "queue" } } };
+              { "lsf", false, { "queue" } },
+              { "srun", true, { NULL } } };
 
 static size_t kind_index(const char *kind)
 {
@@ -191,10 +192,16 @@ static void bound_by_hosts(struct pool_spec *spec)
     }
 }
 
-static bool is_whole(const char *kind)
+bool pool_spec_runs_steps(const struct pool_spec *spec)
 {
-    size_t i = kind_index(kind);
-    return i < ARRAY_LEN(kinds) && kinds[i].whole;
+    return strcmp(spec->kind, "srun") == 0;
+}
+
+static void set_defaults_of_kind(struct pool_spec *spec)
+{
+    size_t i = kind_index(spec->kind);
+    spec->slots = i < ARRAY_LEN(kinds) && kinds[i].whole ? 0 : 1;
+    spec->max_jobs = pool_spec_runs_steps(spec) ? MAX_JOBS_MAX : MAX_JOBS_DEFAULT;
 }
 
 static void read_time(struct spec_item item, struct pool_spec *spec)
@@ -216,7 +223,7 @@ static void read_map(struct spec_item item, struct pool_spec *spec)
         return;
     }
     read_name(spec_key(&map, "name"), kind, spec);
-    spec->slots = is_whole(spec->kind) ? 0 : 1;
+    set_defaults_of_kind(spec);
     spec_u32(spec_key(&map, "max_jobs"), 1, MAX_JOBS_MAX, &spec->max_jobs);
     spec_u32(spec_key(&map, "max_waiting"), 1, MAX_JOBS_MAX, &spec->max_waiting);
     spec_u32(spec_key(&map, "slots"), 0, SLOTS_PER_AGENT_MAX, &spec->slots);
@@ -253,12 +260,11 @@ struct pool_spec *pool_spec_read(struct spec_item item)
 {
     struct pool_spec *spec = mem_alloc(sizeof *spec);
     size_t faults = item.r->faults->len;
-    spec->max_jobs = MAX_JOBS_DEFAULT;
     spec->idle_ms = IDLE_MS_DEFAULT;
     if (item.node->kind != YAML_SCALAR) {
         read_map(item, spec);
     } else if (read_kind(item, spec)) {
-        spec->slots = is_whole(spec->kind) ? 0 : 1;
+        set_defaults_of_kind(spec);
         read_name(spec_at(item, NULL), item, spec);
     }
     if (item.r->faults->len > faults) {
@@ -454,7 +460,7 @@ void pool_spec_cleanup(struct pool_spec **spec)
 
 bool pool_spec_shares_files(const struct pool_spec *spec)
 {
-    static const char *const batch_systems[] = { "slurm", "pbs", "lsf" };
+    static const char *const batch_systems[] = { "slurm", "srun", "pbs", "lsf" };
     return text_is_one_of(text_base_name(spec->kind), batch_systems,
                           ARRAY_LEN(batch_systems));
 }

@@ -51,6 +51,9 @@ const char *pool_spec_nearest_key(struct str name);
 void pool_spec_print(const struct pool_spec *spec, struct strbuf *out);
 /* Whether its jobs see the same files as the command that submits them. */
 bool pool_spec_shares_files(const struct pool_spec *spec);
+/* Whether its jobs are steps of the Slurm job that the command runs in, one per node.
+ * They do not outlive the coordinator. */
+bool pool_spec_runs_steps(const struct pool_spec *spec);
 /* The argument by which its jobs request GPUs, borrowed; NULL: none does. */
 const char *pool_spec_gpu_argument(const struct pool_spec *spec);
 /* Why some of a job's GPUs stay idle, and the remedy, as the end of a warning; owned.

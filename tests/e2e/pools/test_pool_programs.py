@@ -10,7 +10,7 @@ import re
 import subprocess
 
 from batch_site import Site
-from lab import equal, main, process_alive, repo, wait_for
+from lab import Lab, equal, main, process_alive, repo, wait_for
 
 SEED = int(os.environ.get("WINNOW_SEED", "7"))
 NAME = "winnow-0123abcd-%d"
@@ -216,6 +216,42 @@ def excluded_nodes(lab):
     assert "--exclude" not in pool.call("ask", "-w", "n1").stdout
     pool.program = repo("packaging", "pools", "lsf")
     assert """-R "select[hname!='n1' && hname!='n2']"\n""" in pool.call("ask").stdout
+
+
+# Slurm's commands inside job 7, in the formats of 22.05. n2 has an agent, n3 the user's own step.
+ALLOCATION = r"""#!/bin/sh
+case ${0##*/}:$2 in
+squeue:*) printf '%s\n' '7.batch n1 batch' '7.0 n2 winnow-0123abcd-9' '7.1 n3 bash' ;;
+scontrol:hostnames) echo "$3" | sed 's/n.1-2./n1 n2/' ;;
+scontrol:*) printf '%s\n' 'JobId=8 ArrayJobId=7' '  Nodes=n9 CPU_IDs=0 Mem=0 GRES=' '' \
+    'JobId=7 ArrayJobId=7' '  Nodes=n[1-2] CPU_IDs=0-3 Mem=0 GRES=gpu:a100:2(IDX:0,2)' \
+    '  Nodes=n3 CPU_IDs=0 Mem=0 GRES=' "  $REQUEST" ;;
+scancel:*) echo "$2 $3" >>../cancelled ;;
+srun:*) echo 'srun: error: Unable to create step' >&2; exit 1 ;;
+esac
+"""
+
+
+def job_steps(lab: Lab) -> None:
+    pool = Pool(lab, "srun")
+    for name in ("squeue", "scontrol", "scancel", "srun"):
+        os.chmod(lab.write("allocation/" + name, ALLOCATION), 0o755)
+    pool.env.update(PATH=lab.path("allocation") + ":" + lab.env["PATH"], SLURM_JOB_ID="7",
+                    WINNOW_TIME_S="0")
+    for number, excluded, asked in ((1, "n11", ["gpu:2", "n1"]), (2, "", ["n3"]),
+                                    (1, "n1", ["n3"])):
+        line = pool.ask(number, WINNOW_DRY_RUN="1", WINNOW_EXCLUDE=excluded)
+        equal(re.findall(r"--(?:gres|nodelist)=(\S*)", line), asked)
+    assert " --gpus=2 " in pool.ask(1, WINNOW_DRY_RUN="1", REQUEST="TresPerJob=gres:gpu:4")
+    assert "in use" in pool.refused(1, status=75, WINNOW_EXCLUDE="n1,n3")
+    assert "sbatch or salloc" in pool.refused(1, SLURM_JOB_ID="")
+    assert "multi-node" in pool.refused(1, WINNOW_NODES="2")
+    equal(pool.refused(1), "n1: srun: error: Unable to create step")
+    equal(pool.look(2, 9), {2: ("ended", "", ""), 9: ("runs", "7.0", "")})
+    lab.write(f"it's a folder/.winnow/jobs/{NAME % 9}.log", "")
+    pool.back(2, 9)
+    pool.back(9)
+    equal(lab.read("cancelled"), "--signal=TERM 7.0\n--signal=KILL 7.0\n")
 
 
 def job_arrays(lab):
@@ -473,4 +509,5 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
          ("qsub: Job violates queue and/or server resource limits", 1)]),
      batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
-     lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, kubernetes, ssh)
+     lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, job_steps,
+     kubernetes, ssh)

@@ -4,7 +4,7 @@
 import json
 import sys
 
-from lab import equal, main, wait_for
+from lab import Lab, equal, main, wait_for
 from slurm_site import Slurm, missing
 
 SWEEP = """sweep: 1
@@ -51,11 +51,33 @@ def check_a_site_that_refuses(lab, slurm):
     equal(slurm.jobs(), [], "jobs")
 
 
+def check_steps(lab: Lab, slurm: Slurm) -> None:
+    """No trial ends before the job's four CPUs each have one."""
+    barrier = lab.write("barrier/wait.sh", 'cd "${0%/*}"; touch "$SLURMD_NODENAME.$1"\n'
+                        'until [ $(ls n[12].* | wc -l) -ge 4 ]; do sleep 0.1; done\n')
+    lab.write("sweep.yaml",
+              SWEEP.replace("TRIALS", "8").replace("sleep 0.2", f"sh {barrier} {{n}}"))
+    words = ("run", "sweep.yaml", "--http", "none", "--new")
+    outside = lab.start(*words, "--pool", "srun")
+    outside.wait_err("only inside a Slurm job")
+    equal(outside.wait(), 2, "exit status")
+    slurm.ask("salloc", "--no-shell", "--nodes=2", "--exclusive")
+    job, = slurm.jobs("running")
+    lab.env.update(SLURM_JOB_ID=job, SLURM_JOB_NODELIST="n[1-2]")
+    said = lab.winnow(*words, "--pool", "srun").err
+    assert "submit limit" not in said and "stay idle" not in said, said
+    equal({trial["node"] for trial in ended(lab)}, {"n1", "n2"}, "nodes")
+    wait_for("the end of all steps", lambda: not slurm.ask("squeue", "-h", "--steps"))
+    equal(slurm.jobs("running"), [job], "jobs")
+    assert "stay idle; pass --pool srun" in lab.winnow(*words).err
+
+
 def test_jobs(lab):
     slurm = Slurm(lab.path("slurm"))
     try:
         check_a_job_is_cancelled(lab, slurm)
         check_a_site_that_refuses(lab, slurm)
+        check_steps(lab, slurm)
     finally:
         slurm.close()
 
