@@ -166,8 +166,7 @@ static int add(const struct opts *opts)
     AUTO_JSON json_t *response = NULL;
     if (opts->args_len < 2) {
         output_say("pool add: expected a kind: slurm, srun, kubernetes, ssh, ray, pbs, "
-                   "lsf, or the "
-                   "path of a program");
+                   "lsf, or the path of a program");
         return err_exit_status(ERR_USAGE);
     }
     if (pool_text(opts, opts->args[1], opts->args + 2, opts->args_len - 2, &text, &err)

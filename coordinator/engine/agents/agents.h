@@ -119,6 +119,8 @@ bool sweep_needs_second_node(const struct engine *engine, const struct sweep *sw
 /* Whether the sweep has several agents, and one still runs a trial that it got before
  * anything failed there. */
 bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep);
+/* Whether trials on other nodes may yet show that its failure was not its own. */
+bool may_be_the_nodes_fault(const struct engine *engine, const struct trial *trial);
 
 /* ---- node_failures.c: tracks which trials failed on each node. */
 

@@ -237,3 +237,10 @@ bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sw
     }
     return found && agents > 1;
 }
+
+bool may_be_the_nodes_fault(const struct engine *engine, const struct trial *trial)
+{
+    return !trial->fails_anywhere
+           && (trial->sweep->moves_waiting > 0
+               || sweep_runs_first_trials(engine, trial->sweep));
+}

@@ -223,7 +223,8 @@ exclude_nodes(const struct engine *engine, struct pool *pool, struct effects *ef
     LIST_FOREACH (link, &engine->watched) {
         const struct compute_node *node =
             container_of(link, struct compute_node, watched_node);
-        if (node->pool != pool->key || !mono_before(engine->now, node->probe_at)
+        if (pool->leaving || node->pool != pool->key
+            || !mono_before(engine->now, node->probe_at)
             || !pool_can_exclude(pool, node->name)) {
             continue;
         }

@@ -422,14 +422,6 @@ static void pause_without_result(struct engine *engine,
     engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
 }
 
-static bool may_be_the_nodes_fault(const struct engine *engine,
-                                   const struct trial *trial)
-{
-    return !trial->fails_anywhere
-           && (trial->sweep->moves_waiting > 0
-               || sweep_runs_first_trials(engine, trial->sweep));
-}
-
 /* Its programs cannot run at that agent, and nobody else is at work on it. */
 static void pause_unprepared(struct engine *engine,
                              struct sweep *sweep,

@@ -332,13 +332,13 @@ static void test_agents_set_aside(void **state)
     assert_null(found.agents.ptr[1].quarantine_cause);
     explanation_fini(&found);
     /* Only the agent that is aside has room. */
-    EXPECT(&rig, "s", 4,
+    EXPECT(&rig, "s", 5,
            { EXPLAIN_AGENTS_FULL, "1 of 1 slot on 1 agent is in use", "winnow agent" },
            { EXPLAIN_ASIDE, "agent 'bad' is quarantined: trials keep failing on bad",
              "restart that agent" });
     /* Who did well may still come back: until then there is nobody else. */
     rig_step(&rig, (struct event){ .kind = EV_PEER_LOST, .peer = 2 });
-    EXPECT(&rig, "s", 4,
+    EXPECT(&rig, "s", 5,
            { EXPLAIN_ASIDE, "one test attempt in 10m00s", "restart that agent" });
     rig_fini(&rig);
 }
