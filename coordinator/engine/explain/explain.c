@@ -415,7 +415,7 @@ static void describe_sweep(const struct asking *ask)
     struct explanation *out = ask->out;
     const struct sweep *sweep = ask->sweep;
     engine_summary(ask->engine, sweep->key, &out->sweep);
-    if (!out->live && sweep->state == SWEEP_RUNNING
+    if (!out->live && sweep->running_since_ms > 0
         && ask->engine->last.ms > sweep->running_since_ms) {
         /* The last coordinator ran it up to its last record at least. */
         out->sweep.elapsed_ms =

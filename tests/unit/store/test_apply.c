@@ -506,9 +506,40 @@ static void test_prefetched_is_queued_until_it_runs(void **state)
     records_fini(&records);
 }
 
+/* A coordinator's time ends with its last event, whichever trial that is of. */
+static void test_partial_replay_has_the_end_of_each_session(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    tmpdir_init(&dir);
+    struct records records;
+    records_init(&records);
+    struct store *store = NULL;
+    struct store_reader *reader = NULL;
+    struct err err = { 0 };
+    open_home(&dir, &store);
+    add_sweep(&records, 1, 1, "s");
+    add_trial(&records, (struct attempt_key){ .sweep = 1 }, 2, 1.0);
+    const struct record *last =
+        add_trial(&records, (struct attempt_key){ .sweep = 1, .trial = 1 }, 3, 2.0);
+    add_session(&records);
+    apply_from(store, &records, 0);
+    struct replayed read = { .len = 0 };
+    const struct siblings none = { .sweep = 1 };
+    assert_ok(store_reader_open(tmpdir_path(&dir, "home"), &reader, &err), &err);
+    assert_ok(store_reader_replay_trial(reader, &none, keep, &read, &err), &err);
+    assert_int_equal(read.len, 3);
+    assert_int_equal(read.items[1]->time.ms, last->time.ms);
+    replayed_fini(&read);
+    store_reader_close(reader);
+    store_close(store);
+    records_fini(&records);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_partial_replay_has_the_end_of_each_session),
         TEST(test_prefetched_is_queued_until_it_runs),
         TEST(test_replay_gives_back_what_was_applied),
         TEST(test_one_batch_equals_many),
