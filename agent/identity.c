@@ -28,6 +28,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
+#include "base/sys/shared_fs.h"
 
 /* Agents that start in one folder; far more than a machine or a job array has. */
 #define PLACES_MAX 10000u
@@ -226,8 +227,8 @@ static enum err_code folders_make(const char *work_dir, struct err *err)
     return ERR_OK;
 }
 
-enum err_code
-identity_lock_one(const char *dir, bool in_home, int *lock_fd_out, struct err *err)
+static enum err_code
+lock_dir(const char *dir, bool in_home, int *lock_fd_out, struct err *err)
 {
     AUTO_FREE char *lock = fsx_path_join(dir, "lock");
     AUTO_FREE char *owner = fsx_path_join(dir, "owner");
@@ -253,6 +254,23 @@ identity_lock_one(const char *dir, bool in_home, int *lock_fd_out, struct err *e
     }
     if (code == ERR_OK) {
         *lock_fd_out = fsx_fd_take(&fd);
+    }
+    return code;
+}
+
+enum err_code
+identity_lock_one(const char *dir, bool in_home, int *lock_fd_out, struct err *err)
+{
+    if (!in_home || network_fs_of(dir) == NULL) {
+        return lock_dir(dir, in_home, lock_fd_out, err);
+    }
+    AUTO_FREE char *lock = fsx_path_join(dir, "lock");
+    AUTO_FREE char *owner = fsx_path_join(dir, "owner");
+    claim_break_lock(owner, lock, CLAIM_HOME_STALE_MS);
+    enum err_code code = lock_dir(dir, true, lock_fd_out, err);
+    if (code == ERR_OK) {
+        claim_break_lock(owner, NULL, INT64_MIN); /* however recent */
+        IGNORE_ERR(claim_take(owner, NULL), "then nobody can break our lock");
     }
     return code;
 }
@@ -291,7 +309,10 @@ enum err_code identity_lock_in_home(const char *wanted,
 void identity_refresh_lock(const char *work_dir)
 {
     AUTO_FREE char *owner = fsx_path_join(work_dir, "owner");
+    AUTO_FREE char *lock = fsx_path_join(work_dir, "lock");
+    struct stat status;
     claim_refresh(owner);
+    shared_fs_stat(AT_FDCWD, lock, &status, 0); /* lets the agent see a broken lock */
 }
 
 void identity_unlock(const char *work_dir, int lock_fd)
@@ -306,8 +327,7 @@ bool identity_is_abandoned(const char *work_dir)
     AUTO_FREE char *note = fsx_path_join(work_dir, HELPER_NOTE_NAME);
     AUTO_FREE char *owner = fsx_path_join(work_dir, "owner");
     int fd = -1;
-    if (predecessor_is_running(note)
-        || identity_lock_one(work_dir, true, &fd, NULL) != ERR_OK) {
+    if (predecessor_is_running(note) || lock_dir(work_dir, true, &fd, NULL) != ERR_OK) {
         return false;
     }
     /* Also on a local disk, which this machine may export to the agent's. */

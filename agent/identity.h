@@ -25,7 +25,8 @@ enum err_code identity_lock(const char *wanted,
 
 /* The same for the work-dir of a coordinator's own agent. Holding the home is what
  * keeps other hosts out, so what an agent of another host left is taken over
- * immediately. */
+ * immediately, or after CLAIM_HOME_STALE_MS if it is still locked. Should that agent
+ * return, it finds `lock` replaced, and exits. */
 enum err_code identity_lock_in_home(const char *wanted,
                                     char **dir_out,
                                     int *lock_fd_out,
@@ -35,7 +36,7 @@ enum err_code identity_lock_one(const char *dir,
                                 bool in_home,
                                 int *lock_fd_out,
                                 struct err *err) MUST_USE;
-/* Call every CLAIM_REFRESH_MS: see base/sys/claim.h. */
+/* Call every CLAIM_REFRESH_MS, or CLAIM_HOME_REFRESH_MS: see base/sys/claim.h. */
 void identity_refresh_lock(const char *work_dir);
 void identity_unlock(const char *work_dir, int lock_fd);
 /* Whether no agent uses the directory, and the last one's trials have ended. An agent

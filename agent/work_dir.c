@@ -166,7 +166,8 @@ static bool fail_if_displaced(struct agent *agent)
     struct stat held;
     struct stat now;
     if (anchor_check_path(agent->work_dir, &err) == ERR_OK && stat(lock, &now) == 0
-        && fstat(agent->lock_fd, &held) == 0 && now.st_ino != held.st_ino) {
+        && (fstat(agent->lock_fd, &held) == 0 ? now.st_ino != held.st_ino
+                                              : errno == ESTALE)) {
         err_set(&err, ERR_STATE, "the work directory '%s' was replaced",
                 agent->work_dir);
     }
@@ -220,15 +221,17 @@ void work_dir_repair(struct agent *agent)
 void work_dir_upkeep(struct agent *agent)
 {
     struct mono now = clock_mono();
+    int64_t every_ms =
+        agent->preparer.in_place ? CLAIM_HOME_REFRESH_MS : CLAIM_REFRESH_MS;
+    if (mono_diff_ms(now, agent->claims_refreshed_at) >= every_ms) {
+        agent->claims_refreshed_at = now;
+        identity_refresh_lock(agent->work_dir);
+        preparations_refresh(&agent->preparer);
+    }
     if (map_u64_len(&agent->trials) > 0) {
         work_dir_repair(agent);
     } else {
         fail_if_displaced(agent);
-    }
-    if (mono_diff_ms(now, agent->claims_refreshed_at) >= CLAIM_REFRESH_MS) {
-        agent->claims_refreshed_at = now;
-        identity_refresh_lock(agent->work_dir);
-        preparations_refresh(&agent->preparer);
     }
 }
 

@@ -11,7 +11,10 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/sys/claim.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -261,6 +264,15 @@ enum err_code blob_keep_file(const char *dir,
 
 /* ---- one that arrives in pieces ---- */
 
+/* NFS 3 keeps a dead machine's lock for ever. */
+static bool is_abandoned(int fd, const char *path)
+{
+    struct stat status;
+    return network_fs_of(path) != NULL && fstat(fd, &status) == 0
+           && clock_wall().ms - (int64_t)status.st_mtim.tv_sec * MS_PER_S
+                  >= CLAIM_HOME_STALE_MS;
+}
+
 /* Opens and locks the part; ERR_AGAIN when its name went to another file meanwhile. */
 static enum err_code open_locked(const char *path, int *fd_out, struct err *err)
 {
@@ -269,10 +281,11 @@ static enum err_code open_locked(const char *path, int *fd_out, struct err *err)
         return err_set_errno(err, errno, "cannot open '%s'", path);
     }
     /* Without locks a second writer is found out by the hash. */
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0 && !fsx_lacks_locks(errno)) {
-        return errno == EWOULDBLOCK
+    int error = flock(fd, LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+    if (error != 0 && !fsx_lacks_locks(error) && !is_abandoned(fd, path)) {
+        return error == EWOULDBLOCK
                    ? err_set(err, ERR_LOCKED, "'%s' is being written", path)
-                   : err_set_errno(err, errno, "cannot lock '%s'", path);
+                   : err_set_errno(err, error, "cannot lock '%s'", path);
     }
     struct stat opened;
     struct stat named;

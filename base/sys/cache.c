@@ -99,6 +99,10 @@ static enum err_code lock(struct cache_entry *entry, int how, struct err *err)
     }
     bool locked = flock(entry->fd, how | LOCK_NB) == 0;
     int error = errno;
+    if (!locked && error == EWOULDBLOCK) {
+        AUTO_FREE char *owner = mem_printf("%s" OWNER_SUFFIX, entry->dir);
+        claim_break_lock(owner, entry->log, CLAIM_STALE_MS);
+    }
     if (!is_current(entry)) {
         close(entry->fd);
         entry->fd = -1;
@@ -182,6 +186,9 @@ enum err_code cache_open(const char *root,
 enum err_code cache_keep(struct cache_entry *entry, uint64_t bytes, struct err *err)
 {
     ASSERT(entry->state == CACHE_MINE);
+    if (entry->shared && !is_current(entry)) {
+        return err_set(err, ERR_IO, "another machine has taken over '%s'", entry->dir);
+    }
     AUTO_FREE char *text = mem_printf("%" PRIu64 "\n", bytes);
     enum err_code code = fsx_write_atomic(entry->done, text, strlen(text), 0600, err);
     if (code == ERR_OK) {

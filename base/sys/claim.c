@@ -38,7 +38,13 @@ static char *text_of(pid_t pid)
     return mem_printf("%s %d %" PRIu64 "\n", machine, (int)pid, ticks);
 }
 
-static bool is_alive(struct str text, const struct stat *status)
+enum state {
+    NOT_STALE,
+    EXITED_HERE,
+    EXPIRED_ELSEWHERE
+};
+
+static enum state judge(struct str text, const struct stat *status, int64_t stale_ms)
 {
     AUTO_FREE char *machine = machine_name();
     struct str rest = text;
@@ -49,10 +55,10 @@ static bool is_alive(struct str text, const struct stat *status)
         && str_split_next(&rest, ' ', &number) && num_parse_i64(number, &pid) == ERR_OK
         && pid > 0 && pid <= INT32_MAX) {
         AUTO_FREE char *live = text_of((pid_t)pid);
-        return str_eq_c(text, live);
+        return str_eq_c(text, live) ? NOT_STALE : EXITED_HERE;
     }
-    return clock_wall().ms - (int64_t)status->st_mtim.tv_sec * MS_PER_S
-           < CLAIM_STALE_MS;
+    int64_t age_ms = clock_wall().ms - (int64_t)status->st_mtim.tv_sec * MS_PER_S;
+    return age_ms < stale_ms ? NOT_STALE : EXPIRED_ELSEWHERE;
 }
 
 /* Reads from an open file, for which NFS and sshfs revalidate what they have cached. */
@@ -80,23 +86,26 @@ static enum err_code create(const char *path, struct err *err)
     return code;
 }
 
-static bool is_stale(const char *path)
+static enum state state_of(const char *path, int64_t stale_ms)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
     struct stat status;
-    return read_claim(path, &text, &status) && !is_alive(strbuf_str(&text), &status);
+    return read_claim(path, &text, &status)
+               ? judge(strbuf_str(&text), &status, stale_ms)
+               : NOT_STALE;
 }
 
 /* Of several who find it stale only one may remove it, or the second would remove the
  * new claim of the first. That right is a claim too, held for a moment. */
-static void remove_stale(const char *path)
+static void remove_stale(const char *path, const char *lock, int64_t stale_ms)
 {
     AUTO_FREE char *guard = mem_printf("%s.takeover", path);
-    if (is_stale(guard)) {
+    if (state_of(guard, CLAIM_STALE_MS) != NOT_STALE) {
         unlink(guard);
     }
     if (create(guard, NULL) == ERR_OK) {
-        if (is_stale(path)) {
+        if (state_of(path, stale_ms) != NOT_STALE
+            && (lock == NULL || unlink(lock) == 0)) {
             unlink(path);
         }
         unlink(guard);
@@ -105,10 +114,17 @@ static void remove_stale(const char *path)
 
 enum err_code claim_take(const char *path, struct err *err)
 {
-    if (is_stale(path)) {
-        remove_stale(path);
+    if (state_of(path, CLAIM_STALE_MS) != NOT_STALE) {
+        remove_stale(path, NULL, CLAIM_STALE_MS);
     }
     return create(path, err);
+}
+
+void claim_break_lock(const char *path, const char *lock, int64_t stale_ms)
+{
+    if (state_of(path, stale_ms) == EXPIRED_ELSEWHERE) {
+        remove_stale(path, lock, stale_ms);
+    }
 }
 
 static bool is_ours(const char *path)

@@ -88,7 +88,8 @@ class Run:
             fcntl.lockf(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except (BlockingIOError, PermissionError):
             raise Refused("this script is already running with the same arguments in "
-                          f"'{self._home}'; one process uses all slots") from None
+                          f"'{self._home}'; one process uses all slots. If its machine "
+                          f"has crashed, remove '{self._lock.name}'") from None
         except OSError:
             pass  # Some cluster file systems have no locks; the home has its own.
 
