@@ -42,7 +42,8 @@ static bool has_open_run(const struct trial *trial)
 {
     bool open = false;
     for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
-        open = open || !trial_state_is_final(trial->runs->more.ptr[i]->state);
+        open = open || !trial_state_is_final(trial->runs->more.ptr[i]->state)
+               || trial->runs->more.ptr[i]->awaits_move;
     }
     return open;
 }
@@ -73,7 +74,8 @@ static void check_trial(const struct engine *engine,
         ASSERT(trial->live == NULL);
     }
     if (trial->state == TRIAL_RUNNING) {
-        ASSERT(trial->live != NULL || has_open_run(trial));
+        ASSERT(trial->live != NULL || has_open_run(trial)
+               || trial->sweep->has_failed_repeats);
     }
     if (trial->state == TRIAL_FINISHED) {
         ASSERT(trial->has_value);

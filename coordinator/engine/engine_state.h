@@ -215,6 +215,7 @@ struct trial {
     bool excluded;       /* a user said that its result is to be ignored … */
     bool was_excluded;   /* … now or at any time before */
     bool fails_anywhere; /* it failed on two nodes, or exceeded its limits */
+    bool awaits_move;    /* not recorded: to a second node */
     bool told;           /* not recorded: its joining the Pareto front was announced */
     uint64_t run_key;
     int64_t assigned_ms; /* wall clock, of its newest attempt */
@@ -395,15 +396,16 @@ struct sweep {
         char *cause;    /* the outcome as a message; NULL: unknown */
     } model;            /* see engine_model.c */
     /* not recorded: */
-    uint32_t moves_waiting; /* failed trials that wait for a second node */
-    bool is_pause_deferred; /* see engine_check_failures */
-    bool registering;       /* FX_REGISTER is out */
-    struct knowledge *lent; /* what FX_SUGGEST reads since `known` was rebuilt */
-    bool suggesting;        /* FX_SUGGEST is out, the history is frozen */
-    bool exhausted;         /* the sampler has no more points */
-    double best_notified;   /* value of the best trial announced so far */
-    uint32_t stops_sent;    /* bit for each stop_reason sent to all its attempts */
-    bool idle_gpus_warned;  /* its trials leave a job's GPUs idle */
+    uint32_t moves_waiting;  /* failed trials that wait for a second node */
+    bool has_failed_repeats; /* see engine_conclude_trials */
+    bool is_pause_deferred;  /* see engine_check_failures */
+    bool registering;        /* FX_REGISTER is out */
+    struct knowledge *lent;  /* what FX_SUGGEST reads since `known` was rebuilt */
+    bool suggesting;         /* FX_SUGGEST is out, the history is frozen */
+    bool exhausted;          /* the sampler has no more points */
+    double best_notified;    /* value of the best trial announced so far */
+    uint32_t stops_sent;     /* bit for each stop_reason sent to all its attempts */
+    bool idle_gpus_warned;   /* its trials leave a job's GPUs idle */
     bool unkept_warned;     /* an outdated agent discards the files of working copies */
     unsigned file_warnings; /* bits of those that became its tags, see retention.c */
     bool spelling_warned;   /* an outdated agent has respelled a value */

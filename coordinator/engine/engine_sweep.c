@@ -370,6 +370,7 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
         cancel_outside(engine, &sweep->queue, effects);
         cancel_outside(engine, &sweep->held, effects);
     }
+    engine_conclude_trials(engine, sweep, effects);
     if (sweep->is_pause_deferred) {
         engine_check_failures(engine, sweep, effects);
     }

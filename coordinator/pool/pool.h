@@ -254,5 +254,7 @@ bool pool_excludes(const struct pool *pool, const char *node);
 bool pool_can_exclude(const struct pool *pool, const char *node);
 /* Whether a job has yet to start, perhaps on another node. */
 bool pool_has_pending_job(const struct pool *pool);
+/* Whether a call or a cancellation may be delaying its next job. */
+bool pool_is_making_room(const struct pool *pool);
 
 #endif

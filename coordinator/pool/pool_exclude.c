@@ -38,3 +38,12 @@ bool pool_has_pending_job(const struct pool *pool)
     }
     return false;
 }
+
+bool pool_is_making_room(const struct pool *pool)
+{
+    bool found = pool->busy;
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        found = found || pool->jobs.ptr[i]->leaving;
+    }
+    return found;
+}

@@ -68,9 +68,6 @@ bool oracle_moves(struct sim *sim, const struct record *record)
     struct attempt_key last = record->key;
     last.attempt = trial->attempts;
     const struct o_attempt *attempt = oracle_attempt_known(sim->oracle, last);
-    if (record->as.trial_state.state == TRIAL_RUNNING) {
-        return !trial->blames; /* it failed by its repeats, one of which moves next */
-    }
     trial->moves_from = attempt != NULL ? attempt->agent : 0;
     return trial->blames && trial->failed_at == bit_of(trial->moves_from);
 }

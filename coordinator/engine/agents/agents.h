@@ -114,8 +114,10 @@ void node_review(struct engine *engine, struct compute_node *node);
 void node_move_trials(struct engine *engine,
                       struct compute_node *node,
                       struct effects *effects);
-/* Whether its failed trials wait for a job that a pool should submit. */
-bool sweep_needs_second_node(const struct engine *engine, const struct sweep *sweep);
+/* The suspected node, if the sweep's failed trials wait for a job on another; or NULL.
+ */
+const struct compute_node *sweep_only_node(const struct engine *engine,
+                                           const struct sweep *sweep);
 /* Whether the sweep has several agents, and one still runs a trial that it got before
  * anything failed there. */
 bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep);

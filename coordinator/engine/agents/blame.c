@@ -80,15 +80,19 @@ static struct target find_target(const struct engine *engine, const struct trial
 }
 
 static bool job_is_expected(const struct engine *engine,
-                            const struct compute_node *node,
+                            struct compute_node *node,
                             const struct sweep *sweep)
 {
     for (size_t i = 0; !node->is_unavoidable && i < engine->pools.list.len; i++) {
         const struct pool *pool = engine->pools.list.ptr[i];
-        bool may_submit = node->avoided_from > 0
-                          && (pool->busy || mono_before(engine->now, node->submit_by));
-        if (pool->stopped == NULL && engine_pool_serves(engine, pool, sweep->key)
-            && (may_submit || pool_has_pending_job(pool))) {
+        if (pool->stopped != NULL || !engine_pool_serves(engine, pool, sweep->key)) {
+            continue;
+        }
+        if (node->avoided_from == engine->pools.next_job && pool_is_making_room(pool)) {
+            node->submit_by = mono_add_ms(engine->now, SUBMIT_WAIT_MS);
+        }
+        if (pool_has_pending_job(pool)
+            || (node->avoided_from > 0 && mono_before(engine->now, node->submit_by))) {
             return true;
         }
     }
@@ -104,7 +108,7 @@ static bool may_move(const struct engine *engine, const struct node_failure *fai
     const struct sweep *sweep = trial->sweep;
     return trial->state == TRIAL_FAILED && trial->attempts == failure->attempt
            && trial->attempts < ATTEMPTS_MAX && trial->outside == 0
-           && (trial->of == NULL || trial->of->state != TRIAL_CANCELLED)
+           && (trial->of == NULL || trial_awaits_runs(trial->of))
            && !trial_ran_old_program(trial) && !sweep->spec->once
            && sweep->server == NULL && sweep->spec->command != NULL
            && same_needs(&trial_file(trial)->spec->run.resources,
@@ -112,13 +116,32 @@ static bool may_move(const struct engine *engine, const struct node_failure *fai
            && sweep_may_run(engine, sweep) && !sweep_is_over(engine, sweep, NULL);
 }
 
-/* Nothing shows yet that the program can run there at all. */
-static bool is_first_failure(const struct node_failure *failure)
+static bool has_results(const struct sweep *sweep)
 {
-    const uint32_t *counts = failure->trial->sweep->counts;
+    return sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] > 0;
+}
+
+/* Nothing shows yet that the program can run there at all, or its point is known to
+ * work. */
+static bool moves_at_once(const struct node_failure *failure)
+{
     return !failure->has_reported
-           && (!failure->agent->proven
-               || counts[TRIAL_FINISHED] + counts[TRIAL_PRUNED] == 0);
+           && (!failure->agent->proven || !has_results(failure->trial->sweep)
+               || failure->trial->of != NULL);
+}
+
+/* A small sweep has failed completely before the node could fail often. */
+static bool has_failed_whole_sweep(const struct engine *engine,
+                                   const struct compute_node *node)
+{
+    if (node->failures.len == 0) {
+        return false;
+    }
+    const struct node_failure *last = &node->failures.ptr[node->failures.len - 1];
+    const struct sweep *sweep = last->trial->sweep;
+    return !last->agent->proven && !last->is_before_success && moves_at_once(last)
+           && !has_results(sweep) && sweep->counts[TRIAL_QUEUED] + sweep->live == 0
+           && sweep_wants(engine, sweep) == 0;
 }
 
 void failure_set_wait(struct engine *engine,
@@ -132,6 +155,8 @@ void failure_set_wait(struct engine *engine,
         sweep->moves_waiting += change;
         engine->moves_waiting += change;
         failure->wait = wait;
+        failure->trial->awaits_move = wait != MOVE_NONE;
+        sweep->has_failed_repeats |= failure->trial->of != NULL;
         sweep_mark_dirty(engine, sweep);
     }
 }
@@ -146,7 +171,7 @@ static bool review_failures(struct engine *engine, struct compute_node *node, bo
     for (size_t i = 0; i < node->failures.len; i++) {
         struct node_failure *failure = &node->failures.ptr[i];
         const struct trial *trial = failure->trial;
-        bool moves = (all || failure->is_nodes_fault || is_first_failure(failure))
+        bool moves = (all || failure->is_nodes_fault || moves_at_once(failure))
                      && may_move(engine, failure);
         if (moves && trial->sweep != last) {
             last = trial->sweep;
@@ -165,7 +190,8 @@ static bool review_failures(struct engine *engine, struct compute_node *node, bo
 
 void node_review(struct engine *engine, struct compute_node *node)
 {
-    bool fails_often = node->is_faulty || node_fails_often(node);
+    bool fails_often = node->is_faulty || node_fails_often(node)
+                       || has_failed_whole_sweep(engine, node);
     if (!fails_often) {
         node->avoided_from = 0;
         node->is_unavoidable = node->is_unavoidable && node->failures.len > 0;
@@ -202,21 +228,22 @@ void node_move_trials(struct engine *engine,
         AUTO_FREE char *cause =
             mem_printf("it failed on %s, which may be faulty", node->name);
         failure_set_wait(engine, failure, MOVE_NONE);
-        engine_requeue_run(engine, trial, cause, effects);
+        engine_queue_again(engine, trial, false, cause, effects);
         engine_assign(engine, trial, agent, effects);
     }
 }
 
-bool sweep_needs_second_node(const struct engine *engine, const struct sweep *sweep)
+const struct compute_node *sweep_only_node(const struct engine *engine,
+                                           const struct sweep *sweep)
 {
     LIST_FOREACH (link, &engine->watched) {
         const struct compute_node *node =
             container_of(link, struct compute_node, watched_node);
         if (sweep->moves_waiting > 0 && node->is_suspected && node->awaits_job) {
-            return true;
+            return node;
         }
     }
-    return false;
+    return NULL;
 }
 
 bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep)

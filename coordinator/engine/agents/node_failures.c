@@ -161,6 +161,7 @@ static void add_failure(struct engine *engine, const struct attempt *attempt)
     }
     vec_push(&node->failures, failure);
     attempt->trial->failed_on = node;
+    attempt->trial->sweep->has_failed_repeats |= attempt->trial->of != NULL;
     node_watch(engine, node);
 }
 

@@ -308,11 +308,11 @@ static void tell_model(const struct asking *ask)
 /* ---- which to look for ---- */
 
 static const why_fn sweep_whys[] = {
-    why_over,        why_paused,        why_ask_tell,    why_no_coordinator,
-    why_disk_full,   why_shutting_down, why_not_started, why_back_off,
-    why_under_way,   why_budget,        why_jobs,        why_no_agent,
-    why_resources,   why_sampler,       why_parallel,    why_user_slots,
-    why_agents_full, why_working,
+    why_over,       why_paused,        why_ask_tell,    why_no_coordinator,
+    why_disk_full,  why_shutting_down, why_not_started, why_second_node,
+    why_back_off,   why_under_way,     why_budget,      why_jobs,
+    why_no_agent,   why_resources,     why_sampler,     why_parallel,
+    why_user_slots, why_agents_full,   why_working,
 };
 
 static const why_fn queued_whys[] = {
@@ -327,7 +327,8 @@ static const why_fn running_whys[] = {
     why_prefetched, why_preparing, why_running,
 };
 
-static const why_fn ended_whys[] = { why_retry_limit, why_not_retried };
+static const why_fn ended_whys[] = { why_second_node, why_retry_limit,
+                                     why_not_retried };
 
 static const why_fn pruned_whys[] = { why_standby };
 

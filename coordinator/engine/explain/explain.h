@@ -38,6 +38,7 @@
     X(USER_SLOTS, "user_slots")   /* its user has as many slots as one may have */     \
     X(AGENTS_FULL, "agents_full") /* all that could are at work */                     \
     X(ASIDE, "aside")             /* who could is set aside: all failed there */       \
+    X(SECOND_NODE, "second_node") /* failed trials are to run on another node */       \
     X(KEPT, "kept")               /* room is kept for a trial that needs much */       \
     X(EXCLUDED, "excluded")       /* who could was excluded by a rule of on_log */     \
     X(UNPREPARED, "unprepared")   /* who could has not its project or environment */   \

@@ -58,6 +58,7 @@ bool why_ask_tell(const struct asking *ask);
 bool why_no_coordinator(const struct asking *ask);
 bool why_disk_full(const struct asking *ask);
 bool why_shutting_down(const struct asking *ask);
+bool why_second_node(const struct asking *ask);
 bool why_back_off(const struct asking *ask);
 bool why_under_way(const struct asking *ask);
 bool why_budget(const struct asking *ask);

@@ -10,6 +10,7 @@
 
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
@@ -165,6 +166,23 @@ bool why_shutting_down(const struct asking *ask)
     return false;
 }
 
+bool why_second_node(const struct asking *ask)
+{
+    const struct trial *trial = ask->trial;
+    const struct compute_node *node = trial == NULL
+                                          ? sweep_only_node(ask->engine, ask->sweep)
+                                      : trial->awaits_move ? trial->failed_on
+                                                           : NULL;
+    if (node != NULL) {
+        because(ask, EXPLAIN_SECOND_NODE,
+                mem_printf("%s failed on %s; waiting for a second node, in case that "
+                           "one is faulty",
+                           trial != NULL ? "it" : "trials", node->name),
+                mem_printf("winnow failures %s shows the error", ask->name));
+    }
+    return node != NULL && trial != NULL;
+}
+
 /* Seconds until the moment, rounded up. */
 static long long seconds_left(const struct asking *ask, const struct heap_node *node)
 {
@@ -201,7 +219,7 @@ bool why_under_way(const struct asking *ask)
 {
     const struct sweep *sweep = ask->sweep;
     if (sweep->state != SWEEP_RUNNING || sweep->counts[TRIAL_QUEUED] > 0
-        || sweep_wants(ask->engine, sweep) > 0) {
+        || sweep->moves_waiting > 0 || sweep_wants(ask->engine, sweep) > 0) {
         return false;
     }
     because(ask, EXPLAIN_UNDER_WAY,

@@ -44,7 +44,7 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
     wants = wants < untried ? wants : untried;
     uint64_t waiting =
-        sweep->queue.len + (sweep_needs_second_node(engine, sweep) ? 1 : 0);
+        sweep->queue.len + (sweep_only_node(engine, sweep) != NULL ? 1 : 0);
     waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
     uint64_t left = sweep_slots_left(engine, sweep);
     waiting = waiting < left ? waiting : left;

@@ -450,6 +450,10 @@ void engine_on_suggested(struct engine *engine,
         engine_create_trial(engine, sweep, made, effects);
     }
     sweep->exhausted = suggested->exhausted && len == suggested->len;
+    if (sweep->exhausted) { /* before it ends, its failed trials may need a second node
+                             */
+        engine->review_at = engine->now;
+    }
     if (suggested->error != NULL) {
         engine_set_sweep_state(engine, sweep, SWEEP_FAILED, suggested->error, effects);
     }

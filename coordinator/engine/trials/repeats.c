@@ -30,6 +30,7 @@ struct tale {
     uint32_t pruned; /* pruned themselves, and so have no result */
     uint32_t cancelled;
     struct run_summary runs; /* of the finished runs */
+    uint32_t moving;         /* failed runs that wait for a second node */
 };
 
 static struct tale tell(const struct trial *trial)
@@ -39,6 +40,7 @@ static struct tale tell(const struct trial *trial)
     struct tale tale = { .total = 1 + (uint32_t)trial->runs->more.len };
     for (size_t i = 0; i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
+        tale.moving += run->awaits_move ? 1 : 0;
         tale.open += trial_state_is_final(run->state) ? 0 : 1;
         tale.failed += run->state == TRIAL_FAILED && run->at_fault ? 1 : 0;
         tale.failed += run->state == TRIAL_PRUNED ? 1 : 0;
@@ -220,7 +222,8 @@ void engine_run_over(struct engine *engine,
         return;
     }
     struct tale tale = tell(trial);
-    if (tale.open > 0) {
+    if (tale.open > 0
+        || (tale.moving > 0 && !sweep_is_over(engine, trial->sweep, NULL))) {
         return;
     }
     uint32_t more = waits ? lacks(trial, tale.total, &tale.runs) : 0;
@@ -230,6 +233,18 @@ void engine_run_over(struct engine *engine,
         engine_run_again(engine, trial, more, retried, effects);
     } else {
         conclude(engine, trial, &tale, more > 0 || tale.cancelled > 0, effects);
+    }
+}
+
+void engine_conclude_trials(struct engine *engine,
+                            struct sweep *sweep,
+                            struct effects *effects)
+{
+    bool is_due = sweep->has_failed_repeats
+                  || (sweep->moves_waiting > 0 && sweep_is_over(engine, sweep, NULL));
+    sweep->has_failed_repeats = false;
+    for (size_t i = 0; is_due && i < sweep->trials.len; i++) {
+        engine_run_over(engine, sweep->trials.ptr[i], false, effects);
     }
 }
 
@@ -361,17 +376,6 @@ static void queue(struct engine *engine,
                              .cause = cause,
                              .as.trial_state = { .state = state, .by_user = by_user } };
     engine_emit(engine, effects, &record);
-}
-
-void engine_requeue_run(struct engine *engine,
-                        const struct trial *run,
-                        const char *cause,
-                        struct effects *effects)
-{
-    if (run->of != NULL && run->of->state == TRIAL_FAILED) {
-        queue(engine, run->of, TRIAL_RUNNING, false, cause, effects);
-    }
-    queue(engine, run, TRIAL_QUEUED, false, cause, effects);
 }
 
 bool trial_has_lost_runs(const struct trial *trial, unsigned states)

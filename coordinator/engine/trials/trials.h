@@ -265,11 +265,10 @@ void engine_queue_again(struct engine *engine,
                         bool by_user,
                         const char *cause,
                         struct effects *effects);
-/* Requeues one failed run, and reopens its trial if that has failed. */
-void engine_requeue_run(struct engine *engine,
-                        const struct trial *run,
-                        const char *cause,
-                        struct effects *effects);
+/* Completes the trials whose failed repeats no longer wait for a second node. */
+void engine_conclude_trials(struct engine *engine,
+                            struct sweep *sweep,
+                            struct effects *effects);
 
 /* engine_confirm.c: STEER_CONFIRM. */
 void engine_on_confirm(struct engine *engine,

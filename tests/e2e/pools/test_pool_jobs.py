@@ -53,13 +53,26 @@ def test_a_faulty_node(lab):
             '[ -e avoided ] || [ "${WINNOW_JOB##*-}" = 1 ] && echo good || echo bad)')
     os.chmod(lab.write("slurm", PROGRAM.replace("n7 CUDA_VISIBLE_DEVICES=0", node)), 0o755)
     lab.write("start", "")
-    script = ('[ $SLURMD_NODENAME = good ] || exit 1; '
-              'mkdir first || until [ -e avoided ]; do sleep 0.1; done; echo value={x}')
+    script = ('[ $SLURMD_NODENAME = good ] || exec sh fail.sh; '
+              'file=avoided; ! mkdir first || file=third; '
+              'until [ -e $file ] || [ $WINNOW_ATTEMPT != 1 ]; do sleep 0.1; done; echo value={x}')
+    lab.write("fail.sh", "mkdir one || mkdir two || mkdir third; exit 1")
     lab.write("sweep.yaml", grid("s", 4, 4, script))
     done = lab.winnow("run", "sweep.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*",
                       "--pool", lab.path("slurm"), "--max-jobs", "2")
     equal(done.err.count("trials keep failing on node bad"), 1, done.err)
     equal(lab.counts()["finished"], 16)
+
+
+def test_a_faulty_first_node(lab):
+    """The only job that is allowed fails the whole sweep, and has to make room."""
+    node = '$([ "${WINNOW_EXCLUDE-}" = bad ] && echo good || echo bad)'
+    os.chmod(lab.write("slurm", PROGRAM.replace("n7 CUDA_VISIBLE_DEVICES=0", node)), 0o755)
+    lab.write("start", "")
+    lab.write("sweep.yaml", grid("s", 2, 1, "[ $SLURMD_NODENAME = good ] && echo value={x}"))
+    lab.winnow("run", "sweep.yaml", "--http", "none", "--listen", "tcp://127.0.0.1:*",
+               "--pool", lab.path("slurm"), "--max-jobs", "1")
+    equal([(one["state"], one["attempts"]) for one in lab.json("trials")], [("finished", 2)] * 2)
 
 
 def test_agents_started_by_hand(lab):
@@ -93,5 +106,6 @@ def test_warnings_before_any_job(lab):
         assert HINT not in lab.winnow("pool", "add", kind, "--", *args).err, args
 
 
-main(test_a_pool_job, test_a_faulty_node, test_agents_started_by_hand,
+main(test_a_pool_job, test_a_faulty_node,
+     test_a_faulty_first_node, test_agents_started_by_hand,
      test_warnings_before_any_job)
