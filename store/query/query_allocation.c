@@ -305,12 +305,13 @@ static const char *main_waste(const struct account *account)
                  "timeout with --set idle=TIME";
 }
 
-/* Owned; NULL: little was wasted. */
+/* Owned; NULL: little was wasted, or no trial has succeeded, which matters more. */
 static char *advise(const struct account *account)
 {
     const double *used = account->used_ms;
     double wasted_ms = used[USE_FAILED] + used[USE_REPEATED] + used[USE_IDLE];
-    if (wasted_ms <= WASTE_SHARE * account->job_ms || wasted_ms < WASTE_MS_MIN) {
+    if (wasted_ms <= WASTE_SHARE * account->job_ms || wasted_ms < WASTE_MS_MIN
+        || used[USE_FINISHED] + used[USE_PRUNED] <= 0) {
         return NULL;
     }
     return mem_printf("%.0f%% of the allocation was wasted, mostly %s",
