@@ -12,16 +12,23 @@
 
 #define TRIALS_EXAMINED 100
 
-static void
-update_snapshot(const struct opts *opts, const struct where *where, const char *sweep)
+/* The files that differ from the snapshot which the trials run; owned. NULL: none. */
+static char *
+outdated_files(const struct opts *opts, const struct where *where, const char *sweep)
 {
     bool runs_snapshot =
         where->connect == NULL
         && project_runs_snapshot(where->home, sweep,
                                  place_is_pool(opts, where->home, sweep));
-    AUTO_FREE char *files =
-        runs_snapshot ? project_changed_files(where->home, sweep, PROJECT_LAST_REVISION)
-                      : NULL;
+    return runs_snapshot
+               ? project_changed_files(where->home, sweep, PROJECT_LAST_REVISION)
+               : NULL;
+}
+
+static void
+update_snapshot(const struct opts *opts, const struct where *where, const char *sweep)
+{
+    AUTO_FREE char *files = outdated_files(opts, where, sweep);
     struct err err = { 0 };
     bool is_updated = false;
     if (files != NULL
@@ -108,6 +115,22 @@ static void advise_retry(const struct where *where, const char *name, long long 
                failed, failed == 1 ? "" : "s", strbuf_cstr(&words));
 }
 
+/* A running trial may still deliver one, from a job that has outlived its command. */
+static bool may_have_results(const json_t *counts)
+{
+    return json_int(counts, "finished") > 0 || json_int(counts, "pruned") > 0
+           || json_int(counts, "running") > 0;
+}
+
+/* `winnow retry` updates the snapshot only while no command is running the sweep. */
+static bool retry_runs_old_code(const struct opts *opts,
+                                const struct where *where,
+                                const json_t *sweep)
+{
+    AUTO_FREE char *files = outdated_files(opts, where, json_text(sweep, "id"));
+    return files != NULL && strcmp(json_text(sweep, "state"), "finished") != 0;
+}
+
 enum err_code failed_trials_offer(const struct opts *opts,
                                   struct local_run_config *config,
                                   json_t **sweep,
@@ -115,9 +138,10 @@ enum err_code failed_trials_offer(const struct opts *opts,
 {
     const struct where where = { .home = config->home };
     AUTO_FREE char *id = mem_strdup(json_text(*sweep, "id"));
-    long long failed = json_int(json_object_get(*sweep, "trials"), "failed");
-    if (failed == 0 || !will_continue(config, *sweep)
-        || !failed_before_a_change(&where, id)) {
+    const json_t *counts = json_object_get(*sweep, "trials");
+    long long failed = json_int(counts, "failed");
+    bool adopts = config->request.file != NULL && !may_have_results(counts);
+    if ((failed == 0 && !adopts) || !will_continue(config, *sweep)) {
         return ERR_OK;
     }
     /* Those would start the retried trials at once, with the code that they have. */
@@ -125,7 +149,14 @@ enum err_code failed_trials_offer(const struct opts *opts,
     if (json_flag(service, "has_agents") || json_flag(service, "has_command")) {
         return ERR_OK;
     }
+    if (adopts) {
+        update_snapshot(opts, &where, id);
+    }
     bool asks = prompt_is_typed();
+    if (!failed_before_a_change(&where, id)
+        || (!asks && retry_runs_old_code(opts, &where, *sweep))) {
+        return ERR_OK;
+    }
     config->offered_retry = !asks || user_agrees(failed);
     if (!asks) {
         advise_retry(&where, text_or(config->request.sweep, json_text(*sweep, "name")),

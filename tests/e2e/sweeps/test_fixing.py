@@ -4,10 +4,11 @@
 import os
 import re
 import shlex
+import signal
 from collections.abc import Callable
 
 from commands import KINDS, Project
-from lab import WINNOW, Lab, equal, main
+from lab import WINNOW, Lab, equal, main, wait_for
 from terminal import Terminal
 
 FIXED = 'echo "$1 $2" >>"$LAB/starts"; echo value=$2\n'
@@ -90,6 +91,30 @@ def resume_asks_too(lab: Lab) -> None:
     expect_each_point_once(project)
 
 
+def snapshot_without_results_is_updated(lab: Lab) -> None:
+    project = fail_and_fix(lab, "pool", "paused")
+    lab.write("trial.sh", FIXED.replace("value=", "value=1"))
+    err = lab.winnow(*KINDS["pool"]("s")).err
+    assert "updated the sweep's snapshot" in err and "keeps using" not in err, err
+    equal([trial.get("value") for trial in lab.json("trials", "s")], [None, None, 13, 14])
+    project.expect_no_process()
+
+
+def snapshot_with_results_is_kept(lab: Lab) -> None:
+    project = Project(lab, 5)
+    project.add("s")
+    lab.write("s.yaml", lab.read("s.yaml").replace("1s}", "1s, parallel: 1}"))
+    lab.write("trial.sh", BUG + FIXED + "[ $2 != 3 ] || winnow pause s\n")
+    run = lab.start(*RUN)
+    wait_for("the result", lambda: project.state("s") == "paused" and lab.counts("s")["finished"])
+    run.signal(signal.SIGINT)
+    run.wait()
+    lab.write("trial.sh", "echo value=0\n")
+    err = lab.winnow(*RUN).err
+    assert "keeps using its snapshot" in err and "program has changed" not in err, err
+    equal([trial.get("value") for trial in lab.json("trials", "s")], [None, None, 3, 4, 5])
+
+
 def removed_value_is_not_retried(lab: Lab) -> None:
     Project(lab, 0)
     text = ("sweep: 1\nname: s\ncommand: sh trial.sh s {x}\nobjective: {metric: value}\n"
@@ -142,4 +167,5 @@ ROWS = [("run", "finished"), ("run", "paused"), ("pool", "finished"), ("pool", "
         ("code", "finished")]
 main(*(question(*row) for row in ROWS), *(advice(*row) for row in ROWS), every_trial_fails,
      sampler_returns_to_a_repaired_choice, edited_while_running, resume_asks_too,
-     removed_value_is_not_retried)
+     removed_value_is_not_retried, snapshot_without_results_is_updated,
+     snapshot_with_results_is_kept)
