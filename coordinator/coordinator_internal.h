@@ -212,15 +212,16 @@ enum err_code coordinator_add_page(struct coordinator *c,
 /* ---- holds.c ---- */
 
 /* Writes a line of the log, if its level is wanted, and passes warnings on to the
- * commands: those of a holder to it alone. */
+ * commands. */
 void coordinator_log(const struct coordinator *c,
-                     const uint64_t *holder,
                      enum log_level level,
                      const char *event,
                      const char *fmt,
-                     ...) PRINTF_LIKE(5, 6);
+                     ...) PRINTF_LIKE(4, 5);
 #define COORDINATOR_LOG(c, level, event, ...)                                          \
-    coordinator_log((c), NULL, (level), (event), __VA_ARGS__)
+    coordinator_log((c), (level), (event), __VA_ARGS__)
+/* The same for a sentence that is meant for the commands of one holder. */
+void coordinator_warn(const struct coordinator *c, uint64_t holder, const char *text);
 
 /* ---- dispatch.c ---- */
 

@@ -166,13 +166,6 @@ static void fx_sweep_ended(struct coordinator *c, const struct fx_sweep_ended *f
     }
 }
 
-static void fx_warn(const struct coordinator *c, uint64_t holder, const char *text)
-{
-    char quoted[1024];
-    coordinator_log(c, &holder, LOG_LEVEL_WARN, "warning", "text=%s",
-                    log_quote(str_from(text), quoted, sizeof quoted));
-}
-
 static void fx_offer(struct coordinator *c, uint64_t peer, const struct fx_offer *fx)
 {
     struct blob_hash hash;
@@ -219,7 +212,7 @@ static void effect_run(struct coordinator *c, struct effect *effect)
         effects_drained(c);
         return;
     case FX_WARN:
-        fx_warn(c, effect->holder, effect->as.warning);
+        coordinator_warn(c, effect->holder, effect->as.warning);
         return;
     case FX_HELD:
         holds_publish(c, &effect->as.held);

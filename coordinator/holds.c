@@ -240,31 +240,56 @@ json_t *holds_quotas(void *ctx, uint64_t *others_out)
 
 /* ---- the log ---- */
 
-static void add_warning(const struct hold *hold, const char *line)
+void hold_put_warnings(struct hold *hold, json_t *response)
+{
+    json_t *lines = json_array();
+    json_t *texts = json_array();
+    for (size_t i = 0; i < json_array_size(hold->warnings); i++) {
+        const json_t *warning = json_array_get(hold->warnings, i);
+        json_push(lines, json_utf8(json_text(warning, "line")));
+        json_push(texts, json_utf8(json_text(warning, "text")));
+    }
+    json_put(response, "warnings", lines);
+    json_put(response, "warning_texts", texts);
+    json_array_clear(hold->warnings);
+}
+
+static void add_warning(const struct hold *hold, const char *line, const char *text)
 {
     if (json_array_size(hold->warnings) < WARNINGS_MAX) {
-        json_push(hold->warnings, json_utf8(line));
+        json_t *warning = json_object_with("line", line);
+        json_put_optional(warning, "text", text);
+        json_push(hold->warnings, warning);
     }
 }
 
 /* What concerns no holder is in the terminal of a coordinator that the user started. */
-static void
-pass_on_warning(const struct coordinator *c, const uint64_t *holder, const char *line)
+static void pass_on_warning(const struct coordinator *c,
+                            const uint64_t *holder,
+                            const char *line,
+                            const char *text)
 {
     for (size_t i = 0; i < c->holds.list.len; i++) {
         const struct hold *hold = c->holds.list.ptr[i];
         if (holder != NULL ? hold->holder == holder_or_primary(c, *holder)
                            : c->holds.is_on_demand) {
-            add_warning(hold, line);
+            add_warning(hold, line, text);
         }
     }
     if (c->holds.list.len == 0 && holder == NULL && c->holds.is_on_demand) {
-        add_warning(&c->holds.own, line);
+        add_warning(&c->holds.own, line, text);
+    }
+}
+
+static void
+write_line(const struct coordinator *c, enum log_level level, const char *line)
+{
+    if (!c->holds.is_on_demand || c->phase != PHASE_RUN) {
+        log_line(level, line, "%s", "");
     }
 }
 
 void coordinator_log(const struct coordinator *c,
-                     const uint64_t *holder,
                      enum log_level level,
                      const char *event,
                      const char *fmt,
@@ -280,11 +305,21 @@ void coordinator_log(const struct coordinator *c,
     strbuf_addv(&line, fmt, args);
     va_end(args);
     if (level <= LOG_LEVEL_WARN) {
-        pass_on_warning(c, holder, strbuf_cstr(&line));
+        pass_on_warning(c, NULL, strbuf_cstr(&line), NULL);
     }
-    if (!c->holds.is_on_demand || c->phase != PHASE_RUN) {
-        log_line(level, strbuf_cstr(&line), "%s", "");
+    write_line(c, level, strbuf_cstr(&line));
+}
+
+void coordinator_warn(const struct coordinator *c, uint64_t holder, const char *text)
+{
+    if (c->log_level_max < LOG_LEVEL_WARN) {
+        return;
     }
+    char quoted[1024];
+    AUTO_FREE char *line =
+        mem_printf("warning text=%s", log_quote(str_from(text), quoted, sizeof quoted));
+    pass_on_warning(c, &holder, line, text);
+    write_line(c, LOG_LEVEL_WARN, line);
 }
 
 /* ---- time ---- */

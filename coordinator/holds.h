@@ -20,7 +20,7 @@ struct hold {
     json_t *strings;
     char *shell;
     json_t *sweeps;                /* the ids that its last request named */
-    json_t *warnings;              /* lines of the log that it has not been sent */
+    json_t *warnings;              /* not sent yet: {"line", "text"?} */
     json_t *tasks;                 /* not acknowledged; NULL: the command takes none */
     int64_t tasks_taken;           /* acknowledged */
     VEC(struct pool_call *) calls; /* not answered */
@@ -81,6 +81,9 @@ const char *holds_primary_name(const struct coordinator *c);
 struct hold *holds_acting_for(struct coordinator *c, uint64_t holder);
 /* Copies the fields of the setting from those of an `attach` request. */
 void hold_set_strings(struct hold *hold, json_t *strings_taken);
+/* Moves its warnings to the response: "warnings" has lines of the log, and
+ * "warning_texts" the sentence to print instead of each, or "". */
+void hold_put_warnings(struct hold *hold, json_t *response);
 
 /* ---- requests/hold.c ---- */
 

@@ -98,7 +98,7 @@ static enum err_code send_line(struct ask_tell *study,
     if (json_str(reply, "warning") != NULL) {
         study->where.warn("%s", json_text(reply, "warning"));
     }
-    attachment_print_warnings(json_object_get(reply, "warnings"));
+    attachment_print_warnings(reply, study->where.warn);
     bool is_pending =
         line != NULL && line->len > 0 && json_text(reply, "response")[0] == '\0';
     return is_pending ? err_set(err, ERR_AGAIN, "the sampler is still running")

@@ -92,10 +92,17 @@ struct attachment_state attachment_state(const struct attachment *self)
     return self->state;
 }
 
-void attachment_print_warnings(const json_t *lines)
+void attachment_print_warnings(const json_t *response, warn_fn *warn)
 {
+    const json_t *lines = json_object_get(response, "warnings");
+    const json_t *texts = json_object_get(response, "warning_texts");
     for (size_t i = 0; i < json_array_size(lines); i++) {
-        log_warn(json_string_value(json_array_get(lines, i)), "%s", "");
+        const json_t *text = json_array_get(texts, i);
+        if (json_string_length(text) > 0) {
+            warn("%s", json_string_value(text));
+        } else {
+            log_warn(json_string_value(json_array_get(lines, i)), "%s", "");
+        }
     }
 }
 
@@ -398,7 +405,7 @@ static bool release(struct attachment *self)
     AUTO_JSON json_t *response = NULL;
     json_put_bool(args, "yield", self->state.has_started && is_in_batch_job());
     enum err_code code = attachment_send_last(self, args, &response);
-    attachment_print_warnings(json_object_get(response, "warnings"));
+    attachment_print_warnings(response, self->config.warn);
     return code == ERR_OK ? json_flag(response, "last")
                           : code != ERR_TIMEOUT && self->state.is_on_demand;
 }

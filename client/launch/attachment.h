@@ -96,8 +96,9 @@ struct attachment_state {
 };
 struct attachment_state attachment_state(const struct attachment *self);
 
-/* Prints lines of the coordinator's log. */
-void attachment_print_warnings(const json_t *lines);
+/* Prints those of a response; see hold_put_warnings. Older coordinators send only
+ * lines of their log. */
+void attachment_print_warnings(const json_t *response, warn_fn *warn);
 
 /* Ends the hold. If that ends the coordinator, waits until it has released the home,
  * and returns true. NULL allowed. */

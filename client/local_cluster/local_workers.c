@@ -134,7 +134,7 @@ static enum err_code take_response(struct local_workers *self, struct err *err)
         && self->config.before_output != NULL) {
         self->config.before_output(self->config.ctx);
     }
-    attachment_print_warnings(warnings);
+    attachment_print_warnings(self->status, self->config.attachment.warn);
     attachment_report_disk(self->attachment, is_disk_full);
     local_tasks_take(self, state.connections != self->connections);
     if (state.connections == self->connections) {

@@ -14,7 +14,7 @@
  *   hold {"do": "changed", …}  the same for TAG_PROJECT_CHANGED_AT, which an earlier
  *         release must refuse: it would record the tag without acting on it
  *   hold {"do": "release", "yield"?: an on-demand coordinator exits even if needed}
- *     → {"warnings", "last": it exits now}
+ *     → {"last": it exits now, the keys of hold_put_warnings if it had a hold}
  *   hold {"do": "describe", "sweep"?, "reserve"?: hold it}
  *     → whether the caller must bring an agent
  *   hold {"do": "describe", "holder"} → the state of its jobs
@@ -176,13 +176,6 @@ static json_t *interrupted_sweeps(const struct coordinator *c)
     return rows;
 }
 
-static json_t *take_warnings(struct hold *hold)
-{
-    json_t *warnings = hold->warnings;
-    hold->warnings = json_array();
-    return warnings;
-}
-
 static void put_holder(const struct coordinator *c, uint64_t holder, json_t *out)
 {
     struct holder_status status = engine_holder_status(c->engine, holder);
@@ -201,7 +194,7 @@ void hold_respond(struct coordinator *c, struct hold *hold)
     put_holder(c, hold->holder, response);
     json_put(response, "sweeps", named_sweeps(c, hold));
     json_put(response, "adopted", adopted_sweeps(c, hold));
-    json_put(response, "warnings", take_warnings(hold));
+    hold_put_warnings(hold, response);
     if (hold->tasks != NULL) {
         json_object_set(response, "tasks", hold->tasks);
     }
@@ -379,7 +372,9 @@ static enum err_code release(const struct request *request, struct json_reader *
     if (json_reader_end(r) != ERR_OK) {
         return r->code;
     }
-    json_put(response, "warnings", hold != NULL ? take_warnings(hold) : json_array());
+    if (hold != NULL) {
+        hold_put_warnings(hold, response);
+    }
     holds_end(c, request->session->peer);
     if (yields) {
         holds_give_up_home(c);

@@ -37,8 +37,7 @@ static void respond(const struct request *request, struct hold *hold, bool leave
     AUTO_JSON json_t *reply = json_object_with("response", strbuf_cstr(&line));
     json_put_optional(reply, "warning", warning);
     if (json_array_size(hold->warnings) > 0) {
-        json_put(reply, "warnings", hold->warnings);
-        hold->warnings = json_array();
+        hold_put_warnings(hold, reply);
     }
     json_object_set_new(reply, "open", study_session_open_trials(study));
     struct pending pending = request_pending(request);

@@ -98,7 +98,7 @@ def failing_polls(lab):
     run = lab.start("run", "s.yaml", *POOL)
     wait_for("the job", lambda: site.load("jobs"))
     site.say("squeue: error: the controller is down")
-    run.wait_err("cannot poll its jobs, and keeps trying: squeue: error")
+    run.wait_err("winnow: pool 'slurm' cannot poll its jobs, and keeps trying: squeue: error")
     listed = lab.winnow("pool")
     assert "unknown" in listed.out and "the controller is down" in listed.err, listed
     site.say(None)
@@ -162,6 +162,11 @@ def account(lab):
                             "repeated": 0, "idle": 0.7})
     equal(found["cpu_hours"], 10 * len(os.sched_getaffinity(0)), "the stand-in limits no CPUs")
     assert "80% of the allocation was wasted, mostly in jobs without" in lab.winnow("show", "s").out
+    with sqlite3.connect(lab.path("home", "store.db")) as db:
+        db.execute("DELETE FROM attempts WHERE exit_status = 0")
+    db.close()
+    out = lab.winnow("show", "s").out
+    assert "90% idle" in out and "wasted" not in out, out
 
 
 main(request_that_no_agent_meets, gpu_of_another_command, queued_coordinator, refused_request,
