@@ -141,7 +141,7 @@ enum err_code failed_trials_offer(const struct opts *opts,
     const json_t *counts = json_object_get(*sweep, "trials");
     long long failed = json_int(counts, "failed");
     bool adopts = config->request.file != NULL && !may_have_results(counts);
-    if ((failed == 0 && !adopts) || !will_continue(config, *sweep)) {
+    if (failed == 0 || !will_continue(config, *sweep)) {
         return ERR_OK;
     }
     /* Those would start the retried trials at once, with the code that they have. */

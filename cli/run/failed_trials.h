@@ -7,7 +7,7 @@
 
 /* For `run FILE` and `resume`: asks whether to retry such trials or, in a script, names
  * the command. *sweep is the owned result of `show`, and is replaced if they were
- * retried. `run FILE` first updates the snapshot of a sweep without results. */
+ * retried. `run FILE` first updates the snapshot of a sweep that has only failed. */
 enum err_code failed_trials_offer(const struct opts *opts,
                                   struct local_run_config *config,
                                   json_t **sweep,

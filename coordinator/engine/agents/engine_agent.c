@@ -249,7 +249,7 @@ static void expire(struct engine *engine, struct agent *agent, struct effects *e
     agent_forget_peer(engine, agent);
     if (!list_is_empty(&agent->attempts)) {
         engine_warn(effects, agent->holder,
-                    mem_printf("agent lost id=%s attempts=%zu", agent->id,
+                    mem_printf("lost agent '%s'; attempts that it had: %zu", agent->id,
                                agent->attempts.len));
     }
     requeue_all(engine, agent, effects);

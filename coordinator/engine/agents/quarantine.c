@@ -160,9 +160,8 @@ record_verdict(struct engine *engine, struct agent *agent, struct effects *effec
     engine_emit(engine, effects, &record);
     if (agent->job == 0) { /* a pool warns once for the whole node */
         engine_warn(effects, agent->holder,
-                    mem_printf("agent %s id=%s cause=\"%s\"",
-                               is_faulty ? "quarantined" : "released", agent->id,
-                               cause));
+                    mem_printf("agent '%s' is %s: %s", agent->id,
+                               is_faulty ? "quarantined" : "released", cause));
     }
 }
 
