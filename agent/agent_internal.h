@@ -109,6 +109,7 @@ struct trial {
     bool spoiled;          /* see work_dir_spoils_end */
     bool no_space;         /* see work_dir_was_full */
     char *failure;         /* why it fails even with exit status 0; owned; or NULL */
+    char *restart;         /* see trial_preload_restart_cause */
     char *input_change;    /* as in agent_ev_exited; owned */
     bool input_was_shared;
     bool has_objective; /* it has reported that metric */
@@ -336,6 +337,8 @@ const char *trial_preload_launcher(struct trial *trial);
 struct preload_key trial_preload_key(const struct trial *trial);
 /* Tags the run of an attempt without a launcher. A launcher does that itself. */
 void trial_preload_report(struct trial *trial);
+/* Why the ended attempt could not use its preloaded imports; owned. NULL: it could. */
+char *trial_preload_restart_cause(const struct trial *trial);
 
 /* ---- trial_memory.c ---- */
 

@@ -84,6 +84,7 @@ static void trial_free(struct trial *trial)
     mem_free(trial->checkpoint_dir);
     mem_free(trial->failure);
     mem_free(trial->input_change);
+    mem_free(trial->restart);
     mem_free(trial->name);
     mem_free(trial);
 }
@@ -193,6 +194,7 @@ static void tell_exited(struct trial *trial,
         .self_pruned = trial_advice_is_pruned(&trial->advice),
         .wall_ms = news->wall_ms,
         .memory = memory,
+        .restart = trial->restart,
         .spoiled = trial->spoiled
                        ? "the agent's work-dir or cache was removed while it ran"
                        : no_space,
@@ -260,6 +262,7 @@ static void on_over(void *ctx)
     struct trial *trial = ctx;
     name_release(trial);
     trial->gone = true;
+    trial->restart = trial_preload_restart_cause(trial);
     trial->spoiled = work_dir_spoils_end(trial);
     trial->no_space = !trial->spoiled && work_dir_was_full(trial);
     if (trial->lost_files) {

@@ -9,6 +9,9 @@
 #include "core/spec/sweep_spec.h"
 #include "package/python_code.h"
 
+/* Below WINNOW_TMP; written by python/winnow/_preload/checker.py. */
+#define RESTART_FILE "winnow-restart"
+
 static bool is_in_container(const struct trial *trial)
 {
     const struct environment *env = trial->prepared->env;
@@ -55,4 +58,16 @@ void trial_preload_report(struct trial *trial)
                                  .serial = trial->serial,
                                  .as.note = { NOTE_TAG, TAG_PRELOAD, text } };
     agent_feed(trial->agent, &event);
+}
+
+char *trial_preload_restart_cause(const struct trial *trial)
+{
+    if (!trial->sweep->preload || trial->scratch == NULL) {
+        return NULL;
+    }
+    AUTO_STRBUF struct strbuf reason = STRBUF_INIT(CAUSE_BYTES_MAX);
+    AUTO_FREE char *path = fsx_path_join(trial->scratch->dir, RESTART_FILE);
+    return fsx_read_file(path, &reason, NULL) == ERR_OK
+               ? mem_printf("restarted in a new interpreter: %s", strbuf_cstr(&reason))
+               : NULL;
 }

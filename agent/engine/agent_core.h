@@ -239,6 +239,7 @@ struct agent_ev_exited {
     bool resumable;  /* it has a checkpoint directory */
     bool self_pruned;    /* the program logged that state, or followed advice to stop */
     uint64_t wall_ms;    /* that the program ran */
+    const char *restart; /* why it asks for another attempt; NULL: it does not */
     const char *spoiled; /* why the agent's disk is at fault; NULL: it is not */
     enum agent_memory memory;
     const char *failure; /* why it fails even with exit status 0; NULL: it does not */

@@ -512,6 +512,9 @@ void on_exited(struct agent_core *core,
         ended->end = end_of_stop(attempt->stop);
         ending.cause = mem_strdup(attempt->stop_cause);
         limits_ended(&attempt->limits, &ending);
+    } else if (ev->restart != NULL) {
+        ended->end = END_CANCELLED; /* which uses no retry */
+        ending.cause = mem_strdup(ev->restart);
     } else if (ev->spoiled != NULL) {
         ended->end = END_LOST;
         ending.cause = mem_strdup(ev->spoiled);

@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Imports a plan's libraries, and finds out whether a trial could tell that this happened early."""
+"""Imports a plan's libraries, and notes what a trial must check and repeat for each."""
 from __future__ import annotations
 
 import builtins
 import contextlib
 import importlib
-import mmap
 import os
-import random
 import sys
 import threading
 import warnings
@@ -15,7 +13,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from . import state
-from .plan import Plan, project_modules
+from .generators import Generators, is_seeded
+from .observer import Observer, Step
+from .plan import Plan
 from .recorder import Libraries
 from .request import Request
 
@@ -25,15 +25,10 @@ SHARED_DEVICES = {"/dev/null", "/dev/random", "/dev/urandom"}
 HARMLESS_THREADS = {"jemalloc_bg_thd"}
 # These work as intended with the first trial's directory, or are corrected after the fork.
 DIRECTORY_HOLDERS = {"multiprocessing.process", "rich"}
-WORDS_OF_RANDOM_STATE = 624  # its position after seeding
 
 
 class Conflict(Exception):
     """The step's import must be left to the trials."""
-
-    def __init__(self, step: int, reason: str) -> None:
-        self.step = step
-        self.reason = reason
 
 
 def open_files() -> set[tuple[str, str]]:
@@ -47,14 +42,6 @@ def open_files() -> set[tuple[str, str]]:
 def native_libraries() -> set[str]:
     with open("/proc/self/maps", errors="surrogateescape") as maps:
         return {line[line.index(" /") + 1:-1] for line in maps if " r-xp " in line and " /" in line}
-
-
-def mentions(path: str, name: str) -> bool:
-    """Calls of getenv cannot be observed, but they need the variable's name."""
-    with contextlib.suppress(OSError, ValueError), open(path, "rb") as file:
-        with mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as content:
-            return content.find(os.fsencode(name) + b"\0") >= 0
-    return False
 
 
 def other_threads() -> set[str]:
@@ -101,83 +88,98 @@ def ignoring(categories: list[str]) -> Iterator[None]:
     filters[:] = [entry for entry in filters if not any(entry is ours for ours in added)]
 
 
-class Imports:
-    """Each dictionary has the first step that depends on its key."""
+def take_output() -> list[bytes]:
+    """From the files that stand in for stdout and stderr."""
+    sys.stdout.flush()
+    sys.stderr.flush()
+    output = [os.pread(fd, os.fstat(fd).st_size, 0) for fd in (1, 2)]
+    for fd in 1, 2:
+        os.ftruncate(fd, os.lseek(fd, 0, os.SEEK_SET))
+    return output
 
+
+def stream_references() -> list[int]:
+    return [sys.getrefcount(state.get(key)) for key in state.STREAMS]
+
+
+class Imports:
     def __init__(self, plan: Plan, request: Request) -> None:
         self.plan = plan
-        self.libraries = Libraries(request)
-        self.directory = request.directory
-        self.step = 0
-        self.variables: dict[str, int] = {}  # read through os.environ
-        self.names: dict[str, int] = {}  # top-level modules that were looked for
-        self.native: dict[str, int] = {}  # shared libraries
-        self.needs_directory: int | None = None
-
-    def find_spec(self, name: str, *_: object) -> None:
-        self.names.setdefault(name.partition(".")[0], self.step)
+        self.request = request
+        self.libraries = Libraries(request, plan)
+        self.observer = Observer(request.directory)
+        self.generators = Generators()
+        self.steps: list[Step] = []
+        self.step_of: dict[str, Step] = {}  # for each module
+        self.attributes: set[str] = set()  # modules that their parent imports on first use
+        self.initial: dict[state.Key, object] = {}  # of what has been changed
 
     @contextlib.contextmanager
     def observing(self) -> Iterator[None]:
-        original: Any = type(os.environ)
-
-        def read(environment: object, name: str) -> Any:
-            # Copies of the whole environment are mostly made for child processes.
-            if sys._getframe(1).f_code.co_name in ("get", "__contains__", "setdefault", "pop") \
-                    or name not in copied:
-                self.variables.setdefault(name, self.step)
-            copied.discard(name)
-            return original.__getitem__(environment, name)
-
-        def iterate(environment: object) -> Iterator[str]:
-            names = list(original.__iter__(environment))
-            copied.update(names)
-            return iter(names)
-
-        copied: set[str] = set()
-        os.environ.__class__ = type("_Environ", (original,), {"__getitem__": read,
-                                                              "__iter__": iterate})
-        sys.meta_path.insert(0, self)
-        yield
-        sys.meta_path.remove(self)
-        os.environ.__class__ = original
-
-    def first_reader(self, variable: str) -> int | None:
-        steps = [step for path, step in self.native.items() if mentions(path, variable)]
-        if variable in self.variables:
-            steps.append(self.variables[variable])
-        return min(steps, default=None)
+        """Undoes the imports' effects afterwards: a trial gets them when it reaches each one."""
+        with self.observer.installed(), self.generators.observing():
+            yield
+        state.apply(self.initial)
+        for name in self.attributes:
+            parent, _, child = name.rpartition(".")
+            vars(sys.modules[parent]).pop(child, None)
 
     def load(self, index: int) -> None:
         """Raises Conflict. The process is then useless, because an import cannot be undone."""
-        self.step = index
-        step = self.plan.steps[index]
-        for method, name, value in step["constants"]:
+        planned = self.plan.steps[index]
+        for method, name, value in planned["constants"]:
             if method == "set" or name not in os.environ:
+                self.initial.setdefault((state.VARIABLE, name), os.environ.get(name))
                 os.environ[name] = value
-        if step["module"] in sys.modules:
+        if planned["module"] in sys.modules:
             return
         modules, files, native = set(sys.modules), open_files(), native_libraries()
         before = state.snapshot()
-        outer, self.variables = self.variables, {}
-        try:
-            with ignoring(step["ignored_warnings"]):
-                importlib.import_module(step["module"])
-        except BaseException as error:
-            raise Conflict(index, f"before the script fails with {type(error).__name__}") from None
-        read, self.variables = self.variables, {**self.variables, **outer}
+        step = self.run(planned)
         loaded = sys.modules.keys() - modules
-        native = native_libraries() - native
-        self.native.update(dict.fromkeys(native, index))
-        if self.needs_directory is None and any(holds_directory(name, self.directory)
-                                                for name in loaded):
-            self.needs_directory = index
-        changed = set(step["changed"])
-        reason = (self.why_not_forkable(loaded, files) or self.why_too_early(changed, before)
-                  or next((f"reads {name}, which the script sets first" for name in changed
-                           if name in read or any(mentions(path, name) for path in native)), ""))
-        if reason:
-            raise Conflict(index, reason)
+        step.native = native_libraries() - native
+        if any(holds_directory(name, self.request.directory) for name in loaded):
+            step.reads[state.DIRECTORY, None] = self.request.directory
+        self.note_changes(step, before)
+        if reason := self.why_not_forkable(loaded, files) or step.conflict:
+            raise Conflict(reason)
+        self.steps.append(step)
+        self.step_of.update(dict.fromkeys(loaded, step))
+        if planned["is_attribute"]:
+            self.attributes.add(step.module)
+
+    def run(self, planned: dict[str, Any]) -> Step:
+        step, references = Step(planned["module"]), stream_references()
+        self.observer.step = step
+        try:
+            with ignoring(planned["ignored_warnings"]):
+                importlib.import_module(step.module)
+        except BaseException as error:
+            raise Conflict(f"before the script fails with {type(error).__name__}") from None
+        self.observer.step = None
+        step.output = take_output()
+        for key, output, old, new in zip(state.STREAMS, step.output, references,
+                                         stream_references()):
+            if output or new > old:
+                step.reads[key] = state.get(key)
+        return step
+
+    def note_changes(self, step: Step, before: dict[state.Key, object]) -> None:
+        for key in step.writes:
+            self.initial.setdefault(key, step.variables.get(key[1]))
+        for key, value in state.snapshot().items():
+            kind, old = key[0], before[key]
+            if value == old or (old is None and kind.set is None and not is_seeded(kind)):
+                continue
+            step.reads[key] = old
+            if kind.set is not None:
+                step.writes[key] = value
+                self.initial.setdefault(key, old)
+            elif kind is not state.RANDOM or self.generators.is_global_seeded:
+                step.conflict = f"changes {state.describe(key)}"
+        for name in self.request.variables:
+            if (state.VARIABLE, name) in step.reads:
+                step.conflict = f"reads {name}, which differs between trials"
 
     def why_not_forkable(self, loaded: set[str], files: set[tuple[str, str]]) -> str:
         for name in loaded:
@@ -189,26 +191,3 @@ class Imports:
         if threads_survive_fork():
             return "starts a thread"
         return "starts a process" if has_children() else ""
-
-    def why_too_early(self, by_script: set[str], before: dict[str, object]) -> str:
-        by_import = state.changed_since(before)
-        if self.needs_directory == self.step:
-            by_import.add(state.DIRECTORY)
-        for name in by_import & by_script:
-            return f"uses {name}, which the script changes first"
-        # Each trial gets new random numbers.
-        is_seeded = state.RANDOM in by_import and random.getstate()[1][-1] == WORDS_OF_RANDOM_STATE
-        for name in by_import & state.LIBRARY_GENERATORS | ({state.RANDOM} if is_seeded else set()):
-            return f"changes {name}"
-        return ""
-
-    def check_trial(self, request: Request) -> None:
-        """Raises Conflict if the imports would have gone another way in this trial."""
-        found = [(self.variables[name], f"reads {name}, which differs between trials")
-                 for name in request.variables if name in self.variables]
-        found += [(self.names[name], f"looks for '{name}', which is also a module of the project")
-                  for name in project_modules(request, self.plan.directories) & self.names.keys()]
-        if self.needs_directory is not None and request.directory != self.directory:
-            found.append((self.needs_directory, f"keeps {state.DIRECTORY}"))
-        if found:
-            raise Conflict(*min(found))

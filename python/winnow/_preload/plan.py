@@ -8,12 +8,13 @@ import os
 import sys
 import zlib
 from typing import Any
+from urllib.parse import unquote
 
-from .request import Request, is_library_directory
+from .request import Request
 
 SCRIPT_SUFFIXES = (".py", ".ipynb")
 # `winnow optuna` replaces these, and would keep the plan from being saved.
-_open, _replace = open, os.replace
+_open, _replace, _unlink = open, os.replace, os.unlink
 
 
 def checksum(path: str) -> int | None:
@@ -38,16 +39,31 @@ def scripts(request: Request) -> list[str]:
     return list(filter(os.path.isfile, paths))
 
 
-def project_modules(request: Request, directories: list[str]) -> set[str]:
-    """The top-level names that the script would find before a library of the same name."""
-    places = [os.path.dirname(os.path.realpath(path)) for path in scripts(request)[-1:]]
-    places += [path for path in request.path if not is_library_directory(path)]
-    if request.words[0] == "-m":
-        places.append(request.directory)
+def write_file(path: str, text: str, mode: str = "w") -> None:
+    with _open(path, mode, encoding="utf-8", errors="replace") as file:
+        file.write(text)
+
+
+def local_packages(directories: list[str]) -> list[str]:
+    """The top-level names that were installed from a directory on this machine. Conda's packages
+    name one too, but on the machine that built them."""
+    names: set[str] = set()
+    for directory in filter(os.path.isdir, directories):
+        for info in os.listdir(directory):
+            with contextlib.suppress(OSError, ValueError, KeyError):
+                with _open(f"{directory}/{info}/direct_url.json", "rb") as file:
+                    source = unquote(json.load(file)["url"]).removeprefix("file://")
+                if os.path.isdir(source):
+                    with _open(f"{directory}/{info}/RECORD", encoding="utf-8") as record:
+                        names.update(line.partition("/")[0].partition(".")[0] for line in record)
+    return sorted(names)
+
+
+def modules_in(places: list[str]) -> set[str]:
     names = set()
-    for place in places + [os.path.join(request.directory, path) for path in directories]:
+    for place in places:
         with contextlib.suppress(OSError):
-            for entry in os.scandir(place):
+            for entry in os.scandir(place or "."):
                 if (entry.name.endswith((".py", ".so"))
                         or entry.is_dir() and os.path.exists(f"{entry.path}/__init__.py")):
                     names.add(entry.name.partition(".")[0])
@@ -71,8 +87,8 @@ class Plan:
         self.reason = ""  # why later imports are left to the trials
         self.size = 0  # the modules that a trial had loaded
         self.checksums: dict[str, int | None] = {}  # of the code that decides what is imported
-        self.directories: list[str] = []  # that the script added to sys.path
-        self.variables: list[str] = []  # that the script set
+        self.local_packages: list[str] = []
+        self.restarted: dict[str, str] = {}  # the reason, by the run id of each such trial
 
     @classmethod
     def load(cls, request: Request) -> Plan:
@@ -80,21 +96,43 @@ class Plan:
         plan = cls(request)
         with contextlib.suppress(OSError, ValueError), open(plan.file, encoding="ascii") as file:
             vars(plan).update(json.load(file), file=plan.file, is_new=False)
-        return plan if plan.matches(request) else cls(request)
+        if plan.is_new or not plan.matches(request):
+            return cls(request)
+        with contextlib.suppress(OSError, ValueError), open(f"{plan.file}.cuts", "rb") as cuts:
+            for module, reason, run in map(json.loads, cuts):
+                plan.cut(module, reason)
+                if run:
+                    plan.restarted[run] = f"importing '{module}' {reason}"
+        return plan
+
+    def begin(self, libraries: list[str]) -> None:
+        self.checksums = {path: checksum(path) for path in libraries}
+        self.local_packages = local_packages(libraries)
+        with contextlib.suppress(OSError):
+            _unlink(f"{self.file}.cuts")
 
     def matches(self, request: Request) -> bool:
         return all(checksum(os.path.join(request.directory, path)) == expected
                    for path, expected in self.checksums.items())
 
-    def cut(self, step: int, reason: str) -> None:
-        self.reason = f"importing '{self.steps[step]['module']}' {reason}"
-        del self.steps[step:]
+    def cut(self, module: str, reason: str) -> None:
+        modules = [step["module"] for step in self.steps]
+        if module in modules:
+            self.reason = f"importing '{module}' {reason}"
+            del self.steps[modules.index(module):]
+
+    def save_cut(self, module: str, reason: str, run: str = "") -> None:
+        """In a file of its own, which the trials that are running do not overwrite."""
+        try:
+            write_file(f"{self.file}.cuts", json.dumps([module, reason, run]) + "\n", "a")
+        except OSError:
+            with contextlib.suppress(OSError):
+                _unlink(self.file)
 
     def save(self) -> None:
         """Of concurrent trials, the last one wins. What it lacks is recorded again."""
         part = f"{self.file}.{os.uname().nodename}.{os.getpid()}"
         with contextlib.suppress(OSError):
             os.makedirs(os.path.dirname(self.file), 0o700, exist_ok=True)
-            with _open(part, "w", encoding="ascii") as file:
-                file.write(json.dumps(vars(self)))
+            write_file(part, json.dumps(vars(self)))
             _replace(part, self.file)

@@ -1,32 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Adds to a plan what a running script imports, and what it had changed by then."""
+"""Adds to a plan what a running script imports, and the constant variables that it sets first."""
 from __future__ import annotations
 
 import linecache
 import os
 import sys
+import time
 import warnings
 from collections.abc import Callable
 from importlib.machinery import ModuleSpec
 from types import FrameType
 from typing import Any
 
-from . import state
 from .plan import Plan, checksum
 from .request import Request, is_library_directory
 
 # A trial may be killed at any time, so the plan is saved as it grows.
 SAVE_EVERY_MODULES = 100
+# After this long without an import, preloading would gain little, and a restart lose much.
+LATE_SECONDS = 30
 
 
 class Libraries:
     """Tells installed libraries from the project's modules, which each trial imports itself."""
 
-    def __init__(self, request: Request) -> None:
-        self.directories = list(filter(is_library_directory, request.path))
-        self._prefixes = tuple(f"{path}/" for path in self.directories)
+    def __init__(self, request: Request, plan: Plan) -> None:
+        self._prefixes = tuple(f"{path}/" for path in filter(is_library_directory, request.path))
         # winnow's module reads the trial's variables, and `-m` names the user's own program.
-        self._own = {"__main__", "winnow", "hydra_plugins"}
+        self._own = {"__main__", "winnow", "hydra_plugins", *plan.local_packages}
         if request.words[0] == "-m":
             self._own.add(request.words[1].partition(".")[0])
 
@@ -58,13 +59,13 @@ def constant_assignment(frame: FrameType, name: str, value: str) -> str | None:
             f'os.environ.setdefault("{name}","{value}")': "default"}.get(plain)
 
 
-def script_line() -> int:
-    """How far the top level of the script has come."""
-    frame = sys._getframe()
-    while frame.f_back and (frame.f_code.co_name != "<module>"
-                            or frame.f_globals.get("__name__") != "__main__"):
+def is_attribute_access(name: str, frame: FrameType | None) -> bool:
+    """Whether the module's parent imports it on first use, as NumPy does."""
+    while frame is not None and "importlib" in frame.f_code.co_filename:
         frame = frame.f_back
-    return frame.f_lineno
+    return frame is not None and frame.f_code.co_name == "__getattr__" and any(
+        name == f"{frame.f_globals.get('__name__')}.{value}"
+        for value in frame.f_locals.values() if isinstance(value, str))
 
 
 def is_being_imported(name: str, frame: FrameType | None) -> bool:
@@ -77,25 +78,22 @@ def is_being_imported(name: str, frame: FrameType | None) -> bool:
 class Recorder:
     """A finder that changes nothing. It is not on the stack while a module is executed."""
 
-    def __init__(self, plan: Plan, request: Request,
-                 on_new_variable: Callable[[str, int], None] | None = None) -> None:
+    def __init__(self, plan: Plan, request: Request) -> None:
+        if plan.is_new:
+            plan.begin(list(filter(is_library_directory, request.path)))
         self.plan = plan
         self.request = request
-        self.on_new_variable = on_new_variable
-        self.libraries = Libraries(request)
+        self.libraries = Libraries(request, plan)
         self.pid = os.getpid()
-        self.state = state.snapshot()
         self.known = {step["module"] for step in plan.steps}
         self.constants: list[tuple[str, str, str]] = []  # set since the previous step
-        self.variables: set[str] = set()  # set to anything else
+        self.last_import = time.monotonic()
 
     def install(self) -> None:
         if self.plan.is_new:
-            self.plan.checksums = {path: checksum(path) for path in self.libraries.directories}
             self.save()
         sys.meta_path.insert(0, self)
-        for name in "putenv", "unsetenv":  # os.environ calls them
-            setattr(os, name, self.watched(getattr(os, name)))
+        setattr(os, "putenv", self.watched(os.putenv))  # os.environ calls it
 
     def save(self) -> None:
         if os.getpid() == self.pid:
@@ -103,29 +101,25 @@ class Recorder:
             self.plan.save()
 
     def watched(self, function: Callable[..., None]) -> Callable[..., None]:
-        def call(name: Any, *value: Any) -> None:
-            function(name, *value)
-            self.add_variable(os.fsdecode(name), os.fsdecode(value[0]) if value else None)
+        def call(name: Any, value: Any) -> None:
+            function(name, value)
+            self.add_variable(os.fsdecode(name), os.fsdecode(value))
         return call
 
-    def add_variable(self, name: str, value: str | None) -> None:
+    def add_variable(self, name: str, value: str) -> None:
         frame = sys._getframe(2)
         while frame.f_back and frame.f_globals.get("__name__") in ("os", "collections.abc"):
             frame = frame.f_back
         if self.libraries.is_importing(frame):
             return
-        if value is not None and (method := constant_assignment(frame, name, value)):
+        if method := constant_assignment(frame, name, value):
             self.constants.append((method, name, value))
-        else:
-            self.variables.add(name)
-        if name not in self.plan.variables and not self.libraries.has_frame(frame):
-            self.plan.variables.append(name)
-            if self.on_new_variable and value != os.environ.get(name):
-                self.on_new_variable(name, script_line())
-            self.save()
 
     def find_spec(self, name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
         caller = sys._getframe(1)
+        if time.monotonic() > self.last_import + LATE_SECONDS:
+            return None
+        self.last_import = time.monotonic()
         if self.libraries.is_importing(caller):
             if len(sys.modules) >= self.plan.size + SAVE_EVERY_MODULES:
                 self.save()
@@ -137,7 +131,7 @@ class Recorder:
                 break
             if (spec := finder.find_spec(name, path, target)) is not None:
                 if self.libraries.has_spec(spec):
-                    self.add_step(name)
+                    self.add_step(name, caller)
                 elif spec.has_location and spec.origin is not None:
                     self.add_project_file(spec.origin)
                 return spec
@@ -151,18 +145,14 @@ class Recorder:
             self.plan.checksums[self.relative(path)] = checksum(path)
             self.save()
 
-    def add_step(self, name: str) -> None:
+    def add_step(self, name: str, caller: FrameType) -> None:
         if name in self.known or self.plan.reason:
             return
         self.known.add(name)
-        added = {self.relative(os.path.join(path, "x"))[:-1] for path in map(str, sys.path)
-                 if not is_library_directory(path)}
-        self.plan.directories = sorted(added.union(self.plan.directories))
         self.plan.steps.append({
             "module": name,
-            "line": script_line(),
+            "is_attribute": is_attribute_access(name, caller),
             "constants": self.constants,
-            "changed": sorted(self.variables | state.changed_since(self.state)),
             "ignored_warnings": [category.__name__
                                  for action, text, category, module, _ in warnings.filters
                                  if action == "ignore" and not text and not module],

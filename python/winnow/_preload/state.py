@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Global state that both scripts and libraries change, so that their order matters."""
+"""What both scripts and imports can read or change, so that their order matters."""
 from __future__ import annotations
 
 import os
@@ -7,48 +7,80 @@ import random
 import signal
 import sys
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
-RANDOM = "Python's random numbers"
-DIRECTORY = "the working directory"
-# They are created by an import, so a script's seed cannot be told from their first state.
-LIBRARY_GENERATORS = {"NumPy's random numbers", "PyTorch's random numbers"}
-
-# For each part: the module that has it, how it is read, and its value without that module.
-_PARTS: dict[str, tuple[str, Callable[[Any], object], object]] = {
-    RANDOM: ("random", lambda _: random.getstate(), None),
-    "NumPy's random numbers": (
-        "numpy.random", lambda numpy: (numpy.get_state()[1].tobytes(), numpy.get_state()[2]), None),
-    "PyTorch's random numbers": (
-        "torch", lambda torch: torch.default_generator.get_state().tolist(), None),
-    "the root logger": ("logging", lambda logging: (logging.root.handlers[:], logging.root.level),
-                        ([], 30)),
-    "the start method of multiprocessing": (
-        "multiprocessing", lambda module: module.get_start_method(allow_none=True), None),
-    "the signal handlers": ("signal", lambda _: list(map(signal.getsignal, signal.Signals)), None),
-    "sys.stdout or sys.stderr": ("sys", lambda _: (sys.stdout, sys.stderr), None),
-    DIRECTORY: ("os", lambda _: os.getcwd(), None),
-}
+from .plan import checksum
 
 
-def snapshot() -> dict[str, object]:
-    values = {}
-    for name, (module, read, default) in _PARTS.items():
+class Kind(NamedTuple):
+    """The functions take the name of one variable, file or the like."""
+    text: str
+    get: Callable[[Any], object]
+    set: Callable[[Any, Any], object] | None = None
+
+
+def _set_variable(name: str, value: str | None) -> None:
+    if value is None:
+        os.environ.pop(name, None)
+    else:
+        os.environ[name] = value
+
+
+def _of_module(name: str, read: Callable[[Any], object], default: object) -> Callable[..., object]:
+    def get(_: None) -> object:
         try:
-            values[name] = read(sys.modules[module])
-        except Exception:  # it is not imported, or not completely
-            values[name] = default
-    return values
+            return read(sys.modules[name])
+        except (KeyError, AttributeError):
+            return default
+    return get
 
 
-def changed_since(before: dict[str, object]) -> set[str]:
-    return {name for name, value in snapshot().items() if value != before[name]
-            and not (name in LIBRARY_GENERATORS and before[name] is None)}
+def _set_logger(_: None, value: tuple[list[object], int]) -> None:
+    root = sys.modules["logging"].root
+    root.handlers[:] = value[0]
+    root.setLevel(value[1])
 
 
-def reseed() -> None:
-    """Python reseeds `random` itself after a fork."""
-    if (numpy := sys.modules.get("numpy.random")) is not None:
-        numpy.seed()
-    if (torch := sys.modules.get("torch")) is not None:
-        torch.default_generator.seed()
+VARIABLE = Kind("{}", lambda name: os.environ.get(name), _set_variable)
+ARGUMENT = Kind("the argument {}", lambda word: word in sys.argv)
+FILE = Kind("'{}'", checksum)
+PATH = Kind("'{}'", lambda path: os.access(path, os.F_OK))
+DIRECTORY = Kind("the working directory", lambda _: os.getcwd())
+STREAM = Kind("sys.{}", lambda name: getattr(sys, name),
+              lambda name, stream: setattr(sys, name, stream))
+SIGNAL = Kind("the handler of {.name}", signal.getsignal, signal.signal)
+LOGGER = Kind("the root logger", _of_module(
+    "logging", lambda logging: (logging.root.handlers[:], logging.root.level), ([], 30)),
+    _set_logger)
+START_METHOD = Kind("the start method of multiprocessing", _of_module(
+    "multiprocessing", lambda module: module.get_start_method(allow_none=True), None),
+    lambda _, method: sys.modules["multiprocessing"].set_start_method(method, force=True))
+RANDOM = Kind("Python's random numbers", lambda _: random.getstate())
+NUMPY_RANDOM = Kind("NumPy's random numbers", _of_module(
+    "numpy.random", lambda numpy: (numpy.get_state()[1].tobytes(), numpy.get_state()[2]), None))
+TORCH_RANDOM = Kind("PyTorch's random numbers", _of_module(
+    "torch", lambda torch: torch.default_generator.get_state().tolist(), None))
+
+Key = tuple[Kind, Any]
+STREAMS: list[Key] = [(STREAM, "stdout"), (STREAM, "stderr")]
+# Their uses cannot be observed, so they are compared before and after an import.
+_COMPARED: list[Key] = STREAMS + [(SIGNAL, number) for number in signal.Signals] + [
+    (kind, None) for kind in (DIRECTORY, LOGGER, START_METHOD, RANDOM, NUMPY_RANDOM, TORCH_RANDOM)]
+
+
+def get(key: Key) -> object:
+    return key[0].get(key[1])
+
+
+def describe(key: Key) -> str:
+    return key[0].text.format(key[1])
+
+
+def snapshot() -> dict[Key, object]:
+    return {key: get(key) for key in _COMPARED}
+
+
+def apply(values: dict[Key, object]) -> None:
+    for (kind, name), value in values.items():
+        assert kind.set is not None
+        kind.set(name, value)

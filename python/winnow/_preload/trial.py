@@ -11,7 +11,8 @@ import os
 import sys
 from typing import NamedTuple
 
-from . import script, state
+from . import script
+from .checker import Checker
 from .imports import Imports
 from .recorder import Recorder
 from .request import Request
@@ -25,7 +26,6 @@ _preloaded_names: list[str] = []
 
 class Preloaded(NamedTuple):
     imports: Imports
-    output: list[bytes]  # what the imports wrote to stdout and stderr
     paths: list[str]  # that they added to sys.path
 
 
@@ -94,23 +94,12 @@ def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
     if (process := sys.modules.get("multiprocessing.process")) is not None:
         setattr(process, "ORIGINAL_DIR", request.directory)
     script.describe_main(request)
-    state.reseed()
+    preloaded.imports.observer.argv[:] = sys.argv  # a library may have kept it
+    preloaded.imports.generators.reseed()
 
 
 def begin(request: Request, preloaded: Preloaded) -> None:
-    imports = preloaded.imports
-
-    def on_new_variable(name: str, line: int) -> None:
-        step, steps = imports.first_reader(name), imports.plan.steps
-        if step is not None and step < len(steps) and line <= steps[step]["line"]:
-            imports.plan.cut(step, f"reads {name}, which some trials set")
-            print(f"winnow: warning: this trial sets {name}, which a preloaded library has already "
-                  "read. If it must be set before the import, run this trial again",
-                  file=sys.stderr)
-
-    for number, output in enumerate(preloaded.output, 1):
-        with open(number, "wb", closefd=False) as stream:
-            stream.write(output)
     _skip_native_destructors()
     _preloaded_names.extend(sys.modules.keys() - {"__main__", "__mp_main__", "builtins", "sys"})
-    Recorder(imports.plan, request, on_new_variable).install()
+    Recorder(preloaded.imports.plan, request).install()
+    Checker(preloaded.imports, request).install()

@@ -46,15 +46,12 @@ def fork_orphan() -> bool:
 
 
 @contextlib.contextmanager
-def capturing(output: list[bytes]) -> Iterator[None]:
+def capturing() -> Iterator[None]:
     with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
         tempfile.tempdir = None  # the script may still set TMPDIR
         os.dup2(stdout.fileno(), 1)
         os.dup2(stderr.fileno(), 2)
         yield
-        sys.stdout.flush()
-        sys.stderr.flush()
-        output += [os.pread(fd, os.fstat(fd).st_size, 0) for fd in (1, 2)]
     with open(os.devnull, "wb") as null:
         os.dup2(null.fileno(), 1)
         os.dup2(null.fileno(), 2)
@@ -67,16 +64,13 @@ def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Pr
     if request.words[:2] == ["-m", "winnow.optuna_runner"]:
         importlib.import_module("winnow.optuna_runner.script_files").installed_files()
     imports = Imports(plan, request)
-    output: list[bytes] = []
-    with capturing(output), imports.observing():
+    with capturing(), imports.observing():
         for index in range(len(plan.steps)):
             channel.send(index)
             imports.load(index)
     trial.remove_openmp_file()
-    imports.check_trial(request)
     os.chdir("/")  # the trial's copy of the project is about to be deleted
-    preloaded = trial.Preloaded(imports, output,
-                                [path for path in sys.path if path not in request.path])
+    preloaded = trial.Preloaded(imports, [path for path in sys.path if path not in request.path])
     gc.collect()
     gc.freeze()  # or each trial's collector would copy all their pages
     return preloaded
@@ -85,6 +79,8 @@ def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Pr
 def is_current(plan: Plan, request: Request) -> bool:
     saved = Plan.load(request)
     if saved.is_new or saved.file != plan.file or not plan.matches(request):
+        return False
+    if saved.restarted != plan.restarted or request.variables["WINNOW_RUN_ID"] in saved.restarted:
         return False
     if saved.reason or plan.reason:
         return not saved.reason or len(saved.steps) >= len(plan.steps)
@@ -116,12 +112,6 @@ def fork_trials(first: Request, plan: Plan, channel: Channel) -> Request:
         request, channel, outputs = receive(link)
         if request.settings != first.settings or not is_current(plan, request):
             leave()
-        try:
-            preloaded.imports.check_trial(request)
-        except Conflict as conflict:
-            plan.cut(conflict.step, conflict.reason)
-            plan.save()
-            leave()
     link.close()
     channel.send((os.getpid(), waiting, plan.reason))
     trial.become(request, preloaded, outputs)
@@ -137,8 +127,7 @@ def serve(request: Request, plan: Plan, channel: Channel) -> Request:
     try:
         return fork_trials(request, plan, channel)
     except Conflict as conflict:
-        channel.send(conflict.step)
-        channel.send(conflict.reason)
+        channel.send(str(conflict))
     except Exception:  # the launcher goes without this process
         pass
     leave()

@@ -36,6 +36,13 @@ def cut(reason):
     return f"preloaded, but only in part: importing 'lib' {reason}"
 
 
+def restarts(cause, at=1):
+    """That trial starts again, and the next one leaves out the import."""
+    reason = f"uses {cause}, which trials change"
+    return dict(trials=at + 2, start=[UNKNOWN] + [PRELOADED] * (at - 1) + [
+        f"new interpreter: importing 'lib' {reason}", cut(reason)])
+
+
 # These need no sweep of their own, so they are the trials of one script.
 SHARED = [
     row("values and output", """
@@ -314,7 +321,7 @@ logging.basicConfig(format="script: %(message)s")
 import lib
 logging.warning("hello")
 """, "script: hello", library="import logging\nlogging.basicConfig(format='lib: %(message)s')",
-        start=cut("uses the root logger, which the script changes first")),
+        **restarts("the root logger")),
     row("starts a thread", "import lib\nprint('alive', lib.thread.is_alive())", "alive True",
         library="import threading\nthread = threading.Thread(target=threading.Event().wait, "
         "daemon=True)\nthread.start()", start=cut("starts a thread")),
@@ -336,10 +343,10 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
         library="import os\ncopy = os.dup(2)", start=cut("keeps '/")),
     row("keeps the directory", "import lib\nprint('root', lib.root)", "root /LAB/project/d2",
         library="import os\nroot = os.getcwd()", **OWN_DIRECTORY,
-        start=[UNKNOWN, PRELOADED, cut("keeps the working directory")]),
+        start=[UNKNOWN, PRELOADED, "new interpreter: importing 'lib' uses the working directory"]),
     row("consumes random numbers", "import random\nrandom.seed(1)\nimport lib\n"
         "print(random.random())", "0.847433", library="import random\nrandom.random()",
-        start=cut("uses Python's random numbers, which the script changes first")),
+        **restarts("Python's random numbers")),
     row("seeds random numbers", "import lib, random\nprint(random.random())", "0.134364",
         library="import random\nrandom.seed(1)", start=cut("changes Python's random numbers")),
     row("consumes NumPy's random numbers", "import numpy.random\nnumpy.random.seed(1)\n"
@@ -353,13 +360,13 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
     row("is shadowed by the project", PRINTS, "read project", library="value = 'library'",
         files={"lib.py": "value = 'project'"}),
     row("imports a module that the project shadows", PRINTS, "read project",
-        library="from other import value", start=cut("looks for 'other'"),
+        library="from other import value", **restarts("the module 'other'"),
         files={"other.py": "value = 'project'", "../site-packages/other.py": "value = 'library'"}),
     row("is Python's, and shadowed", "import random\nprint(random.value)", "project",
         files={"random.py": "value = 'project'"},
         start=["new interpreter: the project's module 'random'"] * 2),
     row("follows a change of sys.path", "sys.path.insert(0, 'vendor')\n" + PRINTS, "read vendor",
-        library="from other import value", start=cut("looks for 'other'"),
+        library="from other import value", **restarts("the module 'other'"),
         files={"vendor/other.py": "value = 'vendor'",
                "../site-packages/other.py": "value = 'library'"}),
     row("follows a constant variable", 'os.environ["BACKEND"] = "jax"\n' + PRINTS, "read jax",
@@ -368,8 +375,32 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
         "read torch", library=READS, command="bin/python train.py",
         files={"bin/python": '#!/bin/sh\n[ $WINNOW_TRIAL = 0 ] || export BACKEND=torch\n'
                              'exec PYTHON "$@"\n'}),
-    row("follows a computed variable", 'os.environ["BACKEND"] = f"b{N}"\n' + PRINTS, "read b1",
-        library=READS, start=cut("reads BACKEND, which the script sets first")),
+    row("follows a computed variable", 'os.environ["BACKEND"] = f"b{N}"\n' + PRINTS, "read b2",
+        library=READS, **restarts("BACKEND")),
+    row("follows a variable that some trials set", "if N > 1:\n    os.environ['BACKEND'] = 'jax'\n"
+        + PRINTS, "read jax", library=READS, **restarts("BACKEND", at=2)),
+    row("is imported on first use", "import lib\nif N:\n    os.environ['BACKEND'] = 'jax'\n"
+        "print('read', lib.part.value)", "read jax", start="new interpreter: importing 'lib.part'",
+        files={"../site-packages/lib/part.py": READS, "../site-packages/lib/__init__.py":
+               "def __getattr__(name):\n    import lib.part as part\n    return part"}),
+    row("sets a variable, but only some trials import it", "if N == 0:\n    import lib\n"
+        "print('read', os.getenv('BACKEND'))", "read None",
+        library="import os\nos.environ['BACKEND'] = 'jax'"),
+    row("parses the options", PRINTS, "read 1", command="PYTHON train.py {n}",
+        library="import sys\nvalue = sys.argv[1]", start=cut("reads the command line")),
+    row("reads a file of the project", "open('n.txt', 'w').write(str(N))\n" + PRINTS, "read 2",
+        library="value = open('n.txt').read()", keys=IN_PLACE, **restarts("'n.txt'")),
+    row("keeps a stream", "import io\nsys.stdout = mine = io.StringIO()\nimport lib\n"
+        "print(lib.stream is mine, file=sys.stderr)", "True",
+        library="from sys import stdout as stream", **restarts("sys.stdout")),
+    row("was installed from a directory", "import lib\nprint(lib.pid == os.getpid())", "True",
+        library="import os\npid = os.getpid()", files={
+            "../site-packages/lib-1.dist-info/direct_url.json": '{"url": "file:///"}',
+            "../site-packages/lib-1.dist-info/RECORD": "lib.py,,"}),
+    row("starts the training processes", "", "value: 1", command="PYTHON -m torch.distributed.run",
+        files={"../site-packages/torch/__init__.py": "",
+               "../site-packages/torch/distributed/run.py": "print('value=1')"},
+        start=["new interpreter: 'torch.distributed.run' starts other processes"] * 2),
     row("precedes a variable that some trials set", PRINTS + "if N:\n"
         "    os.environ['BACKEND'] = 'late'", "read None", library=READS, trials=3),
 ]

@@ -49,9 +49,11 @@ def describe(lab, case, number, log):
                    if not name.startswith(("mlflow.", "winnow.", "system/"))})
               for key in ("tags", "metrics")]
     lines += [f"{key}: {attempt.get(key)}" for attempt in trial["attempts_list"]
-              for key in ("end", "exit_status", "signal")]
+              for key in ("end", "exit_status", "signal") if attempt["end"] != "cancelled"]
     # The order of stdout and stderr is not defined.
-    lines.append("log: " + "\n".join(sorted(log)))
+    ends = [attempt["end"] for attempt in trial["attempts_list"]]
+    lines.append("log: " + "\n".join(sorted(
+        line for attempt, line in log if ends[int(attempt or 1) - 1] != "cancelled")))
     if "memory figures" in case.name:
         seconds, mebibytes = trial["cpu_ms"] / 1000, trial["memory_bytes"] / 2**20
         lines += ["cpu below 0.5 s" if seconds < 0.5 else f"cpu below 1 s: {seconds < 1}",
@@ -67,8 +69,8 @@ def run_sweep(case, preload):
     try:
         lab.winnow("run", write_project(lab, case, preload), "--slots", str(case.slots), "--cpus",
                    "2", "--no-bind", "--http", "none", "-q", status=None)
-        logs = re.findall(r"^(\d+)(?:\.\d+)?: (.*)", lab.winnow("logs", "s").out, re.M)
-        return [describe(lab, case, number, [line for of, line in logs if int(of) == number])
+        logs = re.findall(r"^(\d+)(?:\.(\d+))?: (.*)", lab.winnow("logs", "s").out, re.M)
+        return [describe(lab, case, number, [line for of, *line in logs if int(of) == number])
                 for number in range(case.trials)]
     finally:
         lab.close()
@@ -141,17 +143,20 @@ def check_one_import_and_reproduce(name):
     assert TAG not in lab.json("show", "s-3-again/0")["tags"]
 
 
-def check_variable_of_some_trials(name):
-    """The one known difference of results comes with a warning, and only once."""
+def check_generators_of_a_library(name):
+    numpy = importlib.util.find_spec("numpy") is not None
+    makers = ["random.Random"] + ["numpy.random.default_rng", "numpy.random.RandomState"] * numpy
     lab, logs = logs_of(row(name, """
-if N:
-    os.environ["BACKEND"] = "jax"
 import lib
-print("read", lib.value)
-""", library="import os\nvalue = os.environ.get('BACKEND')", trials=3))
-    assert "winnow: warning: this trial sets BACKEND" in logs[1], logs
-    equal(logs[2], "read jax\n")
-    assert "reads BACKEND, which some trials set" in lab.json("show", "s/2")["tags"][TAG]
+print(*(generator.random() for generator in lib.unseeded))
+print(*(generator.random() for generator in lib.seeded))
+""", library=f"""import random{", numpy" * numpy}
+unseeded = [make() for make in [{", ".join(makers)}]]
+seeded = [make(1) for make in [{", ".join(makers)}]]
+""", trials=4))
+    equal(len({word for log in logs for word in log.splitlines()[0].split()}), 4 * len(makers))
+    equal(len({log.splitlines()[1] for log in logs}), 1, "seeded numbers")
+    equal(lab.json("show", "s/3")["tags"][TAG], PRELOADED)
 
 
 def check_first_trial_without_imports(name):
@@ -170,7 +175,7 @@ print("value=1")
 def main():
     checks = [(check.__name__, check, check.__name__) for check in (
         check_shared_rows, check_random_numbers, check_one_import_and_reproduce,
-        check_variable_of_some_trials, check_first_trial_without_imports)]
+        check_generators_of_a_library, check_first_trial_without_imports)]
     checks += [(case.name, check_row, case) for case in TRIALS + COMMANDS + LIBRARIES]
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         futures = {name: pool.submit(check, argument) for name, check, argument in checks
