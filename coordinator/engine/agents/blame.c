@@ -217,7 +217,8 @@ void node_move_trials(struct engine *engine,
     for (size_t i = 0; i < node->failures.len; i++) {
         struct node_failure *failure = &node->failures.ptr[i];
         struct trial *trial = failure->trial;
-        if (failure->wait != MOVE_AWAITS_SLOT || trial->sweep == full) {
+        if (failure->wait != MOVE_AWAITS_SLOT || trial->sweep == full
+            || !trial_is_in_budget(trial)) {
             continue;
         }
         struct agent *agent = find_target(engine, trial).free;

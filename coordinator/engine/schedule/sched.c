@@ -409,7 +409,7 @@ bool engine_may_assign(const struct engine *engine,
     return may_dispatch(engine) && agent_is_usable(agent)
            && agent_room_for(agent, sweep, &trial_file(trial)->spec->run.resources) > 0
            && agent_has_time(engine, agent, sweep, 1) && sweep_below_parallel(sweep)
-           && user_may_begin(engine, sweep, agent) && trial_is_in_budget(trial);
+           && user_may_begin(engine, sweep, agent);
 }
 
 void engine_assign(struct engine *engine,

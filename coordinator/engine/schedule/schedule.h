@@ -286,7 +286,8 @@ void engine_assign_claimed(struct engine *engine,
                            struct trial *trial,
                            struct agent *agent,
                            struct effects *effects);
-/* Whether the agent's capacity and all limits let the trial start there now. */
+/* Whether the agent's capacity and the limits on slots let the trial start there now.
+ */
 bool engine_may_assign(const struct engine *engine,
                        const struct trial *trial,
                        const struct agent *agent);

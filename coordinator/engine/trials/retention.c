@@ -74,11 +74,11 @@ static void join_pareto(struct sweep *sweep, struct trial *trial)
     settle_last(sweep->pareto.ptr, sweep->pareto.len);
 }
 
-static void find_front(struct sweep *sweep)
+static void find_front(struct sweep *sweep, const struct trial *without)
 {
     vec_reset(&sweep->pareto);
     for (size_t i = 0; i < sweep->trials.len; i++) {
-        if (trial_ranks(sweep->trials.ptr[i])) {
+        if (sweep->trials.ptr[i] != without && trial_ranks(sweep->trials.ptr[i])) {
             join_pareto(sweep, sweep->trials.ptr[i]);
         }
     }
@@ -124,7 +124,7 @@ void keep_rank_again(struct sweep *sweep)
         settle_last(sweep->leaders.ptr, i + 1);
     }
     if (sweep->spec->more_len > 0) {
-        find_front(sweep);
+        find_front(sweep, NULL);
     }
 }
 
@@ -157,7 +157,7 @@ void keep_forget(const struct trial *trial)
     struct sweep *sweep = trial->sweep;
     (void)forget(sweep->leaders.ptr, &sweep->leaders.len, trial);
     if (forget(sweep->pareto.ptr, &sweep->pareto.len, trial)) {
-        find_front(sweep); /* trials that it dominated may return */
+        find_front(sweep, trial); /* trials that it dominated may return */
     }
 }
 

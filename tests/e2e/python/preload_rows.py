@@ -209,7 +209,8 @@ IN_PLACE = "project: {package: false}"
 # Successive working copies may have the same path.
 OWN_DIRECTORY = dict(command="bin/python train.py", keys=IN_PLACE, trials=3, files={
     "model.py": "",
-    "bin/python": '#!/bin/sh\nd=d$WINNOW_TRIAL; mkdir $d; cp *.py $d; cd $d; exec PYTHON "$@"\n'})
+    "bin/python": '#!/bin/sh\nd=d$WINNOW_TRIAL; mkdir -p $d; cp *.py $d; cd $d\n'
+                  'exec PYTHON "$@"\n'})
 
 TRIALS = [
     row("SyntaxError", "1 +* 2", "SyntaxError", "exit_status: 1",
