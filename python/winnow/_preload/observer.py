@@ -37,10 +37,10 @@ class Observer:
         self.argv = self.observed_arguments()
 
     def read(self, kind: state.Kind, name: object) -> None:
-        step, self.step, key = self.step, None, (kind, name)  # our own reading does not count
-        if step is not None and key not in step.reads and key not in step.writes:
+        step, key = self.step, (kind, name)
+        if step and isinstance(name, str) and key not in step.reads and key not in step.writes:
+            step.reads[key] = None  # getting the value leads here again
             step.reads[key] = state.get(key)
-        self.step = step
 
     def refuse(self, reason: str) -> None:
         if self.step is not None:

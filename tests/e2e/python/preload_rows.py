@@ -386,7 +386,8 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
                "def __getattr__(name):\n    import lib.part as part\n    return part"}),
     row("sets a variable, but only some trials import it", "if N == 0:\n    import lib\n"
         "print('read', os.getenv('BACKEND'))", "read None",
-        library="import os\nos.environ['BACKEND'] = 'jax'"),
+        library="import os\ntry:\n    os.environ[None]\nexcept TypeError:\n"
+        "    os.environ['BACKEND'] = 'jax'"),
     row("parses the options", PRINTS, "read 1", command="PYTHON train.py {n}",
         library="import sys\nvalue = sys.argv[1]", start=cut("reads the command line")),
     row("reads a file of the project", "open('n.txt', 'w').write(str(N))\n" + PRINTS, "read 2",
