@@ -123,6 +123,9 @@ static void check_sweep(const struct engine *engine, const struct sweep *sweep)
     ASSERT(recount.load == sweep->load);
     ASSERT(recount.retried_open == sweep->retried_open);
     ASSERT(recount.retried_queued == sweep->retried_queued);
+    for (size_t i = 1; i < sweep->pareto.len; i++) {
+        ASSERT(sweep->pareto.ptr[i - 1] != sweep->pareto.ptr[i]);
+    }
     ASSERT(sweep->failed_since <= sweep->ended_since);
     ASSERT(sweep->counts[TRIAL_FINISHED] == excluded || sweep->best != NULL);
 }

@@ -88,8 +88,8 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep)
     bool goes_on = sweep->spec->run.checkpoint != CHECKPOINT_NONE;
     bool judged_anew = sweep->specs.len > 1 && sweep->spec->constraints_len > 0;
     bool front = sweep->spec->more_len > 0;
-    if (sweep->is_confirmed) {
-        return; /* confirming changes the ranking, but deletes no files */
+    if (sweep->is_confirmed || sweep->is_reranked) {
+        return; /* later runs change the ranking, but delete no files */
     }
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];

@@ -200,9 +200,9 @@ static void conclude(struct engine *engine,
     }
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
     engine_emit(engine, effects, &record);
-    /* An unfinished trial's files stay for a retry. Confirming adds no files, and must
-     * not delete those of a finalist whose repeats are still running. */
-    if (to->state == TRIAL_FINISHED && !(had_ended && trial_is_confirmed(trial))) {
+    /* An unfinished trial's files stay for a retry. Later runs add no files, and must
+     * not delete any: the trial that now ranks higher may have lost its own. */
+    if (to->state == TRIAL_FINISHED && !had_ended) {
         keep_decide(engine, trial, effects);
     }
     if (to->state == TRIAL_FAILED) {
