@@ -98,10 +98,6 @@ def take_output() -> list[bytes]:
     return output
 
 
-def stream_references() -> list[int]:
-    return [sys.getrefcount(state.get(key)) for key in state.STREAMS]
-
-
 class Imports:
     def __init__(self, plan: Plan, request: Request) -> None:
         self.plan = plan
@@ -149,7 +145,7 @@ class Imports:
             self.attributes.add(step.module)
 
     def run(self, planned: dict[str, Any]) -> Step:
-        step, references = Step(planned["module"]), stream_references()
+        step = Step(planned["module"])
         self.observer.step = step
         try:
             with ignoring(planned["ignored_warnings"]):
@@ -158,13 +154,12 @@ class Imports:
             raise Conflict(f"before the script fails with {type(error).__name__}") from None
         self.observer.step = None
         step.output = take_output()
-        for key, output, old, new in zip(state.STREAMS, step.output, references,
-                                         stream_references()):
-            if output or new > old:
-                step.reads[key] = state.get(key)
         return step
 
     def note_changes(self, step: Step, before: dict[state.Key, object]) -> None:
+        step.reads.update({key: before[key] for key in state.STREAMS})  # any import may look
+        if any(step.output):
+            step.reads[state.LOGGER, None] = before[state.LOGGER, None]
         for key in step.writes:
             self.initial.setdefault(key, step.variables.get(key[1]))
         for key, value in state.snapshot().items():

@@ -12,7 +12,8 @@ from typing import Any
 from . import state
 from .request import is_library_directory
 
-LIST_READERS = "__iter__ __reversed__ __add__ __eq__ __repr__ copy count index pop remove".split()
+LIST_READERS = """__contains__ __getitem__ __len__ __iter__ __reversed__ __add__ __eq__ __repr__
+    copy count index pop remove""".split()
 
 
 class Step:
@@ -64,6 +65,8 @@ class Observer:
             if arguments[2] & os.O_ACCMODE != os.O_RDONLY and not os.path.isabs(arguments[0]):
                 self.refuse(f"writes '{path}'")
             self.read(state.FILE, path)
+        elif event in ("os.listdir", "os.scandir") and arguments[0] not in sys.path:
+            self.read(state.FILE, self.project_path(arguments[0] or "."))
 
     def stat(self, original: Callable[..., object], path: object, **options: object) -> object:
         if name := self.project_path(path):
@@ -75,12 +78,15 @@ class Observer:
             def call(words: list[str], *arguments: object) -> object:
                 if method == "__contains__":
                     self.read(state.ARGUMENT, arguments[0])
+                elif method == "__len__":
+                    self.read(state.ARGUMENT_COUNT, "")
                 elif method != "__getitem__" or arguments != (0,):
                     self.refuse("reads the command line")
                 return getattr(list, method)(words, *arguments)
             return call
 
-        methods = {name: reader(name) for name in ["__contains__", "__getitem__", *LIST_READERS]}
+        methods = {name: reader(name) for name in LIST_READERS}
+        methods["__bool__"] = lambda _: True
         words: list[str] = type("list", (list,), methods)(sys.argv)
         return words
 

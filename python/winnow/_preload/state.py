@@ -43,6 +43,7 @@ def _set_logger(_: None, value: tuple[list[object], int]) -> None:
 
 VARIABLE = Kind("{}", lambda name: os.environ.get(name), _set_variable)
 ARGUMENT = Kind("the argument {}", lambda word: word in sys.argv)
+ARGUMENT_COUNT = Kind("the number of arguments", lambda _: len(sys.argv))
 FILE = Kind("'{}'", checksum)
 PATH = Kind("'{}'", lambda path: os.access(path, os.F_OK))
 DIRECTORY = Kind("the working directory", lambda _: os.getcwd())
