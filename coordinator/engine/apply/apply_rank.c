@@ -126,8 +126,14 @@ void trial_goes_on(const struct trial *trial)
     struct sweep *sweep = trial->sweep;
     keep_forget(trial);
     improve_forget(&sweep->improved, trial->number);
-    if (sweep->best == trial) {
-        sweep_find_best(sweep);
+    if (sweep->best != trial) {
+        return;
+    }
+    sweep_find_best(sweep);
+    /* The runner-up was no improvement when it ended, so patience would count from an
+     * even earlier trial. */
+    if (sweep->rules >= 8 && sweep->best != NULL && sweep->best != trial) {
+        trial_improves(sweep->best);
     }
 }
 
