@@ -263,9 +263,12 @@ class Bench:
                        stderr=subprocess.DEVNULL)
         return time.monotonic() - begin
 
-    def version(self):
-        for _ in range(30):
-            yield "`winnow version`, ms", 1000 * self.seconds("version")
+    def ls(self):
+        home = self.new("home")
+        self.seconds("run", "--home", home, self.write_sweep(ANALYSED),
+                     "--set", "budget.trials=100")
+        yield ("`winnow ls`, 100 trials, best of 200 calls, ms",
+               1000 * min(self.seconds("ls", "--home", home) for _ in range(200)))
 
     def reading(self):
         if self.analysed is None:
@@ -320,7 +323,7 @@ class Bench:
         self.stop(agent, proc)
 
 
-MEASUREMENTS = ("version", "start_up", "trials", "run", "ask_tell", "helper", "coordinator_cpu",
+MEASUREMENTS = ("ls", "start_up", "trials", "run", "ask_tell", "helper", "coordinator_cpu",
                 "ingest", "reading", "resume", "idle")
 
 
