@@ -7,9 +7,16 @@ import os
 import re
 import subprocess
 import sys
+import textwrap
+from collections import Counter
 
 MARK = "<!-- from here on written by scripts/commands-doc.py -->\n"
 SHARED_OPTIONS = r"^  (--home|--connect|--key|-h, --help|-o, --output FORMAT) .*\n"
+# An option that is described in one line; the group is its long name.
+OPTION = re.compile(r"^  (?:-\w, )?(--[a-z-]+) .*\n(?!   )", re.M)
+OPTION_GROUP = re.compile(r"^(?:[\w ]+ )?options:\n(?:  .*\n)+", re.M)
+COMMON_MIN_USES = 5
+NAMING_PARAGRAPH = re.compile(r"^A sweep is specified by (?:.+\n)+\n", re.M)
 
 
 def ask(program, *args):
@@ -23,18 +30,50 @@ def subcommand_page(program, verb, name):
     return re.sub(r"\noptions:\n(?! )", "", text)
 
 
-def pages(program):
+def command_pages(program: str, verb: str) -> list[str]:
+    """The command's help, then that of all its subcommands, if it has any."""
+    text = ask(program, verb, "--help")
+    listed = text.partition("\nsubcommands (")[2].partition("\n\n")[0]
+    subpages = [subcommand_page(program, verb, name)
+                for name in re.findall(r"^  ([a-z-]+) ", listed, re.M)]
+    return [text, "\n".join(subpages)] if subpages else [text]
+
+
+def common_options(text: str) -> dict[str, str]:
+    """Much-repeated lines by option. Only its commonest, so that a name has one meaning."""
+    uses = Counter((match[1], match[0]) for match in OPTION.finditer(text))
+    common: dict[str, str] = {}
+    for (name, line), count in uses.most_common():
+        if count >= COMMON_MIN_USES:
+            common.setdefault(name, line)
+    return common
+
+
+def shorten_group(group: str, common: dict[str, str]) -> str:
+    """Moves the names of a group's common options into its heading."""
+    heading, lines = group.split("\n", 1)
+    names = [match[1] for match in OPTION.finditer(lines) if common.get(match[1]) == match[0]]
+    for name in names:
+        lines = lines.replace(common[name], "")
+    heading = textwrap.fill(f"{heading} {', '.join(names)}", 96, subsequent_indent="    ",
+                            break_on_hyphens=False)
+    return f"{heading}\n{lines}"
+
+
+def block(text: str) -> str:
+    return f"\n```text\n{text}```\n"
+
+
+def pages(program: str) -> str:
     verbs = re.findall(r"^  ([a-z-]+) ", ask(program, "help", "--all"), re.M)
-    parts = [MARK]
-    for verb in verbs:
-        text = ask(program, verb, "--help")
-        parts.append(f"\n## {verb}\n\n```text\n{text}```\n")
-        listed = text.partition("\nsubcommands (")[2].partition("\n\n")[0]
-        subpages = [subcommand_page(program, verb, name)
-                    for name in re.findall(r"^  ([a-z-]+) ", listed, re.M)]
-        if subpages:
-            parts.append("\n```text\n" + "\n".join(subpages) + "```\n")
-    return "".join(parts)
+    text = "".join(f"\n## {verb}\n" + "".join(map(block, command_pages(program, verb)))
+                   for verb in verbs)
+    common = common_options(text)
+    options = "".join(common[name] for name in sorted(common))
+    naming = NAMING_PARAGRAPH.findall(text)[0]
+    text = OPTION_GROUP.sub(lambda match: shorten_group(match[0], common), text)
+    return (f"{MARK}\n## Naming sweeps and runs\n\n{naming}## Common options\n{block(options)}"
+            + text.replace(naming, ""))
 
 
 def main():
