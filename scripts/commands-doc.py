@@ -19,11 +19,11 @@ COMMON_MIN_USES = 5
 NAMING_PARAGRAPH = re.compile(r"^A sweep is specified by (?:.+\n)+\n", re.M)
 
 
-def ask(program, *args):
+def ask(program: str, *args: str) -> str:
     return subprocess.run([program, *args], check=True, capture_output=True, text=True).stdout
 
 
-def subcommand_page(program, verb, name):
+def subcommand_page(program: str, verb: str, name: str) -> str:
     """Without the summary and the shared options, which the command's page has."""
     usage, _, rest = ask(program, verb, name, "--help").split("\n\n", 2)
     text = f"{usage}\n\n" + re.sub(SHARED_OPTIONS, "", rest, flags=re.M)
@@ -76,7 +76,7 @@ def pages(program: str) -> str:
             + text.replace(naming, ""))
 
 
-def main():
+def main() -> None:
     program = os.path.abspath(sys.argv[1])
     path = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "docs",
                         "commands.md")
