@@ -340,6 +340,12 @@ void trial_preload_report(struct trial *trial);
 /* Why the ended attempt could not use its preloaded imports; owned. NULL: it could. */
 char *trial_preload_restart_cause(const struct trial *trial);
 
+/* ---- trial_exit.c ---- */
+
+void trial_report_exit(struct trial *trial,
+                       const struct helper_news *news,
+                       enum agent_memory memory);
+
 /* ---- trial_memory.c ---- */
 
 /* Reads the count now and then; before it is needed. */
