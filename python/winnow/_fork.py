@@ -10,6 +10,7 @@ import os
 import re
 import signal
 import sys
+import threading
 
 OMP_PAUSE_HARD = 2
 _OPENMP = re.compile(r"/.*/lib(?:gomp|omp|iomp5)[-.][^/\n]*$", re.MULTILINE)
@@ -33,6 +34,21 @@ def before_fork() -> None:
             threads = library.omp_get_max_threads()
             library.omp_pause_resource_all(OMP_PAUSE_HARD)
             library.omp_set_num_threads(threads)
+
+
+def detach_tqdm() -> None:
+    """Any progress bar leaves a thread, which restarts on demand, and a lock between processes,
+    which one that is killed would never release."""
+    if (module := sys.modules.get("tqdm.std")) is None:
+        return
+    for thread in threading.enumerate():
+        if isinstance(thread, module.TMonitor):
+            thread.exit()
+    module.TqdmDefaultWriteLock.mp_lock = None
+    for bar in (classes := [module.tqdm]):
+        classes += bar.__subclasses__()
+        if isinstance(vars(bar).get("_lock"), module.TqdmDefaultWriteLock):
+            bar.set_lock(module.TqdmDefaultWriteLock())
 
 
 def after_fork() -> None:

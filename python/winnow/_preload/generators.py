@@ -33,7 +33,7 @@ class Generators:
 
     @contextlib.contextmanager
     def observing(self) -> Iterator[None]:
-        method, function = random.Random.seed, random.seed
+        method, function, restore = random.Random.seed, random.seed, random.Random.setstate
         entropy = set()
 
         def seed(generator: random.Random, a: Any = None, version: int = 2) -> None:
@@ -41,6 +41,10 @@ class Generators:
             self.of_python[id(generator)] = generator
             if a is not None:
                 del self.of_python[id(generator)]
+
+        def setstate(generator: random.Random, state: Any) -> None:  # as for a copy
+            restore(generator, state)
+            self.of_python.pop(id(generator), None)
 
         def seed_global(a: Any = None, version: int = 2) -> None:
             function(a, version)
@@ -51,9 +55,11 @@ class Generators:
             return data
 
         setattr(random.Random, "seed", seed)
+        setattr(random.Random, "setstate", setstate)
         vars(random).update(seed=seed_global, _urandom=draw)
         yield
         setattr(random.Random, "seed", method)
+        setattr(random.Random, "setstate", restore)
         vars(random).update(seed=function, _urandom=os.urandom)
         base = getattr(sys.modules.get("numpy.random"), "BitGenerator", ())
         for item in gc.get_objects():

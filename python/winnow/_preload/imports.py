@@ -65,9 +65,10 @@ def threads_survive_fork() -> bool:
 
 def has_children() -> bool:
     try:
-        return os.waitpid(-1, os.WNOHANG)[0] == 0
+        os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
     except ChildProcessError:
         return False
+    return True
 
 
 def holds_directory(name: str, directory: str) -> bool:

@@ -25,6 +25,7 @@ LINK_FD = 3
 WAITING_FD = 4
 RESPONSE_SECONDS = 5
 TAG = "winnow.preload"  # core/spec/python_command.h
+_ENVIRONMENT = dict(os.environ)  # an Optuna script may change it before the announcement
 
 
 def is_socket(descriptor: int) -> bool:
@@ -47,7 +48,7 @@ def announce(how: str, trial: int = 0, waiting: int = 0) -> None:
         signal.sigtimedwait([signal.SIGCONT], RESPONSE_SECONDS if is_leader() else 0)
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     try:
-        os.waitpid(os.posix_spawnp("winnow", ["winnow", "log", "tag", TAG, how], os.environ), 0)
+        os.waitpid(os.posix_spawnp("winnow", ["winnow", "log", "tag", TAG, how], _ENVIRONMENT), 0)
     except OSError:
         pass  # the command has changed PATH
 
@@ -58,9 +59,21 @@ def hand_over(channel: Channel, pid: int, waiting: int, note: str) -> NoReturn:
     os._exit(0)
 
 
+def await_trial(channel: Channel) -> tuple[int, str | None]:
+    """Returns only if the waiting process ends: the step that it was importing, and its reason."""
+    step = 0
+    while isinstance(message := channel.receive(), int):
+        step = message
+    if isinstance(message, tuple):
+        hand_over(channel, *message)
+    channel.close()
+    return step, message
+
+
 def start_plainly(request: Request, reason: str) -> NoReturn:
     announce(f"new interpreter: {reason}")
-    os.execv(sys.executable, request.interpreter + request.words)
+    os.chdir(request.directory)
+    os.execve(sys.executable, request.interpreter + request.words, _ENVIRONMENT)
 
 
 def ask_waiting_process(request: Request) -> None:
@@ -77,9 +90,8 @@ def ask_waiting_process(request: Request) -> None:
         pass
     waiting.close()
     theirs.close()
-    if channel.send(vars(request)) and (forked := channel.receive()):
-        hand_over(channel, *forked)
-    channel.close()
+    channel.send(vars(request))
+    await_trial(channel)
 
 
 def main(words: list[str]) -> None:

@@ -85,6 +85,7 @@ class Plan:
         # Each import that no library made while it was being imported; see Recorder.add_step.
         self.steps: list[dict[str, Any]] = []
         self.reason = ""  # why later imports are left to the trials
+        self.repeats_setup = ""  # why trials cannot be forked at Optuna's `optimize`
         self.size = 0  # the modules that a trial had loaded
         self.checksums: dict[str, int | None] = {}  # of the code that decides what is imported
         self.local_packages: list[str] = []

@@ -7,14 +7,16 @@ import socket
 import sys
 
 from . import script, waiting
-from .launcher import announce, hand_over, start_plainly
+from .launcher import LINK_FD, announce, await_trial, start_plainly
 from .plan import Plan, modules_in, scripts
 from .recorder import Recorder
 from .request import Channel, Request, is_library_directory
+from .setup import COMMAND, Setup
 
 # They only start the processes that train.
 LAUNCHERS = ("torch.distributed.", "accelerate.commands.", "deepspeed.launcher.",
              "paddle.distributed.")
+setup: Setup | None = None  # for optuna_runner/replay.py, which calls fork_after_setup
 
 
 def project_modules(request: Request) -> set[str]:
@@ -30,15 +32,11 @@ def fork_waiting_process(request: Request, plan: Plan) -> Request | None:
     ours, theirs = socket.socketpair()
     if waiting.fork_orphan():
         ours.close()
-        return waiting.serve(request, plan, Channel(theirs))
+        return waiting.serve(request, plan, Channel(theirs), setup)
     theirs.close()
-    channel = Channel(ours)
-    step = 0
-    while isinstance(message := channel.receive(), int):
-        step = message
-    if isinstance(message, tuple):
-        hand_over(channel, *message)
-    channel.close()
+    step, message = await_trial(Channel(ours))
+    if not plan.steps:
+        start_plainly(request, "the waiting process has ended")
     module = plan.steps[step]["module"]
     plan.cut(module, message or "ended the waiting process")
     if message:  # a crash may have had another cause, such as a lack of memory
@@ -46,7 +44,23 @@ def fork_waiting_process(request: Request, plan: Plan) -> Request | None:
     return None
 
 
+def fork_after_setup() -> dict[str, str]:
+    """Returns a trial's variables in its process. If a fork is unsafe, that is the launcher."""
+    assert setup is not None
+    if reason := setup.why_not_forkable():
+        setup.give_up(reason)
+        announce(f"new interpreter: {setup.plan.repeats_setup}")
+        return setup.request.variables
+    forked = None
+    with setup.preserved():
+        while forked is None:
+            forked = fork_waiting_process(setup.request, setup.plan)
+    setup.enter(forked)
+    return forked.variables
+
+
 def run(request: Request) -> None:
+    global setup
     if request.words[0] != "-m" and not os.path.isfile(request.words[0]):
         start_plainly(request, f"'{request.words[0]}' is not a file")
     if request.words[0] == "-m" and request.words[1].startswith(LAUNCHERS):
@@ -59,6 +73,11 @@ def run(request: Request) -> None:
     plan = Plan.load(request)
     if reason := plan.restarted.get(request.variables["WINNOW_RUN_ID"]):
         start_plainly(request, reason)
+    if request.words[:2] == COMMAND and not plan.repeats_setup:
+        os.set_inheritable(LINK_FD, False)
+        setup = Setup(plan, request)
+        script.run(request)
+        return
     if not plan.steps and not plan.reason:  # also if the first trial was killed too early
         announce("new interpreter: no imports of the script were known yet")
         Recorder(plan, request).install()

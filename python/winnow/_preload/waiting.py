@@ -20,6 +20,7 @@ from .imports import Conflict, Imports
 from .launcher import LINK_FD
 from .plan import Plan
 from .request import Channel, Request
+from .setup import COMMAND, Setup
 
 # Trials have found so many more modules to import that a new waiting process pays.
 GROWTH = 1.05
@@ -60,8 +61,8 @@ def capturing() -> Iterator[None]:
 def import_libraries(request: Request, plan: Plan, channel: Channel) -> trial.Preloaded:
     """Sends the number of each step before it starts, so that the launcher knows what crashed."""
     for name in request.variables:
-        del os.environ[name]
-    if request.words[:2] == ["-m", "winnow.optuna_runner"]:
+        os.environ.pop(name, None)
+    if request.words[:2] == COMMAND:
         importlib.import_module("winnow.optuna_runner.script_files").installed_files()
     imports = Imports(plan, request)
     with capturing(), imports.observing():
@@ -100,8 +101,8 @@ def receive(link: socket.socket) -> tuple[Request, Channel, list[int]]:
     return request, channel, outputs
 
 
-def fork_trials(first: Request, plan: Plan, channel: Channel) -> Request:
-    request, outputs = first, [os.dup(1), os.dup(2)]
+def fork_trials(first: Request, plan: Plan, channel: Channel, setup: Setup | None) -> Request:
+    request, outputs, directory = first, [os.dup(1), os.dup(2)], os.getcwd()
     preloaded = import_libraries(first, plan, channel)
     link = socket.socket(fileno=LINK_FD)
     waiting = os.getpid()
@@ -110,10 +111,18 @@ def fork_trials(first: Request, plan: Plan, channel: Channel) -> Request:
         for descriptor in outputs:
             os.close(descriptor)
         request, channel, outputs = receive(link)
+        if setup and (reason := setup.difference(request)):
+            setup.give_up(reason)
+            leave()
+        # The objective's imports are known only now. A new process would repeat the setup.
+        if setup and not preloaded.imports.steps and plan.matches(request):
+            if len((saved := Plan.load(request)).steps) > len(plan.steps):
+                os.chdir(directory)
+                plan, preloaded = saved, import_libraries(first, saved, channel)
         if request.settings != first.settings or not is_current(plan, request):
             leave()
     link.close()
-    channel.send((os.getpid(), waiting, plan.reason))
+    channel.send((os.getpid(), waiting, "; ".join(filter(None, [plan.repeats_setup, plan.reason]))))
     trial.become(request, preloaded, outputs)
     if channel.receive() is None:  # the attempt was stopped meanwhile
         leave()
@@ -122,10 +131,10 @@ def fork_trials(first: Request, plan: Plan, channel: Channel) -> Request:
     return request
 
 
-def serve(request: Request, plan: Plan, channel: Channel) -> Request:
+def serve(request: Request, plan: Plan, channel: Channel, setup: Setup | None) -> Request:
     """Returns only in the forked trials."""
     try:
-        return fork_trials(request, plan, channel)
+        return fork_trials(request, plan, channel, setup)
     except Conflict as conflict:
         channel.send(str(conflict))
     except Exception:  # the launcher goes without this process

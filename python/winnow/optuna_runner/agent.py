@@ -16,12 +16,12 @@ from winnow.optuna_runner import codec
 # The agent's small helper is first in PATH until the script changes that. It starts several
 # times faster than the program.
 _HELPER = shutil.which("winnow") or "winnow"
-_ENVIRONMENT = dict(os.environ)
+ENVIRONMENT = dict(os.environ)
 
 
 def _call(*words: str, accepted: tuple[int, ...] = (0,)) -> subprocess.CompletedProcess[str]:
     done = subprocess.run([_HELPER, *words], stdin=subprocess.DEVNULL, capture_output=True,
-                          encoding="utf-8", env=_ENVIRONMENT, check=False)
+                          encoding="utf-8", env=ENVIRONMENT, check=False)
     if done.returncode not in accepted:
         raise error_from(done.stderr)
     return done
@@ -50,7 +50,7 @@ def send_result(result: dict[str, Any], secret: str) -> None:
     text = codec.encode_result(result, secret)
     starts = range(0, len(text), codec.TAG_CHARS_MAX)
     if len(starts) > codec.RESULT_TAGS_MAX:
-        path = os.path.join(_ENVIRONMENT["WINNOW_ARTIFACTS"], codec.RESULT_ARTIFACT)
+        path = os.path.join(ENVIRONMENT["WINNOW_ARTIFACTS"], codec.RESULT_ARTIFACT)
         with open(path, "w", encoding="ascii") as file:
             file.write(text)
         log("tag", codec.RESULT_TAG, "artifact")

@@ -196,9 +196,9 @@ def _clean_up(script_files: ProtectedFiles) -> None:
 
 def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
                   files: SweepDirectory, script_files: ProtectedFiles,
-                  changed_inputs: list[str]) -> NoReturn:
+                  digests: dict[str, str]) -> NoReturn:
+    """`digests` are those of the objective's variables."""
     index = int(os.environ["WINNOW_TRIAL"])
-    script_files.release()
     files.wait_for_callbacks(index)
     if not files.try_start(index):
         agent.log("tag", RESULT_TAG, "skipped")
@@ -208,8 +208,7 @@ def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
     trial = _start_trial(study, job, index, codec, files)
     metrics = sweep_file.objective_metrics(study)
     attrs = codec.pack_study(study)
-    before = variables.variables(arguments["func"])
-    digests = variables.digests(before)
+    changed_inputs = variables.differences(job["calls"][-1]["inputs"], digests)
     notes = {"inputs": changed_inputs, "files": changed_files(job["files"])}
     atexit._clear()  # The script's handlers run in the driver.
     seeds.diverge(trial.number)

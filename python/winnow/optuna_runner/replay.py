@@ -6,6 +6,7 @@ optimize, return what they returned in the driver.
 """
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 import os
@@ -13,6 +14,7 @@ import sys
 import traceback
 from typing import Any, NoReturn
 
+from winnow import _fork
 from winnow.optuna_runner import agent, seeds, variables
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.mlflow_runs import RunReplay
@@ -33,6 +35,9 @@ class Replay:
         self._next_call = 0
         self._in_objective = False
         self._pid = os.getpid()
+        self._launcher: Any = sys.modules.get("_winnow_preload.start")
+        self._setup = getattr(self._launcher, "setup", None)  # If trials are forked at optimize.
+        self._observing = contextlib.ExitStack()
 
     def restore(self, study: Any, snapshot: dict[str, Any], codec: Codec) -> None:
         from winnow.optuna_runner.storages import SnapshotStorage
@@ -80,9 +85,24 @@ class Replay:
             return self._open_study(event["study"], {**dict(zip(positions, args)), **kwargs})
         return replay
 
+    def _unobserved(self) -> Any:
+        return self._setup.ignoring_reads() if self._setup else contextlib.nullcontext()
+
+    def _fork_trials(self, digests: dict[str, str]) -> None:
+        """Returns in each trial of the slot."""
+        self._observing.close()
+        _fork.detach_tqdm()
+        with seeds.across_fork():
+            _fork.before_fork()
+            agent.ENVIRONMENT.update(self._launcher.fork_after_setup())
+        self._pid = os.getpid()
+        digests.update(variables.digests(
+            {name: os.environ.get(name[1:]) for name in digests if name.startswith("$")}))
+
     def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
         calls = self.job["calls"]
-        signature = variables.call_signature(study, arguments["func"])
+        with self._unobserved():
+            signature = variables.call_signature(study, arguments["func"])
         index = variables.closest_call(signature, calls, self._next_call)
         if index is None:
             self.fail(f"the script called optimize at {' from '.join(signature['site'])} in the "
@@ -94,8 +114,11 @@ class Replay:
             from winnow.optuna_runner.objective import run_objective
             self._in_objective = True
             self._mlflow.release()
-            changed = variables.differences(calls[index]["inputs"], signature["inputs"])
-            run_objective(study, arguments, self.job, self.files, self._script_files, changed)
+            self._script_files.release()
+            digests = signature["inputs"]
+            if self._setup:
+                self._fork_trials(digests)
+            run_objective(study, arguments, self.job, self.files, self._script_files, digests)
         if calls[index]["error"] is not None:
             raise_packed(calls[index]["error"], codec, calls[index]["cause"])
 
@@ -137,7 +160,10 @@ class Replay:
         seeds.seed_libraries(self.job["seed"])
         self._script_files.protect(os.environ["WINNOW_TMP"],
                                    self.job["host"] == os.uname().nodename)
-        self._mlflow.install()
+        if self._setup:
+            self._observing.enter_context(self._setup.observing())
+        with self._unobserved():
+            self._mlflow.install()
         after_import("optuna", self.patch)
         try:
             run_script(self.job["source"], self.job["argv"])

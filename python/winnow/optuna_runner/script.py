@@ -84,6 +84,11 @@ def after_import(name: str, action: Callable[[Any], None]) -> None:
         sys.meta_path.insert(0, _ImportHook(name, action))
 
 
+def cancel_after_import(action: Callable[[Any], None]) -> None:
+    sys.meta_path[:] = [finder for finder in sys.meta_path
+                        if not isinstance(finder, _ImportHook) or finder._action is not action]
+
+
 def run_script(source: bytes, argv: list[str]) -> None:
     path = os.path.abspath(argv[0])
     module = types.ModuleType("__main__")

@@ -8,10 +8,11 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from winnow.optuna_runner.script import after_import, is_user_file
+from winnow.optuna_runner.script import after_import, cancel_after_import, is_user_file
 
 # Replaces the system's entropy for NumPy generators that are created without a seed.
 _entropy = random.Random()
+_seed = 0
 
 
 def _draw_entropy(bits: int) -> int:
@@ -24,15 +25,19 @@ def _draw_entropy(bits: int) -> int:
     return (random.SystemRandom() if is_import else _entropy).getrandbits(bits)
 
 
+def _seed_torch(module: Any) -> None:
+    module.manual_seed(_seed)
+
+
 def seed_libraries(seed: int) -> None:
     """Seeds that the script sets come later, and take precedence."""
+    global _seed
+    _seed = seed
+
     def seed_numpy(module: Any) -> None:
         module.seed(seed)
         if hasattr(module, "bit_generator"):
             module.bit_generator.randbits = _draw_entropy
-
-    def seed_torch(module: Any) -> None:
-        module.manual_seed(seed)
 
     # Its import draws a number. After the seed, no library that uses it could be preloaded.
     with contextlib.suppress(ImportError):
@@ -40,7 +45,7 @@ def seed_libraries(seed: int) -> None:
     random.seed(seed)
     _entropy.seed(f"entropy {seed}")
     after_import("numpy.random", seed_numpy)
-    after_import("torch", seed_torch)
+    after_import("torch", _seed_torch)
 
 
 @contextlib.contextmanager
@@ -60,6 +65,17 @@ def preserved_state() -> Iterator[None]:
             torch.set_rng_state(torch_state)
 
 
+@contextlib.contextmanager
+def across_fork() -> Iterator[None]:
+    """If only the objective imports PyTorch, seeding it would keep it from being preloaded."""
+    is_seeded = "torch" in sys.modules
+    cancel_after_import(_seed_torch)
+    with preserved_state():
+        yield
+    if not is_seeded:
+        after_import("torch", _seed_torch)
+
+
 def diverge(number: int) -> None:
     """Gives a trial its own random numbers, as it would have in a single process. They derive
     from the current state, so a script that sets its seeds stays reproducible."""
@@ -71,6 +87,5 @@ def diverge(number: int) -> None:
     random.seed(derived(random.random()))
     _entropy.seed(derived(_entropy.random()))
     numpy.random.seed(derived(numpy.random.random()))
-    torch = sys.modules.get("torch")
-    if torch:
-        torch.manual_seed(derived(torch.rand(1, device="cpu").item()))
+    after_import("torch",
+                 lambda torch: torch.manual_seed(derived(torch.rand(1, device="cpu").item())))
