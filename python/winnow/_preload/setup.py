@@ -4,6 +4,7 @@ process, so that trials inherit its data."""
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import fcntl
 import functools
 import gc
@@ -104,6 +105,8 @@ class Setup:
         sys.meta_path.remove(self.recorder)
         self.plan.is_new = False
         gc.freeze()
+        if trim := getattr(ctypes.CDLL(None), "malloc_trim", None):
+            trim(0)  # or trials would copy the freed pages that they reuse
         yield
         sys.path[:] = path + [new for new in sys.path if new not in path + self.request.path]
         sys.argv[:], tempfile.tempdir = argv, temporary

@@ -3,7 +3,8 @@
 
 The script runs once as the *driver*, in which `Study.optimize` starts a sweep and copies the
 trials that end into the study. Each *trial* runs the script again without its storages, calls
-the objective once, and exits. Optuna is imported only when the script imports it.
+the objective once, and exits. With `run.preload`, the trials of a slot share one such run, and
+are forked at `optimize`. Optuna is imported only when the script imports it.
 
 | Module | Job |
 | --- | --- |

@@ -231,5 +231,7 @@ def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
         _log_end(ended, metrics)
     agent.send_result(result, job["secret"])
     _clean_up(script_files)
-    files.request_callbacks(index)
+    if (arguments["callbacks"] or arguments["timeout"] is not None or failed or added
+            or any(result["study"].values())):  # Otherwise the driver cannot affect the next one.
+        files.request_callbacks(index)
     agent.exit_now(1 if failed else 0)

@@ -29,6 +29,63 @@ study.optimize(objective, n_trials=3)
 assert all(trial.user_attrs["drawn"] == drawn for trial in study.trials)
 assert len({trial.value - trial.params["x"] for trial in study.trials}) == 3
 """
+# The shell's writes are not isolated, so they count the runs.
+SETUP = """import copy, mmap, os, random, socket, sqlite3, subprocess, sys, threading, optuna, tqdm
+os.system("echo >> runs")
+print("loading", *tqdm.tqdm([1]))
+table = open("table", "rb", buffering=0)
+table.read(1)
+seen, unseeded, seeded = [], random.Random(), copy.copy(random.Random(1))
+os.chdir("site-packages")
+os.environ["PWD"] = "mine"
+held = {held}
+def objective(trial):
+    import lazy
+    seen.append(table.read(1))
+    assert seen == [b"b"] and seeded.random() == random.Random(1).random()
+    assert os.path.exists("lazy.py") and os.environ["PWD"] == "mine" and len(sys.argv) == 1
+    assert os.environ["WINNOW_TRIAL"] == str(trial.number)
+    assert not isinstance(held, str) or held == str(trial.number)
+    print("imported by the trial:", lazy.pid == os.getpid())
+    return unseeded.random()
+study = optuna.create_study()
+study.optimize(objective, n_trials=3)
+assert len(set(trial.value for trial in study.trials)) == 3
+"""
+UNSAFE = {
+    "socket.socket()": "keeps 'socket:",
+    "sqlite3.connect('../db')": "db' open",
+    "mmap.mmap(-1, 1)": "uses shared memory",
+    "subprocess.Popen('cat', stdin=subprocess.DEVNULL)": "starts a process",
+    "threading.Thread(target=threading.Event().wait, daemon=True).start()": "starts a thread",
+    "os.environ.get('WINNOW_TRIAL')": "reads WINNOW_TRIAL",
+}
+
+
+def run_setup(lab, held):
+    """Returns how the last trial started."""
+    lab.write("site-packages/lazy.py", "import os\npid = os.getpid()\n")
+    lab.env["PYTHONPATH"] = lab.path("site-packages")
+    lab.write("table", "abcd")
+    lab.write("runs", "")
+    lab.winnow("optuna", "--http", "none", "--slots", "1", PYTHON,
+               lab.write("tune.py", SETUP.format(held=held)))
+    return lab.json("show", "last/2")["tags"]["winnow.preload"]
+
+
+def setup_runs_once(lab):
+    equal(run_setup(lab, None), "preloaded")
+    equal(len(lab.lines("runs")), 2, "runs in the driver and the slot")
+    for number in range(3):
+        log = lab.winnow("logs", f"last/{number}").out
+        assert log.count("loading 1") == 1 and f"by the trial: {number == 0}" in log, log
+
+
+def unsafe_setup_is_repeated(lab):
+    for held, reason in UNSAFE.items():
+        start = run_setup(lab, held)
+        assert start.startswith("preloaded") and reason in start, start
+        equal(len(lab.lines("runs")), 4, held)
 
 
 def preloaded_trials(lab):
@@ -59,4 +116,4 @@ else:
     sys.path.insert(0, repo("tests", "peers"))
     import optuna_runner
     main(optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
-         preloaded_trials)
+         preloaded_trials, setup_runs_once, unsafe_setup_is_repeated)
