@@ -84,8 +84,10 @@ def diverge(number: int) -> None:
     def derived(drawn: object) -> int:
         return random.Random(f"{drawn} {number}").getrandbits(32)
 
+    def seed_torch(torch: Any) -> None:
+        torch.manual_seed(derived(torch.rand(1, device="cpu").item()))
+
     random.seed(derived(random.random()))
     _entropy.seed(derived(_entropy.random()))
     numpy.random.seed(derived(numpy.random.random()))
-    after_import("torch",
-                 lambda torch: torch.manual_seed(derived(torch.rand(1, device="cpu").item())))
+    after_import("torch", seed_torch)
