@@ -32,7 +32,8 @@ study.optimize(lambda trial: train(trial.suggest_float("alpha", 1e-2, 1e5, log=T
 """
 SWEEP = {
     "sweep": 1, "name": "ridge", "command": [sys.executable, "train.py", "{alpha}"],
-    "space": {"alpha": {"float": [1e-2, 1e5], "scale": "log"}}, "objective": {"maximize": "score"},
+    "space": {"alpha": {"float": [1e-2, 1e5], "scale": "log"}},
+    "objective": {"metric": "score", "goal": "maximize"},
     "project": {"env": "system", "package": False}, "budget": {"trials": 20},
     "run": {"preload": True},
 }
