@@ -20,6 +20,7 @@
 
 #define PARAMS_NAME    "params.json"
 #define ARTIFACTS_NAME "artifacts"
+#define JAX_CACHE_NAME "jax-cache" /* python/winnow/_preload/jax_cache.py */
 /* Folders kept for later. */
 #define KEPT_MAX 4096
 
@@ -62,6 +63,8 @@ void scratch_pool_destroy(struct scratch_pool *pool)
         return;
     }
     scratch_pool_renew(pool);
+    AUTO_FREE char *cache = fsx_path_join(pool->parent, JAX_CACHE_NAME);
+    IGNORE_ERR(fsx_remove_tree(cache, NULL), "what stays goes at next start");
     vec_fini(&pool->kept);
     mem_free(pool->parent);
     mem_free(pool);

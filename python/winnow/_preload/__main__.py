@@ -21,4 +21,5 @@ if sys.version_info < (3, 9) or sys.implementation.name != "cpython":
 # The user may have another version of `winnow`, or none.
 package = sys.modules["_winnow_preload"] = types.ModuleType("_winnow_preload")
 package.__path__ = [directory]
+importlib.import_module(".jax_cache", package.__name__).configure()
 importlib.import_module(".launcher", package.__name__).main(sys.argv[1:])
