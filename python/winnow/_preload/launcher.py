@@ -35,7 +35,11 @@ def is_socket(descriptor: int) -> bool:
         return False
 
 
-def is_leader() -> bool:
+def can_hand_over() -> bool:
+    """A parent would take this process's exit for the end of the script. uv then only exits too,
+    unless it has a temporary environment to remove."""
+    if os.getsid(0) == os.getppid() and "UV" in os.environ and "/.tmp" not in sys.prefix:
+        return os.path.realpath(f"/proc/{os.getppid()}/exe") == os.path.realpath(os.environ["UV"])
     return os.getsid(0) == os.getpid()
 
 
@@ -45,7 +49,7 @@ def announce(how: str, trial: int = 0, waiting: int = 0) -> None:
         mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCONT])
         os.write(LINK_FD, b"%d %d" % (trial, waiting))
         os.close(LINK_FD)
-        signal.sigtimedwait([signal.SIGCONT], RESPONSE_SECONDS if is_leader() else 0)
+        signal.sigtimedwait([signal.SIGCONT], RESPONSE_SECONDS if os.getpgrp() == os.getsid(0) else 0)
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     try:
         os.waitpid(os.posix_spawnp("winnow", ["winnow", "log", "tag", TAG, how], _ENVIRONMENT), 0)
@@ -97,7 +101,7 @@ def ask_waiting_process(request: Request) -> None:
 def main(words: list[str]) -> None:
     request = Request(words)
     ask_waiting_process(request)
-    if not is_socket(LINK_FD) or not is_leader():
+    if not is_socket(LINK_FD) or not can_hand_over():
         start_plainly(request, f"another program starts '{request.interpreter[0]}' as its child")
     try:
         from . import start
