@@ -17,6 +17,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/sys/fsx.h"
 #include "base/text.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/point.h"
@@ -455,19 +456,35 @@ static void add_word(struct trial_launch *launch, const char *word)
     launch->argc++;
 }
 
-static void
-add_command(struct trial_launch *launch, const struct argv *argv, const char *launcher)
+/* uv reads a script's inline metadata (PEP 723) only if no interpreter precedes it. */
+static bool uv_needs_script(const struct python_command *python,
+                            const char *target,
+                            const char *work_dir)
+{
+    if (!python->uses_uv || python->has_interpreter || !script_is_file(target)) {
+        return false;
+    }
+    AUTO_FREE char *path = fsx_path_join(work_dir, target);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)PAYLOAD_MAX);
+    return fsx_read_file(target[0] == '/' ? target : path, &text, NULL) != ERR_OK
+           || strstr(strbuf_cstr(&text), "# /// script") != NULL;
+}
+
+static void add_command(struct trial_launch *launch,
+                        const struct argv *argv,
+                        const struct trial_words *words)
 {
     struct python_command python = { 0 };
     launch->has_launcher =
-        launcher != NULL
-        && python_command_parse((const char *const *)argv->words, argv->len, &python);
+        words->launcher != NULL
+        && python_command_parse((const char *const *)argv->words, argv->len, &python)
+        && !uv_needs_script(&python, argv->words[python.target], words->work_dir);
     for (size_t i = 0; i < argv->len; i++) {
         if (launch->has_launcher && i == python.target) {
             if (!python.has_interpreter) {
-                add_word(launch, "python3");
+                add_word(launch, python.uses_uv ? "python" : "python3");
             }
-            add_word(launch, launcher);
+            add_word(launch, words->launcher);
         }
         add_word(launch, argv->words[i]);
     }
@@ -488,7 +505,7 @@ enum err_code trial_launch_init(struct trial_launch *launch,
     }
     strbuf_init(&launch->payload, (size_t)PAYLOAD_MAX);
     strbuf_add(&launch->payload, words->work_dir, strlen(words->work_dir) + 1);
-    add_command(launch, &argv, words->launcher);
+    add_command(launch, &argv, words);
     launch->program = mem_strdup(argv.len > 0 ? argv.words[0] : "");
     launch->work_dir = mem_strdup(words->work_dir);
     argv_fini(&argv);

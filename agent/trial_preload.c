@@ -52,7 +52,7 @@ void trial_preload_report(struct trial *trial)
                          : trial->sweep->launcher == NULL
                              ? "winnow's Python packages cannot be written to the cache"
                              : "the command is not 'python SCRIPT', 'python -m MODULE' "
-                               "or 'winnow script'";
+                               "or 'winnow script', or a plain 'uv run'";
     AUTO_FREE char *text = mem_printf("new interpreter: %s", reason);
     struct agent_event event = { .kind = AGENT_EV_NOTE,
                                  .serial = trial->serial,

@@ -289,8 +289,14 @@ static void read_launcher_report(struct subreaper *self)
         /* If this fails, START's memory_bytes still apply. */
         (void)dprintf(group_fd, "%d", (int)self->leader);
     }
+    if (group_fd >= 0 && self->leader == launcher) { /* Python may be its child */
+        tree_walk(&self->tree, spared(self));
+        for (size_t i = 0; i < self->tree.n; i++) {
+            (void)dprintf(group_fd, "%d", (int)self->tree.procs[i].pid);
+        }
+    }
     send_started(self);
-    kill(launcher, SIGCONT);
+    kill(-launcher, SIGCONT);
 }
 
 /* Others outlived the leader: they get TERM unless they had it. */

@@ -56,7 +56,8 @@ bool preload_would_help(const struct sweep_spec *spec,
                           ? command_word(words, i)
                           : interpreter;
     }
-    const char *const argv[] = { interpreter,
+    AUTO_FREE char *of_uv = mem_printf("%s/.venv/bin/python", directory);
+    const char *const argv[] = { python.uses_uv ? of_uv : interpreter,
                                  "-B",
                                  probe,
                                  "import_time",

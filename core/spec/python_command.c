@@ -52,10 +52,35 @@ static size_t skip_options(const char *const *words, size_t len, size_t at)
     return at;
 }
 
-static bool
-is_command(const char *const *words, size_t len, size_t at, const char *name)
+/* Skips the options of `uv run` that keep the directory and a lasting environment. */
+static size_t skip_uv_options(const char *const *words, size_t len, size_t at)
 {
-    return at + 1 < len && strcmp(text_base_name(words[at]), "winnow") == 0
+    static const char *const flags[] = { "--",       "-q",           "--quiet",
+                                         "--active", "--all-extras", "--all-groups",
+                                         "--exact",  "--frozen",     "--locked",
+                                         "--no-dev", "--no-project", "--no-sync",
+                                         "--offline" };
+    static const char *const valued[] = { "-p",       "--python", "--env-file",
+                                          "--extra",  "--group",  "--package",
+                                          "--project" };
+    for (; at < len; at++) {
+        struct str name = { words[at], strcspn(words[at], "=") };
+        if (str_is_one_of(name, valued, ARRAY_LEN(valued))) {
+            at += words[at][name.len] == '\0';
+        } else if (!str_is_one_of(name, flags, ARRAY_LEN(flags))) {
+            break;
+        }
+    }
+    return at;
+}
+
+static bool is_command(const char *const *words,
+                       size_t len,
+                       size_t at,
+                       const char *program,
+                       const char *name)
+{
+    return at + 1 < len && strcmp(text_base_name(words[at]), program) == 0
            && strcmp(words[at + 1], name) == 0;
 }
 
@@ -66,17 +91,19 @@ bool python_command_parse(const char *const *words,
     size_t at = len > 0 && strcmp(text_base_name(words[0]), "env") == 0
                     ? skip_assignments(words, len, 1)
                     : 0;
-    bool is_script = is_command(words, len, at, "script");
+    bool is_script = is_command(words, len, at, "winnow", "script");
+    out->uses_uv = is_command(words, len, at, "uv", "run");
+    at = out->uses_uv ? skip_uv_options(words, len, at + 2) : at;
     at = is_script ? skip_assignments(words, len, at + 2) : at;
     out->has_interpreter = true;
-    if (is_command(words, len, at, "with-python")) {
+    if (is_command(words, len, at, "winnow", "with-python")) {
         /* Whatever follows starts Python, perhaps after looking for it. */
         while (at < len && strcmp(words[at], "-m") != 0 && !script_is_file(words[at])) {
             at++;
         }
     } else if (at < len && python_is_interpreter(words[at])) {
         at = skip_options(words, len, at + 1);
-    } else if (is_script) {
+    } else if (is_script || out->uses_uv) {
         out->has_interpreter = false;
     } else {
         return false;
@@ -84,7 +111,8 @@ bool python_command_parse(const char *const *words,
     out->target = at;
     return at < len
            && (script_is_file(words[at])
-               || (!is_script && at + 1 < len && strcmp(words[at], "-m") == 0));
+               || (!is_script && at + 1 < len && strcmp(words[at], "-m") == 0
+                   && words[at + 1][0] != '-'));
 }
 
 bool python_command_of(const struct command_template *command,

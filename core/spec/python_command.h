@@ -17,10 +17,11 @@ bool script_is_file(const char *word);
 
 struct python_command {
     size_t target;        /* index of the script, or of `-m` */
-    bool has_interpreter; /* `winnow script` may leave it out */
+    bool has_interpreter; /* `winnow script` and `uv run` may leave it out */
+    bool uses_uv;
 };
 
-/* True for `python SCRIPT`, `python -m MODULE`, `winnow script` and `winnow
+/* True for `python SCRIPT`, `python -m MODULE`, `uv run`, `winnow script` and `winnow
  * with-python`, also after `env NAME=VALUE…`. */
 bool python_command_parse(const char *const *words,
                           size_t len,
