@@ -12,10 +12,6 @@
 #include "base/sys/clock.h"
 #include "serving/listener.h"
 
-/* Requests without a response: more than the connections that a server has. */
-#define OPEN_MAX       10000u
-#define OPEN_BYTES_MAX ((uint64_t)1024 * 1024 * 1024)
-#define TIME_LIMIT_MS  ((int64_t)60000)
 /* Time allowed for BYE to reach the workers at shutdown. */
 #define CLOSE_MS 1000
 
@@ -332,11 +328,11 @@ static void on_prepare(uv_prepare_t *prepare)
 static struct serving *make_engine(const struct dispatcher_config *config)
 {
     const struct serving_config limits = {
-        .open_max = config->waiting_max > 0 ? config->waiting_max : OPEN_MAX,
-        .open_bytes_max =
-            config->waiting_bytes_max > 0 ? config->waiting_bytes_max : OPEN_BYTES_MAX,
+        .open_max = config->waiting_max > 0 ? config->waiting_max : REQUESTS_OPEN_MAX,
+        .open_bytes_max = config->waiting_bytes_max > 0 ? config->waiting_bytes_max
+                                                        : REQUESTS_OPEN_BYTES_MAX,
         .time_limit_ms =
-            config->time_limit_ms > 0 ? config->time_limit_ms : TIME_LIMIT_MS,
+            config->time_limit_ms > 0 ? config->time_limit_ms : REQUESTS_TIME_LIMIT_MS,
         .chunk_bytes_max = LINK_BYTES_MAX,
         .head_bytes_max = LINK_HEAD_BYTES_MAX,
         .chunks_max = LINK_PARTS_MAX,

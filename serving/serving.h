@@ -39,6 +39,11 @@ admission_grant(const char *log, const char *keys_dir, struct err *err) MUST_USE
  * batches. Each gets exactly one response, even if workers fail. serving/engine/
  * makes the decisions. */
 
+/* Requests without a response: more than the connections that a server has. */
+#define REQUESTS_OPEN_MAX       10000u
+#define REQUESTS_OPEN_BYTES_MAX ((uint64_t)1024 * 1024 * 1024)
+#define REQUESTS_TIME_LIMIT_MS  ((int64_t)60000)
+
 struct dispatcher;
 struct uv_loop_s;
 

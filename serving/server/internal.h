@@ -47,7 +47,7 @@ void run_report_write(struct run_report *report,
 struct model_server_config;
 struct service;
 
-/* Listens; requests get 503 until service_start. ERR_DENIED: an address other than
+/* Listens; predictions wait until a version is ready. ERR_DENIED: an address other than
  * loopback, without a token or `is_public`. */
 enum err_code service_create(const struct model_server_config *config,
                              struct service **out,

@@ -128,7 +128,7 @@ struct model_server_config {
 
 struct model_server;
 
-/* Binds the address. Requests get status 503 until a version is ready. */
+/* Binds the address. Predictions wait until a version is ready. */
 enum err_code model_server_create(const struct model_server_config *config,
                                   struct model_server **out,
                                   struct err *err) MUST_USE;

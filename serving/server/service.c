@@ -12,6 +12,7 @@
 #include "base/json.h"
 #include "base/sys/log.h"
 #include "base/sys/socket_owner.h"
+#include "base/vec.h"
 #include "core/tracking/tracking.h"
 #include "http/args.h"
 #include "http/server.h"
@@ -26,10 +27,16 @@
 #define BODY_BYTES_LONG ((size_t)64 * 1024)
 /* A response, and a page of statistics. */
 #define RESPONSE_BYTES_MAX ((size_t)1024 * 1024 * 1024)
-/* Poll interval while draining, and the number of polls that wait for slow readers
- * after the last response. */
-#define DRAIN_MS        20
+/* Poll interval while starting or draining, and the number of polls that wait for slow
+ * readers after the last response. */
+#define POLL_MS         20
 #define DRAIN_POLLS_MAX 250u
+
+/* A prediction that arrived before the first version was ready. */
+struct early_request {
+    struct http_request *request;
+    uint64_t deadline_ms; /* on the loop's clock */
+};
 
 struct service {
     uv_loop_t *loop;
@@ -42,6 +49,9 @@ struct service {
     struct dispatcher *dispatcher;
     size_t sent;    /* requests that wait for the dispatcher */
     size_t reading; /* bodies on the pool */
+    VEC(struct early_request) early;
+    uint64_t early_bytes;
+    int64_t time_limit_ms;
     bool draining;
     bool hurried;   /* open requests are abandoned */
     uint32_t polls; /* since nothing waits */
@@ -324,7 +334,7 @@ static const struct route {
     const char *path;
     const char *method;
     void (*fn)(struct service *service, struct http_request *request);
-    bool needs_model; /* 503 before a version is ready and while draining */
+    bool needs_model; /* is not served before a version is ready or while draining */
     bool is_open;     /* to those without a token */
 } routes[] = {
     { "/invocations", "POST", on_invocations, true, false },
@@ -417,6 +427,53 @@ static bool has_model(const struct service *service)
            && version_manager_active(service->manager) != NULL;
 }
 
+static bool may_wait(const struct service *service, const struct route *route)
+{
+    return route->fn == on_invocations && !service->draining
+           && service->early.len < REQUESTS_OPEN_MAX
+           && service->early_bytes < REQUESTS_OPEN_BYTES_MAX;
+}
+
+static void respond_not_ready(struct service *service, uint64_t id)
+{
+    respond_failed(service, id, ERR_AGAIN,
+                   service->draining ? STR_LIT("the server is shutting down")
+                                     : STR_LIT("the model is not ready yet"));
+}
+
+static void release_early(uv_timer_t *timer)
+{
+    struct service *service = timer->data;
+    size_t kept = 0;
+    for (size_t i = 0; i < service->early.len; i++) {
+        struct early_request early = service->early.ptr[i];
+        if (!has_model(service) && !service->draining
+            && uv_now(service->loop) < early.deadline_ms) {
+            service->early.ptr[kept++] = early;
+            continue;
+        }
+        service->early_bytes -= http_request_body(early.request).len;
+        if (has_model(service)) {
+            on_invocations(service, early.request);
+        } else {
+            respond_not_ready(service, http_request_id(early.request));
+        }
+    }
+    service->early.len = kept;
+    if (kept == 0) {
+        uv_timer_stop(timer);
+    }
+}
+
+static void hold_early(struct service *service, struct http_request *request)
+{
+    struct early_request early = { request, uv_now(service->loop)
+                                                + (uint64_t)service->time_limit_ms };
+    vec_push(&service->early, early);
+    service->early_bytes += http_request_body(request).len;
+    uv_timer_start(&service->timer, release_early, 0, POLL_MS);
+}
+
 static void
 on_begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
 {
@@ -439,10 +496,8 @@ on_begin(void *ctx, struct http_request *request, struct http_body_plan *plan)
                                               .headers = &allow,
                                               .headers_len = 1 };
         http_answer(service->server, id, &response);
-    } else if (route->needs_model && !has_model(service)) {
-        respond_failed(service, id, ERR_AGAIN,
-                       service->draining ? STR_LIT("the server is shutting down")
-                                         : STR_LIT("the model is not ready yet"));
+    } else if (route->needs_model && !has_model(service) && !may_wait(service, route)) {
+        respond_not_ready(service, id);
     }
     plan->bytes_max = BODY_BYTES_MAX;
 }
@@ -453,12 +508,13 @@ static void on_handle(void *ctx, struct http_request *request)
     struct service *service = ctx;
     const struct route *route = find_route(str_from(http_request_path(request)));
     ASSERT(route != NULL);
-    if (service->manager == NULL || (route->needs_model && !has_model(service))) {
-        respond_failed(service, http_request_id(request), ERR_AGAIN,
-                       STR_LIT("the server is starting or shutting down"));
-        return;
+    if (service->manager != NULL && (!route->needs_model || has_model(service))) {
+        route->fn(service, request);
+    } else if (may_wait(service, route)) {
+        hold_early(service, request);
+    } else {
+        respond_not_ready(service, http_request_id(request));
     }
-    route->fn(service, request);
 }
 
 /* ---- life ------------------------------------------------------------------------ */
@@ -481,6 +537,8 @@ enum err_code service_create(const struct model_server_config *config,
         return code;
     }
     service->loop = loop;
+    service->time_limit_ms =
+        config->time_limit_ms > 0 ? config->time_limit_ms : REQUESTS_TIME_LIMIT_MS;
     service->token = mem_strdup(config->token);
     service->is_public = config->is_public;
     service->recorder = config->versions.recorder;
@@ -532,9 +590,10 @@ static void on_drain(uv_timer_t *timer)
 void service_drain(struct service *service, void (*drained)(void *ctx), void *ctx)
 {
     service->draining = true;
+    release_early(&service->timer);
     service->done = drained;
     service->done_ctx = ctx;
-    uv_timer_start(&service->timer, on_drain, 0, DRAIN_MS);
+    uv_timer_start(&service->timer, on_drain, 0, POLL_MS);
 }
 
 void service_hurry(struct service *service)
@@ -549,6 +608,7 @@ static void on_timer_closed(uv_handle_t *handle)
         service->done(service->done_ctx);
     }
     map_u64_destroy_all(&service->watched, work_destroy);
+    vec_fini(&service->early);
     mem_free(service->token);
     mem_free(service);
 }

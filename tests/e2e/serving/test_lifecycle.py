@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import signal
+import socket
 
 from lab import equal, grid, main, wait_for
 
@@ -125,6 +126,22 @@ def ping_and_connect(lab):
     wait_for("200", lambda: request(port, "GET", "/ping")[0] == 200)
     equal(predict(port), 1)
     assert TAKES_OVER not in server.err(), server.err()
+
+
+def early_requests(lab):
+    """They wait for the first worker. One client gives up meanwhile."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    lab.start("serve", model(lab, "slow", held=True), f"--http=127.0.0.1:{port}", "--web=none")
+    wait_started(lab, "slow")
+    clients = [http.client.HTTPConnection("127.0.0.1", port, timeout=60) for _ in range(2)]
+    for client in clients:
+        client.request("POST", "/invocations", '{"inputs": {"x": [1]}}',
+                       {"Content-Type": "application/json"})
+    equal(request(port, "GET", "/ping")[0], 503)
+    clients[0].close()
+    os.remove(lab.path("slow.hold"))
+    equal(json.load(clients[1].getresponse()), {"predictions": [1]})
 
 
 def registered_again(lab):
@@ -263,4 +280,5 @@ def first_model(lab):
 
 
 main(several_attached, killed_and_back, ping_and_connect, registered_again, outdated_worker,
-     logs_are_kept, first_model, slots_are_full, second_server, interrupted_check, keeps_capacity)
+     logs_are_kept, first_model, slots_are_full, second_server, interrupted_check, keeps_capacity,
+     early_requests)
