@@ -52,7 +52,7 @@ static bool why_sampler(const struct asking *ask)
 }
 
 /* A trial usually starts within this time of its assignment. */
-#define START_MS 2000
+#define START_MS 20000
 
 /* An attempt of the sweep that is slow to start, if none is running or just starting.
  */

@@ -686,7 +686,9 @@ static void test_the_reason_to_wait(void **state)
     expect_wait(&rig, "cannot poll its jobs: squeue: error");
     hello(&rig, 1, "a", NULL);
     expect_wait(&rig, NULL);
-    rig_advance(&rig, 2000);
+    rig_advance(&rig, 19999);
+    expect_wait(&rig, NULL);
+    rig_advance(&rig, 1);
     expect_wait(&rig, "agent 'a' is preparing");
     rig_started(&rig, 1, running_at(&rig, "a"), 1);
     expect_wait(&rig, NULL);
