@@ -37,7 +37,7 @@ const char *trial_preload_launcher(struct trial *trial)
 struct preload_key trial_preload_key(const struct trial *trial)
 {
     return (struct preload_key){
-        .sweep = trial->launch.has_launcher ? trial->sweep : NULL,
+        .sweep = trial->launch.has_launcher ? trial->sweep->sweep : 0,
         .gpu_mask = trial->gpu_mask,
         .cpus = trial->is_bound ? trial->bound : (struct cpu_set){ { 0 } },
     };

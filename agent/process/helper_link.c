@@ -453,7 +453,7 @@ static struct helper_start start_of(const struct helper_request *request)
         .flags = request->group_fd >= 0 ? HELPER_START_GROUP : 0,
     };
     static_assert(sizeof start.cpus == sizeof *request->cpus, "the same CPUs");
-    if (request->preload.sweep != NULL) {
+    if (request->preload.sweep != 0) {
         start.flags |= HELPER_START_PRELOAD;
     }
     if (request->cpus != NULL) {

@@ -54,7 +54,7 @@ typedef void (*helper_news_fn)(struct helper_attempt *attempt,
 /* Selects the waiting Python process for an attempt (agent/helper/preload.h). That
  * process checks for itself whether it suits, and is replaced if not. */
 struct preload_key {
-    const void *sweep; /* NULL: the program is no launcher */
+    uint32_t sweep; /* its key, for all revisions; 0: the program is no launcher */
     uint64_t gpu_mask;
     struct cpu_set cpus;
 };

@@ -49,7 +49,8 @@ def announce(how: str, trial: int = 0, waiting: int = 0) -> None:
         mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCONT])
         os.write(LINK_FD, b"%d %d" % (trial, waiting))
         os.close(LINK_FD)
-        signal.sigtimedwait([signal.SIGCONT], RESPONSE_SECONDS if os.getpgrp() == os.getsid(0) else 0)
+        gets_response = os.getpgrp() == os.getsid(0)
+        signal.sigtimedwait([signal.SIGCONT], RESPONSE_SECONDS if gets_response else 0)
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     try:
         os.waitpid(os.posix_spawnp("winnow", ["winnow", "log", "tag", TAG, how], _ENVIRONMENT), 0)

@@ -41,6 +41,7 @@ os.environ["PWD"] = "mine"
 held = {held}
 def objective(trial):
     import lazy
+    trial.suggest_float("x", 0, 1)
     seen.append(table.read(1))
     assert seen == [b"b"] and seeded.random() == random.Random(1).random()
     assert os.path.exists("lazy.py") and os.environ["PWD"] == "mine" and len(sys.argv) == 1
