@@ -68,7 +68,7 @@ void trial_memory_limit(struct trial *trial, struct helper_request *request)
                == ERR_OK) {
         trial->has_group = true;
         /* The group is not charged for the libraries of a waiting process. */
-        request->memory_bytes = request->preload.sweep != NULL ? bytes : 0;
+        request->memory_bytes = request->preload.sweep != 0 ? bytes : 0;
         return;
     }
     if (err.code != ERR_OK) {
