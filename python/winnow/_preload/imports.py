@@ -17,7 +17,7 @@ from .generators import Generators, is_seeded
 from .observer import Observer, Step
 from .plan import Plan
 from .recorder import Libraries
-from .request import Request
+from .request import LIBRARY_DIRECTORIES, Request
 
 # They have no position that trials would share.
 SHARED_DEVICES = {"/dev/null", "/dev/random", "/dev/urandom"}
@@ -69,6 +69,12 @@ def has_children() -> bool:
     except ChildProcessError:
         return False
     return True
+
+
+def is_standard(name: str) -> bool:
+    file = getattr(sys.modules[name], "__dict__", {}).get("__file__")
+    return name in sys.builtin_module_names or (
+        isinstance(file, str) and LIBRARY_DIRECTORIES.isdisjoint(file.split("/")))
 
 
 def holds_directory(name: str, directory: str) -> bool:
@@ -141,7 +147,9 @@ class Imports:
         if reason := self.why_not_forkable(loaded, files) or step.conflict:
             raise Conflict(reason)
         self.steps.append(step)
-        self.step_of.update(dict.fromkeys(loaded, step))
+        # Importing argparse does not mean that a trial has reached the library that loaded it.
+        self.step_of.update({name: step for name in loaded
+                             if name == step.module or not is_standard(name)})
         if planned["is_attribute"]:
             self.attributes.add(step.module)
 

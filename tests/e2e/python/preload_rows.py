@@ -388,6 +388,9 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
         "print('read', os.getenv('BACKEND'))", "read None",
         library="import os\ntry:\n    os.environ[None]\nexcept TypeError:\n"
         "    os.environ['BACKEND'] = 'jax'"),
+    row("loads a standard module that some trials import first",
+        'if N:\n    import argparse\nos.environ["BACKEND"] = "jax"\n' + PRINTS, "read jax",
+        library="import argparse\n" + READS),
     row("parses the options", PRINTS, "read 1", command="PYTHON train.py {n}",
         library="import sys\nvalue = sys.argv[1]", start=cut("reads the command line")),
     row("reads a file of the project", "open('n.txt', 'w').write(str(N))\n" + PRINTS, "read 2",
